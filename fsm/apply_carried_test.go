@@ -33,8 +33,7 @@ func TestRecordHasAllOfACommit(t *testing.T) {
 	}))
 }
 
-// The settings in force have every field of the message, including those of the
-// policies.
+// The settings in effect have every field of the message, including those of the policies.
 func TestSettingsAreWhole(t *testing.T) {
 	value := &pb.SettingsValue{}
 	filled.Message(value)
@@ -61,11 +60,11 @@ func TestNodesAreWhole(t *testing.T) {
 }
 
 func TestTokensAreWhole(t *testing.T) {
-	l := knowingAll(t)
+	l := withAllCommands(t)
 	m := &pb.CreateTokenCommand{}
 	filled.Message(m)
 	m.Hash, m.ExpiresAtMs = tokenHash("secret"), l.now+hour
-	id := l.ok(l.ask("ann", m)).Message
+	id := l.ok(l.submit("ann", m)).Message
 	nothingIsLost(t, filled.Differences(m, l.state.Token(id), filled.Names{"expires_at_ms": "Expires"}))
 }
 
@@ -74,6 +73,6 @@ func TestImportedRecordsAreWhole(t *testing.T) {
 	m := &pb.ImportedDeployment{}
 	filled.Message(m)
 	m.Id, m.Commit, m.State = "production-20231114-010000", oldCommit, uint32(fsm.Failed)
-	l.ok(l.ask("ann", importOf(m)))
+	l.ok(l.submit("ann", importOf(m)))
 	nothingIsLost(t, filled.Differences(m, l.deployment(m.GetId()), filled.Names{"completed_ms": "CompletedAt", "initiated_by": filled.Other}))
 }

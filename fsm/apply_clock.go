@@ -8,12 +8,13 @@ import (
 )
 
 // ClockTolerance is how far the replicated clock may be ahead, in milliseconds, before it is set back. A smaller error
-// passes by itself.
+// resolves itself as time passes.
 const ClockTolerance = 60 * 1000
 
-// correctTime sets the replicated clock back, because a leader with a wrong clock moved it ahead. Everything that happened
-// since gets the present time, so that it expires after its full time. Ends that people chose, those of pauses and tokens,
-// stay. Requests from before are refused unless their results are remembered, so that nothing is done twice (I3).
+// correctTime sets the replicated clock back, because a leader with a wrong clock moved it ahead. Everything that
+// happened since gets the present time, so that it expires after its full time. Expiry times that users chose, those of
+// pauses and tokens, are unchanged. Requests from before are refused unless their results are remembered, so that
+// nothing is done twice (I3).
 func (c *change) correctTime(command *pb.CorrectTime) (Result, error) {
 	now, ahead := command.GetTimeMs(), c.now()-command.GetTimeMs()
 	if ahead <= ClockTolerance {
@@ -67,7 +68,7 @@ func (c *change) correctTime(command *pb.CorrectTime) (Result, error) {
 	return Result{Value: uint64(now)}, nil
 }
 
-// notAfter replaces the records that have a later time than now.
+// notAfter clamps the timestamps of a table's records to now.
 func notAfter[T any](in *table[T], now int64, stamps func(*T) []*int64) {
 	for record := range in.all("") {
 		updated, late := *record, false
@@ -88,7 +89,7 @@ func (p *Pause) notAfter(now int64) *Pause {
 	return &updated
 }
 
-// environmentNotAfter stores an environment without times after now. A step that is under way gets its full time again.
+// environmentNotAfter stores an environment with its timestamps clamped to now. A running phase gets its full timeout again.
 func (c *change) environmentNotAfter(env Environment, now int64) {
 	env.Changed = c.entry.Index
 	env.LastPoll, env.NextPoll, env.TurnedAt = min(env.LastPoll, now), min(env.NextPoll, now), min(env.TurnedAt, now)

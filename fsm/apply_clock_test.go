@@ -10,7 +10,7 @@ import (
 
 const month = 30 * 24 * hour
 
-// inThirdFormat returns a lab in which the third format is in force.
+// inThirdFormat returns a lab in which format 3 is enabled.
 func inThirdFormat(t *testing.T, environments ...*pb.EnvironmentValue) *lab {
 	t.Helper()
 	l := newLab(t, environments...)
@@ -28,14 +28,14 @@ func TestClockIsSetBack(t *testing.T) {
 	early := l.now
 	l.ok(l.request("ann", "early", resume))
 	until := l.now + hour
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "r", UntilMs: until}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "r", UntilMs: until}))
 
 	l.advance(month)
 	second := l.commit("staging", "c2")
 	l.ok(l.begin("staging", second))
 	later := l.ok(l.request("ann", "later", resume))
 	l.advance(-month)
-	l.refused(l.ask("ann", resume), fsm.ClassInvalid, fsm.ReasonTooOld)
+	l.refused(l.submit("ann", resume), fsm.ClassInvalid, fsm.ReasonTooOld)
 
 	l.advance(minute)
 	l.ok(l.lead(&pb.CorrectTime{TimeMs: l.now}))
@@ -55,10 +55,10 @@ func TestClockIsSetBack(t *testing.T) {
 	if pause := l.env("production").Pause; pause == nil || pause.Until != until {
 		t.Errorf("the pause is %+v, it ends at %d", pause, until)
 	}
-	l.ok(l.ask("ann", &pb.ResumeCommand{Environment: "production", Reason: "r"}))
+	l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "production", Reason: "r"}))
 	l.refused(l.lead(&pb.ExpireApproval{Environment: "production", ExpectedSequence: l.env("production").Sequence, DeploymentId: first}),
 		fsm.ClassAborted, "not_expired")
-	l.ok(l.ask("ann", &pb.ApproveCommand{DeploymentId: first}))
+	l.ok(l.submit("ann", &pb.ApproveCommand{DeploymentId: first}))
 	if op := l.env("staging").Operation; op == nil || op.Deadline <= l.now || op.Deadline > l.now+hour || op.Begun > l.now {
 		t.Errorf("the step that was under way is %+v, now is %d", op, l.now)
 	}
@@ -66,11 +66,11 @@ func TestClockIsSetBack(t *testing.T) {
 		t.Errorf("a deployment from the future: %+v", d)
 	}
 	l.advance(24*hour + minute)
-	l.ok(l.ask("ann", resume))
-	l.ok(l.ask("ann", resume))
-	l.ok(l.ask("ann", resume))
+	l.ok(l.submit("ann", resume))
+	l.ok(l.submit("ann", resume))
+	l.ok(l.submit("ann", resume))
 	l.advance(1)
-	l.ok(l.ask("ann", resume)) // what was forgotten by now does not refuse what is new
+	l.ok(l.submit("ann", resume)) // what was forgotten by now does not refuse what is new
 }
 
 // A gate opens after its full time, and not when the wrong clock would have opened it, whether staging began to serve
@@ -142,8 +142,8 @@ func TestCorrectionReachesPausesAndOperations(t *testing.T) {
 	l.advance(1000 * hour)
 	l.bring("production", l.commit("production", "c1"))
 	l.env("production").Operation.Approvals = []fsm.Approval{{At: l.now}}
-	l.ok(l.ask("ada", &pb.PauseCommand{Environment: "production", Reason: "r"}))
-	l.ok(l.ask("ada", &pb.PauseCommand{All: true, Reason: "r"}))
+	l.ok(l.submit("ada", &pb.PauseCommand{Environment: "production", Reason: "r"}))
+	l.ok(l.submit("ada", &pb.PauseCommand{All: true, Reason: "r"}))
 	left := l.env("production").Operation.Deadline - l.now
 	l.now = right
 	l.ok(l.lead(&pb.CorrectTime{TimeMs: right}))

@@ -16,24 +16,24 @@ const (
 	MaxSettingsBytes = 1 << 20
 )
 
-// command is what the state machine knows of a command.
+// command describes one kind of command to the state machine.
 type command struct {
 	// run executes it.
 	run func(*change) (Result, error)
-	// decision means that the leader half decided on it. It is refused if it arrives in a later term (I10).
+	// decision means that the leader's control loop proposed it. It is refused if it arrives in a later term (I10).
 	decision bool
-	// request means that a caller asked for it. It is refused if the caller's token is no longer valid.
+	// request means that an API caller submitted it. It is refused if the caller's token is no longer valid.
 	request bool
-	// format is the one that brought the command. Builds that do not know the format halt at such a command, so the others
-	// halt as well until the format is in force.
+	// format is the format that introduced the command. Builds that do not know the format halt at such a command, so the
+	// others halt as well until the format is enabled.
 	format uint32
 	// size is the largest size of its log entry, in bytes.
 	size int
-	// awaited means that somebody waits for it at the other nodes.
+	// awaited means that callers wait for it on the other nodes.
 	awaited bool
 }
 
-// decided describes a decision of the leader half.
+// decided describes a decision of the leader's control loop.
 func decided[M any](m M, run func(*change, M) (Result, error)) command {
 	return command{
 		run: func(c *change) (Result, error) { return run(c, m) }, decision: true,
@@ -41,8 +41,8 @@ func decided[M any](m M, run func(*change, M) (Result, error)) command {
 	}
 }
 
-// asked describes a command that a caller asks for.
-func asked[M any](m M, run func(*change, M) (Result, error)) command {
+// requested describes a command that an API caller submits.
+func requested[M any](m M, run func(*change, M) (Result, error)) command {
 	c := decided(m, run)
 	c.decision, c.request = false, true
 	return c
@@ -64,7 +64,7 @@ func (c command) awaitedByNodes() command {
 	return c
 }
 
-// commandOf describes a command. Each command is declared here once. Who may ask for it says demandOf in api/admin.
+// commandOf describes a command. Each command is declared here once. For its role, see requirementOf in api/admin.
 func commandOf(payload *pb.Payload) command {
 	switch m := payload.GetCommand().(type) {
 	case *pb.Payload_InitCluster:
@@ -149,76 +149,76 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.EndSession, (*change).endSession).since(format.Sessions)
 
 	case *pb.Payload_SetSettings:
-		c := asked(m.SetSettings, (*change).setSettings).withSettings()
-		c.decision = len(m.SetSettings.GetSupporters()) > 0 // the leader half follows the files of these nodes
+		c := requested(m.SetSettings, (*change).setSettings).withSettings()
+		c.decision = len(m.SetSettings.GetSupporters()) > 0 // the leader follows the settings files of these nodes
 		return c
 	case *pb.Payload_RemoveEnvironment:
-		return asked(m.RemoveEnvironment, (*change).removeEnvironment).since(format.EnvironmentRemoval).awaitedByNodes()
+		return requested(m.RemoveEnvironment, (*change).removeEnvironment).since(format.EnvironmentRemoval).awaitedByNodes()
 	case *pb.Payload_RequestPoll:
-		return asked(m.RequestPoll, (*change).requestPoll)
+		return requested(m.RequestPoll, (*change).requestPoll)
 	case *pb.Payload_Approve:
-		return asked(m.Approve, (*change).approve)
+		return requested(m.Approve, (*change).approve)
 	case *pb.Payload_Reject:
-		return asked(m.Reject, (*change).reject)
+		return requested(m.Reject, (*change).reject)
 	case *pb.Payload_Cancel:
-		return asked(m.Cancel, (*change).cancel)
+		return requested(m.Cancel, (*change).cancel)
 	case *pb.Payload_Retry:
-		return asked(m.Retry, (*change).retry)
+		return requested(m.Retry, (*change).retry)
 	case *pb.Payload_Rollback:
-		return asked(m.Rollback, (*change).rollback)
+		return requested(m.Rollback, (*change).rollback)
 	case *pb.Payload_Pause:
-		return asked(m.Pause, (*change).pause)
+		return requested(m.Pause, (*change).pause)
 	case *pb.Payload_Resume:
-		return asked(m.Resume, (*change).resume)
+		return requested(m.Resume, (*change).resume)
 	case *pb.Payload_StoreBackup:
-		return asked(m.StoreBackup, (*change).storeBackup)
+		return requested(m.StoreBackup, (*change).storeBackup)
 	case *pb.Payload_RestoreBackup:
-		return asked(m.RestoreBackup, (*change).restoreBackup)
+		return requested(m.RestoreBackup, (*change).restoreBackup)
 	case *pb.Payload_ImportHistory:
-		return asked(m.ImportHistory, (*change).importHistory)
+		return requested(m.ImportHistory, (*change).importHistory)
 	case *pb.Payload_RecordDenials:
-		return asked(m.RecordDenials, (*change).recordDenials)
+		return requested(m.RecordDenials, (*change).recordDenials)
 	case *pb.Payload_CreateToken:
-		return asked(m.CreateToken, (*change).createToken)
+		return requested(m.CreateToken, (*change).createToken)
 	case *pb.Payload_RevokeToken:
-		return asked(m.RevokeToken, (*change).revokeToken)
+		return requested(m.RevokeToken, (*change).revokeToken)
 	case *pb.Payload_RecordAction:
-		return asked(m.RecordAction, (*change).recordAction)
+		return requested(m.RecordAction, (*change).recordAction)
 	case *pb.Payload_ChangeDelivery:
-		return asked(m.ChangeDelivery, (*change).changeDelivery).since(format.Notifications)
+		return requested(m.ChangeDelivery, (*change).changeDelivery).since(format.Notifications)
 	case *pb.Payload_RemoveData:
-		return asked(m.RemoveData, (*change).removeData).since(format.DataFiles)
+		return requested(m.RemoveData, (*change).removeData).since(format.DataFiles)
 	case *pb.Payload_ReserveData:
-		c := asked(m.ReserveData, (*change).reserveData).since(format.DataOutsideLog).awaitedByNodes()
+		c := requested(m.ReserveData, (*change).reserveData).since(format.DataOutsideLog).awaitedByNodes()
 		c.decision = m.ReserveData.GetEnvironment() != "" // else somebody restores a backup
 		return c
 	case *pb.Payload_RecordData:
-		return asked(m.RecordData, (*change).recordData).since(format.DataOutsideLog)
+		return requested(m.RecordData, (*change).recordData).since(format.DataOutsideLog)
 	case *pb.Payload_RecordCaptureImports:
-		return asked(m.RecordCaptureImports, (*change).recordCaptureImports).since(format.Captures)
+		return requested(m.RecordCaptureImports, (*change).recordCaptureImports).since(format.Captures)
 	case *pb.Payload_RequestCapture:
-		return asked(m.RequestCapture, (*change).requestCapture).since(format.Captures)
+		return requested(m.RequestCapture, (*change).requestCapture).since(format.Captures)
 	case *pb.Payload_ApproveCapture:
-		return asked(m.ApproveCapture, (*change).approveCapture).since(format.Captures)
+		return requested(m.ApproveCapture, (*change).approveCapture).since(format.Captures)
 	case *pb.Payload_RejectCapture:
-		return asked(m.RejectCapture, (*change).rejectCapture).since(format.Captures)
+		return requested(m.RejectCapture, (*change).rejectCapture).since(format.Captures)
 	case *pb.Payload_RollbackCapture:
-		return asked(m.RollbackCapture, (*change).rollbackCapture).since(format.Captures).awaitedByNodes()
+		return requested(m.RollbackCapture, (*change).rollbackCapture).since(format.Captures).awaitedByNodes()
 	case *pb.Payload_EraseCaptures:
-		return asked(m.EraseCaptures, (*change).eraseCaptures).since(format.Erasures)
+		return requested(m.EraseCaptures, (*change).eraseCaptures).since(format.Erasures)
 	case *pb.Payload_RecordProgress:
-		return asked(m.RecordProgress, (*change).recordProgress).since(format.StagingProgress)
+		return requested(m.RecordProgress, (*change).recordProgress).since(format.StagingProgress)
 	default:
-		return command{}.since(math.MaxUint32) // no format has brought it
+		return command{}.since(math.MaxUint32) // no format defines it
 	}
 }
 
 // MaxBytes returns the largest size of a command's log entry.
 func MaxBytes(payload *pb.Payload) int { return max(commandOf(payload).size, MaxCommandBytes) }
 
-// Awaited reports whether somebody waits at the other nodes for a decision. Nodes answer questions about staging and
-// verification only after they know the decision, and people may wait at any node for the end of a deployment.
+// Awaited reports whether callers wait for a decision on the other nodes. Nodes respond to staging and verification
+// requests only after they have applied the decision, and users may wait on any node for a deployment to finish.
 func Awaited(payload *pb.Payload) bool { return commandOf(payload).awaited }
 
-// Decision reports whether only the leader half may decide on a command.
+// Decision reports whether only the leader's control loop may propose a command.
 func Decision(payload *pb.Payload) bool { return commandOf(payload).decision }

@@ -51,9 +51,9 @@ func (r Result) Err() error {
 // ErrEnvelope means that a command cannot be encoded.
 var ErrEnvelope = errors.New("the command cannot be encoded")
 
-// Header describes a command: who asks for it, when, and under which request id.
+// Header describes a command: who submits it, when, and under which request id.
 type Header struct {
-	// Format is the one in force where the command is made; 0 is format.Initial.
+	// Format is the format enabled on the node that creates the command; 0 is format.Initial.
 	Format     uint32
 	RequestID  string
 	IssuedAt   int64
@@ -65,7 +65,7 @@ type Header struct {
 	Recovery string
 }
 
-// Encode makes the log entry of a command.
+// Encode returns the log entry of a command.
 func Encode(h Header, payload *pb.Payload) ([]byte, error) {
 	body, err := proto.MarshalOptions{Deterministic: true}.Marshal(payload)
 	if err != nil {
@@ -103,7 +103,7 @@ func Restamp(data []byte, proposedAt int64) []byte {
 // proposedAtField is Envelope.proposed_at_ms.
 const proposedAtField = 7
 
-// decode opens an entry. After an error the node must halt, because it must not skip the entry.
+// decode decodes and checks an entry. After an error the node must halt, because it must not skip the entry.
 func decode(e Entry) (*pb.Envelope, *pb.Payload, error) {
 	fatal := func(format string, args ...any) (*pb.Envelope, *pb.Payload, error) {
 		return nil, nil, &FatalError{Index: e.Index, Reason: fmt.Sprintf(format, args...)}
@@ -129,7 +129,7 @@ func decode(e Entry) (*pb.Envelope, *pb.Payload, error) {
 	return envelope, payload, nil
 }
 
-// Peek opens an encoded command without executing it.
+// Peek decodes an encoded command without executing it.
 func Peek(data []byte) (*pb.Caller, *pb.Payload, error) {
 	envelope, payload, err := decode(Entry{Data: data})
 	if err != nil {

@@ -21,8 +21,7 @@ const (
 	ClassExists       Class = "already_exists"
 )
 
-// Refusal is the answer to a command that the state machine did not execute. It
-// only remembers the request.
+// Refusal is the result of a command that the state machine did not execute. The state records only the request.
 type Refusal struct {
 	Class Class
 	// Reason is a stable code, such as wrong_state.

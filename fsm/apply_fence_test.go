@@ -36,7 +36,7 @@ var callers = map[protoreflect.Name]bool{
 }
 
 func TestI10StaleTerm(t *testing.T) {
-	l := knowingAll(t)
+	l := withAllCommands(t)
 	l.newTerm()
 	for _, command := range everyCommand() {
 		name := command.ProtoReflect().Descriptor().Name()
@@ -161,7 +161,7 @@ func payloadOf(t testing.TB, command proto.Message) []byte {
 	return data
 }
 
-// sealed makes an entry of a payload, if it is one that this build knows.
+// sealed builds an entry from a payload, if it is one that this build knows.
 func sealed(payload []byte, leader bool) ([]byte, bool) {
 	p := &pb.Payload{}
 	if proto.Unmarshal(payload, p) != nil || p.GetCommand() == nil {

@@ -76,8 +76,8 @@ func TestMostThatACommandMayBring(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLab(t)
-			l.refused(l.ask("ann", test.make(test.limit+1)), test.class, test.reason)
-			l.ok(l.ask("ann", test.make(test.limit)))
+			l.refused(l.submit("ann", test.make(test.limit+1)), test.class, test.reason)
+			l.ok(l.submit("ann", test.make(test.limit)))
 		})
 	}
 }
@@ -99,7 +99,7 @@ func TestMostOfAnUpload(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLab(t)
-			l.ok(l.ask("admin", &pb.SetSettings{Settings: small}))
+			l.ok(l.submit("admin", &pb.SetSettings{Settings: small}))
 			chunk := func(n int) *pb.UploadChunk {
 				m := &pb.UploadChunk{UploadId: "u", Digest: digestOf("x"), Total: 2, RawSize: 1, Data: []byte("x")}
 				test.alter(m, n)
@@ -115,7 +115,7 @@ func TestMostOfAnUpload(t *testing.T) {
 func TestBlankReasons(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)), environment("staging", plainPolicy()))
 	awaiting, failed := l.commit("production", "c1"), l.commit("staging", "c2")
-	l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: failed, Reason: " not now\n"}))
+	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: failed, Reason: " not now\n"}))
 	if d := l.is(failed, fsm.Failed); d.Error != "cancelled by ann: not now" {
 		t.Errorf("%q", d.Error)
 	}
@@ -128,7 +128,7 @@ func TestBlankReasons(t *testing.T) {
 		&pb.RetryCommand{DeploymentId: failed, Override: true, Reason: blank}, &pb.RollbackCommand{Environment: "staging", Reason: blank},
 		&pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: blank},
 	} {
-		l.refused(l.ask("ann", command), fsm.ClassInvalid, "no_reason")
+		l.refused(l.submit("ann", command), fsm.ClassInvalid, "no_reason")
 	}
 }
 
@@ -143,7 +143,7 @@ func TestLongestRequestID(t *testing.T) {
 // A token is valid until the millisecond in which it expires.
 func TestLastMomentOfAToken(t *testing.T) {
 	l := newLab(t)
-	id := l.ok(l.ask("ann", approverToken("secret", l.now+hour))).Message
+	id := l.ok(l.submit("ann", approverToken("secret", l.now+hour))).Message
 	pause := &pb.PauseCommand{Environment: "production", Reason: "r"}
 	l.advance(hour - 1)
 	l.ok(l.bearer(id, pause))
@@ -167,7 +167,7 @@ func TestExpiredTokensAreListedForAWeek(t *testing.T) {
 	}
 }
 
-// Each wait ends when the policy in force says, and not a millisecond earlier, whatever the leader proposes.
+// Each wait times out when the policy in effect says, and not a millisecond earlier, whatever the leader proposes.
 func TestWaitsEndAsThePolicySays(t *testing.T) {
 	policy := approvers(1)
 	policy.ApprovalTimeoutMs, policy.StagingTimeoutMs, policy.HealthCheckTimeoutMs = 7*second, 11*second, 13*second
@@ -201,7 +201,7 @@ func TestWaitsEndAsThePolicySays(t *testing.T) {
 			test.bring(l, id)
 			before := l.deployment(id).State
 			l.advance(test.wait - 1)
-			l.ok(l.ask("ann", &pb.ResumeCommand{All: true})) // any command moves the replicated clock
+			l.ok(l.submit("ann", &pb.ResumeCommand{All: true})) // any command moves the replicated clock
 			test.end(l, id)
 			l.is(id, before)
 			l.advance(1)
@@ -236,7 +236,7 @@ func TestHalfIsNoMajority(t *testing.T) {
 	l.ok(l.beginWith("production", id, "a", "b", "c", "d"))
 }
 
-// A record keeps its newest 64 steps, however often it is tried again.
+// A record retains its newest 64 steps, however often it is tried again.
 func TestLongestHistoryOfADeployment(t *testing.T) {
 	l := newLab(t)
 	id := l.commit("production", "c1")
@@ -244,8 +244,8 @@ func TestLongestHistoryOfADeployment(t *testing.T) {
 		if got := len(l.deployment(id).History); got != min(steps, 64) {
 			t.Fatalf("after %d steps %d are kept", steps, got)
 		}
-		l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: id, Reason: fmt.Sprint(steps)}))
-		l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: id}))
+		l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: id, Reason: fmt.Sprint(steps)}))
+		l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: id}))
 	}
 	history := l.deployment(id).History
 	if last := history[len(history)-2]; last.To != fsm.Failed || (!strings.HasSuffix(last.Message, ": 69") && !strings.HasSuffix(last.Message, ": 68")) {
@@ -254,21 +254,21 @@ func TestLongestHistoryOfADeployment(t *testing.T) {
 }
 
 func TestBadParameters(t *testing.T) {
-	l := knowingAll(t)
+	l := withAllCommands(t)
 	token := func(alter func(*pb.CreateTokenCommand)) *pb.CreateTokenCommand {
 		m := approverToken("secret", l.now+hour)
 		alter(m)
 		return m
 	}
 	sum := strings.Repeat("0", 64)
-	l.refused(l.ask("ann", token(func(m *pb.CreateTokenCommand) { m.Description = "a\nb" })), fsm.ClassInvalid, "bad_description")
-	l.refused(l.ask("ann", token(func(m *pb.CreateTokenCommand) { m.Grants[0].Role = 0 })), fsm.ClassInvalid, "bad_role")
+	l.refused(l.submit("ann", token(func(m *pb.CreateTokenCommand) { m.Description = "a\nb" })), fsm.ClassInvalid, "bad_description")
+	l.refused(l.submit("ann", token(func(m *pb.CreateTokenCommand) { m.Grants[0].Role = 0 })), fsm.ClassInvalid, "bad_role")
 	l.refused(l.lead(&pb.EndSessionCommand{Id: strings.Repeat("x", 65), UntilMs: l.now + hour}), fsm.ClassInvalid, "bad_session")
 	l.refused(l.lead(&pb.EndSessionCommand{Id: "key 1", UntilMs: l.now + hour}), fsm.ClassInvalid, "bad_session") // it would pass for a key
-	l.refused(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: sum, Data: []byte("x")}), fsm.ClassExhausted, "backup_too_large")
-	l.refused(l.ask("ann", &pb.StoreBackup{Digest: sum, Total: 1, Data: []byte("x")}), fsm.ClassInvalid, "bad_chunk")
-	l.refused(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: sum, Total: 1}), fsm.ClassInvalid, "bad_chunk")
-	l.refused(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: "x", Total: 1, Data: []byte("x")}), fsm.ClassInvalid, "bad_chunk")
+	l.refused(l.submit("ann", &pb.StoreBackup{UploadId: "u", Digest: sum, Data: []byte("x")}), fsm.ClassExhausted, "backup_too_large")
+	l.refused(l.submit("ann", &pb.StoreBackup{Digest: sum, Total: 1, Data: []byte("x")}), fsm.ClassInvalid, "bad_chunk")
+	l.refused(l.submit("ann", &pb.StoreBackup{UploadId: "u", Digest: sum, Total: 1}), fsm.ClassInvalid, "bad_chunk")
+	l.refused(l.submit("ann", &pb.StoreBackup{UploadId: "u", Digest: "x", Total: 1, Data: []byte("x")}), fsm.ClassInvalid, "bad_chunk")
 
 	l.refused(l.lead(&pb.RegisterNode{Incarnation: "d1"}), fsm.ClassInvalid, "bad_node")
 

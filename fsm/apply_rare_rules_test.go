@@ -14,8 +14,8 @@ func TestDeploymentsOfARetiredEnvironmentTakeNoCommands(t *testing.T) {
 	id := l.commit("staging", "c1")
 	l.ok(l.begin("staging", id))
 	l.ok(l.stage("staging", "a: no"))
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
-	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassNotFound, "unknown_environment")
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
+	l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassNotFound, "unknown_environment")
 }
 
 func TestDataFileCannotBeRemovedWhileItIsStaged(t *testing.T) {
@@ -23,9 +23,9 @@ func TestDataFileCannotBeRemovedWhileItIsStaged(t *testing.T) {
 	id := l.createFiles("production", "roads")
 	l.ok(l.begin("production", id))
 	remove := &pb.RemoveData{Sha256: l.dataFile("roads").SHA256, Reason: "personal data"}
-	l.refused(l.ask("admin", remove), fsm.ClassPrecondition, "data_in_use")
+	l.refused(l.submit("admin", remove), fsm.ClassPrecondition, "data_in_use")
 	l.ok(l.stage("production", "a: no"))
-	l.ok(l.ask("admin", remove))
+	l.ok(l.submit("admin", remove))
 }
 
 // A retry would have nothing to stage.
@@ -34,8 +34,8 @@ func TestRetryNeedsContentThatIsStillRetained(t *testing.T) {
 	id := l.createFiles("production", "roads")
 	l.ok(l.begin("production", id))
 	l.ok(l.stage("production", "a: no"))
-	l.ok(l.ask("admin", &pb.RemoveData{Sha256: l.dataFile("roads").SHA256, Reason: "personal data"}))
-	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "no_content")
+	l.ok(l.submit("admin", &pb.RemoveData{Sha256: l.dataFile("roads").SHA256, Reason: "personal data"}))
+	l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "no_content")
 }
 
 func TestVerificationDoesNotBringBackARemovedNode(t *testing.T) {
@@ -43,7 +43,7 @@ func TestVerificationDoesNotBringBackARemovedNode(t *testing.T) {
 	id := l.commit("production", "c1")
 	l.bring("production", id)
 	finish := &pb.FinishDeployment{
-		Environment: "production", Operation: l.operation("production"), Answers: l.answers(threeVoters()),
+		Environment: "production", Operation: l.operation("production"), Answers: l.responses(threeVoters()),
 	}
 	l.ok(l.lead(&pb.ForgetNode{NodeId: "c"}))
 	finish.ExpectedSequence = l.env("production").Sequence
@@ -61,7 +61,7 @@ func TestGateForgetsItsEvidenceWhenItNamesAnotherEnvironment(t *testing.T) {
 	if d := g.deployment(id); d.Crossing == nil || d.Evidence == nil {
 		t.Fatalf("staging has not tried it: %+v", d)
 	}
-	g.ok(g.ask("admin", &pb.SetSettings{Settings: settings(gatedBy("lab"), environment("staging", plainPolicy()), environment("lab", plainPolicy()))}))
+	g.ok(g.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("lab"), environment("staging", plainPolicy()), environment("lab", plainPolicy()))}))
 	if d := g.deployment(id); d.Crossing != nil || d.Evidence != nil {
 		t.Errorf("it keeps %+v and %+v", d.Crossing, d.Evidence)
 	}
@@ -93,7 +93,7 @@ func TestI16RetryWithAnOverrideIsAudited(t *testing.T) {
 		id := l.commit("production", "c1")
 		l.ok(l.begin("production", id))
 		l.ok(l.stage("production", "a: no"))
-		l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: id, Override: override, Reason: "outage"}))
+		l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: id, Override: override, Reason: "outage"}))
 		explained := slices.ContainsFunc(l.deployment(id).History, func(line fsm.Transition) bool { return line.Message == "retried by ann: outage" })
 		if !explained || l.audited("deployment.override", "outage") != override {
 			t.Errorf("override %t: the reason is in the history: %t; or the audit is wrong", override, explained)

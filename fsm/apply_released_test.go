@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// recorded is an entry, and what a build made of it. The entries of a file form a tree: Parent is the line whose state
+// recorded is an entry, and its outcome in a build. The entries of a file form a tree: Parent is the line whose state
 // the entry was applied to, or 0 for the empty state.
 type recorded struct {
 	fsm.Entry
@@ -21,7 +21,7 @@ type recorded struct {
 
 type outcome struct {
 	Hash, Refusal string
-	// Result is not in the file of the third release.
+	// Result is not in the file of 0.3.0.
 	Result string `json:",omitempty"`
 }
 
@@ -63,9 +63,9 @@ func describeResult(r fsm.Result) string {
 	return fmt.Sprintln(r.Index, r.Replayed, r.Environment, r.DeploymentID, r.Sequence, r.Value, r.Message)
 }
 
-// Up to format 3, every command has the result that the third release gave it, or nodes of the two builds would part
+// Up to format 3, every command has the result that 0.3.0 gave it, or nodes of the two builds would diverge
 // (I11). The file has the entries that this package's tests applied in that release.
-func TestI11ResultsOfTheThirdRelease(t *testing.T) {
+func TestI11ResultsUpToFormat3(t *testing.T) {
 	t.Parallel()
 	replayRecorded(t, "testdata/log/v3.jsonl.bz2", func(line int, want recorded, got outcome) {
 		got.Result = ""

@@ -18,13 +18,13 @@ func eventful(t testing.TB) *lab {
 	l.ok(l.finish("staging", "b: 503"))
 	l.run("staging", "")
 	l.commit("production", "c3")
-	l.ok(l.ask("ann", &pb.PauseCommand{All: true, Reason: "incident"}))
-	l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "there is nothing"})
+	l.ok(l.submit("ann", &pb.PauseCommand{All: true, Reason: "incident"}))
+	l.submit("ann", &pb.RollbackCommand{Environment: "production", Reason: "there is nothing"})
 	l.send(chunks("u1", "seed")[:2]...)
 	l.polled("garbage_answer")
 	l.ok(l.lead(&pb.RecordFault{Branch: "main", Code: "garbage_answer"}))
 	l.poll("staging", "c4", "c4")
-	l.ok(l.ask("ann", importOf(oldRecord("production-20231114-010000", fsm.Completed))))
+	l.ok(l.submit("ann", importOf(oldRecord("production-20231114-010000", fsm.Completed))))
 	return l
 }
 
@@ -109,7 +109,7 @@ func FuzzCommand(f *testing.F) {
 	for _, command := range everyCommand() {
 		f.Add(payloadOf(f, command), true)
 	}
-	l := knowingAll(f)
+	l := withAllCommands(f)
 	env := l.env("production")
 	f.Add(payloadOf(f, &pb.BeginStaging{Environment: "production", ExpectedSequence: env.Sequence, DeploymentId: env.CurrentID}), false)
 	f.Fuzz(func(t *testing.T, payload []byte, leader bool) {

@@ -10,15 +10,14 @@ import (
 // A request is remembered until the first of these limits is reached. An older
 // request is refused, because it may have been executed and forgotten.
 const (
-	requestMemory   = 100_000
+	maxRequests     = 100_000
 	requestLifetime = 24 * 60 * 60 * 1000
 	// requestFuture bounds how far ahead of the cluster a caller's clock may be.
 	requestFuture = 60 * 60 * 1000
 	maxRequestID  = 128
 )
 
-// remembered answers a known request with its first result. It refuses a
-// request that may have been forgotten (I3).
+// remembered returns the first result of a known request. It refuses a request that may have been forgotten (I3).
 func (c *change) remembered() (Result, bool) {
 	id := c.envelope.GetRequestId()
 	if id == "" {
@@ -65,7 +64,7 @@ func (c *change) remember(r Result) {
 		ID: id, Ordinal: c.ordinal(), IssuedAt: c.envelope.GetIssuedAtMs(), At: c.now(),
 		Payload: [32]byte(c.envelope.GetChecksum()), Caller: c.actor(), Result: r,
 	}
-	c.forgetRequests(requestMemory - 1)
+	c.forgetRequests(maxRequests - 1)
 	c.requests.put(request)
 }
 

@@ -36,7 +36,7 @@ func TestI3RefusalIsRememberedToo(t *testing.T) {
 	}
 }
 
-func TestI3WhatMayBeForgottenIsRefused(t *testing.T) {
+func TestI3PossiblyForgottenRequestIsRefused(t *testing.T) {
 	l := newLab(t)
 	issued := func(at int64, id string) fsm.Result {
 		return l.apply(fsm.Header{RequestID: id, IssuedAt: at, ProposedAt: l.now, Caller: &pb.Caller{Identity: "ann"}},
@@ -58,7 +58,7 @@ func TestI3WhatMayBeForgottenIsRefused(t *testing.T) {
 	l.refused(issued(at, "r6"), fsm.ClassInvalid, "request_too_old") // forgotten, and never executed twice
 }
 
-// A request is remembered for a whole day: in its last moment a repetition still gets the first answer.
+// A request is remembered for a whole day: in its last moment a repetition still gets the first result.
 func TestI3LastMomentOfARequest(t *testing.T) {
 	l := newLab(t)
 	resume := &pb.ResumeCommand{Environment: "production"}
@@ -102,7 +102,7 @@ func TestI3ForgottenInAnotherOrderThanIssued(t *testing.T) {
 
 // Two refusals are not final. A request that is too old may have been executed, and one from the future can still be
 // executed when it is repeated later. Callers must therefore not be told that it is not executed.
-func TestI3RefusalsThatAnswerNothing(t *testing.T) {
+func TestI3RefusalsThatAreNotFinal(t *testing.T) {
 	l := newLab(t)
 	at := l.now + hour + 1
 	early := func() fsm.Result {
@@ -127,10 +127,10 @@ func TestI3RefusalsThatAnswerNothing(t *testing.T) {
 func TestClockNeverGoesBack(t *testing.T) {
 	l := newLab(t)
 	l.advance(hour)
-	l.ok(l.ask("ann", &pb.ResumeCommand{Environment: "production"}))
+	l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "production"}))
 	now := l.state.Now()
 	l.advance(-hour)
-	l.ok(l.ask("ann", &pb.ResumeCommand{Environment: "production"}))
+	l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "production"}))
 	if l.state.Now() != now {
 		t.Fatalf("the clock went from %d to %d", now, l.state.Now())
 	}

@@ -15,7 +15,7 @@ type Store struct {
 	changed chan struct{}
 }
 
-// NewStore begins with a state, such as New().
+// NewStore returns a Store that holds a state, such as New().
 func NewStore(s *State) *Store {
 	store := &Store{changed: make(chan struct{})}
 	store.state.Store(s)
@@ -36,8 +36,7 @@ func (s *Store) Apply(e Entry) (Result, error) {
 	return result, nil
 }
 
-// Replace publishes a state that was read from a snapshot, or made from several
-// entries at once.
+// Replace publishes a state that was read from a snapshot, or built from several entries at once.
 func (s *Store) Replace(state *State) { s.publish(state) }
 
 func (s *Store) publish(state *State) {

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
-func TestEveryChangeWakesThoseWhoWait(t *testing.T) {
+func TestEveryChangeWakesWaiters(t *testing.T) {
 	store := fsm.NewStore(fsm.New())
 	for _, e := range newLab(t).history {
 		changed := store.Changed()

@@ -14,20 +14,20 @@ type change struct {
 
 	tables
 
-	// unchained are audit records that wait for the end of the change.
+	// unchained are audit records that are added to the chain when the change commits.
 	unchained []*AuditRecord
-	// told is the audit record that the newest event belongs to.
-	told uint64
+	// lastEventAudit is the audit record that the newest event belongs to.
+	lastEventAudit uint64
 	// earlierBegins is when the approved deployment that waits will begin, as the leader knows it; 0 if it does not.
 	earlierBegins int64
 	// corrections are those that the command reports.
 	corrections []*pb.CorrectionValue
-	// unreviewed are the environments whose gates have to be looked at; see reviewGates.
+	// unreviewed are the environments whose gates need a review; see reviewGates.
 	unreviewed map[string]bool
 }
 
 func newChange(s *State, e Entry, envelope *pb.Envelope) *change {
-	return &change{entry: e, envelope: envelope, base: s, meta: s.meta, tables: *tablesOf(s), told: s.meta.AuditSequence}
+	return &change{entry: e, envelope: envelope, base: s, meta: s.meta, tables: *tablesOf(s), lastEventAudit: s.meta.AuditSequence}
 }
 
 func (c *change) commit() *State {
@@ -44,7 +44,7 @@ func (c *change) ordinal() uint64 {
 	return c.meta.Ordinal
 }
 
-// actor returns the identity that the audit names for the change. The leader half acts as GitWatcher.
+// actor returns the identity that the audit names for the change. The leader's control loop acts as GitWatcher.
 func (c *change) actor() string {
 	if id := c.envelope.GetCaller().GetIdentity(); id != "" {
 		return id
@@ -52,7 +52,7 @@ func (c *change) actor() string {
 	return Watcher
 }
 
-// Watcher is the identity of the leader half, as the state files spell it.
+// Watcher is the identity of the leader's control loop, as the state files spell it.
 const Watcher = "GitWatcher"
 
 // environment returns a copy to be altered and put back, or a refusal.

@@ -19,13 +19,13 @@ func approvedBy(approvals []Approval, identity string) bool {
 	return slices.ContainsFunc(approvals, func(a Approval) bool { return strings.EqualFold(a.Approver, identity) })
 }
 
-// withApproval returns some approvals and that of the caller. It copies them, because earlier states share the list.
+// withApproval returns the approvals with the caller's appended. It copies them, because earlier states share the list.
 func (c *change) withApproval(approvals []Approval, comment string) []Approval {
 	return append(slices.Clip(approvals), Approval{Approver: c.actor(), At: c.now(), Comment: comment})
 }
 
-// identified refuses a caller without an identity.
-func (c *change) identified() error {
+// checkIdentity refuses a caller without an identity.
+func (c *change) checkIdentity() error {
 	if c.actor() == Watcher {
 		return refuse(ClassDenied, "no_identity", "an approval needs an identity")
 	}

@@ -10,7 +10,7 @@ import (
 
 func (l *lab) approve(who, id string) fsm.Result {
 	l.t.Helper()
-	return l.ask(who, &pb.ApproveCommand{DeploymentId: id})
+	return l.submit(who, &pb.ApproveCommand{DeploymentId: id})
 }
 
 func TestI5NothingBeginsWithoutItsApprovals(t *testing.T) {
@@ -52,7 +52,7 @@ func TestI5WhoMayApprove(t *testing.T) {
 		`CORP\gus`: "contributor", "": "no_identity", fsm.Watcher: "no_identity", "bea": "",
 	} {
 		l := newLab(t)
-		l.ok(l.ask("admin", &pb.SetSettings{Settings: with}))
+		l.ok(l.submit("admin", &pb.SetSettings{Settings: with}))
 		id := record(l)
 		if r := l.approve(who, id); reason != "" {
 			l.refused(r, fsm.ClassDenied, reason)
@@ -89,7 +89,7 @@ func TestManyApprovers(t *testing.T) {
 		l.advance(minute)
 	}
 	subject := l.ok(l.rollback("production", "")).DeploymentID
-	l.refused(l.ask("root", &pb.ApproveCommand{DeploymentId: subject, Override: true, Reason: " \t"}), fsm.ClassInvalid, "no_reason")
+	l.refused(l.submit("root", &pb.ApproveCommand{DeploymentId: subject, Override: true, Reason: " \t"}), fsm.ClassInvalid, "no_reason")
 	everybody(subject)
 	l.run("production", "")
 }
@@ -104,7 +104,7 @@ func TestI5OwnWorkInAnyLetterCase(t *testing.T) {
 					l := newLab(t)
 					with := settings(environment("production", approvers(1)))
 					with.Identities = map[string]string{mapped: `corp\gus`}
-					l.ok(l.ask("admin", &pb.SetSettings{Settings: with}))
+					l.ok(l.submit("admin", &pb.SetSettings{Settings: with}))
 					id := l.commit("production", "c1", func(m *pb.CreateDeployment) { m.Contributors = []*pb.ContributorValue{as} })
 					l.refused(l.approve(caller, id), fsm.ClassDenied, "contributor")
 				}
@@ -124,7 +124,7 @@ func TestAuthorMayApproveWherePolicyAllows(t *testing.T) {
 	l.is(id, fsm.Pending)
 }
 
-func TestI5ApprovalIsBoundToWhatWasSeen(t *testing.T) {
+func TestI5ApprovalIsBoundToCommitDigestAndPolicy(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	id := l.commit("production", "c1")
 	d := l.deployment(id)
@@ -132,12 +132,12 @@ func TestI5ApprovalIsBoundToWhatWasSeen(t *testing.T) {
 		{ExpectedCommit: "c0"}, {ExpectedDigest: digestOf("c0")}, {ExpectedPolicyDigest: "00"},
 	} {
 		m.DeploymentId = id
-		l.refused(l.ask("bea", m), fsm.ClassPrecondition, "changed")
+		l.refused(l.submit("bea", m), fsm.ClassPrecondition, "changed")
 	}
-	l.ok(l.ask("bea", &pb.ApproveCommand{
+	l.ok(l.submit("bea", &pb.ApproveCommand{
 		DeploymentId: id, ExpectedCommit: d.Commit, ExpectedDigest: d.Digest, ExpectedPolicyDigest: d.Policy.Digest(),
 	}))
-	l.ok(l.ask("bea", &pb.ApproveCommand{ // hexadecimal digits are the same in either letter case
+	l.ok(l.submit("bea", &pb.ApproveCommand{ // hexadecimal digits are the same in either letter case
 		DeploymentId: id, ExpectedCommit: strings.ToUpper(d.Commit), ExpectedDigest: strings.ToUpper(d.Digest),
 		ExpectedPolicyDigest: strings.ToUpper(d.Policy.Digest()),
 	}))
@@ -147,21 +147,21 @@ func TestI5AnotherPolicyVoidsApprovals(t *testing.T) {
 	l := newLab(t, environment("production", approvers(2)))
 	id := l.commit("production", "c1")
 	l.ok(l.approve("bea", id))
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(1)))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(1)))}))
 	if d := l.is(id, fsm.AwaitingApproval); len(d.Approvals) != 0 || d.Required != 1 {
 		t.Fatalf("under the new policy: %d approvals of %d", len(d.Approvals), d.Required)
 	}
 	l.ok(l.approve("bea", id))
 	l.is(id, fsm.Pending)
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(3)))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(3)))}))
 	l.is(id, fsm.AwaitingApproval)
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
 	l.is(id, fsm.Pending)
 	l.run("production", id)
 }
 
 // A change of the policy file needs the approvals of the policy before it.
-func TestPolicyInContentComesIntoForceWithIt(t *testing.T) {
+func TestPolicyInABundleTakesEffectWithIt(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) { m.NextPolicy = plainPolicy() })
 	l.is(id, fsm.AwaitingApproval)
@@ -180,7 +180,7 @@ func TestPolicyInContentComesIntoForceWithIt(t *testing.T) {
 	l.is(l.commit("production", "c4"), fsm.Pending)
 }
 
-func TestWhatNeedsApproval(t *testing.T) {
+func TestReasonsForApproval(t *testing.T) {
 	policy := plainPolicy()
 	policy.MinimumRisk, policy.ApproveRewrite, policy.ApproveAfterRollback = pb.RiskValue_RISK_VALUE_HIGH, true, true
 	for _, test := range []struct {
@@ -227,11 +227,11 @@ func TestLiftingTheHoldOfARewrittenBranchApprovesIt(t *testing.T) {
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) {
 		m.Rewritten, m.Contributors = true, []*pb.ContributorValue{{Name: "ann"}}
 	})
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	l.is(id, fsm.AwaitingApproval) // contributors cannot approve their own work this way either
-	l.ok(l.ask("bea", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("bea", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	l.is(id, fsm.Pending)
-	l.ok(l.ask("cyd", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("cyd", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	for r := range l.state.Audit(0) {
 		if r.Action == "deployment.approve" && r.Actor != "bea" {
 			t.Errorf("%s approved what was approved", r.Actor)
@@ -245,27 +245,27 @@ func TestRejectAndApproveRace(t *testing.T) {
 		id := l.commit("production", "c1")
 		approve, reject := &pb.ApproveCommand{DeploymentId: id}, &pb.RejectCommand{DeploymentId: id, Reason: "not today"}
 		if rejectFirst {
-			l.ok(l.ask("bea", reject))
-			l.refused(l.ask("cyd", approve), fsm.ClassPrecondition, "wrong_state")
+			l.ok(l.submit("bea", reject))
+			l.refused(l.submit("cyd", approve), fsm.ClassPrecondition, "wrong_state")
 			if d := l.is(id, fsm.Failed); d.ReasonCode != "rejected" || l.state.Hold("production", d.Digest) == nil {
 				t.Fatalf("the record is %+v", d)
 			}
 			continue
 		}
-		l.ok(l.ask("cyd", approve))
-		l.refused(l.ask("bea", reject), fsm.ClassPrecondition, "wrong_state")
+		l.ok(l.submit("cyd", approve))
+		l.refused(l.submit("bea", reject), fsm.ClassPrecondition, "wrong_state")
 		l.is(id, fsm.Pending)
 	}
 }
 
-func TestApprovalOfWhatWasRejectedIsNoSuccess(t *testing.T) {
+func TestApprovalOfARejectedDeploymentIsRefused(t *testing.T) {
 	l := newLab(t, environment("production", approvers(2)))
 	id := l.commit("production", "c1")
 	l.ok(l.approve("bea", id))
-	l.ok(l.ask("cyd", &pb.RejectCommand{DeploymentId: id, Reason: "no"}))
+	l.ok(l.submit("cyd", &pb.RejectCommand{DeploymentId: id, Reason: "no"}))
 	l.refused(l.approve("bea", id), fsm.ClassPrecondition, "wrong_state")
-	l.refused(l.ask("cyd", &pb.RejectCommand{DeploymentId: id, Reason: " "}), fsm.ClassInvalid, "no_reason")
-	l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: id}))
+	l.refused(l.submit("cyd", &pb.RejectCommand{DeploymentId: id, Reason: " "}), fsm.ClassInvalid, "no_reason")
+	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: id}))
 	if d := l.is(id, fsm.AwaitingApproval); len(d.Approvals) != 0 {
 		t.Fatal("an approval outlived the rejection")
 	}
@@ -295,9 +295,9 @@ func TestApprovalExpires(t *testing.T) {
 func TestOverride(t *testing.T) {
 	l := newLab(t, environment("production", approvers(2)))
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) { m.InitiatedBy = "admin" })
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "freeze"}))
-	l.refused(l.ask("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: " "}), fsm.ClassInvalid, "no_reason")
-	l.ok(l.ask("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "fire"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "freeze"}))
+	l.refused(l.submit("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: " "}), fsm.ClassInvalid, "no_reason")
+	l.ok(l.submit("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "fire"}))
 	if !l.audited("deployment.override", "fire") {
 		t.Fatal("the override is not in the audit")
 	}
@@ -306,12 +306,12 @@ func TestOverride(t *testing.T) {
 	if l.deployment(id).Overridden {
 		t.Fatal("an override counts for one attempt")
 	}
-	l.refused(l.ask("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "again"}), fsm.ClassPrecondition, "wrong_state")
+	l.refused(l.submit("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "again"}), fsm.ClassPrecondition, "wrong_state")
 }
 
-// A deployment that awaits approval only because of an earlier rollback continues by itself once something new is
+// A deployment that awaits approval only because of an earlier rollback continues automatically once something new is
 // served.
-func TestApprovalIsNotAskedForAnyMore(t *testing.T) {
+func TestApprovalRequestIsWithdrawnWithItsReason(t *testing.T) {
 	policy := plainPolicy()
 	policy.ApproveAfterRollback = true
 	l := newLab(t, environment("production", policy))
@@ -357,7 +357,7 @@ func (l *lab) serveApproved(commits ...string) {
 	l.t.Helper()
 	for _, commit := range commits {
 		id := l.commit("production", commit)
-		l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: id}))
+		l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: id}))
 		l.run("production", id)
 		l.advance(minute)
 	}
@@ -370,21 +370,21 @@ func TestApprovalsAreForOneThing(t *testing.T) {
 	l := newLab(t, environment("production", p))
 	l.serveApproved("c1", "c2")
 	next := l.commit("production", "c3")
-	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: next}))
+	l.ok(l.submit("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: next}))
 	if op := l.env("production").Operation; !op.Gated || len(op.Approvals) != 0 || len(l.deployment(next).Approvals) != 1 {
 		t.Errorf("the rollback is %+v, the deployment has %v", op, l.deployment(next).Approvals)
 	}
 }
 
-// The policy that a commit brings counts only as long as nothing is active: later, the one in force decides.
+// The policy that a commit brings counts only as long as nothing is active: later, the one in effect decides.
 func TestOwnPolicyOfALaterCommit(t *testing.T) {
 	l := newLab(t)
 	l.raise(fsm.ThirdFormat)
 	strict := func(m *pb.CreateDeployment) { m.NextPolicy = approvers(1) }
 	first := l.commit("production", "c1", strict)
 	l.is(first, fsm.AwaitingApproval)
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: first}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: first}))
 	l.run("production", first)
 	l.advance(minute)
 	if d := l.deployment(l.commit("production", "c2", func(m *pb.CreateDeployment) { m.NextPolicy = approvers(2) })); d.Required > 1 || len(d.Policies()) != 1 {
@@ -408,15 +408,15 @@ func TestApprovalsThatStay(t *testing.T) {
 	l = newLab(t, environment("production", approvers(2)))
 	overridden := l.commit("production", "c1")
 	l.ok(l.approve("bea", overridden))
-	l.ok(l.ask("admin", &pb.ApproveCommand{DeploymentId: overridden, Override: true, Reason: "outage"}))
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(3)))}))
+	l.ok(l.submit("admin", &pb.ApproveCommand{DeploymentId: overridden, Override: true, Reason: "outage"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(3)))}))
 	if d := l.is(overridden, fsm.Pending); len(d.Approvals) != 1 {
 		t.Errorf("the approvals are %+v", d.Approvals)
 	}
 }
 
-// An approval from before a rollback does not count after it, if the policy asks for approvals after rollbacks. An override
-// does: whoever gave it decided about everything.
+// An approval from before a rollback does not count after it, if the policy requires approvals after rollbacks. An
+// override does: whoever gave it decided about everything.
 func TestApprovalsFromBeforeARollback(t *testing.T) {
 	p := approvers(1)
 	p.ApproveAfterRollback = true
@@ -424,8 +424,8 @@ func TestApprovalsFromBeforeARollback(t *testing.T) {
 		l := newLab(t, environment("production", p))
 		l.serveApproved("c1", "c2")
 		next := l.commit("production", "c3")
-		l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: next, Override: override, Reason: "agreed"}))
-		l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
+		l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: next, Override: override, Reason: "agreed"}))
+		l.ok(l.submit("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
 		l.run("production", "")
 		want := fsm.AwaitingApproval
 		if override {
@@ -438,7 +438,7 @@ func TestApprovalsFromBeforeARollback(t *testing.T) {
 }
 
 // Whoever repeats an approval must not take a deployment for served that was rolled back since.
-func TestRepeatedApprovalOfWhatWasRolledBack(t *testing.T) {
+func TestRepeatedApprovalOfARolledBackDeployment(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	var id string
 	for _, commit := range []string{"c1", "c2"} {
@@ -452,7 +452,7 @@ func TestRepeatedApprovalOfWhatWasRolledBack(t *testing.T) {
 	l.refused(l.approve("bea", id), fsm.ClassPrecondition, "wrong_state")
 }
 
-func TestOnlyAnOpenQuestionExpires(t *testing.T) {
+func TestOnlyAPendingApprovalRequestExpires(t *testing.T) {
 	for _, d := range []fsm.Deployment{{State: fsm.Pending, AwaitingSince: start}, {State: fsm.AwaitingApproval}} {
 		if d.ApprovalExpires() != 0 || d.ReminderDue() != 0 {
 			t.Errorf("%+v", d)

@@ -40,7 +40,7 @@ func TestApprovalTimeoutStartsWhenTheGateFirstOpens(t *testing.T) {
 	g.wantExpiry(id, expires)
 	g.ok(expire())
 
-	g.ok(g.ask("admin", &pb.RetryCommand{DeploymentId: id}))
+	g.ok(g.submit("admin", &pb.RetryCommand{DeploymentId: id}))
 	g.wantExpiry(id, 0)
 }
 

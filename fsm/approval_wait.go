@@ -7,10 +7,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// await makes a new deployment wait: for approvals, if it needs any. It
-// supersedes older deployments that wait.
+// await queues a new deployment, and requests approvals if it needs any. It supersedes older deployments that wait.
 func (c *change) await(env *Environment, d *Deployment) error {
-	c.unwait(env, d.ID)
+	c.dequeue(env, d.ID)
 	env.Waiting = append(env.Waiting, d.ID)
 	d.TrialEnded = 0
 	if c.meta.Format >= format.LayerGates {
@@ -19,18 +18,18 @@ func (c *change) await(env *Environment, d *Deployment) error {
 			d.Head = env.KnownHead()
 		}
 	}
-	if err := c.gate(env, d, ""); err != nil {
+	if err := c.requestApprovals(env, d, ""); err != nil {
 		return err
 	}
 	c.deployments.put(d)
 	return c.supersede(env, d)
 }
 
-// gate asks for approvals if the policy in effect requires them. Approvals count
-// only for that policy. again says why earlier approvals do not count, or is "".
-func (c *change) gate(env *Environment, d *Deployment, again string) error {
+// requestApprovals requests approvals if the policy in effect requires them. Approvals count only for that policy. again says why
+// earlier approvals do not count, or is "".
+func (c *change) requestApprovals(env *Environment, d *Deployment, again string) error {
 	before := d.Gate()
-	d.Policy = policyInForce(c.meta.Settings, env, env.Name)
+	d.Policy = effectivePolicy(c.meta.Settings, env, env.Name)
 	d.First, d.AskedAgain, d.DecidedRisk = c.isFirst(env, d), "", RiskNone
 	if gate := d.Gate(); c.meta.Format >= format.LayerGates && before != nil && (gate == nil || gate.Environment != before.Environment) {
 		d.Crossing, d.Evidence, d.AfterReplaced = nil, nil, false
@@ -75,10 +74,10 @@ func reasonsUnder(policies []*Policy, d *Deployment, afterRollback bool) []strin
 	return reasons
 }
 
-// regate asks again for approvals of waiting deployments, if the policy in
-// effect has changed or now sees another reason.
-func (c *change) regate(env *Environment) {
-	policy := policyInForce(c.meta.Settings, env, env.Name)
+// reviewApprovals requests new approvals for waiting deployments, if the policy in effect has changed or now yields another
+// reason.
+func (c *change) reviewApprovals(env *Environment) {
+	policy := effectivePolicy(c.meta.Settings, env, env.Name)
 	for known := range c.waiting(env) {
 		if known.Overridden {
 			continue
@@ -87,7 +86,7 @@ func (c *change) regate(env *Environment) {
 		d.Policy, d.First = policy, c.isFirst(env, known)
 		reasons := reasonsUnder(d.Policies(), known, env.AfterRollback)
 		d = *known
-		if known.Policy.same(policy) && known.First == c.isFirst(env, known) && stillAsked(reasons, known.ApprovalReasons) {
+		if known.Policy.same(policy) && known.First == c.isFirst(env, known) && approvalsStillCount(reasons, known.ApprovalReasons) {
 			if len(reasons) != len(known.ApprovalReasons) {
 				d.ApprovalReasons = reasons
 				c.deployments.put(&d)
@@ -99,15 +98,15 @@ func (c *change) regate(env *Environment) {
 				continue
 			}
 		}
-		if c.gate(env, &d, "the policy changed") == nil {
+		if c.requestApprovals(env, &d, "the policy changed") == nil {
 			c.deployments.put(&d)
 		}
 	}
 }
 
-// stillAsked reports whether the earlier approvals still count: there must be
-// no new reason for approval, and not all reasons may be gone.
-func stillAsked(reasons, before []string) bool {
+// approvalsStillCount reports whether the earlier approvals still count: there must be no new reason for approval, and
+// not all reasons may be gone.
+func approvalsStillCount(reasons, before []string) bool {
 	for _, reason := range reasons {
 		if !slices.Contains(before, reason) {
 			return false
@@ -116,13 +115,13 @@ func stillAsked(reasons, before []string) bool {
 	return len(reasons) > 0 || len(before) == 0
 }
 
-// approved reports whether a deployment has what its gate asked for (I5).
+// approved reports whether a deployment has the required approvals or an override (I5).
 func (d *Deployment) approved() bool {
 	return d.Overridden || enoughApprovals(d.Approvals, d.Required)
 }
 
-// supersede ends deployments that wait and are older than another one. An
-// approved deployment is superseded only by one that may begin itself.
+// supersede supersedes the waiting deployments that are older than by. An approved deployment is superseded only by one
+// that may begin itself.
 //
 // At a gate, the oldest one that can still pass keeps its place until a newer one begins. Otherwise a busy branch would
 // never deploy anything.
@@ -130,10 +129,10 @@ func (c *change) supersede(env *Environment, by *Deployment) error {
 	if c.meta.Format >= format.LayerGates && by.Gate() != nil {
 		return c.supersedeAtGate(env, by)
 	}
-	first, gated := c.first(env, by), by.Gate() != nil
+	first, gated := c.oldestPassable(env, by), by.Gate() != nil
 	return c.supersedeWhere(env, by, func(known *Deployment) bool {
-		kept := known.State == Pending && (known.Required > 0 || known.Overridden) && known.approved()
-		replaceable := gated || !kept || by.State == Pending
+		approved := known.State == Pending && (known.Required > 0 || known.Overridden) && known.approved()
+		replaceable := gated || !approved || by.State == Pending
 		return known.Ordinal <= by.Ordinal && known.ID != first && replaceable
 	})
 }

@@ -9,9 +9,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// auditMemory is how many records the replicated chain keeps. The hash of the
-// newest one that was cut off stays as the anchor of the rest (I16).
-const auditMemory = 20_000
+// maxAuditRecords is how many records the replicated chain retains. The hash of the newest one that was dropped stays
+// as the anchor of the rest (I16).
+const maxAuditRecords = 20_000
 
 // audit appends one record to the chain.
 func (c *change) audit(action, environment, object, reason, detail string) {
@@ -42,10 +42,10 @@ func (c *change) chainAudit() {
 		r.Hash = auditHash(c.meta.AuditHead, r)
 		c.meta.AuditHead = r.Hash
 		c.audits.put(r)
-		if r.Sequence <= auditMemory {
+		if r.Sequence <= maxAuditRecords {
 			continue
 		}
-		if old := c.audits.get(number(r.Sequence - auditMemory)); old != nil {
+		if old := c.audits.get(number(r.Sequence - maxAuditRecords)); old != nil {
 			c.meta.AuditAnchor = old.Hash
 			c.audits.drop(number(old.Sequence))
 		}

@@ -33,7 +33,7 @@ func TestRestoreKeepsTheAuditLogOfAClusterThatHasServed(t *testing.T) {
 		l.deploy("production", "one")
 		l.raise(enabled)
 		saved, file := l.state, l.save()
-		l.ok(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "after the backup"}))
+		l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "after the backup"}))
 		digest := l.bringBackup(file, 1000)
 		present := l.state
 		l.ok(l.restore(digest, false))

@@ -13,7 +13,7 @@ import (
 func TestI16RetentionKeepsTheChainVerifiable(t *testing.T) {
 	l := newLab(t)
 	denials := &pb.RecordDenials{NodeId: "a"}
-	l.refused(l.ask("", denials), fsm.ClassInvalid, "bad_denials")
+	l.refused(l.submit("", denials), fsm.ClassInvalid, "bad_denials")
 	for i := range 100 {
 		denials.Denials = append(denials.Denials, &pb.DenialValue{Identity: "eve", Method: fmt.Sprint("m", i), Reason: "role", Count: 3})
 	}

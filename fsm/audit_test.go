@@ -39,7 +39,7 @@ func TestI16EveryChangeIsOnRecord(t *testing.T) {
 	} {
 		from := l.state.Meta().AuditSequence
 		l.advance(second)
-		l.ok(l.ask("ann", test.command))
+		l.ok(l.submit("ann", test.command))
 		found := 0
 		for r := range l.state.Audit(from + 1) {
 			if r.Action == test.action {
@@ -55,7 +55,7 @@ func TestI16EveryChangeIsOnRecord(t *testing.T) {
 		}
 	}
 	from := l.state.Meta().AuditSequence
-	l.refused(l.ask("ann", &pb.PauseCommand{Environment: "production"}), fsm.ClassInvalid, "no_reason")
+	l.refused(l.submit("ann", &pb.PauseCommand{Environment: "production"}), fsm.ClassInvalid, "no_reason")
 	if l.state.Meta().AuditSequence != from {
 		t.Fatal("a refused command is on record as a change")
 	}

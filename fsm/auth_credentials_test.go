@@ -8,12 +8,12 @@ import (
 
 // A node stores tokens and sessions apart from the rest of the state, and only when one of them changes.
 func TestCredentialsOfAState(t *testing.T) {
-	l := knowingAll(t)
+	l := withAllCommands(t)
 	for name, test := range map[string]struct {
 		change  func()
 		changes bool
 	}{
-		"a token":      {func() { l.ok(l.ask("ann", approverToken("secret", l.now+minute))) }, true},
+		"a token":      {func() { l.ok(l.submit("ann", approverToken("secret", l.now+minute))) }, true},
 		"a key":        {func() { l.ok(l.lead(&pb.AddSessionKey{Key: sessionKey("a")})) }, true},
 		"another node": {func() { l.ok(l.lead(&pb.RegisterNode{NodeId: "d", Incarnation: "d1"})) }, false},
 	} {

@@ -8,14 +8,14 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// SessionRecord is what the cluster knows about the sessions of people who signed in with a browser: a key that seals them, or
-// one session that was ended. The sessions themselves are in the browsers.
+// SessionRecord is what the cluster knows about the sessions of people who signed in with a browser: a key that seals
+// them, or one revoked session. The sessions themselves are in the browsers.
 type SessionRecord struct {
 	// ID is the id of the session. For a key it is its number.
 	ID string
 	// Key is empty for a session.
 	Key []byte
-	// At is when the key was made, or until when the session would have lasted, in Unix milliseconds.
+	// At is when the key was generated, or when the session would have expired, in Unix milliseconds.
 	At int64
 }
 
@@ -24,12 +24,12 @@ const (
 	SessionKeyBytes = 32
 	// SessionKeyLife is the age at which a key is replaced, in milliseconds.
 	SessionKeyLife = 30 * 24 * 60 * 60 * 1000
-	// keptSessionKeys is how many keys open sessions. The newest one seals new ones.
-	keptSessionKeys = 2
-	// maxSessionLife limits how long an ended session is remembered, in milliseconds.
-	maxSessionLife  = 24 * 60 * 60 * 1000
-	maxSessionID    = 64
-	maxSessionsOver = 10_000
+	// retainedSessionKeys is how many keys are retained to open sessions. The newest one seals new ones.
+	retainedSessionKeys = 2
+	// maxSessionLife limits how long a revoked session is remembered, in milliseconds.
+	maxSessionLife     = 24 * 60 * 60 * 1000
+	maxSessionID       = 64
+	maxRevokedSessions = 10_000
 )
 
 // SessionKeys returns the keys of sessions, the newest first.
@@ -41,10 +41,10 @@ func (s *State) SessionKeys() [][]byte {
 	return keys
 }
 
-// SessionEnded reports whether somebody has ended a session.
+// SessionEnded reports whether a session was revoked.
 func (s *State) SessionEnded(id string) bool { return tablesOf(s).sessions.get(id) != nil }
 
-// NeedsSessionKey reports whether the leader has to make a key now, given in Unix milliseconds.
+// NeedsSessionKey reports whether the leader has to generate a key at now, in Unix milliseconds.
 func (s *State) NeedsSessionKey(now int64) bool {
 	if !s.FormatEnabled(format.Sessions) {
 		return false
@@ -55,14 +55,14 @@ func (s *State) NeedsSessionKey(now int64) bool {
 
 func (s *State) sessionKeys() []*SessionRecord { return newestKeys(tablesOf(s).sessions.view) }
 
-// keyRecord begins the ids of keys. Behind it is a number that grows, so that keys are in the order of their age.
-const keyRecord = "key "
+// keyIDPrefix is the prefix of the ids of keys. An increasing number follows it, so that keys sort by age.
+const keyIDPrefix = "key "
 
 func newestKeys(sessions view[SessionRecord]) []*SessionRecord {
-	return slices.Collect(sessions.back(keyRecord, keyRecord+"\xff"))
+	return slices.Collect(sessions.back(keyIDPrefix, keyIDPrefix+"\xff"))
 }
 
-// addSessionKey takes a new key for sessions into use, and forgets the oldest one.
+// addSessionKey adds a new session key, and drops the oldest one.
 func (c *change) addSessionKey(command *pb.AddSessionKey) (Result, error) {
 	if len(command.GetKey()) != SessionKeyBytes {
 		return Result{}, refuse(ClassInvalid, "bad_key", "a key for sessions has %d bytes, this has %d", SessionKeyBytes, len(command.GetKey()))
@@ -71,16 +71,16 @@ func (c *change) addSessionKey(command *pb.AddSessionKey) (Result, error) {
 	if len(keys) > 0 && c.now()-keys[0].At < SessionKeyLife {
 		return Result{}, refuse(ClassExists, "key_exists", "the key for sessions is new enough")
 	}
-	for _, old := range keys[min(len(keys), keptSessionKeys-1):] {
+	for _, old := range keys[min(len(keys), retainedSessionKeys-1):] {
 		c.sessions.drop(old.ID)
 	}
-	c.sessions.put(&SessionRecord{ID: keyRecord + number(c.meta.Index), Key: command.GetKey(), At: c.now()})
+	c.sessions.put(&SessionRecord{ID: keyIDPrefix + number(c.meta.Index), Key: command.GetKey(), At: c.now()})
 	return Result{}, nil
 }
 
 // endSession makes all nodes refuse a session.
 func (c *change) endSession(command *pb.EndSessionCommand) (Result, error) {
-	if command.GetId() == "" || len(command.GetId()) > maxSessionID || strings.HasPrefix(command.GetId(), keyRecord) {
+	if command.GetId() == "" || len(command.GetId()) > maxSessionID || strings.HasPrefix(command.GetId(), keyIDPrefix) {
 		return Result{}, refuse(ClassInvalid, "bad_session", "the id of a session has 1 to %d letters and digits", maxSessionID)
 	}
 	for r := range c.sessions.all("") {
@@ -88,8 +88,8 @@ func (c *change) endSession(command *pb.EndSessionCommand) (Result, error) {
 			c.sessions.drop(r.ID)
 		}
 	}
-	if c.sessions.len() >= maxSessionsOver {
-		return Result{}, refuse(ClassExhausted, "too_many_sessions", "%d sessions were ended today", maxSessionsOver)
+	if c.sessions.len() >= maxRevokedSessions {
+		return Result{}, refuse(ClassExhausted, "too_many_sessions", "%d sessions were ended today", maxRevokedSessions)
 	}
 	if c.sessions.get(command.GetId()) == nil {
 		c.sessions.put(&SessionRecord{ID: command.GetId(), At: min(command.GetUntilMs(), c.now()+maxSessionLife)})
@@ -97,7 +97,7 @@ func (c *change) endSession(command *pb.EndSessionCommand) (Result, error) {
 	return Result{}, nil
 }
 
-// keepSessions keeps the present keys and ended sessions, and not those of a backup: a session that was ended must not come
+// keepSessions keeps the present keys and revoked sessions, and not those of a backup: a revoked session must not come
 // back.
 func (c *change) keepSessions(before *State) {
 	for r := range c.sessions.all("") {

@@ -8,9 +8,9 @@ import (
 )
 
 // The number of ended sessions is limited, because the state is in the memory of every node.
-func TestEndedSessionsAreBounded(t *testing.T) {
+func TestRevokedSessionsAreBounded(t *testing.T) {
 	c := newChange(New(), Entry{Index: 1}, &pb.Envelope{})
-	for i := range maxSessionsOver - 1 {
+	for i := range maxRevokedSessions - 1 {
 		c.sessions.put(&SessionRecord{ID: fmt.Sprint(i), At: 1 << 40})
 	}
 	end := func(id string) error {

@@ -9,8 +9,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// knowingAll returns a lab whose log continues in the third format, in which every command is known.
-func knowingAll(t testing.TB) *lab {
+// withAllCommands returns a lab whose log continues in format 3, in which every command is known.
+func withAllCommands(t testing.TB) *lab {
 	t.Helper()
 	l := inSecondFormat(t)
 	l.raise(fsm.FormatVersion)
@@ -25,7 +25,7 @@ func TestSessionKeys(t *testing.T) {
 	if inSecondFormat(t).state.NeedsSessionKey(start) {
 		t.Error("old builds would halt at it")
 	}
-	l := knowingAll(t)
+	l := withAllCommands(t)
 	for _, letter := range []string{"a", "b", "c"} {
 		if !l.state.NeedsSessionKey(l.now) {
 			t.Fatalf("before %s: it needs no key", letter)
@@ -44,8 +44,8 @@ func TestSessionKeys(t *testing.T) {
 }
 
 // A session that was ended is remembered for as long as it would have lasted.
-func TestEndedSessions(t *testing.T) {
-	l := knowingAll(t)
+func TestRevokedSessions(t *testing.T) {
+	l := withAllCommands(t)
 	l.ok(l.lead(&pb.AddSessionKey{Key: sessionKey("a")}))
 	l.ok(l.lead(&pb.EndSessionCommand{Id: "first", UntilMs: l.now + hour}))
 	l.ok(l.lead(&pb.EndSessionCommand{Id: "first", UntilMs: l.now + 2*hour}))

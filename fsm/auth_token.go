@@ -40,7 +40,7 @@ type Grant struct {
 
 // Token is a bearer token, known by its hash.
 type Token struct {
-	// ID is the beginning of Hash, hexadecimal; see TokenID.
+	// ID is a prefix of Hash, hexadecimal; see TokenID.
 	ID   string
 	Hash [32]byte
 	// Identity is the person as whom its bearer acts.
@@ -61,8 +61,8 @@ const (
 	maxGrants        = 100
 	maxTokenName     = 256
 	maxTokenLifetime = 366 * 24 * 60 * 60 * 1000
-	// tokenMemory is how long an expired token is still listed.
-	tokenMemory = 7 * 24 * 60 * 60 * 1000
+	// expiredTokenRetention is how long an expired token is still listed.
+	expiredTokenRetention = 7 * 24 * 60 * 60 * 1000
 )
 
 // TokenID returns the id of the token with a hash.
@@ -74,9 +74,9 @@ func (s *State) Token(id string) *Token { return tablesOf(s).tokens.get(id) }
 // Tokens yields all tokens by id.
 func (s *State) Tokens() iter.Seq[*Token] { return tablesOf(s).tokens.all("") }
 
-// admitted refuses a command if the caller's token was revoked, or has expired
+// checkToken refuses a command if the caller's token was revoked, or has expired
 // by the replicated clock, since the command arrived at its node.
-func (c *change) admitted() error {
+func (c *change) checkToken() error {
 	id := c.envelope.GetCaller().GetTokenId()
 	if id == "" {
 		return nil
@@ -185,7 +185,7 @@ func grantsText(grants []Grant, reads []string) string {
 func (c *change) forgetTokens() int {
 	var over []string
 	for t := range c.tokens.all("") {
-		if t.Expires+tokenMemory < c.now() {
+		if t.Expires+expiredTokenRetention < c.now() {
 			over = append(over, t.ID)
 		}
 	}

@@ -36,7 +36,7 @@ func (l *lab) bearer(tokenID string, command *pb.PauseCommand) fsm.Result {
 
 func TestTokensAreKnownByTheirHash(t *testing.T) {
 	l := newLab(t)
-	result := l.ask("alice", approverToken("secret", l.now+hour))
+	result := l.submit("alice", approverToken("secret", l.now+hour))
 	l.ok(result)
 	id := fsm.TokenID([32]byte(tokenHash("secret")))
 	token := l.state.Token(id)
@@ -50,10 +50,10 @@ func TestTokensAreKnownByTheirHash(t *testing.T) {
 	if record.Action != "token.create" || record.Actor != "alice" || record.Object != id || !strings.Contains(record.Detail, "approver@production") {
 		t.Errorf("%+v", record)
 	}
-	l.refused(l.ask("alice", approverToken("secret", l.now+hour)), fsm.ClassExists, "token_exists")
+	l.refused(l.submit("alice", approverToken("secret", l.now+hour)), fsm.ClassExists, "token_exists")
 	own := approverToken("another", l.now+hour)
 	own.Identity = ""
-	l.ok(l.ask("carol", own))
+	l.ok(l.submit("carol", own))
 	if token := l.state.Token(fsm.TokenID([32]byte(own.GetHash()))); token.Identity != "carol" {
 		t.Errorf("the bearer is %q", token.Identity)
 	}
@@ -72,14 +72,14 @@ func lastAudit(l *lab) *fsm.AuditRecord {
 // command is executed. A revocation takes effect at one point of the log.
 func TestRevokedTokensActNoMore(t *testing.T) {
 	l := newLab(t)
-	l.ok(l.ask("alice", approverToken("secret", l.now+hour)))
+	l.ok(l.submit("alice", approverToken("secret", l.now+hour)))
 	id := fsm.TokenID([32]byte(tokenHash("secret")))
 	pause := &pb.PauseCommand{Environment: "production", Reason: "r"}
 	l.ok(l.bearer(id, pause))
 	l.now += hour
 	l.refused(l.bearer(id, pause), fsm.ClassDenied, "token_expired")
-	l.refused(l.ask("alice", &pb.RevokeTokenCommand{TokenId: "nonsense"}), fsm.ClassNotFound, "unknown_token")
-	l.ok(l.ask("alice", &pb.RevokeTokenCommand{TokenId: id, Reason: "lost"}))
+	l.refused(l.submit("alice", &pb.RevokeTokenCommand{TokenId: "nonsense"}), fsm.ClassNotFound, "unknown_token")
+	l.ok(l.submit("alice", &pb.RevokeTokenCommand{TokenId: id, Reason: "lost"}))
 	if r := lastAudit(l); r.Action != "token.revoke" || r.Object != id || r.Reason != "lost" {
 		t.Errorf("%+v", r)
 	}
@@ -105,7 +105,7 @@ func TestBadTokensAreRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			command := approverToken(name, l.now+hour)
 			test.alter(command)
-			l.refused(l.ask("alice", command), fsm.ClassInvalid, test.reason)
+			l.refused(l.submit("alice", command), fsm.ClassInvalid, test.reason)
 		})
 	}
 }
@@ -115,11 +115,11 @@ func TestBadTokensAreRefused(t *testing.T) {
 func TestTokensAreBounded(t *testing.T) {
 	l := newLab(t)
 	for i := range 1000 {
-		l.ok(l.ask("alice", approverToken(fmt.Sprint(i), l.now+hour)))
+		l.ok(l.submit("alice", approverToken(fmt.Sprint(i), l.now+hour)))
 	}
-	l.refused(l.ask("alice", approverToken("one more", l.now+hour)), fsm.ClassExhausted, "too_many_tokens")
+	l.refused(l.submit("alice", approverToken("one more", l.now+hour)), fsm.ClassExhausted, "too_many_tokens")
 	l.now += 8 * 24 * hour
-	l.ok(l.ask("alice", approverToken("one more", l.now+hour)))
+	l.ok(l.submit("alice", approverToken("one more", l.now+hour)))
 	left := 0
 	for range l.state.Tokens() {
 		left++
@@ -131,9 +131,9 @@ func TestTokensAreBounded(t *testing.T) {
 
 func TestActionsOnRecord(t *testing.T) {
 	l := newLab(t)
-	l.ok(l.ask("alice", &pb.RecordActionCommand{Action: "gossip_key.use", Object: "0123", Detail: "nodes=3"}))
+	l.ok(l.submit("alice", &pb.RecordActionCommand{Action: "gossip_key.use", Object: "0123", Detail: "nodes=3"}))
 	if r := lastAudit(l); r.Action != "gossip_key.use" || r.Actor != "alice" || r.Object != "0123" || r.Detail != "nodes=3" {
 		t.Errorf("%+v", r)
 	}
-	l.refused(l.ask("alice", &pb.RecordActionCommand{Action: "deployment.approve"}), fsm.ClassInvalid, "bad_action")
+	l.refused(l.submit("alice", &pb.RecordActionCommand{Action: "deployment.approve"}), fsm.ClassInvalid, "bad_action")
 }

@@ -48,8 +48,8 @@ func (c *change) activateCaptures(env *Environment, op *Operation, command *pb.A
 	return nil
 }
 
-// requestMissingCapture has a table read for which a rollback found no capture. The rollback does not wait for the database:
-// unavailable layers are better than keeping the version that it withdraws.
+// requestMissingCapture requests a read of a table for which a rollback found no capture. The rollback does not wait
+// for the database: unavailable layers are better than keeping the version that it withdraws.
 func (c *change) requestMissingCapture(env *Environment, use *pb.CaptureUse) error {
 	_, t, err := c.fencedTable(&pb.CaptureFence{
 		Environment: env.Name, Table: use.GetTable(), Sequence: use.GetSequence(), Activation: env.LastActivation,
@@ -96,7 +96,7 @@ func (c *change) useTable(t *CapturedTable, use *pb.CaptureUse) {
 		t.Failure = ""
 		t.FailedSince = 0
 		t.LockedSince = 0
-		t.answer(t.Requested, "", "the table is no longer captured")
+		t.recordResponse(t.Requested, "", "the table is no longer captured")
 	}
 	for known := range c.capturesOf(t.Environment, t.Name) {
 		if serves := slices.Contains(use.GetServing(), known.ID); serves != known.Serves {

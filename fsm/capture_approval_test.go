@@ -27,7 +27,7 @@ func reviewPolicy(canonical string) *pb.PolicyValue {
 
 func (l captureLab) changePolicy() {
 	l.t.Helper()
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", reviewPolicy("second")))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", reviewPolicy("second")))}))
 }
 
 // hold records a High risk capture, which has to await approval, and returns its id. `signs` lists the codes of the
@@ -46,17 +46,17 @@ func (l captureLab) holdRollback() string {
 
 func (l captureLab) approveCapture(who, id string) fsm.Result {
 	l.t.Helper()
-	return l.ask(who, &pb.ApproveCaptureCommand{CaptureId: id})
+	return l.submit(who, &pb.ApproveCaptureCommand{CaptureId: id})
 }
 
 func (l captureLab) overrideCapture(who, id string) fsm.Result {
 	l.t.Helper()
-	return l.ask(who, &pb.ApproveCaptureCommand{CaptureId: id, Override: true, Comment: "the others are away"})
+	return l.submit(who, &pb.ApproveCaptureCommand{CaptureId: id, Override: true, Comment: "the others are away"})
 }
 
 func (l captureLab) rejectCapture(id string) fsm.Result {
 	l.t.Helper()
-	return l.ask("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "wrong"})
+	return l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "wrong"})
 }
 
 func (l captureLab) recompare(comparison *pb.CaptureComparison) {
@@ -124,7 +124,7 @@ func TestI27RejectionReachesThePredecessorsOfATable(t *testing.T) {
 func TestRejectionNeedsAReasonAndAWaitingCapture(t *testing.T) {
 	l := newReviewLab(t)
 	id := l.hold("half of the rows")
-	l.refused(l.ask("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: " "}), fsm.ClassInvalid, "no_reason")
+	l.refused(l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: " "}), fsm.ClassInvalid, "no_reason")
 	l.refused(l.rejectCapture(l.table().Published()), fsm.ClassPrecondition, "wrong_state")
 	l.ok(l.rejectCapture(id))
 }
@@ -306,7 +306,7 @@ func TestI27OverrideOfACaptureNeedsAReason(t *testing.T) {
 	l := newReviewLab(t)
 	id := l.hold("half of the rows")
 	l.ok(l.approveCapture("bob", id))
-	l.refused(l.ask("bob", &pb.ApproveCaptureCommand{CaptureId: id, Override: true}), fsm.ClassInvalid, "no_reason")
+	l.refused(l.submit("bob", &pb.ApproveCaptureCommand{CaptureId: id, Override: true}), fsm.ClassInvalid, "no_reason")
 	l.ok(l.overrideCapture("bob", id))
 	l.ok(l.publishCapture(id))
 }

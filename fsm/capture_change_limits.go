@@ -35,7 +35,7 @@ func (a *Active) keepChangeLimits(saved, present *Environment) {
 	}
 }
 
-// mergeLines returns the distinct lines of some texts, sorted.
+// mergeLines returns the distinct lines of the given strings, sorted.
 func mergeLines(texts ...string) string {
 	lines := strings.FieldsFunc(strings.Join(texts, "\n"), func(r rune) bool { return r == '\n' })
 	return strings.Join(union(lines), "\n")

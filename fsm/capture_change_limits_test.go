@@ -16,7 +16,7 @@ func limited(risk fsm.Risk, signs ...string) *pb.CaptureComparison {
 func (l captureLab) rejectLoad() {
 	l.t.Helper()
 	id := l.ok(l.readTable("", "a doubled table", limited(fsm.High, "change-limit"))).Message
-	l.ok(l.ask("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "loaded twice"}))
+	l.ok(l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "loaded twice"}))
 }
 
 func (l captureLab) stateOfLoad(rows string, comparison *pb.CaptureComparison) fsm.CaptureState {
@@ -30,8 +30,8 @@ func TestRejectionHoldsLaterCapturesUntilItIsSettled(t *testing.T) {
 	for name, settle := range map[string]func(l captureLab){
 		"a capture is approved": func(l captureLab) {
 			id := l.state.CapturedTable("production", roads).Waiting
-			l.ok(l.ask("ann", &pb.ApproveCaptureCommand{CaptureId: id}))
-			l.ok(l.ask("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
+			l.ok(l.submit("ann", &pb.ApproveCaptureCommand{CaptureId: id}))
+			l.ok(l.submit("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
 			l.ok(l.publishCapture(id))
 		},
 		"the table has the published rows": func(l captureLab) {
@@ -55,7 +55,7 @@ func TestRejectionWithoutLimitsIsNotRemembered(t *testing.T) {
 	l := newCaptureLab(t)
 	l.raise(format.ChangeLimits)
 	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
-	l.ok(l.ask("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
+	l.ok(l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
 	if got := l.stateOfLoad("a good load", &pb.CaptureComparison{Risk: uint32(fsm.Low)}); got != fsm.CapturePending {
 		t.Errorf("a version of 0.7.0 has a harmless capture that is %s", got)
 	}

@@ -62,7 +62,7 @@ func (t *tables) capturesFrom(origins []string) (found []*Capture) {
 }
 
 // possibleKeys returns the origins (table and database, see CaptureOrigin) whose erasure may apply to the capture. If
-// the capture's file is retained, erasureKeys gives the exact answer. Otherwise the cluster has dropped Capture.Scope,
+// the capture's file is retained, erasureKeys gives the exact result. Otherwise the cluster has dropped Capture.Scope,
 // which identifies the database. possibleKeys then uses `ofTable`, which lists every origin from which the capture's
 // CapturedTable was ever read.
 func possibleKeys(capture *Capture, ofTable []string) []string {
@@ -79,7 +79,7 @@ func possibleKeys(capture *Capture, ofTable []string) []string {
 	return keys
 }
 
-// eraseCaptures removes every capture of some origins that is not served, and asks for reads that replace or renew the
+// eraseCaptures removes every capture of some origins that is not served, and requests reads that replace or renew the
 // others (I30). Value is the number that CapturedTable.Answered reaches afterwards.
 func (c *change) eraseCaptures(command *pb.EraseCapturesCommand) (Result, error) {
 	env, err := c.environment(command.GetEnvironment())

@@ -19,7 +19,7 @@ func newErasureLab(t *testing.T) captureLab {
 
 func (l captureLab) erase(origins ...string) fsm.Result {
 	l.t.Helper()
-	return l.ask("admin", &pb.EraseCapturesCommand{Environment: "production", Layer: "roads", Origins: origins, Reason: "a request"})
+	return l.submit("admin", &pb.EraseCapturesCommand{Environment: "production", Layer: "roads", Origins: origins, Reason: "a request"})
 }
 
 func (l captureLab) servesErased() bool {
@@ -73,7 +73,7 @@ func TestI30RestoreRefusesAnErasedCapture(t *testing.T) {
 	l.ok(l.erase(fsm.CaptureOrigin("roads", "")))
 	digest := l.bringBackup(backup, 10_000)
 	use := &pb.CaptureUse{Environment: "production", Table: roads, CaptureId: first, Sequence: l.tableFence().GetSequence()}
-	l.refused(l.ask("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a drill", Captures: []*pb.CaptureUse{use}}),
+	l.refused(l.submit("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a drill", Captures: []*pb.CaptureUse{use}}),
 		fsm.ClassAborted, fsm.ReasonErased)
 }
 
@@ -121,7 +121,7 @@ func (l captureLab) erasure(origin string) fsm.Erasure {
 func TestErasureNeedsAnEnvironmentAndAReason(t *testing.T) {
 	l := newErasureLab(t)
 	erase := func(environment, reason string) fsm.Result {
-		return l.ask("admin", &pb.EraseCapturesCommand{Environment: environment, Origins: []string{roadsIn("")}, Reason: reason})
+		return l.submit("admin", &pb.EraseCapturesCommand{Environment: environment, Origins: []string{roadsIn("")}, Reason: reason})
 	}
 	l.refused(erase("staging", "a request"), fsm.ClassNotFound, "unknown_environment")
 	l.refused(erase("production", " "), fsm.ClassInvalid, "no_reason")
@@ -207,12 +207,12 @@ func TestI30ErasureRequestsAReadOnlyForCapturesInUse(t *testing.T) {
 		earlier := l.loadFrom(test.earlier, "second rows", l.now)
 		l.loadFrom(test.served, "third rows", l.now)
 		l.readFrom(test.waiting, "fourth rows", l.now)
-		asking := "production"
+		requesting := "production"
 		if test.retired {
-			asking = "staging"
-			l.applyEnvironments(asking)
+			requesting = "staging"
+			l.applyEnvironments(requesting)
 		}
-		l.ok(l.ask("admin", &pb.EraseCapturesCommand{Environment: asking, Origins: []string{roadsIn("gis")}, Reason: "a request"}))
+		l.ok(l.submit("admin", &pb.EraseCapturesCommand{Environment: requesting, Origins: []string{roadsIn("gis")}, Reason: "a request"}))
 		if table := l.table(); (table.Requested != 0) != test.wantRead || (table.Waiting != "") != test.wantWaiting {
 			t.Errorf("%s: the table has the request %d, and waits for %q", name, table.Requested, table.Waiting)
 		}

@@ -8,9 +8,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// maxDormantTables limits how many CapturedTable records an environment keeps for tables that are no longer in use (see
-// CapturedTable.Dormant). Records that have a guard (see the type guards) are never dropped, and do not count towards
-// the limit.
+// maxDormantTables limits how many CapturedTable records an environment retains for tables that are no longer in use
+// (see CapturedTable.Dormant). Records that have a guard (see the type guards) are never dropped, and do not count
+// towards the limit.
 const maxDormantTables = 500
 
 // TableHistory holds the CapturedTable records of one database table and of the tables related to it. A table can have
@@ -177,7 +177,7 @@ func (c *change) succeed(s succession, t CapturedTable) CapturedTable {
 }
 
 // retireTable marks a table as Dormant when neither the active nor the previous version reads it. The cluster stops
-// retaining the table's capture files, but keeps its record.
+// retaining the table's capture files, but not its record.
 func (c *change) retireTable(t *CapturedTable) {
 	t.Dormant = true
 	for _, capture := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {
@@ -186,8 +186,8 @@ func (c *change) retireTable(t *CapturedTable) {
 	c.decideTable(t)
 }
 
-// trimDormantTables keeps the maxDormantTables most recently read dormant records, and drops the rest. It never drops a
-// record that has a guard.
+// trimDormantTables retains the maxDormantTables most recently read dormant records, and drops the rest. It never drops
+// a record that has a guard.
 func (c *change) trimDormantTables(environment string) {
 	dormant := slices.DeleteFunc(slices.Collect(c.capturedTables.all(environment+"\x00")), func(t *CapturedTable) bool {
 		return !t.Dormant || t.guards() != guards{}

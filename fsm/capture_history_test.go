@@ -15,7 +15,7 @@ func withTables(tables ...CapturedTable) *change {
 	c := newChange(New(), Entry{Index: 1}, nil)
 	c.meta.Format = format.TableIdentities
 	for _, t := range tables {
-		t.Environment = orText(t.Environment, "production")
+		t.Environment = firstNonEmpty(t.Environment, "production")
 		c.capturedTables.put(&t)
 	}
 	return c

@@ -67,7 +67,7 @@ func (c *change) noteOrigin(t *CapturedTable, scope []byte) {
 	}
 }
 
-// union returns the distinct texts of some lists, sorted.
+// union returns the distinct strings of some lists, sorted.
 func union(lists ...[]string) []string {
 	all := slices.Concat(lists...)
 	slices.Sort(all)

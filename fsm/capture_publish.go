@@ -42,7 +42,7 @@ func (s *State) CaptureCurrent(capture *Capture, definition string) bool {
 
 func (c *change) captureCurrent(capture *Capture, definition string) bool {
 	t := c.capturedTables.get(join(capture.Environment, capture.Table))
-	policy := policyInForce(c.meta.Settings, c.environments.get(capture.Environment), capture.Environment)
+	policy := effectivePolicy(c.meta.Settings, c.environments.get(capture.Environment), capture.Environment)
 	return capture.Base == t.Published() && capture.PolicyDigest == policy.Digest() &&
 		capture.Comparison.Definition == definition && !c.missesGuard(t, capture)
 }
@@ -181,7 +181,7 @@ func (c *change) markPublished(t *CapturedTable, capture *Capture) {
 	c.captures.put(capture)
 }
 
-// undoCapture marks a published capture as rolled back, so that no rollback chooses it by itself.
+// undoCapture marks a published capture as rolled back, so that no rollback chooses it by default.
 func (c *change) undoCapture(id, message string) {
 	if known := c.captures.get(id); known != nil {
 		capture := *known

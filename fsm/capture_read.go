@@ -18,7 +18,7 @@ const (
 	captureDay = 24 * 60 * 60 * 1000
 )
 
-// requestCapture asks the leader to read tables. Value is the number that CapturedTable.Answered reaches afterwards.
+// requestCapture requests that the leader read tables. Value is the number that CapturedTable.Answered reaches afterwards.
 func (c *change) requestCapture(command *pb.RequestCapture) (Result, error) {
 	env, err := c.environment(command.GetEnvironment())
 	if err != nil {
@@ -71,7 +71,7 @@ func (c *change) recordRead(command *pb.RecordRead) (Result, error) {
 	case command.GetLocked():
 		t.LockedSince = cmp.Or(t.LockedSince, c.now())
 	case command.GetError() != "":
-		t.answer(command.GetRequest(), command.GetCaptureId(), command.GetError())
+		t.recordResponse(command.GetRequest(), command.GetCaptureId(), command.GetError())
 		t.LockedSince = 0
 		if command.GetRepeated() {
 			c.raiseReadFailure(t, command.GetError())
@@ -84,7 +84,7 @@ func (c *change) recordRead(command *pb.RecordRead) (Result, error) {
 }
 
 func (c *change) recordKnownRows(t *CapturedTable, command *pb.RecordRead) {
-	t.answer(command.GetRequest(), command.GetCaptureId(), "")
+	t.recordResponse(command.GetRequest(), command.GetCaptureId(), "")
 	t.RefusedFor = cmp.Or(command.GetRefusedFor(), t.RefusedFor)
 	c.noteRead(t, command.GetCaptureId())
 	if command.GetCaptureId() != t.Failed {
@@ -132,7 +132,7 @@ func (c *change) amendCapture(t *CapturedTable, command *pb.RecordRead) {
 	c.captures.put(&amended)
 }
 
-func (t *CapturedTable) answer(request uint64, captureID, failure string) {
+func (t *CapturedTable) recordResponse(request uint64, captureID, failure string) {
 	if request <= t.Answered {
 		return
 	}
@@ -277,7 +277,7 @@ func (c *change) createCapture(command *pb.CreateCapture) (Result, error) {
 	if command.GetRequest() > t.Answered {
 		capture.Requesters = t.Requesters
 	}
-	t.answer(command.GetRequest(), capture.ID, "")
+	t.recordResponse(command.GetRequest(), capture.ID, "")
 	c.noteRead(t, capture.ID)
 	if capture.DeploymentID != "" {
 		t.RefusedFor = ""

@@ -54,7 +54,7 @@ func (c *change) useRestoredTables(before *State, environment string, command *p
 			c.keepGuardsOfBackup(before, &t)
 		}
 		c.endCapture(&t, CaptureSuperseded, "a backup was restored")
-		t.answer(t.Requested, "", "a backup was restored")
+		t.recordResponse(t.Requested, "", "a backup was restored")
 		t = c.succeed(next, t)
 		if use != nil && (command.GetWithoutCaptures() || c.wasForgotten(before, &t)) {
 			c.requestRead(&t)
@@ -76,7 +76,7 @@ func (c *change) wasForgotten(before *State, t *CapturedTable) bool {
 // c.base is the backup.
 //
 // If both states have the table, t comes from `before`. It inherits the backup's guards only if a different cluster
-// made the backup. If only the backup has the table, t comes from the backup, and t.Waiting is cleared if it names a
+// created the backup. If only the backup has the table, t comes from the backup, and t.Waiting is cleared if it names a
 // capture that is no longer waiting.
 func (c *change) keepGuardsOfBackup(before *State, t *CapturedTable) {
 	saved := c.base.CapturedTable(t.Environment, t.Name)
@@ -105,7 +105,7 @@ func (c *change) matchRestoredCaptures(before *State) {
 		if gone.RemovedAtMs == 0 || (saved != nil && saved.RemovedAtMs != 0 && saved.RemovedRows == "") {
 			continue // not removed, or the backup has already guarded its tables against this removal
 		}
-		c.noteRemovedRows(c.dataFiles.get(gone.SHA256), c.tablesThatHad(gone.SHA256))
+		c.noteRemovedRows(c.dataFiles.get(gone.SHA256), c.tablesWithFile(gone.SHA256))
 	}
 }
 

@@ -12,9 +12,9 @@ import (
 // Beside the captures that it needs, a table retains the files of its newest published ones, and of one for each day of
 // the last week. Records without a file stay as its history.
 const (
-	keepCaptures       = 10
-	keepCaptureDays    = 7
-	keepCaptureRecords = 50
+	maxRecentCaptures    = 10
+	captureRetentionDays = 7
+	maxCaptureRecords    = 50
 )
 
 // servedBefore reports whether a capture is the last one that served the previous version.
@@ -22,55 +22,55 @@ func (t *CapturedTable) servedBefore(id string) bool {
 	return t.Previous != nil && t.Previous.CaptureID == id
 }
 
-// keepReason says why a table keeps a capture.
-type keepReason string
+// retentionReason says why a table retains a capture.
+type retentionReason string
 
 const (
-	// These keep the file and the record.
-	keepServed   keepReason = "served"
-	keepWaiting  keepReason = "waiting"
-	keepPrevious keepReason = "served the previous version"
-	keepRecent   keepReason = "recent"
-	keepTarget   keepReason = "target of a rollback"
-	keepDaily    keepReason = "last of its day"
-	// These keep only the record. That of a rejected capture stays longer, so that the same rows are not proposed again.
-	keepHistory   keepReason = "history"
-	keepRejection keepReason = "rejection"
+	// These retain the file and the record.
+	retainServed   retentionReason = "served"
+	retainWaiting  retentionReason = "waiting"
+	retainPrevious retentionReason = "served the previous version"
+	retainRecent   retentionReason = "recent"
+	retainTarget   retentionReason = "target of a rollback"
+	retainDaily    retentionReason = "last of its day"
+	// These retain only the record. That of a rejected capture stays longer, so that the same rows are not proposed again.
+	retainHistory   retentionReason = "history"
+	retainRejection retentionReason = "rejection"
 
-	keepNothing keepReason = "none"
+	retainNothing retentionReason = "none"
 )
 
-// keepReasons returns a reason for each capture of a table at a time. The captures are sorted from new to old.
-func keepReasons(t *CapturedTable, captures []*Capture, now int64, stateFormat uint32) []keepReason {
+// retentionReasons returns a reason for each capture of a table at a time. The captures are sorted from new to old.
+func retentionReasons(t *CapturedTable, captures []*Capture, now int64, stateFormat uint32) []retentionReason {
 	var targets []*Capture
 	if stateFormat >= format.VisibleRetention {
 		targets = rollbackTargets(captures)
 	}
-	reasons := make([]keepReason, len(captures))
-	oldestDay := now/captureDay - keepCaptureDays
+	reasons := make([]retentionReason, len(captures))
+	oldestDay := now/captureDay - captureRetentionDays
 	var days []int64 // of the published captures with a file, so far
 	for i, capture := range captures {
 		restorable := capture.Retained && capture.PublishedAt != 0
 		day := capture.PublishedAt / captureDay
 		switch {
 		case capture.ID == t.Published():
-			reasons[i] = keepServed
+			reasons[i] = retainServed
 		case capture.ID == t.Waiting:
-			reasons[i] = keepWaiting
+			reasons[i] = retainWaiting
 		case t.servedBefore(capture.ID):
-			reasons[i] = keepPrevious
-		case restorable && len(days) < keepCaptures:
-			reasons[i] = keepRecent
+			reasons[i] = retainPrevious
+		case restorable && len(days) < maxRecentCaptures:
+			reasons[i] = retainRecent
 		case slices.Contains(targets, capture):
-			reasons[i] = keepTarget
+			reasons[i] = retainTarget
 		case restorable && day >= oldestDay && !slices.Contains(days, day):
-			reasons[i] = keepDaily
-		case i < keepCaptureRecords:
-			reasons[i] = keepHistory
-		case i < 2*keepCaptureRecords && capture.State == CaptureRejected:
-			reasons[i] = keepRejection
+			reasons[i] = retainDaily
+		case i < maxCaptureRecords:
+			reasons[i] = retainHistory
+		case i < 2*maxCaptureRecords && capture.State == CaptureRejected:
+			reasons[i] = retainRejection
 		default:
-			reasons[i] = keepNothing
+			reasons[i] = retainNothing
 		}
 		if restorable {
 			days = append(days, day)
@@ -89,14 +89,14 @@ func rollbackTargets(captures []*Capture) (targets []*Capture) {
 		}
 		returnsTo = capture.RollbackTo
 		differs := len(targets) == 0 || capture.ChangedAt != targets[len(targets)-1].ChangedAt
-		if differs && capture.Retained && capture.State == CapturePublished && len(targets) < keepCaptures {
+		if differs && capture.Retained && capture.State == CapturePublished && len(targets) < maxRecentCaptures {
 			targets = append(targets, capture)
 		}
 	}
 	return targets
 }
 
-// retainCaptures releases the files and drops the records that a table no longer keeps.
+// retainCaptures releases the files and drops the records that a table no longer retains.
 func (c *change) retainCaptures(t *CapturedTable) {
 	for _, capture := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {
 		if capture.ID != t.Published() && capture.ID != t.Waiting && c.erased(capture) {
@@ -104,11 +104,11 @@ func (c *change) retainCaptures(t *CapturedTable) {
 		}
 	}
 	captures := slices.Collect(c.capturesOf(t.Environment, t.Name))
-	for i, reason := range keepReasons(t, captures, c.now(), c.meta.Format) {
+	for i, reason := range retentionReasons(t, captures, c.now(), c.meta.Format) {
 		switch reason {
-		case keepHistory, keepRejection:
+		case retainHistory, retainRejection:
 			c.releaseCapture(captures[i])
-		case keepNothing:
+		case retainNothing:
 			c.releaseCapture(captures[i])
 			c.captures.drop(captures[i].ID)
 		}
@@ -137,8 +137,8 @@ func (c *change) releaseCapture(known *Capture) {
 	c.unreferFile(capture.SHA256)
 }
 
-// releasedScope returns the part of a capture's scope that outlasts its file. A table's last publication keeps what readers
-// have had, or removing its layers for a while would make hidden data look new (I29).
+// releasedScope returns the part of a capture's scope that outlasts its file. A table's last publication retains what
+// readers have had, or removing its layers for a while would make hidden data look new (I29).
 func (c *change) releasedScope(capture *Capture) []byte {
 	if c.meta.Format < format.PublishedScopes || capture.PublishedAt == 0 {
 		return nil
@@ -148,12 +148,12 @@ func (c *change) releasedScope(capture *Capture) []byte {
 			return nil
 		}
 	}
-	var kept struct {
+	var retained struct {
 		Grants json.RawMessage `json:"grants,omitempty"`
 		Hidden json.RawMessage `json:"hidden,omitempty"`
 	}
-	_ = json.Unmarshal(capture.Scope, &kept) // an invalid scope shows nothing
-	scope, _ := json.Marshal(kept)           // both parts were just parsed
+	_ = json.Unmarshal(capture.Scope, &retained) // an invalid scope shows nothing
+	scope, _ := json.Marshal(retained)           // both parts were just parsed
 	return scope
 }
 

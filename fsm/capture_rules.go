@@ -114,7 +114,7 @@ func (c captureCase) isRisky() bool {
 // captureApprovalReasons returns the reasons why a capture of t needs approval under the current policy and guards, or
 // nil if it needs none.
 func (c *change) captureApprovalReasons(t *CapturedTable, capture *Capture) []string {
-	policy := policyInForce(c.meta.Settings, c.environments.get(t.Environment), t.Environment)
+	policy := effectivePolicy(c.meta.Settings, c.environments.get(t.Environment), t.Environment)
 	return captureCase{policy: policy, guards: c.guardsOf(t, capture), capture: capture}.approvalReasons(c.meta.Format)
 }
 

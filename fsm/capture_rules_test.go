@@ -82,7 +82,7 @@ func TestDeploymentCoversAGuardedCaptureOnlyInFormat8(t *testing.T) {
 	}
 }
 
-func TestReasonsToKeepACapture(t *testing.T) {
+func TestReasonsToRetainACapture(t *testing.T) {
 	const today = 100
 	published := func(count, daysAgo int) []Capture {
 		return slices.Repeat([]Capture{{State: CapturePublished, Retained: true, PublishedAt: int64(today-daysAgo) * captureDay}}, count)
@@ -102,49 +102,49 @@ func TestReasonsToKeepACapture(t *testing.T) {
 	for name, test := range map[string]struct {
 		table    CapturedTable
 		captures []Capture
-		want     map[int]keepReason
+		want     map[int]retentionReason
 	}{
 		"the last ten publications": {
 			table:    CapturedTable{Waiting: "0", Use: &TableUse{CaptureID: "1"}},
 			captures: slices.Concat(inState(1, CaptureAwaitingApproval), published(11, 0)),
-			want:     map[int]keepReason{0: keepWaiting, 1: keepServed, 2: keepRecent, 10: keepRecent, 11: keepHistory},
+			want:     map[int]retentionReason{0: retainWaiting, 1: retainServed, 2: retainRecent, 10: retainRecent, 11: retainHistory},
 		},
 		"however old they are": {
 			captures: published(11, 90),
-			want:     map[int]keepReason{9: keepRecent, 10: keepHistory},
+			want:     map[int]retentionReason{9: retainRecent, 10: retainHistory},
 		},
 		"one for each day of a week": {
 			captures: slices.Concat(published(10, 0), published(2, 1), published(1, 7), published(1, 8)),
-			want:     map[int]keepReason{10: keepDaily, 11: keepHistory, 12: keepDaily, 13: keepHistory},
+			want:     map[int]retentionReason{10: retainDaily, 11: retainHistory, 12: retainDaily, 13: retainHistory},
 		},
 		"the captures of two versions, beyond all limits": {
 			table:    CapturedTable{Use: &TableUse{CaptureID: "110"}, Previous: &TableUse{CaptureID: "111"}},
 			captures: published(113, 30),
-			want:     map[int]keepReason{109: keepNothing, 110: keepServed, 111: keepPrevious, 112: keepNothing},
+			want:     map[int]retentionReason{109: retainNothing, 110: retainServed, 111: retainPrevious, 112: retainNothing},
 		},
 		"captures without a file or a publication take no place": {
 			captures: slices.Concat(removed, inState(10, CaptureSuperseded), published(10, 30)),
-			want:     map[int]keepReason{0: keepHistory, 10: keepHistory, 29: keepRecent},
+			want:     map[int]retentionReason{0: retainHistory, 10: retainHistory, 29: retainRecent},
 		},
 		"the last capture before each visible change": {
 			captures: slices.Concat(published(60, 30), changedAt(2, 2, 1)),
-			want:     map[int]keepReason{10: keepHistory, 60: keepTarget, 61: keepNothing, 62: keepTarget},
+			want:     map[int]retentionReason{10: retainHistory, 60: retainTarget, 61: retainNothing, 62: retainTarget},
 		},
 		"ten of those": {
 			captures: slices.Concat(published(10, 30), changedAt(10, 9, 8, 7, 6, 5, 4, 3, 2, 1)),
-			want:     map[int]keepReason{18: keepTarget, 19: keepHistory},
+			want:     map[int]retentionReason{18: retainTarget, 19: retainHistory},
 		},
 		"unless a rollback passed over it": {
 			captures: slices.Concat(published(10, 30), []Capture{{PublishedAt: 1, RollbackTo: "12"}}, changedAt(2, 1)),
-			want:     map[int]keepReason{11: keepHistory, 12: keepTarget},
+			want:     map[int]retentionReason{11: retainHistory, 12: retainTarget},
 		},
 		"fifty records": {
 			captures: inState(51, CaptureFailed),
-			want:     map[int]keepReason{49: keepHistory, 50: keepNothing},
+			want:     map[int]retentionReason{49: retainHistory, 50: retainNothing},
 		},
 		"a hundred rejections": {
 			captures: inState(101, CaptureRejected),
-			want:     map[int]keepReason{49: keepHistory, 50: keepRejection, 99: keepRejection, 100: keepNothing},
+			want:     map[int]retentionReason{49: retainHistory, 50: retainRejection, 99: retainRejection, 100: retainNothing},
 		},
 	} {
 		var captures []*Capture
@@ -152,7 +152,7 @@ func TestReasonsToKeepACapture(t *testing.T) {
 			capture.ID = strconv.Itoa(i)
 			captures = append(captures, &capture)
 		}
-		got := keepReasons(&test.table, captures, today*captureDay+1, FormatVersion)
+		got := retentionReasons(&test.table, captures, today*captureDay+1, FormatVersion)
 		for i, want := range test.want {
 			if got[i] != want {
 				t.Errorf("%s: capture %d has the reason %q, want %q", name, i, got[i], want)

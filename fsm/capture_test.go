@@ -96,10 +96,10 @@ func TestI27CaptureNeedsDistinctApprovers(t *testing.T) {
 	l := newCaptureLab(t)
 	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
 	for _, who := range []string{"ann", "Ann"} {
-		l.ok(l.ask(who, &pb.ApproveCaptureCommand{CaptureId: id}))
+		l.ok(l.submit(who, &pb.ApproveCaptureCommand{CaptureId: id}))
 		l.refused(l.publishCapture(id), fsm.ClassPrecondition, "not_approved")
 	}
-	l.ok(l.ask("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
+	l.ok(l.submit("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
 	l.ok(l.publishCapture(id))
 	if got := l.state.CapturedTable("production", roads).Published(); got != id {
 		t.Errorf("readers get %s, want %s", got, id)
@@ -111,8 +111,8 @@ func TestI27ApprovalOfAnOutdatedComparisonIsRefused(t *testing.T) {
 	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
 	seen := l.state.Capture(id).Revision
 	l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: suspicious("count-dropped")}))
-	l.refused(l.ask("ann", &pb.ApproveCaptureCommand{CaptureId: id, ExpectedRevision: seen}), fsm.ClassPrecondition, "changed")
-	l.ok(l.ask("ann", &pb.ApproveCaptureCommand{CaptureId: id, ExpectedRevision: seen + 1}))
+	l.refused(l.submit("ann", &pb.ApproveCaptureCommand{CaptureId: id, ExpectedRevision: seen}), fsm.ClassPrecondition, "changed")
+	l.ok(l.submit("ann", &pb.ApproveCaptureCommand{CaptureId: id, ExpectedRevision: seen + 1}))
 }
 
 func TestI27NewReasonClearsTheApprovalsOfACapture(t *testing.T) {
@@ -128,8 +128,8 @@ func TestI27NewReasonClearsTheApprovalsOfACapture(t *testing.T) {
 	} {
 		l := newCaptureLab(t)
 		id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped", "outliers"))).Message
-		l.ok(l.ask("ann", &pb.ApproveCaptureCommand{CaptureId: id}))
-		l.ok(l.ask("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
+		l.ok(l.submit("ann", &pb.ApproveCaptureCommand{CaptureId: id}))
+		l.ok(l.submit("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
 		l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: test.again}))
 		got := l.state.Capture(id)
 		if len(got.Approvals) != test.wantApprovals || (got.State == fsm.CapturePending) != (test.wantApprovals == 2) {
@@ -142,10 +142,10 @@ func TestRejectedRowsAreProposedAgainOnlyOnRequest(t *testing.T) {
 	l := newCaptureLab(t)
 	const rows = "half of the rows"
 	id := l.ok(l.readTable("", rows, suspicious("count-dropped"))).Message
-	l.ok(l.ask("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
+	l.ok(l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
 	l.refused(l.readTable("", rows, suspicious("count-dropped")), fsm.ClassPrecondition, "capture_waits")
 
-	request := l.ok(l.ask("loader", &pb.RequestCapture{Environment: "production"})).Value
+	request := l.ok(l.submit("loader", &pb.RequestCapture{Environment: "production"})).Value
 	l.ok(l.lead(&pb.CreateCapture{
 		Fence: l.tableFence(), Request: request, Sha256: hashOf([]byte(rows)), Size: int64(len(rows)),
 		Voters: threeVoters(), Comparison: suspicious("count-dropped"),
@@ -161,12 +161,12 @@ func (l captureLab) load(rows string) string {
 
 func (l captureLab) removeRows(rows string) fsm.Result {
 	l.t.Helper()
-	return l.ask("admin", &pb.RemoveData{Sha256: hashOf([]byte(rows)), Reason: "personal data"})
+	return l.submit("admin", &pb.RemoveData{Sha256: hashOf([]byte(rows)), Reason: "personal data"})
 }
 
 func (l captureLab) rollBackRows(to string) fsm.Result {
 	l.t.Helper()
-	return l.ask("ann", &pb.RollbackCaptureCommand{Environment: "production", Table: roads, ToId: to, Reason: "wrong"})
+	return l.submit("ann", &pb.RollbackCaptureCommand{Environment: "production", Table: roads, ToId: to, Reason: "wrong"})
 }
 
 func TestRemovingACaptureRemovesTheEarlierOnes(t *testing.T) {
@@ -201,7 +201,7 @@ func TestCaptureRollbackGoesOnlyToOtherPublishedRows(t *testing.T) {
 
 func TestNewClusterAdoptsTheCapturesOfABackup(t *testing.T) {
 	old := newCaptureLab(t)
-	old.ok(old.ask("loader", &pb.RequestCapture{Environment: "production"}))
+	old.ok(old.submit("loader", &pb.RequestCapture{Environment: "production"}))
 	served := old.load("second rows")
 	waiting := old.ok(old.readTable("", "half of the rows", suspicious("count-dropped"))).Message
 
@@ -209,7 +209,7 @@ func TestNewClusterAdoptsTheCapturesOfABackup(t *testing.T) {
 	l.raise(format.Captures)
 	digest := l.bringBackup(old.save(), 10_000)
 	use := &pb.CaptureUse{Environment: "production", Table: roads, CaptureId: served, Serving: []string{served}}
-	l.ok(l.ask("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Force: true, Reason: "a fire", Captures: []*pb.CaptureUse{use}}))
+	l.ok(l.submit("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Force: true, Reason: "a fire", Captures: []*pb.CaptureUse{use}}))
 	if got := l.state.CapturedTable("production", roads).Published(); got != served {
 		t.Errorf("readers get %q, want %s", got, served)
 	}

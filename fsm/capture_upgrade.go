@@ -21,7 +21,7 @@ func (c *change) upgradeCaptures() {
 	}
 	for f := range c.dataFiles.all("") {
 		if f.RemovedAtMs != 0 {
-			c.noteRemovedRows(f, c.mayHaveHad(f))
+			c.noteRemovedRows(f, c.possibleSourceTables(f))
 		}
 	}
 	c.recountCaptureFiles()
@@ -61,8 +61,8 @@ func (c *change) identifyTable(command *pb.IdentifyTable) (Result, error) {
 	return Result{Environment: t.Environment}, nil
 }
 
-// tablesThatHad returns the table of each recorded capture whose file has the given hash.
-func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
+// tablesWithFile returns the table of each recorded capture whose file has the given hash.
+func (c *change) tablesWithFile(hash string) (found []*CapturedTable) {
 	for capture := range c.captures.all("") {
 		if t := c.capturedTables.get(join(capture.Environment, capture.Table)); capture.SHA256 == hash && t != nil {
 			found = append(found, t)
@@ -71,11 +71,11 @@ func (c *change) tablesThatHad(hash string) (found []*CapturedTable) {
 	return found
 }
 
-// mayHaveHad returns the tables from which the file f may have been captured. An operator removed f while the cluster
-// had a state format older than 9 (0.9.0), so the state may not say which table f came from. If nothing is known about
-// f, the result is all tables.
-func (c *change) mayHaveHad(f *DataFile) []*CapturedTable {
-	found := c.tablesThatHad(f.SHA256)
+// possibleSourceTables returns the tables from which the file f may have been captured. An operator removed f while the
+// cluster had a state format older than 9 (0.9.0), so the state may not say which table f came from. If nothing is
+// known about f, the result is all tables.
+func (c *change) possibleSourceTables(f *DataFile) []*CapturedTable {
+	found := c.tablesWithFile(f.SHA256)
 	name, isCapture := strings.CutPrefix(f.Path, capturePath)
 	unknown := f.Path == "" && len(f.Contents) == 0 && len(found) == 0 // it was already gone when it was removed
 	for t := range c.capturedTables.all("") {

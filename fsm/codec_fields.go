@@ -6,8 +6,8 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// Each function makes the field of one type. at returns the field's place in a
-// record, both for writing and for reading.
+// Each function returns the field of one type. at returns the field's place in a record, both for writing and for
+// reading.
 
 func textField[T any, S ~string](n protowire.Number, at func(*T) *S) field[T] {
 	return field[T]{n, protowire.BytesType,

@@ -55,9 +55,9 @@ func (f *DataFile) WriteTo(w io.Writer) (written int64, err error) {
 	return written, nil
 }
 
-// storeData takes one part of a data file. It is hashed at once, so that no command takes the time of a whole file. The
-// parts of one file arrive in order; another file replaces one that is not complete. A new leader continues where the
-// last one stopped. Value is the number of bytes that are there: 0 if the file turned out to have another hash.
+// storeData stores one part of a data file. It is hashed at once, so that no command takes the time of a whole file.
+// The parts of one file arrive in order; another file replaces one that is not complete. A new leader continues where
+// the last one stopped. Value is the number of bytes that are there: 0 if the file turned out to have another hash.
 func (c *change) storeData(command *pb.StoreData) (Result, error) {
 	if err := c.base.RefusesData(command.GetSha256(), command.GetPath()); err != nil {
 		return Result{}, err
@@ -86,8 +86,8 @@ func (c *change) storeData(command *pb.StoreData) (Result, error) {
 	return c.addPart(known, command.GetData(), raw)
 }
 
-// RefusesData returns the refusal of a file that an operator removed, or nil. A leader asks before it proposes a part, so
-// that the file does not get into the log again.
+// RefusesData returns the refusal of a file that an operator removed, or nil. A leader calls it before it proposes a
+// part, so that the file does not get into the log again.
 func (s *State) RefusesData(sha256, path string) error {
 	known := tablesOf(s).dataFiles.get(sha256)
 	if known == nil || known.RemovedAtMs == 0 {
@@ -158,14 +158,14 @@ func resumeHash(state []byte) (hash.Hash, error) {
 	return sum, nil
 }
 
-// beginData makes room for a new file, and drops another one that is not complete.
+// beginData frees space for a new file, and drops another one that is not complete.
 func (c *change) beginData(command *pb.StoreData) (*DataFile, error) {
 	for f := range c.dataFiles.all("") {
 		if f.RemovedAtMs == 0 && !f.Complete() {
 			c.dataFiles.drop(f.SHA256)
 		}
 	}
-	if err := c.makeRoom(command); err != nil {
+	if err := c.evictForFile(command); err != nil {
 		return nil, err
 	}
 	return &DataFile{
@@ -173,8 +173,8 @@ func (c *change) beginData(command *pb.StoreData) (*DataFile, error) {
 	}, nil
 }
 
-// makeRoom drops files that no content uses, and then the oldest targets of rollbacks, until a file fits into the limit.
-func (c *change) makeRoom(command *pb.StoreData) error {
+// evictForFile drops files that no bundle uses, and then the oldest targets of rollbacks, until a file fits into the limit.
+func (c *change) evictForFile(command *pb.StoreData) error {
 	limit := c.meta.Settings.maxDataBytes()
 	for f := range c.dataFiles.all("") {
 		if c.dataBytes()+command.GetSize() <= limit {
@@ -213,7 +213,7 @@ func (c *change) dataBytes() int64 {
 	return bytes
 }
 
-// expendable returns the contents with data that are kept only as targets of rollbacks, the oldest first.
+// expendable returns the bundles with data files that are retained only as targets of rollbacks, the oldest first.
 func (c *change) expendable() []string {
 	needed := map[string]bool{}
 	for env := range c.environments.all("") {
@@ -238,7 +238,7 @@ func (c *change) expendable() []string {
 // use is a bundle that an environment needs now.
 type use struct{ digest, why string }
 
-// uses returns the contents that an environment serves, deploys, or has waiting.
+// uses returns the bundles that an environment serves, deploys, or has waiting.
 func (c *change) uses(env *Environment) []use {
 	var uses []use
 	if env.Active != nil {
@@ -253,12 +253,12 @@ func (c *change) uses(env *Environment) []use {
 	return uses
 }
 
-// forgetBundle drops a bundle from all environments that keep it for rollbacks.
+// forgetBundle drops a bundle from all environments that retain it for rollbacks.
 func (c *change) forgetBundle(digest string) {
 	for env := range c.environments.all("") {
 		if slices.Contains(env.Kept, digest) {
 			updated := *env
-			updated.Kept = slices.DeleteFunc(slices.Clone(env.Kept), func(kept string) bool { return kept == digest })
+			updated.Kept = slices.DeleteFunc(slices.Clone(env.Kept), func(retained string) bool { return retained == digest })
 			c.touch(&updated)
 			c.refer(digest, -1)
 		}
@@ -268,7 +268,7 @@ func (c *change) forgetBundle(digest string) {
 	}
 }
 
-// dropBundle drops a bundle, and its data files unless another content has them.
+// dropBundle drops a bundle, and its data files unless another bundle has them.
 func (c *change) dropBundle(b *Bundle) {
 	c.bundles.drop(b.Digest)
 	for _, hash := range b.Data {
@@ -282,7 +282,7 @@ func (c *change) dropBundle(b *Bundle) {
 	}
 }
 
-// referToData counts a new content as a user of its data files, and returns their hashes.
+// referToData counts a new bundle as a user of its data files, and returns their hashes.
 func (c *change) referToData(raw []byte) ([]string, error) {
 	if c.meta.Format < format.DataFiles {
 		return nil, nil
@@ -316,8 +316,8 @@ func (c *change) referToData(raw []byte) ([]string, error) {
 }
 
 // removeData takes a data file out of the state, because it was committed by mistake. Its hash is refused from then on,
-// else the next poll would bring it back. The deployments that had the file cannot be rolled back to any more. A repetition
-// makes every node clean its disk once more.
+// else the next poll would bring it back. The deployments that had the file can no longer be rollback targets. A
+// repetition makes every node clean its disk once more.
 func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	reason := strings.TrimSpace(command.GetReason())
 	if reason == "" {
@@ -355,14 +355,14 @@ func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	}
 	c.dataFiles.put(&gone)
 	if c.meta.Format >= format.ContentDigests {
-		c.noteRemovedRows(&gone, c.tablesThatHad(gone.SHA256))
+		c.noteRemovedRows(&gone, c.tablesWithFile(gone.SHA256))
 	}
 	c.audit("data.remove", "", command.GetSha256(), reason, gone.Path)
 	return Result{Value: c.entry.Index}, nil
 }
 
-// dropUnusedData drops the files that no content has used since the term before the last one, because no leader will need
-// them any more.
+// dropUnusedData drops the files that no bundle has used since the term before the last one, because no leader will
+// need them any more.
 func (c *change) dropUnusedData() {
 	for f := range c.dataFiles.all("") {
 		if f.unused() && f.Term < c.base.meta.Term {
@@ -371,8 +371,8 @@ func (c *change) dropUnusedData() {
 	}
 }
 
-// keepRemovals keeps refusing the files that were removed before a backup was restored. What the backup itself keeps
-// is left to restoreData. The backup came through the log, which therefore may have removed files again.
+// keepRemovals keeps refusing the files that were removed before a backup was restored. restoreData handles the files
+// that the backup itself retains. The backup came through the log, which therefore may contain removed files again.
 func (c *change) keepRemovals(before *State) {
 	for _, state := range []*State{c.base, before} {
 		for gone := range tablesOf(state).dataFiles.all("") {

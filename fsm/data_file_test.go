@@ -37,7 +37,7 @@ func (l *lab) storeData(data []byte) string {
 	return hashOf(data)
 }
 
-// dataLab is a lab in which the third format is in force.
+// dataLab is a lab in which format 3 is enabled.
 func dataLab(t *testing.T, limit int64) *lab {
 	l := newLab(t)
 	for _, id := range []string{"a", "b", "c"} {
@@ -46,7 +46,7 @@ func dataLab(t *testing.T, limit int64) *lab {
 	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.ThirdFormat}))
 	settings := settings(environment("production", plainPolicy()))
 	settings.MaxDataBytes = limit
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings, Reason: "the limit"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings, Reason: "the limit"}))
 	return l
 }
 
@@ -113,7 +113,7 @@ func TestDataFilesStayWithinTheLimit(t *testing.T) {
 	if l.state.DataFile(hashOf(bytes.Repeat([]byte("a"), 1000))) != nil || l.state.DataFile(hashOf(bytes.Repeat([]byte("b"), 1000))) == nil {
 		t.Fatal("not the oldest file was dropped")
 	}
-	l.refused(l.ask("admin", &pb.RollbackCommand{Environment: "production", ToDeploymentId: ids[0], Reason: "back"}), fsm.ClassPrecondition, "no_content")
+	l.refused(l.submit("admin", &pb.RollbackCommand{Environment: "production", ToDeploymentId: ids[0], Reason: "back"}), fsm.ClassPrecondition, "no_content")
 	r := l.lead(parts(bytes.Repeat([]byte("e"), 2001))[0])
 	l.refused(r, fsm.ClassExhausted, "data_too_large")
 	for _, want := range []string{"a.geojson has 2001 bytes", "MaxDataBytes", "PostGIS", "Registry.DataDirectory"} {
@@ -133,12 +133,12 @@ func TestRemovedDataStaysRefused(t *testing.T) {
 	l.storeData(private)
 	first := l.deployData("c1", private)
 	remove := &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data"}
-	l.refused(l.ask("admin", remove), fsm.ClassPrecondition, "data_in_use")
+	l.refused(l.submit("admin", remove), fsm.ClassPrecondition, "data_in_use")
 	l.storeData(public)
 	l.deployData("c2", public)
-	l.refused(l.ask("admin", &pb.RemoveData{Sha256: hashOf(private)}), fsm.ClassInvalid, "no_reason")
-	l.refused(l.ask("admin", &pb.RemoveData{Sha256: "x", Reason: "r"}), fsm.ClassInvalid, "bad_hash")
-	l.ok(l.ask("admin", remove))
+	l.refused(l.submit("admin", &pb.RemoveData{Sha256: hashOf(private)}), fsm.ClassInvalid, "no_reason")
+	l.refused(l.submit("admin", &pb.RemoveData{Sha256: "x", Reason: "r"}), fsm.ClassInvalid, "bad_hash")
+	l.ok(l.submit("admin", remove))
 	file := l.state.DataFile(hashOf(private))
 	if file == nil || len(file.Parts) > 0 || file.Complete() || l.state.Bundle(l.deployment(first).Digest) != nil {
 		t.Fatalf("the file is still there: %+v", file)
@@ -154,7 +154,7 @@ func TestRemovedDataStaysRefused(t *testing.T) {
 	if file.RemovedIndex != l.state.DataRemovedAt() || l.state.DataRemovedAt() == 0 {
 		t.Errorf("removed by entry %d, newest is %d", file.RemovedIndex, l.state.DataRemovedAt())
 	}
-	l.ok(l.ask("admin", remove))
+	l.ok(l.submit("admin", remove))
 	if again := l.state.DataFile(hashOf(private)); again.RemovedIndex <= file.RemovedIndex || again.Path != file.Path {
 		t.Errorf("after a repetition: %+v", again)
 	}
@@ -165,9 +165,9 @@ func TestContentWithAWholeRemovedFile(t *testing.T) {
 	l := dataLab(t, 0)
 	first := l.deployment(l.deploy("production", "c1"))
 	remove := &pb.RemoveData{Sha256: hashOf([]byte("names")), Reason: "personal data", Contents: []string{first.Digest}}
-	l.refused(l.ask("admin", remove), fsm.ClassPrecondition, "data_in_use")
+	l.refused(l.submit("admin", remove), fsm.ClassPrecondition, "data_in_use")
 	second := l.deployment(l.deploy("production", "c2"))
-	l.ok(l.ask("admin", remove))
+	l.ok(l.submit("admin", remove))
 	if l.state.Bundle(first.Digest) != nil || l.state.Bundle(second.Digest) == nil {
 		t.Error("the content with the file is kept, or another one is gone")
 	}
@@ -180,7 +180,7 @@ func TestRemovalOutlivesARestore(t *testing.T) {
 	private := []byte("names")
 	l.storeData(private)
 	backup := l.save()
-	l.ok(l.ask("admin", &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data"}))
+	l.ok(l.submit("admin", &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data"}))
 	removed := l.state.DataRemovedAt()
 	l.ok(l.restore(l.bringBackup(backup, 100_000), false))
 	if file := l.state.DataFile(hashOf(private)); file == nil || file.RemovedAtMs == 0 || len(file.Parts) > 0 {
@@ -262,13 +262,13 @@ func TestReferencesToDataFiles(t *testing.T) {
 // What only waits uses its data, too, in every environment.
 func TestDataOfWaitingDeploymentsAreInUse(t *testing.T) {
 	l := dataLab(t, 0)
-	l.ok(l.ask("admin", &pb.SetSettings{Reason: "one more", Settings: settings(environment("an-empty-one", plainPolicy()), environment("production", plainPolicy()))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Reason: "one more", Settings: settings(environment("an-empty-one", plainPolicy()), environment("production", plainPolicy()))}))
 	public, private := []byte("no names"), []byte("names")
 	l.storeData(public)
 	l.deployData("c1", public)
 	l.storeData(private)
 	l.ok(l.lead(l.createData("c2", private)))
-	l.refused(l.ask("admin", &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data"}), fsm.ClassPrecondition, "data_in_use")
+	l.refused(l.submit("admin", &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data"}), fsm.ClassPrecondition, "data_in_use")
 }
 
 func TestWhenDataFilesAreComplete(t *testing.T) {
@@ -287,11 +287,11 @@ func TestUnusedDataOutlastsOneTerm(t *testing.T) {
 	l := dataLab(t, 100)
 	l.newTerm()
 	hash := l.storeData([]byte("roads"))
-	for _, kept := range []bool{true, false} {
+	for _, retained := range []bool{true, false} {
 		l.newTerm()
 		l.observe("a", true)
-		if (l.state.DataFile(hash) != nil) != kept {
-			t.Errorf("in term %d it is kept: %t", l.term, !kept)
+		if (l.state.DataFile(hash) != nil) != retained {
+			t.Errorf("in term %d it is kept: %t", l.term, !retained)
 		}
 	}
 }
@@ -300,8 +300,8 @@ func TestUnusedDataOutlastsOneTerm(t *testing.T) {
 func TestSecondRemovalRemembersTheBundles(t *testing.T) {
 	l := dataLab(t, 100)
 	hash, digest := hashOf([]byte("people")), l.upload("people")
-	l.ok(l.ask("ann", &pb.RemoveData{Sha256: hash, Reason: "personal", Contents: []string{digest}}))
-	l.ok(l.ask("ann", &pb.RemoveData{Sha256: hash, Reason: "Git was rewritten"}))
+	l.ok(l.submit("ann", &pb.RemoveData{Sha256: hash, Reason: "personal", Contents: []string{digest}}))
+	l.ok(l.submit("ann", &pb.RemoveData{Sha256: hash, Reason: "Git was rewritten"}))
 	entry, err := fsm.Encode(fsm.Header{}, wrap(&pb.UploadChunk{Digest: digest}))
 	if err != nil || !l.state.RemovedData().In(entry) {
 		t.Errorf("an entry with the bundle is not recognised: %v", err)

@@ -6,7 +6,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// RemovedData says which data files operators removed, so that they can be found in logs and states from before.
+// RemovedData lists the data files that operators removed, so that they can be found in earlier logs and states.
 type RemovedData struct{ files []*DataFile }
 
 // RemovedData returns the files that were removed.
@@ -59,7 +59,7 @@ func (r RemovedData) Strip(s *State) *State {
 			found = true
 		}
 	}
-	for u := range tablesOf(s).uploads.all("") { // unfinished ones, of contents and backups
+	for u := range tablesOf(s).uploads.all("") { // unfinished ones, of bundles and backups
 		c.uploads.drop(u.ID)
 		found = true
 	}

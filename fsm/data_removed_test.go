@@ -10,7 +10,7 @@ import (
 )
 
 // Commands and states from before a removal are recognised if they have the file, and states can be written without it.
-func TestRemovedDataIsFoundInWhatIsOlder(t *testing.T) {
+func TestRemovedDataIsFoundInOlderLogsAndStates(t *testing.T) {
 	l := dataLab(t, 0)
 	private, public := bytes.Repeat([]byte("private"), 10), []byte("public")
 	whole := l.deployment(l.deploy("production", "c0"))
@@ -19,7 +19,7 @@ func TestRemovedDataIsFoundInWhatIsOlder(t *testing.T) {
 	l.storeData(public)
 	l.deployData("c2", public)
 	old := l.state
-	l.ok(l.ask("admin", &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data", Contents: []string{whole.Digest}}))
+	l.ok(l.submit("admin", &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data", Contents: []string{whole.Digest}}))
 	removed := l.state.RemovedData()
 
 	for _, test := range []struct {

@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Holders returns the nodes that have a file on disk. What a node said of an earlier data directory does not count.
+// Holders returns the nodes that have a file on disk. A node's report about an earlier data directory does not count.
 func (s *State) Holders(f *DataFile) []string { return tablesOf(s).copies(f, false) }
 
 // WithoutRoom returns the nodes that have no room for a file.
@@ -124,7 +124,7 @@ func (c *change) checkIncarnation(id, incarnation string) error {
 	return nil
 }
 
-// recordData records what a node says of its disk.
+// recordData records a node's report of the files on its disk.
 func (c *change) recordData(command *pb.RecordData) (Result, error) {
 	id, incarnation := command.GetNodeId(), command.GetIncarnation()
 	if err := c.checkIncarnation(id, incarnation); err != nil {

@@ -64,7 +64,7 @@ func TestI20FilesLeaveTheStateWithAMajority(t *testing.T) {
 	}
 }
 
-func TestWhatANodeLacksAndWhatOnlyItHas(t *testing.T) {
+func TestFilesMissingAtANodeOrHeldOnlyThere(t *testing.T) {
 	l := storeLab(t, 100)
 	l.deployFiles("production", "both", "lost", "one")
 	l.ok(l.reserve("development", "x", "reserved"))
@@ -93,7 +93,7 @@ func TestFilesForWhichNoMajorityHasRoom(t *testing.T) {
 	}
 }
 
-func TestWhatCountsAsReplicatedAndAsLost(t *testing.T) {
+func TestReplicatedAndLostFiles(t *testing.T) {
 	l := storeLab(t, 100)
 	l.ok(l.reserve("production", "digest", "roads"))
 	f, full := l.dataFile("roads"), []fsm.DataCopy{{NodeID: "a", Incarnation: "a1", NoRoom: true}}

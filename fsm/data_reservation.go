@@ -21,7 +21,7 @@ func (s *State) Reservation(environment string) *Reservation {
 func (s *State) Reservations() iter.Seq[*Reservation] { return tablesOf(s).reservations.all("") }
 
 // ReserveData returns the commands that reserve room for files, in their order. Without files, it returns the one that
-// ends the reservation for the digest.
+// releases the reservation for the digest.
 func ReserveData(environment, digest, commit string, files []bundle.Reference) []*pb.Payload {
 	const overhead = 96 // of a reference beside its path
 	var commands []*pb.Payload
@@ -37,8 +37,8 @@ func ReserveData(environment, digest, commit string, files []bundle.Reference) [
 	return commands
 }
 
-// reserveData takes a part of a list of files. Room is made only when the whole list is known, so that a commit which
-// does not fit deletes nothing.
+// reserveData stores a part of a list of files. Space is freed only when the whole list is known, so that a commit
+// which does not fit deletes nothing.
 func (c *change) reserveData(command *pb.ReserveData) (Result, error) {
 	c.touchByName(command.GetEnvironment())
 	earlier := c.reservations.get(command.GetEnvironment())
@@ -100,7 +100,7 @@ func (c *change) pin(files []bundle.Reference) {
 	}
 }
 
-// release ends a reservation, and drops the files that nothing else uses.
+// release drops a reservation, and the files that nothing else uses.
 func (c *change) release(environment string) {
 	r := c.reservations.get(environment)
 	if r == nil {
@@ -117,7 +117,7 @@ func (c *change) release(environment string) {
 	}
 }
 
-// releaseFile ends the reservations that name a file.
+// releaseFile releases the reservations that name a file.
 func (c *change) releaseFile(hash string) {
 	for r := range c.reservations.all("") {
 		if slices.ContainsFunc(r.Files, func(f bundle.Reference) bool { return f.SHA256 == hash }) {
@@ -134,7 +134,7 @@ func (c *change) putIfUsed(f *DataFile) {
 	c.dataFiles.put(f)
 }
 
-// touchByName lets those who watch an environment see that its reservation changed.
+// touchByName lets the watchers of an environment see that its reservation changed.
 func (c *change) touchByName(name string) {
 	if env := c.environments.get(name); env != nil {
 		updated := *env
@@ -200,7 +200,7 @@ func (s *State) DataFits(files []bundle.Reference) *Refusal {
 	return AsRefusal(err)
 }
 
-// indispensable counts some files, and those that cannot make room for them.
+// indispensable counts the given files, and those that cannot be evicted for them.
 func (c *change) indispensable(files []bundle.Reference) (*quota, error) {
 	q := &quota{files: c.dataFiles.get, counted: map[string]bool{}, limit: c.meta.Settings.maxDataBytes()}
 	var largest bundle.Reference
@@ -293,7 +293,7 @@ func (s *State) BundlesAtHand(env *Environment) []*Bundle {
 	return slices.DeleteFunc(bundles, func(b *Bundle) bool { return b == nil })
 }
 
-// LostPreviousVersion returns the completed deployment before the active one if its files are not kept, or else nil.
+// LostPreviousVersion returns the completed deployment before the active one if its files are not retained, or else nil.
 func (s *State) LostPreviousVersion(env *Environment) *Deployment {
 	if env.Active == nil {
 		return nil

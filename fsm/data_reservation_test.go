@@ -15,13 +15,13 @@ import (
 
 func threeVoters() []string { return []string{"a", "b", "c"} }
 
-// storeLab has two environments, and keeps data files beside the log.
+// storeLab has two environments, and stores data files outside the log.
 func storeLab(t *testing.T, limit int64) *lab {
 	l := dataLab(t, 0)
 	l.enableStore()
 	s := settings(environment("production", plainPolicy()), environment("development", plainPolicy()))
 	s.MaxDataBytes = limit
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: s, Reason: "the limit"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: s, Reason: "the limit"}))
 	return l
 }
 
@@ -111,7 +111,7 @@ func (l *lab) keepsFiles(want string) {
 	}
 }
 
-func TestPreviousVersionsMakeRoomLast(t *testing.T) {
+func TestPreviousVersionsAreEvictedLast(t *testing.T) {
 	l := storeLab(t, 10)
 	previous := l.deployFiles("production", "p1")
 	l.deployFiles("production", "p2")
@@ -131,7 +131,7 @@ func TestPreviousVersionsMakeRoomLast(t *testing.T) {
 	}
 }
 
-func TestWhatWaitsOrIsReservedMakesNoRoom(t *testing.T) {
+func TestWaitingAndReservedFilesAreNotEvicted(t *testing.T) {
 	l := storeLab(t, 5)
 	l.createFiles("production", "p1")
 	l.ok(l.reserve("production", "x", "p2"))
@@ -171,7 +171,7 @@ func TestRemovalEndsReservations(t *testing.T) {
 	l := storeLab(t, 100)
 	l.offerFiles("production", "people", "roads")
 	l.offerFiles("development", "wells")
-	l.ok(l.ask("ann", &pb.RemoveData{Sha256: hashOf([]byte("people")), Reason: "personal"}))
+	l.ok(l.submit("ann", &pb.RemoveData{Sha256: hashOf([]byte("people")), Reason: "personal"}))
 	l.keepsFiles("wells")
 	l.refused(l.reserve("development", "x", "wells", "people"), fsm.ClassInvalid, "data_removed")
 }
@@ -182,7 +182,7 @@ func TestOnlyNewClustersGetTheLargerLimit(t *testing.T) {
 	fresh.ok(fresh.lead(&pb.InitCluster{ClusterId: "id", Settings: unset}))
 	fresh.ok(fresh.lead(&pb.RaiseFormat{Format: fsm.FourthFormat}))
 	for l, want := range map[*lab]int64{fresh: 4 << 30, upgraded: 512 << 20} {
-		l.ok(l.ask("admin", &pb.SetSettings{Settings: unset, Reason: "something else"}))
+		l.ok(l.submit("admin", &pb.SetSettings{Settings: unset, Reason: "something else"}))
 		if got := l.state.MaxDataBytes(); got != want {
 			t.Errorf("the limit is %d, want %d", got, want)
 		}

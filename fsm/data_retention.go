@@ -10,29 +10,28 @@ import (
 // It also retains the rollback target, a limited number of earlier completed versions, and the newest failed
 // versions, so that they can be retried.
 const (
-	keepCompleted   = 10
-	keepOthers      = 3
-	keepBytes       = 256 << 20
-	maxHolds        = 1000
-	maxTransitions  = 64
-	scanDeployments = 256
+	maxCompletedVersions = 10
+	maxOtherVersions     = 3
+	maxRetainedBytes     = 256 << 20
+	maxHolds             = 1000
+	maxTransitions       = 64
+	scanDeployments      = 256
 )
 
-// retain drops the contents and records that an environment does not keep any
-// more. Call it last; the caller stores env.
+// retain drops the bundles and records that an environment no longer retains. Call it last; the caller stores env.
 func (c *change) retain(env *Environment) {
-	kept := c.bundleDigests(env)
-	for _, digest := range kept {
+	retained := c.bundleDigests(env)
+	for _, digest := range retained {
 		if !slices.Contains(env.Kept, digest) {
 			c.refer(digest, 1)
 		}
 	}
 	for _, digest := range env.Kept {
-		if !slices.Contains(kept, digest) {
+		if !slices.Contains(retained, digest) {
 			c.refer(digest, -1)
 		}
 	}
-	env.Kept = kept
+	env.Kept = retained
 	c.trimHistory(env)
 }
 
@@ -50,18 +49,18 @@ func (c *change) refer(digest string, by int) {
 	c.bundles.put(&updated)
 }
 
-// bundleDigests lists the digests to keep, beginning with those that must be kept.
+// bundleDigests lists the digests to retain, beginning with those that no limit applies to.
 func (c *change) bundleDigests(env *Environment) []string {
-	var kept []string
+	var retained []string
 	var bytes int64
 	add := func(digest string, bounded bool) bool {
 		b := c.bundles.get(digest)
-		if b == nil || slices.Contains(kept, digest) {
+		if b == nil || slices.Contains(retained, digest) {
 			return false
 		}
-		if size := int64(len(b.Compressed)); !bounded || bytes+size <= keepBytes {
+		if size := int64(len(b.Compressed)); !bounded || bytes+size <= maxRetainedBytes {
 			bytes += size
-			kept = append(kept, digest)
+			retained = append(retained, digest)
 			return true
 		}
 		return false
@@ -85,23 +84,23 @@ func (c *change) bundleDigests(env *Environment) []string {
 	completed, others, seen := 0, 0, 0
 	for d := range c.deployments.by(byAge).back(env.Name+"\x00", join(env.Name, number(^uint64(0)))) {
 		seen++
-		if seen > scanDeployments || (completed >= keepCompleted && others >= keepOthers) {
+		if seen > scanDeployments || (completed >= maxCompletedVersions && others >= maxOtherVersions) {
 			break
 		}
 		switch {
-		case d.EverCompleted && completed < keepCompleted:
-			if add(d.Digest, true) || slices.Contains(kept, d.Digest) {
+		case d.EverCompleted && completed < maxCompletedVersions:
+			if add(d.Digest, true) || slices.Contains(retained, d.Digest) {
 				completed++
 			}
-		case !d.EverCompleted && d.HasContent && others < keepOthers && add(d.Digest, true):
+		case !d.EverCompleted && d.HasContent && others < maxOtherVersions && add(d.Digest, true):
 			others++
 		}
 	}
-	return kept
+	return retained
 }
 
-// trimHistory drops the oldest records over the limit. It keeps those of
-// deployments that are active, under way, waiting, the last that completed, or the rollback target.
+// trimHistory drops the oldest records over the limit. It retains those of deployments that are active, under way,
+// waiting, the last that completed, or the rollback target.
 func (c *change) trimHistory(env *Environment) {
 	limit := c.meta.Settings.historyLimit()
 	var targetID string

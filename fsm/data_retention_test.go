@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestContentsThatAreKept(t *testing.T) {
+func TestBundleRetention(t *testing.T) {
 	l := newLab(t)
 	broken := l.commit("production", "broken")
 	l.ok(l.begin("production", broken))
@@ -20,9 +20,9 @@ func TestContentsThatAreKept(t *testing.T) {
 		ids = append(ids, l.deploy("production", fmt.Sprintf("c%02d", i)))
 	}
 	for i, id := range ids {
-		kept := l.state.Bundle(l.deployment(id).Digest) != nil
-		if want := i >= 5; kept != want {
-			t.Errorf("content of deployment %d of 15: kept %t, want %t", i, kept, want)
+		retained := l.state.Bundle(l.deployment(id).Digest) != nil
+		if want := i >= 5; retained != want {
+			t.Errorf("content of deployment %d of 15: kept %t, want %t", i, retained, want)
 		}
 	}
 	if l.state.Bundle(l.deployment(broken).Digest) == nil {
@@ -76,7 +76,7 @@ func checkTargetIsRetained(t *testing.T, since uint32, between func(*lab)) {
 	}
 }
 
-// Of deployments that never completed, the latest content and three before it are kept for a retry.
+// Of deployments that never completed, the latest content and three before it are retained for a retry.
 func TestContentsThatARetryMayNeed(t *testing.T) {
 	l := newLab(t)
 	var ids []string
@@ -88,12 +88,12 @@ func TestContentsThatARetryMayNeed(t *testing.T) {
 		ids = append(ids, id)
 	}
 	for i, id := range ids {
-		if kept := l.state.Bundle(l.deployment(id).Digest) != nil; kept != (i >= 3) {
-			t.Errorf("content of failure %d of 7: kept %t", i, kept)
+		if retained := l.state.Bundle(l.deployment(id).Digest) != nil; retained != (i >= 3) {
+			t.Errorf("content of failure %d of 7: kept %t", i, retained)
 		}
 	}
-	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: ids[2]}), fsm.ClassPrecondition, "no_content")
-	l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: ids[3]}))
+	l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: ids[2]}), fsm.ClassPrecondition, "no_content")
+	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: ids[3]}))
 }
 
 func TestContentOfTwoEnvironmentsIsStoredOnce(t *testing.T) {
@@ -117,7 +117,7 @@ func TestHistoryLimit(t *testing.T) {
 	l := newLab(t)
 	short := settings(environment("production", plainPolicy()))
 	short.HistoryLimit = 3
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: short}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: short}))
 	active := l.deploy("production", "c1")
 	for i := range 6 {
 		id := l.commit("production", fmt.Sprint("bad", i))

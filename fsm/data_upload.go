@@ -11,10 +11,9 @@ import (
 // entries slow raft's codec down and cost leaders their lease.
 const MaxChunk = 256 << 10
 
-// uploadChunk takes one part of a bundle. The chunks of an upload arrive in
-// order and within one term, so that those of two uploads never mix. After the
-// last one, the content is unpacked and its digest compared. Value is the
-// number of chunks that have arrived.
+// uploadChunk stores one part of a bundle. The chunks of an upload arrive in order and within one term, so that those
+// of two uploads never mix. After the last one, the bundle is unpacked and its digest compared. Value is the number of
+// chunks that have arrived.
 func (c *change) uploadChunk(command *pb.UploadChunk) (Result, error) {
 	if c.bundles.get(command.GetDigest()) != nil {
 		return Result{Value: uint64(command.GetTotal())}, nil
@@ -62,7 +61,7 @@ func (c *change) checkChunk(command *pb.UploadChunk) error {
 	return nil
 }
 
-// beginUpload drops the chunks of an earlier upload of the same content.
+// beginUpload drops the chunks of an earlier upload of the same bundle.
 func (c *change) beginUpload(command *pb.UploadChunk) *Upload {
 	var stale []string
 	for u := range c.uploads.all("") {
@@ -99,9 +98,8 @@ func (c *change) storeBundle(upload *Upload) error {
 	return nil
 }
 
-// dropUnfinished drops uploads and reservations of earlier terms, and contents that no
-// environment uses, because nobody will continue them. It runs at the first
-// entry of a term.
+// dropUnfinished drops uploads and reservations of earlier terms, and bundles that no environment uses, because nobody
+// will continue them. It runs at the first entry of a term.
 func (c *change) dropUnfinished() {
 	var uploads []string
 	var bundles []*Bundle

@@ -82,7 +82,7 @@ func TestLaterTermDropsUnfinishedUploads(t *testing.T) {
 	unused := l.upload("uploaded, never used")
 	stale := l.term
 	l.newTerm()
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production"})) // any entry of the new term
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production"})) // any entry of the new term
 	if l.state.Upload("u1") != nil || l.state.Bundle(unused) != nil {
 		t.Fatal("what the earlier term left behind is still there")
 	}
@@ -95,7 +95,7 @@ func TestBadUploads(t *testing.T) {
 	l := newLab(t)
 	small := settings(environment("production", plainPolicy()))
 	small.MaxBundleBytes = 1000
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: small}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: small}))
 	data, size, digest := content("text")
 	big, bigSize, bigDigest := content(string(bytes.Repeat([]byte("x"), 5000)))
 	zeros := hex.EncodeToString(make([]byte, 32))

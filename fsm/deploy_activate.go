@@ -7,9 +7,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// activate decides for all nodes which content an environment serves from now
-// on. A majority of the voters must have staged the content, and so must every
-// participant that is still available.
+// activate decides for all nodes which bundle an environment serves from now on. A majority of the voters must have
+// staged the bundle, and so must every participant that is still available.
 func (c *change) activate(command *pb.Activate) (Result, error) {
 	env, op, err := c.operation(command.GetEnvironment(), command.GetExpectedSequence(), command.GetOperation(), Activating)
 	if err != nil {
@@ -33,7 +32,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	c.addRestrictions(env.Name, command.GetRestrictions())
 	c.stampLayers(env.Name, command.GetLayers())
 	before := env.Active
-	c.makeActive(env, op, target, retained)
+	c.setActive(env, op, target, retained)
 	c.adoptTarget(env, op)
 	c.carryChangeLimits(before, env.Active, op, command.GetChangeLimits())
 	if c.meta.Format >= format.RollbackRestrictions {
@@ -42,11 +41,11 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	}
 	op.Phase = Verifying
 	op.Deadline = c.now() + c.policyOf(env, target).healthCheckTimeout()
-	c.showPhase(op, Verifying, fmt.Sprintf("activated as %d", op.ActivationIndex))
+	c.recordPhase(op, Verifying, fmt.Sprintf("activated as %d", op.ActivationIndex))
 	if op.Kind != Rollback {
 		env.AfterRollback = false
 	}
-	c.regate(env)
+	c.reviewApprovals(env)
 	c.retain(env)
 	c.decide(env)
 	r := result(env, op.DeploymentID)
@@ -54,9 +53,9 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	return r, nil
 }
 
-// makeActive makes a bundle active under the next activation index. Indexes only grow (I4). retained is the policy
-// that applies instead of the bundle's, or nil.
-func (c *change) makeActive(env *Environment, op *Operation, target *Deployment, retained *PreviousPolicy) {
+// setActive activates a bundle under the next activation index. Indexes only grow (I4). retained is the policy that
+// applies instead of the bundle's, or nil.
+func (c *change) setActive(env *Environment, op *Operation, target *Deployment, retained *PreviousPolicy) {
 	before := env.Active
 	env.Removed = false
 	env.LastActivation++
@@ -82,7 +81,7 @@ func (c *change) makeActive(env *Environment, op *Operation, target *Deployment,
 	env.Health, env.HealthMessage = Progressing, ""
 	detail := fmt.Sprintf("index=%d digest=%s commit=%s", op.ActivationIndex, target.Digest, target.Commit)
 	if env.Active.PolicyRetained {
-		detail += " retained_policy=" + orText(env.Active.PolicyCommit, "settings")
+		detail += " retained_policy=" + firstNonEmpty(env.Active.PolicyCommit, "settings")
 	}
 	c.audit("environment.activate", env.Name, target.ID, op.Kind.String(), detail)
 }

@@ -6,9 +6,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// commitMemory is the maximum length of CommitGraph.Branch, and of CommitGraph.Detached. The graph is meant to cover the last
-// 200 commits. The extra 100 leave room for the older commits that a merge brings into the history.
-const commitMemory = 300
+// maxGraphCommits is the maximum length of CommitGraph.Branch, and of CommitGraph.Detached. The graph is meant to cover
+// the last 200 commits. The extra 100 leave room for the older commits that a merge brings into the history.
+const maxGraphCommits = 300
 
 // CommitGraph has the recent commits of an environment's branch. It lets every node tell, without access to Git, whether
 // the version that is served includes a given commit.
@@ -17,7 +17,7 @@ type CommitGraph struct {
 	// Branch lists the commits of the branch, starting with the head. Each commit comes before its parents.
 	Branch []Commit
 	// Detached lists the known commits that are not reachable from the head within this graph, for example after a force
-	// push. They are kept because the active version may come from one of them.
+	// push. They are retained because the active version may come from one of them.
 	Detached []Commit
 }
 
@@ -90,26 +90,26 @@ func ancestors(commits []Commit, id string) map[string]bool {
 // recordCommits adds the commits that a poll found to the graphs of their environments. It does not advance
 // Environment.Sequence, which counts only decisions about deployments.
 func (c *change) recordCommits(command *pb.RecordCommits) (Result, error) {
-	for _, news := range command.GetGraphs() {
-		known := c.environments.get(news.GetEnvironment())
-		if known == nil || known.Retired || len(news.GetCommits()) == 0 {
+	for _, report := range command.GetGraphs() {
+		known := c.environments.get(report.GetEnvironment())
+		if known == nil || known.Retired || len(report.GetCommits()) == 0 {
 			continue // the settings may have changed since the poll; still record the other environments
 		}
 		graph := CommitGraph{Environment: known.Name}
 		if earlier := c.commitGraphs.get(known.Name); earlier != nil {
 			graph = *earlier
 		}
-		graph = graph.extended(news)
+		graph = graph.extended(report)
 		c.commitGraphs.put(&graph)
 		c.touchByName(known.Name)
 	}
 	return Result{}, nil
 }
 
-// extended returns a copy of g that also has the commits that a poll reported in `news`. The first reported commit
+// extended returns a copy of g that also has the commits that a poll reported in `report`. The first reported commit
 // becomes the head.
-func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
-	all := mergeCommits(news.GetCommits(), slices.Concat(g.Branch, g.Detached))
+func (g CommitGraph) extended(report *pb.CommitGraphValue) CommitGraph {
+	all := mergeCommits(report.GetCommits(), slices.Concat(g.Branch, g.Detached))
 	onBranch := ancestors(all, all[0].ID)
 	wasOnBranch := make(map[string]bool, len(g.Branch))
 	for _, commit := range g.Branch {
@@ -124,13 +124,13 @@ func (g CommitGraph) extended(news *pb.CommitGraphValue) CommitGraph {
 		}
 		// The commit is not reachable from the new head. That proves a force push only if the poll reported all new
 		// commits. A partial report may omit the commits that link the head to this one.
-		if wasOnBranch[commit.ID] && !news.GetPartial() {
+		if wasOnBranch[commit.ID] && !report.GetPartial() {
 			commit.Dropped = true
 		}
 		next.Detached = append(next.Detached, commit)
 	}
-	next.Branch = slices.Clone(next.Branch[:min(len(next.Branch), commitMemory)])
-	next.Detached = slices.Clone(next.Detached[:min(len(next.Detached), commitMemory)])
+	next.Branch = slices.Clone(next.Branch[:min(len(next.Branch), maxGraphCommits)])
+	next.Detached = slices.Clone(next.Detached[:min(len(next.Detached), maxGraphCommits)])
 	return next
 }
 

@@ -8,8 +8,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// createDeployment records a commit's content: once for each environment,
-// commit and digest, however many leaders saw it (I12).
+// createDeployment records a commit's bundle: once for each environment, commit and digest, however many leaders saw it
+// (I12).
 func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) {
 	env, err := c.fenced(command.GetEnvironment(), command.GetExpectedSequence())
 	if err != nil {
@@ -52,14 +52,14 @@ func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) 
 	return result(env, d.ID), nil
 }
 
-// failAgain records that a commit which was read again still fails its checks. It holds the content again, or the
-// commit if that could not be read this time.
+// failAgain records that a commit which was read again still fails its checks. It holds the bundle again, or the commit
+// if that could not be read this time.
 func (c *change) failAgain(env *Environment, d *Deployment, command *pb.CreateDeployment) {
 	d.Problems, d.ReasonCode = command.GetProblems(), command.GetReasonCode()
 	d.Error = d.Problems[0]
-	c.line(d, d.State, PhaseNone, "read again: "+d.Error)
+	c.appendHistory(d, d.State, PhaseNone, "read again: "+d.Error)
 	c.audit("deployment.failed", env.Name, d.ID, d.ReasonCode, d.Error)
-	c.tellOf(d, Event{Kind: EventFailed, Reason: d.Error})
+	c.emitDeployment(d, Event{Kind: EventFailed, Reason: d.Error})
 	refused := *d
 	refused.Digest = command.GetDigest()
 	c.hold(env, &refused, d.ReasonCode)
@@ -93,8 +93,8 @@ func (c *change) record(env *Environment, command *pb.CreateDeployment) (*Deploy
 		fill(d, env.Name, command)
 		c.recordTag(env, d, command.GetTag())
 	}
-	c.withoutLater(d.NextPolicy)
-	d.Policy = policyInForce(c.meta.Settings, env, env.Name)
+	c.stripUnsupported(d.NextPolicy)
+	d.Policy = effectivePolicy(c.meta.Settings, env, env.Name)
 	if !fresh {
 		return d, nil
 	}
@@ -103,8 +103,8 @@ func (c *change) record(env *Environment, command *pb.CreateDeployment) (*Deploy
 	return d, c.move(d, Pending, origin(d))
 }
 
-// origin says where a bundle comes from. Of a rewritten branch it names both
-// commits, so that the audit shows them (I13).
+// origin says where a bundle comes from. For a rewritten branch it names both commits, so that the audit shows them
+// (I13).
 func origin(d *Deployment) string {
 	if d.Tag != "" {
 		return taggedOrigin(d) + signedBy(d)
@@ -154,7 +154,7 @@ func (c *change) repeated(known *Deployment, fresh bool) *Deployment {
 
 func (c *change) deployable(env *Environment, command *pb.CreateDeployment) error {
 	digest := command.GetDigest()
-	if err := c.signed(env.Name, signatureOf(command.GetSignature())); err != nil {
+	if err := c.checkSignature(env.Name, signatureOf(command.GetSignature())); err != nil {
 		return err
 	}
 	if from := command.GetPreviousCommit(); from != "" && from != env.DeployedCommit() {
@@ -169,7 +169,7 @@ func (c *change) deployable(env *Environment, command *pb.CreateDeployment) erro
 	if env.Active != nil && env.Active.Digest == digest && env.Operation == nil {
 		return refuse(ClassExists, "active", "the content %s is active already", short(digest))
 	}
-	if env.Operation != nil && c.takesUp(env.Operation, digest) {
+	if env.Operation != nil && c.operationInvolves(env.Operation, digest) {
 		return refuse(ClassExists, "in_flight", "the content %s is being applied, or rolled away from", short(digest))
 	}
 	for w := range c.waiting(env) {
@@ -180,8 +180,8 @@ func (c *change) deployable(env *Environment, command *pb.CreateDeployment) erro
 	return nil
 }
 
-// takesUp reports whether an operation applies a bundle, or is a rollback that leaves it and will hold it.
-func (c *change) takesUp(op *Operation, digest string) bool {
+// operationInvolves reports whether an operation applies a bundle, or is a rollback that leaves it and will hold it.
+func (c *change) operationInvolves(op *Operation, digest string) bool {
 	subject := c.deployments.get(op.DeploymentID)
 	return op.Digest == digest || (subject != nil && subject.Digest == digest)
 }
@@ -231,8 +231,8 @@ func (c *change) liftReviewed(env *Environment, d *Deployment) {
 	}
 }
 
-// newID makes <environment>-<yyyyMMdd>-<HHmmss>, with -2, -3 on a collision.
-// The stem comes with the command: there is no calendar here.
+// newID generates <environment>-<yyyyMMdd>-<HHmmss>, with -2, -3 on a collision. The stem comes with the command: there
+// is no calendar here.
 func (c *change) newID(environment, stem string) (string, error) {
 	if !strings.HasPrefix(stem, environment+"-") || len(stem) != len(environment)+len("-20060102-150405") {
 		return "", refuse(ClassInvalid, "bad_id", "deployment id %q does not fit environment %q", stem, environment)

@@ -26,7 +26,7 @@ func (c *change) followHead(env *Environment, moved bool) error {
 	for known := range c.waiting(env) {
 		if known.Digest == env.LatestDigest {
 			env.CurrentID = known.ID
-			return c.uncorrect(env, *known)
+			return c.revertCorrection(env, *known)
 		}
 	}
 	return nil
@@ -67,7 +67,7 @@ func (c *change) newestWaitingOf(env *Environment, commits map[string]bool) (ord
 	return ordinal
 }
 
-// supersedeWaiting ends the selected deployments that wait.
+// supersedeWaiting supersedes the selected waiting deployments.
 func (c *change) supersedeWaiting(env *Environment, why string, selected func(*Deployment) bool) {
 	for known := range c.waiting(env) {
 		if selected(known) {
@@ -91,20 +91,20 @@ func (c *change) releaseServed(env *Environment) {
 	})
 }
 
-// followHeadBeforeFormat11 knows only of active and of waiting files.
+// followHeadBeforeFormat11 detects only a return to active or waiting files.
 func (c *change) followHeadBeforeFormat11(env *Environment, moved bool) error {
 	switch {
 	case !env.servesHead():
-		return c.returnTo(env)
+		return c.returnToWaiting(env)
 	case moved && env.Operation == nil:
-		return c.wentBack(env)
+		return c.returnToActive(env)
 	}
 	return nil
 }
 
-// wentBack supersedes all waiting deployments, approved ones too, because the branch has the active bundle again.
+// returnToActive supersedes all waiting deployments, approved ones too, because the branch has the active bundle again.
 // Otherwise they would be activated later, against what the branch says.
-func (c *change) wentBack(env *Environment) error {
+func (c *change) returnToActive(env *Environment) error {
 	env.CurrentID = env.Active.DeploymentID
 	before := len(env.Waiting)
 	for known := range c.waiting(env) {
@@ -112,7 +112,7 @@ func (c *change) wentBack(env *Environment) error {
 		if err := c.move(&d, Superseded, "the branch went back to the active content with commit "+short(env.LatestCommit)); err != nil {
 			return err
 		}
-		c.unwait(env, d.ID)
+		c.dequeue(env, d.ID)
 		c.deployments.put(&d)
 	}
 	if before > 0 {
@@ -122,8 +122,9 @@ func (c *change) wentBack(env *Environment) error {
 	return nil
 }
 
-// returnTo ends the deployments that are newer than one that waits, if the branch has the content of that one again.
-func (c *change) returnTo(env *Environment) error {
+// returnToWaiting supersedes the deployments that are newer than one that waits, if the branch has the bundle of that
+// one again.
+func (c *change) returnToWaiting(env *Environment) error {
 	if c.meta.Format < format.Gates {
 		return nil
 	}
@@ -138,7 +139,7 @@ func (c *change) returnTo(env *Environment) error {
 				env.Sequence++
 				c.retain(env)
 			}
-			return c.uncorrect(env, *known)
+			return c.revertCorrection(env, *known)
 		}
 	}
 	return nil

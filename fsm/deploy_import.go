@@ -10,11 +10,10 @@ import (
 )
 
 const (
-	// importedOrdinals is how many ordinals lie before those that a cluster gives
-	// out: imported records are older than everything that it did itself.
+	// importedOrdinals is how many ordinals lie before those that a cluster assigns: imported records are older than
+	// everything that it did itself.
 	importedOrdinals = 1 << 20
-	// maxImport is how many records one command may bring, maxImportText how many
-	// bytes each of their texts may have.
+	// maxImport is how many records one command may carry, maxImportText how many bytes each of their strings may have.
 	maxImport     = 500
 	maxImportText = 4096
 )
@@ -45,7 +44,7 @@ func (c *change) importHistory(command *pb.ImportHistory) (Result, error) {
 			return Result{}, refuse(ClassInvalid, "bad_record", "deployments[%d].%v", i, err)
 		}
 	}
-	imported := c.seed(env, command)
+	imported := c.addImported(env, command)
 	c.audit("environment.import", env.Name, env.Name, "", "source="+strconv.Quote(command.GetSource())+
 		" sha256="+command.GetSourceDigest()+" deployed_commit="+command.GetDeployedCommit()+
 		" records="+strconv.Itoa(imported))
@@ -56,9 +55,9 @@ func (c *change) importHistory(command *pb.ImportHistory) (Result, error) {
 	return r, nil
 }
 
-// seed adds the new records, as many as the history limit allows beside the
+// addImported adds the new records, as many as the history limit allows beside the
 // existing ones, and returns their number.
-func (c *change) seed(env *Environment, command *pb.ImportHistory) int {
+func (c *change) addImported(env *Environment, command *pb.ImportHistory) int {
 	oldest, have := uint64(importedOrdinals)+1, 0
 	for d := range c.deployments.by(byAge).all(env.Name + "\x00") {
 		oldest = min(oldest, d.Ordinal)
@@ -82,11 +81,11 @@ func (c *change) seed(env *Environment, command *pb.ImportHistory) int {
 	return added
 }
 
-// imported makes the record. A deployment that had not ended when the file was
-// written is Failed, because it cannot continue here.
+// imported builds the record. A deployment that had not finished when the file was written is Failed, because it cannot
+// continue here.
 func (c *change) imported(env *Environment, m *pb.ImportedDeployment, source string) *Deployment {
 	state, problem := DeploymentState(m.GetState()), m.GetError()
-	message := "imported by " + c.actor() + " from " + source + "; initiated by " + orText(m.GetInitiatedBy(), "nobody that it names")
+	message := "imported by " + c.actor() + " from " + source + "; initiated by " + firstNonEmpty(m.GetInitiatedBy(), "nobody that it names")
 	if !state.Terminal() {
 		problem = "it was " + state.String() + " when it was imported"
 		state = Failed
@@ -105,7 +104,7 @@ func (c *change) imported(env *Environment, m *pb.ImportedDeployment, source str
 	return d
 }
 
-// clampTime keeps a time between never and now, Unix milliseconds.
+// clampTime limits a time to the range from 0 to now, in Unix milliseconds.
 func clampTime(ms, now int64) int64 { return min(max(ms, 0), now) }
 
 // checkImported says what is wrong with a record, beginning with its field.

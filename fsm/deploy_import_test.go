@@ -42,7 +42,7 @@ func TestImportIsHistoryOnly(t *testing.T) {
 	l := newLab(t)
 	own := l.deploy("production", "c1")
 	before := *l.env("production")
-	r := l.ok(l.ask("ann", importOf(
+	r := l.ok(l.submit("ann", importOf(
 		oldRecord("production-20231114-010000", fsm.Completed),
 		oldRecord("production-20231113-010000", fsm.Failed, func(m *pb.ImportedDeployment) { m.Error = "Invalid JSON" }),
 		oldRecord("production-20231112-010000", fsm.AwaitingApproval),
@@ -69,7 +69,7 @@ func TestImportIsHistoryOnly(t *testing.T) {
 	if d := l.is("production-20231112-010000", fsm.Failed); !strings.Contains(d.Error, "AwaitingApproval") {
 		t.Fatalf("%+v", d)
 	}
-	again := l.ok(l.ask("ann", importOf(oldRecord("production-20231114-010000", fsm.Superseded))))
+	again := l.ok(l.submit("ann", importOf(oldRecord("production-20231114-010000", fsm.Superseded))))
 	if again.Value != 0 || l.is("production-20231114-010000", fsm.Completed) == nil {
 		t.Fatal("a known record was imported again")
 	}
@@ -87,8 +87,8 @@ func TestImportIsHistoryOnly(t *testing.T) {
 // Records of a later import are older than those of an earlier one.
 func TestImportInTwoParts(t *testing.T) {
 	l := newLab(t)
-	l.ok(l.ask("ann", importOf(oldRecord("production-20231114-010000", fsm.Completed), oldRecord("production-20231113-010000", fsm.Completed))))
-	l.ok(l.ask("ann", importOf(oldRecord("production-20231112-010000", fsm.Completed), oldRecord("production-20231111-010000", fsm.Completed))))
+	l.ok(l.submit("ann", importOf(oldRecord("production-20231114-010000", fsm.Completed), oldRecord("production-20231113-010000", fsm.Completed))))
+	l.ok(l.submit("ann", importOf(oldRecord("production-20231112-010000", fsm.Completed), oldRecord("production-20231111-010000", fsm.Completed))))
 	if got := ids(l); !slices.Equal(got, []string{
 		"production-20231114-010000", "production-20231113-010000", "production-20231112-010000", "production-20231111-010000",
 	}) {
@@ -101,15 +101,15 @@ func TestImportInTwoParts(t *testing.T) {
 func TestImportedRecordsNeverGoOn(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")
-	l.ok(l.ask("ann", importOf(oldRecord("production-20231114-010000", fsm.Completed), oldRecord("production-20231113-010000", fsm.Failed))))
-	l.refused(l.ask("ann", &pb.RollbackCommand{Environment: "production", ToDeploymentId: "production-20231114-010000", Reason: "r"}), fsm.ClassPrecondition, "no_content")
-	r := l.ask("ann", &pb.RetryCommand{DeploymentId: "production-20231113-010000"})
+	l.ok(l.submit("ann", importOf(oldRecord("production-20231114-010000", fsm.Completed), oldRecord("production-20231113-010000", fsm.Failed))))
+	l.refused(l.submit("ann", &pb.RollbackCommand{Environment: "production", ToDeploymentId: "production-20231114-010000", Reason: "r"}), fsm.ClassPrecondition, "no_content")
+	r := l.submit("ann", &pb.RetryCommand{DeploymentId: "production-20231113-010000"})
 	l.refused(r, fsm.ClassPrecondition, "no_content")
 	if !strings.Contains(r.Refusal.Message, "was imported") {
 		t.Errorf("it says %q", r.Refusal.Message)
 	}
-	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: "production-20231113-010000", Override: true, Reason: "r"}), fsm.ClassPrecondition, "no_content")
-	l.refused(l.ask("ann", &pb.ApproveCommand{DeploymentId: "production-20231113-010000", Override: true, Reason: "r"}), fsm.ClassPrecondition, "wrong_state")
+	l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: "production-20231113-010000", Override: true, Reason: "r"}), fsm.ClassPrecondition, "no_content")
+	l.refused(l.submit("ann", &pb.ApproveCommand{DeploymentId: "production-20231113-010000", Override: true, Reason: "r"}), fsm.ClassPrecondition, "wrong_state")
 	l.upload("the same commit")
 	m := l.creation("production", oldCommit, "the same commit")
 	if r := l.ok(l.lead(m)); r.DeploymentID == "production-20231114-010000" {
@@ -133,19 +133,18 @@ func TestImportRefusals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.t = t
-			l.refused(l.ask("ann", command), fsm.ClassInvalid, "bad_record")
+			l.refused(l.submit("ann", command), fsm.ClassInvalid, "bad_record")
 			if len(ids(l)) != 0 {
 				t.Fatal("half of it was imported")
 			}
 		})
 	}
 	l.t = t
-	l.refused(l.ask("ann", importOf(make([]*pb.ImportedDeployment, 501)...)), fsm.ClassInvalid, "too_many")
-	l.refused(l.ask("ann", &pb.ImportHistory{Environment: "moon"}), fsm.ClassNotFound, "unknown_environment")
+	l.refused(l.submit("ann", importOf(make([]*pb.ImportedDeployment, 501)...)), fsm.ClassInvalid, "too_many")
+	l.refused(l.submit("ann", &pb.ImportHistory{Environment: "moon"}), fsm.ClassNotFound, "unknown_environment")
 }
 
-// The history limit keeps the newest records, and those of the cluster before
-// imported ones.
+// The history limit retains the newest records, and those of the cluster before imported ones.
 func TestImportLeavesRoom(t *testing.T) {
 	l := empty(t)
 	s := settings(environment("production", plainPolicy()))
@@ -159,7 +158,7 @@ func TestImportLeavesRoom(t *testing.T) {
 	for i := range 10 {
 		records = append(records, oldRecord(fmt.Sprintf("production-old-%02d", i), fsm.Completed))
 	}
-	if r := l.ok(l.ask("ann", importOf(records...))); r.Value != 4 {
+	if r := l.ok(l.submit("ann", importOf(records...))); r.Value != 4 {
 		t.Fatalf("%d records are new", r.Value)
 	}
 	l.deploy("production", "c2")

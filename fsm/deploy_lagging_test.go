@@ -33,7 +33,7 @@ func TestLaggingNodeIsSkippedAtTheDeadline(t *testing.T) {
 			}
 			id := l.commit("production", "c1")
 			l.ok(l.begin("production", id))
-			l.answerStaging(test.staged)
+			l.respondToStaging(test.staged)
 			if test.lastReport != never {
 				l.advance((l.env("production").Operation.Deadline - l.now) * test.lastReport / 100)
 				l.ok(l.lead(&pb.RecordProgress{NodeId: "c", Incarnation: "c1", Environment: "production", Operation: l.operation("production"), Step: fsm.StepImport}))
@@ -77,11 +77,11 @@ func TestSkippedVoterIsSkippedAgain(t *testing.T) {
 			l := storeLab(t, 100)
 			l.raise(test.format)
 			l.ok(l.begin("production", l.commit("production", "c1")))
-			l.answerStaging(threeVoters(), "c")
+			l.respondToStaging(threeVoters(), "c")
 			l.ok(l.activate("production"))
 			l.ok(l.finish("production", "a", "b"))
 			l.ok(l.begin("production", l.commit("production", "c2")))
-			l.answerStaging(test.staged)
+			l.respondToStaging(test.staged)
 			l.ok(l.lead(&pb.RecordStaging{
 				Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production"), Lagging: test.lagging,
 			}))

@@ -32,8 +32,8 @@ var layerTimesCodec = codec[layerTimes]{
 	listField(2, layerTimeCodec, func(t *layerTimes) *[]LayerTime { return &t.Layers }),
 }
 
-// LayerTimes returns when the layers of an environment's active bundle last changed. It is empty before the first activation
-// in the fifth format. The caller must not change it.
+// LayerTimes returns when the layers of an environment's active bundle last changed. It is empty before the first
+// activation in format 5 or later. The caller must not change it.
 func (s *State) LayerTimes(environment string) []LayerTime {
 	if t := tablesOf(s).layerTimes.get(environment); t != nil {
 		return t.Layers

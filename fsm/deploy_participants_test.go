@@ -7,9 +7,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// The record of a deployment keeps the answers of the nodes, however the deployment ended. Answers about a rollback
-// away from it are not among them. Records of the first format have no answers.
-func TestWhatNodesSaidStaysWithTheDeployment(t *testing.T) {
+// The record of a deployment stores the responses of the nodes, however the deployment ended. Responses about a
+// rollback away from it are not among them. Records of format 1 have no responses.
+func TestDeploymentStoresTheResponsesOfNodes(t *testing.T) {
 	l := newLab(t)
 	if d := l.deployment(l.deploy("production", "c1")); d.Participants != nil {
 		t.Errorf("in the first format the record has %+v", d.Participants)
@@ -36,7 +36,7 @@ func TestWhatNodesSaidStaysWithTheDeployment(t *testing.T) {
 	says(failed, "c", fsm.AnswerNone, fsm.AnswerNone)
 	cancelled := l.commit("production", "c4")
 	l.ok(l.begin("production", cancelled))
-	l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: cancelled, Reason: "no"}))
+	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: cancelled, Reason: "no"}))
 	says(cancelled, "a", fsm.AnswerNone, fsm.AnswerNone)
 
 	l.ok(l.rollback("production", ""))

@@ -75,7 +75,7 @@ func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, find
 	return c.followHead(env, moved)
 }
 
-// requestPoll asks the leader to poll now, for a webhook or for `environment sync`.
+// requestPoll requests an immediate poll from the leader, for a webhook or for `environment sync`.
 func (c *change) requestPoll(command *pb.RequestPoll) (Result, error) {
 	c.meta.PollGeneration++
 	if name := command.GetEnvironment(); name != "" {
@@ -83,7 +83,7 @@ func (c *change) requestPoll(command *pb.RequestPoll) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		c.hint(env, command)
+		c.markPollRequested(env, command)
 		r := result(env, "")
 		r.Value = c.meta.PollGeneration
 		return r, nil
@@ -97,7 +97,7 @@ func (c *change) requestPoll(command *pb.RequestPoll) (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		c.hint(env, command)
+		c.markPollRequested(env, command)
 		matched = true
 	}
 	if !matched {
@@ -106,7 +106,7 @@ func (c *change) requestPoll(command *pb.RequestPoll) (Result, error) {
 	return Result{Value: c.meta.PollGeneration}, nil
 }
 
-func (c *change) hint(env *Environment, command *pb.RequestPoll) {
+func (c *change) markPollRequested(env *Environment, command *pb.RequestPoll) {
 	env.PollRequested = c.meta.PollGeneration
 	if !command.GetLiftHold() {
 		if !command.GetAutomatic() || c.meta.Format < format.AutomaticPolls { // waiting jobs would push decisions out of the audit log

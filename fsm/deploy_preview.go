@@ -7,8 +7,8 @@ import (
 )
 
 // OpenSource is the action of an audit record that lets the previews of a deployment open a data source which nothing
-// uses yet. The record's object is the deployment, its detail the id of the data source, and its reason the address of
-// the source. The first format refuses the action.
+// uses yet. The record's object is the deployment, its detail the id of the data source, and its reason the host and
+// port of the source. Format 1 refuses the action.
 const OpenSource = "deployment.open_source"
 
 // openSource records that somebody who may approve a deployment lets its previews open a data source. The author of the

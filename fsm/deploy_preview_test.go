@@ -8,10 +8,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// openSource asks that the previews of a deployment may open a data source.
+// openSource requests that the previews of a deployment may open a data source.
 func (l *lab) openSource(who, id, source string) fsm.Result {
 	l.t.Helper()
-	return l.ask(who, &pb.RecordActionCommand{Action: fsm.OpenSource, Object: id, Detail: source, Reason: "db.example.org:5432"})
+	return l.submit(who, &pb.RecordActionCommand{Action: fsm.OpenSource, Object: id, Detail: source, Reason: "db.example.org:5432"})
 }
 
 func TestDataSourcesAreOpenedByWhoMayApprove(t *testing.T) {
@@ -19,7 +19,7 @@ func TestDataSourcesAreOpenedByWhoMayApprove(t *testing.T) {
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) {
 		m.Contributors = []*pb.ContributorValue{{Name: "ann", Role: "author"}}
 	})
-	// In the first format it is refused with the same text as by older builds.
+	// In format 1 it is refused with the same text as by older builds.
 	l.refused(l.openSource("bea", id, "db"), fsm.ClassInvalid, "bad_action")
 	l.knows(fsm.SecondFormat, "a", "b", "c")
 	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))

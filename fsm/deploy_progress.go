@@ -7,17 +7,17 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// What a node does with data files.
+// The steps in which a node processes data files.
 const (
 	StepTransfer = "transfer"
 	StepImport   = "import"
 )
 
-// MaxDataWorkMs is how long the transfer of a commit's files may take, and how long progress puts off the end of
-// staging.
+// MaxDataWorkMs is how long the transfer of a commit's files may take, and how long progress extends the staging
+// deadline.
 const MaxDataWorkMs = 60 * 60 * 1000
 
-// recordProgress shows people how far a node has come. Until a majority has staged, it also gives the operation its
+// recordProgress records a node's progress for display. Until a majority has staged, it also gives the operation its
 // whole stagingTimeout again.
 func (c *change) recordProgress(command *pb.RecordProgress) (Result, error) {
 	if err := c.checkIncarnation(command.GetNodeId(), command.GetIncarnation()); err != nil {
@@ -75,12 +75,12 @@ func (c *change) voters() int {
 	return voters
 }
 
-// abstain marks the participants that have no room for the data files. Their answers count neither for nor against.
-func (c *change) abstain(op *Operation, answers []*pb.AnswerValue) {
+// abstain marks the participants that have no room for the data files. Their responses count neither for nor against.
+func (c *change) abstain(op *Operation, responses []*pb.AnswerValue) {
 	if c.meta.Format < format.StagingProgress {
 		return
 	}
-	for _, a := range answers {
+	for _, a := range responses {
 		for i := range op.Participants {
 			if p := &op.Participants[i]; p.NodeID == a.GetNodeId() && p.Incarnation == a.GetIncarnation() {
 				p.Abstained = a.GetAbstained()
@@ -92,7 +92,7 @@ func (c *change) abstain(op *Operation, answers []*pb.AnswerValue) {
 // ReasonNoRoom is the reason code of a deployment for whose data files no majority of the voters has room.
 const ReasonNoRoom = "no_room"
 
-// abstentions returns what the participants without room have said, if the other voters are no majority.
+// abstentions returns the problems that the participants without disk space reported, if the other voters are no majority.
 func (c *change) abstentions(op *Operation) (problems []string) {
 	abstained := 0
 	for _, p := range op.Participants {

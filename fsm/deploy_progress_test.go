@@ -8,8 +8,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// answerStaging records the answers of some nodes. Those that are full abstain.
-func (l *lab) answerStaging(nodes []string, full ...string) {
+// respondToStaging records the responses of some nodes. Those that are full abstain.
+func (l *lab) respondToStaging(nodes []string, full ...string) {
 	m := &pb.RecordStaging{Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production")}
 	for _, id := range nodes {
 		a := &pb.AnswerValue{NodeId: id, Incarnation: id + "1", Accepted: true}
@@ -36,7 +36,7 @@ func TestProgressPutsOffTheDeadline(t *testing.T) {
 		begun, timeout := l.now, l.env("production").Operation.Deadline-l.now
 		report := &pb.RecordProgress{NodeId: "c", Incarnation: "c1", Environment: "production", Operation: l.operation("production"), Step: fsm.StepImport}
 		l.ok(l.lead(report))
-		l.answerStaging(test.staged)
+		l.respondToStaging(test.staged)
 		l.advance(test.after)
 		l.ok(l.lead(report))
 		if got := l.env("production").Operation.Deadline - begun; got != test.want(timeout) {
@@ -60,7 +60,7 @@ func TestNodesWithoutRoomAbstain(t *testing.T) {
 		l := test.lab
 		id := l.commit("production", "c1")
 		l.ok(l.begin("production", id))
-		l.answerStaging(threeVoters(), test.full...)
+		l.respondToStaging(threeVoters(), test.full...)
 		if got := l.deployment(id).ReasonCode; got != test.reason {
 			t.Errorf("%s: the reason is %q", name, got)
 		} else if got == "" {

@@ -40,8 +40,8 @@ func (r rules) planStale(d *Deployment) bool {
 	return r.format >= format.Replanning && d.State.Waiting() && (d.Base == nil || *d.Base != r.environment(d.Environment).Base())
 }
 
-// PlanReplaced refuses an approval that names another plan than the one with which a deployment would begin. Before the
-// fourth format, only the API asks.
+// PlanReplaced refuses an approval that names another plan than the one with which a deployment would begin. Before
+// format 4, only the API checks this.
 func (s *State) PlanReplaced(d *Deployment, planID string) *Refusal {
 	return AsRefusal(s.rules().planReplaced(d, planID))
 }
@@ -88,18 +88,18 @@ func (c *change) replan(command *pb.ReplanDeployment) (Result, error) {
 			d.Rewritten, d.RewrittenAway = m.GetRewritten() || (d.Rewritten && d.Tag != ""), m.GetRewrittenAway() // no history shows a moved tag
 		}
 	}
-	message := "planned again against " + orText(short(d.PreviousCommit), "nothing") + ": risk " + d.Risk.String()
+	message := "planned again against " + firstNonEmpty(short(d.PreviousCommit), "nothing") + ": risk " + d.Risk.String()
 	if d.Rewritten {
 		message += "; " + origin(d)
 	}
-	c.line(d, d.State, PhaseNone, message)
+	c.appendHistory(d, d.State, PhaseNone, message)
 	c.audit("deployment.replan", env.Name, d.ID, "", message)
 	c.corrections = []*pb.CorrectionValue{command.GetCorrection()}
 	if correction := c.newCorrection(d); correction != nil {
 		d.Corrected = correction.GetDigest()
-		err = c.askAgain(env, d, correction.GetSummary())
-	} else if why := c.lapse(env, d, command.GetNewRisks()); why != "" {
-		err = c.askAgain(env, d, why)
+		err = c.resetApprovals(env, d, correction.GetSummary())
+	} else if why := c.lapseReason(env, d, command.GetNewRisks()); why != "" {
+		err = c.resetApprovals(env, d, why)
 	} else {
 		err = c.dropReasons(env, d)
 	}
@@ -111,8 +111,9 @@ func (c *change) replan(command *pb.ReplanDeployment) (Result, error) {
 	return result(env, d.ID), nil
 }
 
-// lapse says why what people decided about the earlier plan of a deployment does not hold for the new one, or "" if it does.
-func (c *change) lapse(env *Environment, d *Deployment, newRisks []string) string {
+// lapseReason returns why the decisions about the earlier plan of a deployment do not hold for the new one, or "" if
+// they do.
+func (c *change) lapseReason(env *Environment, d *Deployment, newRisks []string) string {
 	if len(newRisks) > 0 {
 		return "the new plan has changes that the earlier one lacked: " + strings.Join(newRisks, "; ")
 	}
@@ -132,8 +133,9 @@ func (c *change) lapse(env *Environment, d *Deployment, newRisks []string) strin
 	return ""
 }
 
-// askAgain drops the approvals and the override of a deployment. If it needs approvals, people are told why they are asked.
-func (c *change) askAgain(env *Environment, d *Deployment, why string) error {
+// resetApprovals drops the approvals and the override of a deployment. If it needs approvals, the notification says why
+// they are requested again.
+func (c *change) resetApprovals(env *Environment, d *Deployment, why string) error {
 	why = shorten(why)
 	if len(d.Approvals) > 0 || d.Overridden {
 		c.audit("deployment.approvals_lapsed", env.Name, d.ID, why, approvers(d))
@@ -144,9 +146,9 @@ func (c *change) askAgain(env *Environment, d *Deployment, why string) error {
 			return err
 		}
 	} else {
-		c.line(d, d.State, PhaseNone, why)
+		c.appendHistory(d, d.State, PhaseNone, why)
 	}
-	return c.gate(env, d, why)
+	return c.requestApprovals(env, d, why)
 }
 
 // clearReason is dropReasons for one reason that no longer applies. It has an audit record of its own, because the
@@ -169,18 +171,18 @@ func (c *change) dropReasons(env *Environment, d *Deployment) error {
 	if err := c.move(d, Pending, why); err != nil {
 		return err
 	}
-	c.tellOf(d, Event{Kind: EventApproved, Actor: Watcher, Reason: why})
+	c.emitDeployment(d, Event{Kind: EventApproved, Actor: Watcher, Reason: why})
 	return nil
 }
 
-// lapseAfterRollback asks again about all deployments that wait: they may bring back what was rolled back.
+// lapseAfterRollback resets the approvals of all waiting deployments: they may bring back what was rolled back.
 func (c *change) lapseAfterRollback(env *Environment, rolledBack *Deployment) error {
 	if c.meta.Format < format.Replanning {
 		return nil
 	}
 	for known := range c.waiting(env) {
 		d := *known
-		if err := c.askAgain(env, &d, "deployment "+rolledBack.ID+" was rolled back"); err != nil {
+		if err := c.resetApprovals(env, &d, "deployment "+rolledBack.ID+" was rolled back"); err != nil {
 			return err
 		}
 		c.deployments.put(&d)

@@ -24,7 +24,7 @@ func overtaken(t *testing.T, risk pb.RiskValue, decide func(l *lab, id string)) 
 	l.raise(fsm.FourthFormat)
 	notifying := settings(environment("production", policy))
 	notifying.Notifications = []*pb.NotificationValue{hook("chat")}
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: notifying}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: notifying}))
 	l.deploy("production", "c1")
 	l.ok(l.begin("production", l.commit("production", "c2")))
 	id := l.commit("production", "c3", func(m *pb.CreateDeployment) { m.Risk = risk })
@@ -38,7 +38,7 @@ func overtaken(t *testing.T, risk pb.RiskValue, decide func(l *lab, id string)) 
 func undecided(*lab, string)          {}
 func approvedByBea(l *lab, id string) { l.ok(l.approve("bea", id)) }
 func overridden(l *lab, id string) {
-	l.ok(l.ask("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "outage"}))
+	l.ok(l.submit("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "outage"}))
 }
 
 func TestI18NothingBeginsOnAStalePlan(t *testing.T) {
@@ -77,7 +77,7 @@ func TestI5ApprovalsOfAnEarlierPlan(t *testing.T) {
 		decide        func(*lab, string)
 		newRisks      []string
 		lineage       *pb.LineageValue
-		asks          string
+		resetReason   string
 	}{
 		"the same risks":              {high, high, approvedByBea, nil, by("ada"), ""},
 		"no risk any more":            {high, low, undecided, nil, nil, ""},
@@ -94,7 +94,7 @@ func TestI5ApprovalsOfAnEarlierPlan(t *testing.T) {
 			m := l.replanning(id)
 			m.Risk, m.NewRisks, m.Lineage = test.after, test.newRisks, test.lineage
 			l.ok(l.lead(m))
-			if test.asks == "" {
+			if test.resetReason == "" {
 				l.run("production", id)
 				return
 			}
@@ -102,7 +102,7 @@ func TestI5ApprovalsOfAnEarlierPlan(t *testing.T) {
 			for e := range l.state.Undelivered("chat") {
 				last = e
 			}
-			if d := l.is(id, fsm.AwaitingApproval); len(d.Approvals) > 0 || !strings.Contains(d.AskedAgain, test.asks) || last.AskedAgain != d.AskedAgain {
+			if d := l.is(id, fsm.AwaitingApproval); len(d.Approvals) > 0 || !strings.Contains(d.AskedAgain, test.resetReason) || last.AskedAgain != d.AskedAgain {
 				t.Errorf("%v, %q, %+v", d.Approvals, d.AskedAgain, last)
 			}
 		})
@@ -123,12 +123,12 @@ func TestI5ApprovalsLapseAfterARollback(t *testing.T) {
 func TestApprovalNamesItsPlan(t *testing.T) {
 	l, id := overtaken(t, pb.RiskValue_RISK_VALUE_HIGH, undecided)
 	seen := &pb.ApproveCommand{DeploymentId: id, ExpectedPlanId: l.deployment(id).PlanID()}
-	l.refused(l.ask("bea", seen), fsm.ClassPrecondition, "changed")
+	l.refused(l.submit("bea", seen), fsm.ClassPrecondition, "changed")
 	m := l.replanning(id)
 	m.Risk = pb.RiskValue_RISK_VALUE_HIGH
 	l.ok(l.lead(m))
-	l.refused(l.ask("bea", seen), fsm.ClassPrecondition, "changed")
+	l.refused(l.submit("bea", seen), fsm.ClassPrecondition, "changed")
 	seen.ExpectedPlanId = l.deployment(id).PlanID()
-	l.ok(l.ask("bea", seen))
+	l.ok(l.submit("bea", seen))
 	l.run("production", id)
 }

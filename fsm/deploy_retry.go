@@ -20,7 +20,7 @@ func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
 	case gatedRollback(env, d):
 		c.close(env, op, false, "cancelled by "+c.actor()+": "+reason)
 		c.audit("deployment.cancel", env.Name, d.ID, reason, "rollback to "+op.TargetID)
-		c.tellOf(d, Event{Kind: EventFailed, RollbackTo: op.TargetID, Reason: "cancelled: " + reason})
+		c.emitDeployment(d, Event{Kind: EventFailed, RollbackTo: op.TargetID, Reason: "cancelled: " + reason})
 	case d.State.Waiting():
 		err = c.fail(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason)
 	case d.State == Applying && op != nil && op.Kind == Deploy && op.DeploymentID == d.ID && op.Phase != Verifying:
@@ -51,7 +51,7 @@ func (c *change) retry(command *pb.RetryCommand) (Result, error) {
 	if d.State.Waiting() && command.GetOverride() {
 		err = c.override(env, d, command.GetReason())
 	} else {
-		err = c.again(env, d, command)
+		err = c.restart(env, d, command)
 	}
 	if err != nil {
 		return Result{}, err
@@ -61,7 +61,7 @@ func (c *change) retry(command *pb.RetryCommand) (Result, error) {
 	return result(env, d.ID), nil
 }
 
-func (c *change) again(env *Environment, d *Deployment, command *pb.RetryCommand) error {
+func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryCommand) error {
 	switch {
 	case d.State != Failed && d.State != RolledBack:
 		return refuse(ClassPrecondition, "wrong_state", "deployment %s is %s: only what failed or was rolled back can be retried", d.ID, d.State)
@@ -78,7 +78,7 @@ func (c *change) again(env *Environment, d *Deployment, command *pb.RetryCommand
 	case env.Active != nil && env.Active.Digest == d.Digest && env.Health != Unhealthy:
 		return refuse(ClassExists, "active", "environment %q serves the content of deployment %s already", env.Name, d.ID)
 	}
-	if err := c.signed(env.Name, d.Signature); err != nil {
+	if err := c.checkSignature(env.Name, d.Signature); err != nil {
 		return err
 	}
 	c.lift(env, d)

@@ -13,7 +13,7 @@ type rules struct {
 	deployment  func(id string) *Deployment
 	freeze      *Pause
 	now         int64
-	// observed is the time of the newest entry of the log, and format the one in force.
+	// observed is the time of the newest entry of the log, and format the enabled format.
 	observed int64
 	format   uint32
 }
@@ -61,14 +61,14 @@ func (s *State) MayBeginAt(d *Deployment, now int64) *Refusal {
 	return AsRefusal(r.mayBegin(env, d))
 }
 
-// MayActivate returns nil if the staged content of an operation may be
-// activated, or else the reason why not. voters are the present voters.
+// MayActivate returns nil if the staged bundle of an operation may be activated, or else the reason why not. voters are
+// the present voters.
 func (s *State) MayActivate(op *Operation, voters []string) *Refusal {
 	return AsRefusal(s.rules().mayActivate(op, voters))
 }
 
-// Participates reports whether the answer of a participant still counts: the node must be available, and have the same
-// data directory.
+// Participates reports whether the response of a participant still counts: the node must be available, and have the
+// same data directory.
 func (s *State) Participates(p *Participant) bool { return s.rules().counts(p) }
 
 func (r rules) mayBegin(env *Environment, d *Deployment) error {
@@ -101,7 +101,7 @@ func (r rules) mayBegin(env *Environment, d *Deployment) error {
 	return nil
 }
 
-// mayActivate requires that every participant whose answer counts has staged the content, and a majority of the voters
+// mayActivate requires that every participant whose response counts has staged the bundle, and a majority of the voters
 // too.
 func (r rules) mayActivate(op *Operation, voters []string) error {
 	staged := 0

@@ -25,10 +25,10 @@ func (c *change) skipInStaging(env *Environment, op *Operation, command *pb.Reco
 }
 
 // skip marks the named participants, and reports whether there were any. Only a rollback can skip one that rejected it.
-func (op *Operation) skip(ids []string, answer func(*Participant) Answer) (skipped bool) {
+func (op *Operation) skip(ids []string, response func(*Participant) Answer) (skipped bool) {
 	for i := range op.Participants {
 		p := &op.Participants[i]
-		skippable := answer(p) == AnswerNone || (answer(p) == AnswerNo && op.Kind == Rollback)
+		skippable := response(p) == AnswerNone || (response(p) == AnswerNo && op.Kind == Rollback)
 		if skippable && !p.Lagging && slices.Contains(ids, p.NodeID) {
 			p.Lagging = true
 			skipped = true

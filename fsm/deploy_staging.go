@@ -47,7 +47,7 @@ func (c *change) policyOf(env *Environment, d *Deployment) *Policy {
 	if d != nil && d.Policy != nil {
 		return d.Policy
 	}
-	return policyInForce(c.meta.Settings, env, env.Name)
+	return effectivePolicy(c.meta.Settings, env, env.Name)
 }
 
 // participants checks the leader's list against the replicated statuses.
@@ -93,7 +93,7 @@ func (c *change) beginDeployment(env *Environment, id string) error {
 	d.Phase = Staging
 	d.History[len(d.History)-1].Phase = Staging // the line is new: nobody shares it yet
 	c.deployments.put(&d)
-	c.unwait(env, d.ID)
+	c.dequeue(env, d.ID)
 	if err := c.supersedeOlder(env, &d); err != nil {
 		return err
 	}
@@ -120,18 +120,17 @@ func (c *change) operation(name string, sequence, id uint64, phases ...Phase) (*
 	return env, &op, nil
 }
 
-// recordStaging records all answers that a leader collected. The deployment
-// fails if an available participant that is not skipped rejected the content,
-// or did not answer before the deadline.
+// recordStaging records all responses that a leader collected. The deployment fails if an available participant that is
+// not skipped rejected the bundle, or did not respond before the deadline.
 func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 	env, op, err := c.operation(command.GetEnvironment(), command.GetExpectedSequence(), command.GetOperation(), Staging, Activating)
 	if err != nil {
 		return Result{}, err
 	}
-	op.answer(command.GetAnswers(), func(p *Participant) *Answer { return &p.Staged })
+	op.recordResponse(command.GetAnswers(), func(p *Participant) *Answer { return &p.Staged })
 	c.abstain(op, command.GetAnswers())
 	if op.Phase == Activating {
-		c.reinforce(op, command.GetAnswers())
+		c.addLateParticipants(op, command.GetAnswers())
 	}
 	if command.GetServices() > 0 {
 		op.Services = command.GetServices()
@@ -149,7 +148,7 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 		err = c.finishDryRun(env, op)
 	default:
 		op.Phase = Activating
-		c.showPhase(op, Activating, fmt.Sprintf("staged on %d nodes", countStaged(op)))
+		c.recordPhase(op, Activating, fmt.Sprintf("staged on %d nodes", countStaged(op)))
 	}
 	if err != nil {
 		return Result{}, err
@@ -159,10 +158,10 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 	return result(env, op.DeploymentID), nil
 }
 
-// answer records the answers of the participants. A node that has another data
-// directory since then is no participant.
-func (op *Operation) answer(answers []*pb.AnswerValue, field func(*Participant) *Answer) {
-	for _, a := range answers {
+// recordResponse records the responses of the participants. A node whose data directory has changed since is no longer
+// a participant.
+func (op *Operation) recordResponse(responses []*pb.AnswerValue, field func(*Participant) *Answer) {
+	for _, a := range responses {
 		for i := range op.Participants {
 			p := &op.Participants[i]
 			if p.NodeID != a.GetNodeId() || p.Incarnation != a.GetIncarnation() {
@@ -177,11 +176,10 @@ func (op *Operation) answer(answers []*pb.AnswerValue, field func(*Participant) 
 	}
 }
 
-// reinforce adds nodes that came back after staging began and have staged the
-// content since. If participants failed, the majority may need them. They
-// cannot reject the content.
-func (c *change) reinforce(op *Operation, answers []*pb.AnswerValue) {
-	for _, a := range answers {
+// addLateParticipants adds nodes that came back after staging began and have staged the bundle since. If participants failed, the
+// majority may need them. They cannot reject it.
+func (c *change) addLateParticipants(op *Operation, responses []*pb.AnswerValue) {
+	for _, a := range responses {
 		joined := Participant{NodeID: a.GetNodeId(), Incarnation: a.GetIncarnation(), Staged: AnswerYes}
 		if !a.GetAccepted() || !c.rules().counts(&joined) {
 			continue
@@ -196,8 +194,7 @@ func (c *change) reinforce(op *Operation, answers []*pb.AnswerValue) {
 	}
 }
 
-// involves reports whether an operation leaves or activates a deployment, or
-// its content.
+// involves reports whether an operation leaves or activates a deployment, or its bundle.
 func (op *Operation) involves(d *Deployment) bool {
 	return op.DeploymentID == d.ID || op.TargetID == d.ID || op.Digest == d.Digest
 }
@@ -260,7 +257,7 @@ func failedInStaging(d *Deployment) bool {
 	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority" || code == ReasonNoRoom
 }
 
-// stagingFailed ends an operation whose content was not activated.
+// stagingFailed ends an operation whose bundle was not activated.
 func (c *change) stagingFailed(env *Environment, op *Operation, code string, problems []string) error {
 	known := c.deployments.get(op.DeploymentID)
 	message := code
@@ -280,7 +277,7 @@ func (c *change) stagingFailed(env *Environment, op *Operation, code string, pro
 		return c.rollbackFailed(env, &d, message)
 	default:
 		c.audit("deployment.rollback_failed", env.Name, d.ID, code, message)
-		c.tellOf(&d, Event{Kind: EventFailed, RollbackTo: op.TargetID, Reason: message})
+		c.emitDeployment(&d, Event{Kind: EventFailed, RollbackTo: op.TargetID, Reason: message})
 		return nil
 	}
 }
@@ -309,7 +306,7 @@ func (c *change) close(env *Environment, op *Operation, ok bool, message string)
 		env.Health = HealthUnknown
 	}
 	c.assess(env)
-	c.keepParticipants(op)
+	c.storeResponses(op)
 	c.releaseServed(env)
 }
 
@@ -320,8 +317,8 @@ func (c *change) outcomeOf(op *Operation, ok bool, message string) *Outcome {
 	}
 }
 
-// keepParticipants stores the answers of the nodes in the record of the deployment.
-func (c *change) keepParticipants(op *Operation) {
+// storeResponses stores the responses of the nodes in the record of the deployment.
+func (c *change) storeResponses(op *Operation) {
 	known := c.deployments.get(op.DeploymentID)
 	if c.meta.Format < format.ParticipantResults || op.Kind != Deploy || known == nil {
 		return
@@ -331,9 +328,8 @@ func (c *change) keepParticipants(op *Operation) {
 	c.deployments.put(&d)
 }
 
-// showPhase writes a phase into the deployment's history; a rollback's phases
-// all show as RollingBack.
-func (c *change) showPhase(op *Operation, phase Phase, message string) {
+// recordPhase writes a phase into the deployment's history; a rollback's phases all show as RollingBack.
+func (c *change) recordPhase(op *Operation, phase Phase, message string) {
 	known := c.deployments.get(op.DeploymentID)
 	if known == nil || known.State != Applying {
 		return

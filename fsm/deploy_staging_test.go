@@ -44,19 +44,19 @@ func TestRejectionWithoutAReason(t *testing.T) {
 	}
 }
 
-// The number of services stays known after an answer that does not have it.
+// The number of services stays known after a response that does not have it.
 func TestServicesOfAnOperation(t *testing.T) {
 	l, _ := staged(t)
-	for _, answer := range []struct {
+	for _, response := range []struct {
 		node     string
 		services uint32
 	}{{"a", 3}, {"b", 0}} {
 		l.ok(l.lead(&pb.RecordStaging{
 			Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production"),
-			Services: answer.services, Answers: l.answers([]string{answer.node}),
+			Services: response.services, Answers: l.responses([]string{response.node}),
 		}))
 		if got := l.env("production").Operation.Services; got != 3 {
-			t.Errorf("after the answer of %s there are %d services", answer.node, got)
+			t.Errorf("after the answer of %s there are %d services", response.node, got)
 		}
 	}
 }
@@ -95,8 +95,8 @@ func TestDeadlineIsTheReplicatedClocks(t *testing.T) {
 	l.is(id, fsm.Applying) // a leader that is early does not end the wait
 }
 
-// If a leader is late and sends all answers in one command with the deadline, they still count.
-func TestAnswersOfAllCountAlsoAfterTheDeadline(t *testing.T) {
+// If a leader is late and sends all responses in one command with the deadline, they still count.
+func TestCompleteResponsesCountAfterTheDeadline(t *testing.T) {
 	l, id := staged(t)
 	l.ok(l.stageLate("production", "a", "b", "c"))
 	l.is(id, fsm.Applying)
@@ -117,7 +117,7 @@ func TestUnavailableParticipantDoesNotCount(t *testing.T) {
 	}
 }
 
-func TestAnswerOfAnotherIncarnationDoesNotCount(t *testing.T) {
+func TestResponseOfAnotherIncarnationDoesNotCount(t *testing.T) {
 	l, id := staged(t)
 	l.ok(l.lead(&pb.RegisterNode{NodeId: "b", Incarnation: "b2", Voter: true}))
 	l.ok(l.stage("production", "a", "b: an empty directory", "c"))
@@ -244,7 +244,7 @@ func TestDryRunStagesAndActivatesNothing(t *testing.T) {
 	l := newLab(t)
 	dry := settings(environment("production", plainPolicy()))
 	dry.DryRun = true
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: dry, Reason: "look first"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: dry, Reason: "look first"}))
 	id := l.commit("production", "c1")
 	l.ok(l.begin("production", id))
 	l.ok(l.stage("production", "a", "b", "c"))
@@ -252,7 +252,7 @@ func TestDryRunStagesAndActivatesNothing(t *testing.T) {
 	if env := l.env("production"); !d.DryRun || env.Active != nil || !slices.Equal(env.Waiting, []string{id}) {
 		t.Fatalf("after a dry run: %+v", env)
 	}
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy())), Reason: "go"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy())), Reason: "go"}))
 	l.run("production", id)
 	if d := l.is(id, fsm.Completed); d.DryRun {
 		t.Fatal("a deployment that was activated still shows as a dry run")
@@ -263,7 +263,7 @@ func TestDryRunShowsARejectionAsFailure(t *testing.T) {
 	l := newLab(t)
 	dry := settings(environment("production", plainPolicy()))
 	dry.DryRun = true
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: dry}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: dry}))
 	id := l.commit("production", "c1")
 	l.ok(l.begin("production", id))
 	l.ok(l.stage("production", "a: no", "b", "c"))
@@ -282,13 +282,13 @@ func TestStagingOfSomethingElse(t *testing.T) {
 	m.Participants[2].Incarnation = "c0" // an earlier data directory
 	l.refused(l.lead(m), fsm.ClassAborted, "stale_participants")
 	l.ok(l.begin("production", production))
-	late := &pb.RecordStaging{Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production") - 1, Answers: l.answers([]string{"a", "b", "c"})}
+	late := &pb.RecordStaging{Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production") - 1, Answers: l.responses([]string{"a", "b", "c"})}
 	l.refused(l.lead(late), fsm.ClassAborted, "stale_operation")
 	l.refused(l.finish("production", "a", "b", "c"), fsm.ClassAborted, "stale_operation") // nothing is active yet
 }
 
-// Each node answers for itself. The deployment goes on only after the last answer.
-func TestAnswersOfOneNode(t *testing.T) {
+// Each node responds separately. The deployment continues only after the last response.
+func TestNodesRespondSeparately(t *testing.T) {
 	l := newLab(t)
 	for _, id := range []string{"a", "b", "c"} { // as if their directories had been copied
 		l.ok(l.lead(&pb.RegisterNode{NodeId: id, Incarnation: "same", Voter: true}))

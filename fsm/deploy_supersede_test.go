@@ -36,7 +36,7 @@ func TestSupersessionOfEveryPair(t *testing.T) {
 					w := ways[way]
 					id := l.commit("production", commit, func(m *pb.CreateDeployment) { m.Risk = w.risk })
 					for _, who := range w.approvers {
-						l.ok(l.ask(who, &pb.ApproveCommand{DeploymentId: id, Override: w.decision.GetOverride(), Reason: w.decision.GetReason()}))
+						l.ok(l.submit(who, &pb.ApproveCommand{DeploymentId: id, Override: w.decision.GetOverride(), Reason: w.decision.GetReason()}))
 					}
 					l.is(id, w.state)
 					return id
@@ -61,10 +61,10 @@ func TestOlderNeverSupersedesNewer(t *testing.T) {
 	l := newLab(t, environment("production", policy))
 	risky := func(m *pb.CreateDeployment) { m.Risk = pb.RiskValue_RISK_VALUE_HIGH }
 	older := l.commit("production", "c1", risky)
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: older}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: older}))
 	newer := l.commit("production", "c2", risky)
 	l.is(older, fsm.Pending)
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: older, Override: true, Reason: "now"}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: older, Override: true, Reason: "now"}))
 	l.is(older, fsm.Pending)
 	l.is(newer, fsm.AwaitingApproval)
 }
@@ -73,7 +73,7 @@ func TestOlderNeverSupersedesNewer(t *testing.T) {
 func TestContentThatWaitsAlready(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	first := l.commit("production", "c1")
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: first}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: first}))
 	l.advance(second)
 	l.commit("production", "c2")
 	if waiting := l.env("production").Waiting; len(waiting) != 2 {
@@ -86,15 +86,15 @@ func TestContentThatWaitsAlready(t *testing.T) {
 	l.refused(l.lead(other), fsm.ClassInvalid, "bad_id")
 }
 
-// When the branch has the active bundle again, everything that waits ends.
-func TestAllThatWaitsEndsWithTheBranch(t *testing.T) {
+// When the branch has the active bundle again, all waiting deployments are superseded.
+func TestBranchReturnSupersedesAllWaitingDeployments(t *testing.T) {
 	l := newLab(t)
 	p := approvers(1)
 	l.deploy("production", "c1")
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", p))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", p))}))
 	approved := l.commit("production", "c2")
 	l.poll("production", "c2", "c2")
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: approved}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: approved}))
 	l.advance(second)
 	waiting := l.commit("production", "c3")
 	l.poll("production", "c4", "c1")

@@ -2,7 +2,7 @@ package fsm
 
 import "github.com/honua-io/honua-gitops/internal/format"
 
-// observeTag notes which tag a poll found, and whether that has moved.
+// observeTag notes which tag a poll found, and whether the tag has moved.
 func (c *change) observeTag(env *Environment, tag, commit string) {
 	switch {
 	case c.meta.Format < format.Tags || tag == "":

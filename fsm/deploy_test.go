@@ -67,13 +67,13 @@ func TestFailedChecksAreRecordedOnceAndHeld(t *testing.T) {
 		t.Fatalf("the hold is %+v", hold)
 	}
 	l.refused(l.lead(broken()), fsm.ClassPrecondition, "held")
-	r := l.ask("ann", &pb.RetryCommand{DeploymentId: id})
+	r := l.submit("ann", &pb.RetryCommand{DeploymentId: id})
 	l.refused(r, fsm.ClassPrecondition, "no_content")
 	if !strings.Contains(r.Refusal.Message, "commit a correction") {
 		t.Errorf("it says %q", r.Refusal.Message)
 	}
 
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	if again := l.ok(l.lead(broken())).DeploymentID; again != id {
 		t.Fatalf("I12: reading it again made a second record, %s", again)
 	}
@@ -112,11 +112,11 @@ func TestI12CommitThatCanBeReadLater(t *testing.T) {
 		l := newLab(t)
 		id := l.ok(l.lead(l.refusedTree("c1"))).DeploymentID
 		l.is(id, fsm.Failed)
-		l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+		l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 		if again := l.ok(l.lead(l.refusedTree("c1"))).DeploymentID; again != id {
 			t.Fatalf("%s is a second record beside %s", again, id)
 		}
-		l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+		l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 		l.upload("one")
 		m := l.creation("production", "c1", "one")
 		if broken {
@@ -124,7 +124,7 @@ func TestI12CommitThatCanBeReadLater(t *testing.T) {
 			if got := l.ok(l.lead(m)).DeploymentID; got != id || l.state.Hold("production", m.Digest) == nil {
 				t.Fatalf("%s beside %s", got, id)
 			}
-			l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+			l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 			m.Problems, m.ReasonCode, m.ExpectedSequence = nil, "", l.env("production").Sequence
 		}
 		if got := l.ok(l.lead(m)).DeploymentID; got != id {
@@ -156,7 +156,7 @@ func TestI12CommitThatCannotBeReadAnyMore(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 	l.refused(l.lead(l.refusedTree("c1")), fsm.ClassPrecondition, "held")
-	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", ToDeploymentId: first, Reason: "it was better"}))
+	l.ok(l.submit("ann", &pb.RollbackCommand{Environment: "production", ToDeploymentId: first, Reason: "it was better"}))
 	l.run("production", "")
 	l.serves("production", first)
 	if l.state.Hold("production", "commit:c1") != nil {
@@ -238,7 +238,7 @@ func TestIdentifiers(t *testing.T) {
 func TestDeploymentsThatMayNotBegin(t *testing.T) {
 	l := newLab(t)
 	rejected := l.commit("production", "c1")
-	l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: rejected, Reason: "no"}))
+	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: rejected, Reason: "no"}))
 	waiting := l.commit("production", "c2")
 	if refusal := l.state.MayBegin(l.deployment(waiting)); refusal != nil {
 		t.Fatal(refusal)
@@ -257,14 +257,14 @@ func TestDeploymentsThatMayNotBegin(t *testing.T) {
 }
 
 // What is served already is not deployed once more by trying an earlier commit with the same content again.
-func TestRetryOfWhatIsServed(t *testing.T) {
+func TestRetryOfTheServedVersion(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")
 	old := l.deploy("production", "c2")
-	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
+	l.ok(l.submit("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
 	l.run("production", old)
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	again := l.creation("production", "c3", "c2")
 	l.run("production", l.ok(l.lead(again)).DeploymentID)
-	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: old}), fsm.ClassExists, "active")
+	l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: old}), fsm.ClassExists, "active")
 }

@@ -12,7 +12,7 @@ func (c *change) move(d *Deployment, to DeploymentState, message string) error {
 	if !mayLeave(d.State, to) {
 		return &FatalError{Index: c.entry.Index, Reason: "deployment " + d.ID + " cannot go from " + d.State.String() + " to " + to.String()}
 	}
-	c.line(d, to, PhaseNone, message)
+	c.appendHistory(d, to, PhaseNone, message)
 	from := d.State
 	d.State, d.Phase = to, PhaseNone
 	if to.Terminal() {
@@ -22,18 +22,18 @@ func (c *change) move(d *Deployment, to DeploymentState, message string) error {
 	}
 	d.Health = healthOf(to)
 	c.audit("deployment."+actionOf(to), d.Environment, d.ID, d.ReasonCode, message)
-	c.tellMove(d, from)
+	c.emitTransition(d, from)
 	return nil
 }
 
 // enter takes an applying deployment to its next phase.
 func (c *change) enter(d *Deployment, phase Phase, message string) {
-	c.line(d, d.State, phase, message)
+	c.appendHistory(d, d.State, phase, message)
 	d.Phase = phase
 	c.audit("deployment.phase", d.Environment, d.ID, phase.String(), message)
 }
 
-func (c *change) line(d *Deployment, to DeploymentState, phase Phase, message string) {
+func (c *change) appendHistory(d *Deployment, to DeploymentState, phase Phase, message string) {
 	d.Updated = c.now()
 	d.History = append(slices.Clip(d.History), Transition{From: d.State, To: to, Phase: phase, At: c.now(), Message: message})
 	if over := len(d.History) - maxTransitions; over > 0 {
@@ -75,15 +75,14 @@ func actionOf(state DeploymentState) string {
 	}
 }
 
-// fail ends a deployment that is not active, and holds its content, so that
-// polling does not deploy it again.
+// fail fails a deployment that is not active, and holds its bundle, so that polling does not deploy it again.
 func (c *change) fail(env *Environment, d *Deployment, code, message string) error {
 	d.ReasonCode, d.Error = code, message
 	if err := c.move(d, Failed, message); err != nil {
 		return err
 	}
 	c.hold(env, d, code)
-	c.unwait(env, d.ID)
+	c.dequeue(env, d.ID)
 	env.CurrentID = d.ID
 	env.Counters.Failure++
 	env.Counters.Failed.Observe(c.now() - orDefault(d.Started, d.Created))
@@ -92,9 +91,8 @@ func (c *change) fail(env *Environment, d *Deployment, code, message string) err
 	return nil
 }
 
-// holdDigest returns the key of a deployment's hold, which is the digest of its
-// content. It is the commit if that could not be read, or if its signature was
-// refused, because the same content in a signed commit may be deployed.
+// holdDigest returns the key of a deployment's hold, which is the digest of its bundle. It is the commit if that could
+// not be read, or if its signature was refused, because the same bundle in a signed commit may be deployed.
 func holdDigest(commit, digest, reason string) string {
 	if digest == "" || refusedForSignature(reason) {
 		return "commit:" + commit
@@ -116,8 +114,8 @@ func (c *change) lift(env *Environment, d *Deployment) {
 	}
 }
 
-// waiting yields the deployments of an environment that wait, in the order in which they began to. The environment may be
-// changed meanwhile.
+// waiting yields the deployments of an environment that wait, in the order in which they were queued. The environment
+// may be changed meanwhile.
 func waiting(deployment func(id string) *Deployment, env *Environment) iter.Seq[*Deployment] {
 	ids := env.Waiting
 	return func(yield func(*Deployment) bool) {
@@ -133,6 +131,6 @@ func (c *change) waiting(env *Environment) iter.Seq[*Deployment] {
 	return waiting(c.deployments.get, env)
 }
 
-func (c *change) unwait(env *Environment, id string) {
+func (c *change) dequeue(env *Environment, id string) {
 	env.Waiting = slices.DeleteFunc(slices.Clone(env.Waiting), func(w string) bool { return w == id })
 }

@@ -7,16 +7,15 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// finish ends an operation with the results of verification. It fails only if
-// an available node reports that something fails which worked at staging. If a
-// node does not answer before the deadline, the environment is Degraded, and
-// the message names the node.
+// finish ends an operation with the results of verification. It fails only if an available node reports that something
+// fails which worked at staging. If a node does not respond before the deadline, the environment is Degraded, and the
+// message names the node.
 func (c *change) finish(command *pb.FinishDeployment) (Result, error) {
 	env, op, err := c.operation(command.GetEnvironment(), command.GetExpectedSequence(), command.GetOperation(), Verifying)
 	if err != nil {
 		return Result{}, err
 	}
-	op.answer(command.GetAnswers(), func(p *Participant) *Answer { return &p.Verified })
+	op.recordResponse(command.GetAnswers(), func(p *Participant) *Answer { return &p.Verified })
 	if c.meta.Format >= format.SkipSickVoters && op.Kind == Rollback {
 		op.skip(command.GetLagging(), func(p *Participant) Answer { return p.Verified })
 	}
@@ -62,7 +61,7 @@ func (c *change) verification(op *Operation) (failed, silent []string) {
 	return failed, silent
 }
 
-// complete ends an operation whose content is served.
+// complete ends an operation whose bundle is served.
 func (c *change) complete(env *Environment, op *Operation, degraded string) error {
 	d := *c.deployments.get(op.DeploymentID)
 	var err error
@@ -80,7 +79,7 @@ func (c *change) complete(env *Environment, op *Operation, degraded string) erro
 	}
 	c.deployments.put(&d)
 	env.CurrentID = d.ID
-	c.close(env, op, true, orText(degraded, strings.Join(c.overruledProblems(op), "; ")))
+	c.close(env, op, true, firstNonEmpty(degraded, strings.Join(c.overruledProblems(op), "; ")))
 	if degraded != "" {
 		env.Health, env.HealthMessage = Degraded, degraded
 	}

@@ -53,7 +53,7 @@ func TestFailedVerificationWithoutRollback(t *testing.T) {
 	if got := l.env("production").Health; got != fsm.Unhealthy {
 		t.Fatalf("the health became %s by itself", got)
 	}
-	l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: second}))
+	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: second}))
 	l.run("production", second)
 	if got := l.env("production").Health; got != fsm.Healthy {
 		t.Fatalf("after a retry it is %s", got)
@@ -71,7 +71,7 @@ func TestFirstDeploymentHasNothingToRollBackTo(t *testing.T) {
 	}
 }
 
-func TestAutomaticRollbackSkipsWhatIsHeld(t *testing.T) {
+func TestAutomaticRollbackSkipsHeldVersions(t *testing.T) {
 	l := newLab(t)
 	first := l.deploy("production", "c1")
 	l.deploy("production", "c2")

@@ -8,7 +8,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestNewerSupersedesWhatHasNotBegun(t *testing.T) {
+func TestNewerDeploymentSupersedesWaitingOnes(t *testing.T) {
 	type step struct {
 		// older and newer say which of the two deployments is approved.
 		older, newer bool
@@ -54,11 +54,11 @@ func TestNewestWaitsWhileOneIsApplied(t *testing.T) {
 	l.is(third, fsm.Pending)
 }
 
-func TestBranchThatWentBackSupersedesWhatWaits(t *testing.T) {
+func TestBranchThatWentBackSupersedesWaitingDeployments(t *testing.T) {
 	l := newLab(t)
 	first := l.deploy("production", "c1")
 	l.poll("production", "c1", "c1")
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "freeze"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "freeze"}))
 	second := l.commit("production", "c2")
 	l.poll("production", "c2", "c2")
 	if got := fsm.SyncOf(l.env("production")); got != fsm.OutOfSync {
@@ -88,7 +88,7 @@ func TestWayBackWhileApplying(t *testing.T) {
 	l.serves("production", back)
 }
 
-func TestHeldContentNeverComesBackByItself(t *testing.T) {
+func TestHeldBundleIsNeverRedeployedAutomatically(t *testing.T) {
 	fail := func(l *lab) string {
 		id := l.commit("production", "c1")
 		l.ok(l.begin("production", id))
@@ -112,22 +112,22 @@ func TestHeldContentNeverComesBackByItself(t *testing.T) {
 	t.Run("retry lifts it", func(t *testing.T) {
 		l := newLab(t)
 		id := fail(l)
-		l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: id}))
+		l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: id}))
 		d := l.is(id, fsm.Pending)
 		if d.Error != "" || d.InitiatedBy != "ann" || l.state.Hold("production", d.Digest) != nil {
 			t.Fatalf("the record is %+v", d)
 		}
-		l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "wrong_state")
+		l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "wrong_state")
 		l.run("production", id)
 		if d := l.is(id, fsm.Completed); d.Attempts != 2 {
 			t.Fatalf("%d attempts", d.Attempts)
 		}
-		l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "wrong_state")
+		l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "wrong_state")
 	})
 	t.Run("lift-hold lifts it for the next poll", func(t *testing.T) {
 		l := newLab(t)
 		id := fail(l)
-		if r := l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true})); r.Value != 1 {
+		if r := l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true})); r.Value != 1 {
 			t.Fatalf("the generation is %d", r.Value)
 		}
 		l.ok(l.lead(l.creation("production", "c1", "c1")))
@@ -143,7 +143,7 @@ func TestHeldContentNeverComesBackByItself(t *testing.T) {
 func TestCancel(t *testing.T) {
 	l := newLab(t)
 	cancel := func(id, reason string) fsm.Result {
-		return l.ask("ann", &pb.CancelCommand{DeploymentId: id, Reason: reason})
+		return l.submit("ann", &pb.CancelCommand{DeploymentId: id, Reason: reason})
 	}
 	l.refused(cancel("nonsense", "why not"), fsm.ClassNotFound, "unknown_deployment")
 
@@ -173,7 +173,7 @@ func TestPauseAndFreeze(t *testing.T) {
 			l := newLab(t)
 			id := l.commit("production", "c1")
 			pause := &pb.PauseCommand{Environment: "production", All: all, Reason: "incident", UntilMs: l.now + hour}
-			l.ok(l.ask("ann", pause))
+			l.ok(l.submit("ann", pause))
 			l.refused(l.begin("production", id), fsm.ClassPrecondition, "paused")
 			expire := &pb.ExpirePause{Environment: "production"}
 			if all {
@@ -184,26 +184,26 @@ func TestPauseAndFreeze(t *testing.T) {
 			l.ok(l.lead(expire))
 			l.refused(l.lead(expire), fsm.ClassAborted, "not_expired")
 			pause.UntilMs = 0
-			l.ok(l.ask("ann", pause))
+			l.ok(l.submit("ann", pause))
 			l.refused(l.lead(expire), fsm.ClassAborted, "not_expired")
-			l.ok(l.ask("bea", &pb.ResumeCommand{Environment: "production", All: all}))
-			l.ok(l.ask("bea", &pb.ResumeCommand{Environment: "production", All: all}))
+			l.ok(l.submit("bea", &pb.ResumeCommand{Environment: "production", All: all}))
+			l.ok(l.submit("bea", &pb.ResumeCommand{Environment: "production", All: all}))
 			l.run("production", id)
 		})
 	}
 	l := newLab(t)
-	l.refused(l.ask("ann", &pb.PauseCommand{Environment: "production"}), fsm.ClassInvalid, "no_reason")
-	l.refused(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "r", UntilMs: l.now}), fsm.ClassInvalid, "until_past")
-	l.refused(l.ask("ann", &pb.PauseCommand{Environment: "x", Reason: "r"}), fsm.ClassNotFound, "unknown_environment")
-	l.refused(l.ask("ann", &pb.ResumeCommand{Environment: "x"}), fsm.ClassNotFound, "unknown_environment")
+	l.refused(l.submit("ann", &pb.PauseCommand{Environment: "production"}), fsm.ClassInvalid, "no_reason")
+	l.refused(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "r", UntilMs: l.now}), fsm.ClassInvalid, "until_past")
+	l.refused(l.submit("ann", &pb.PauseCommand{Environment: "x", Reason: "r"}), fsm.ClassNotFound, "unknown_environment")
+	l.refused(l.submit("ann", &pb.ResumeCommand{Environment: "x"}), fsm.ClassNotFound, "unknown_environment")
 	l.refused(l.lead(&pb.ExpirePause{Environment: "x"}), fsm.ClassNotFound, "unknown_environment")
 }
 
-func TestPauseDoesNotStopWhatIsApplied(t *testing.T) {
+func TestPauseDoesNotStopARunningDeployment(t *testing.T) {
 	l := newLab(t)
 	id := l.commit("production", "c1")
 	l.ok(l.begin("production", id))
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "incident"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "incident"}))
 	l.ok(l.stage("production", "a", "b", "c"))
 	l.ok(l.activate("production"))
 	l.ok(l.finish("production", "a", "b", "c"))
@@ -213,9 +213,9 @@ func TestPauseDoesNotStopWhatIsApplied(t *testing.T) {
 func TestRetryWithOverridePassesAPause(t *testing.T) {
 	l := newLab(t)
 	id := l.commit("production", "c1")
-	l.ok(l.ask("ann", &pb.PauseCommand{All: true, Reason: "incident"}))
-	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: id, Override: true}), fsm.ClassInvalid, "no_reason")
-	l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: id, Override: true, Reason: "it is the fix"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{All: true, Reason: "incident"}))
+	l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: id, Override: true}), fsm.ClassInvalid, "no_reason")
+	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: id, Override: true, Reason: "it is the fix"}))
 	l.run("production", id)
 	if !l.audited("deployment.override", "it is the fix") {
 		t.Fatal("the override is not in the audit")
@@ -225,12 +225,12 @@ func TestRetryWithOverridePassesAPause(t *testing.T) {
 func TestPolls(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()),
 		&pb.EnvironmentValue{Name: "development", Branch: "dev", Policy: plainPolicy()})
-	r := l.ok(l.ask("hook", &pb.RequestPoll{Branch: "main"}))
+	r := l.ok(l.submit("hook", &pb.RequestPoll{Branch: "main"}))
 	if r.Value != 1 || l.env("production").PollRequested != 1 || l.env("development").PollRequested != 0 {
 		t.Fatal("the hint is not the branch's")
 	}
-	l.refused(l.ask("hook", &pb.RequestPoll{Branch: "gone"}), fsm.ClassNotFound, "unknown_branch")
-	l.refused(l.ask("hook", &pb.RequestPoll{Environment: "gone"}), fsm.ClassNotFound, "unknown_environment")
+	l.refused(l.submit("hook", &pb.RequestPoll{Branch: "gone"}), fsm.ClassNotFound, "unknown_branch")
+	l.refused(l.submit("hook", &pb.RequestPoll{Environment: "gone"}), fsm.ClassNotFound, "unknown_environment")
 	l.advance(second)
 	l.ok(l.lead(&pb.ObservePoll{Branch: "main", Head: "c1", Generation: 1, NextPollMs: l.now + 5, Findings: []*pb.PollFinding{
 		{Environment: "production", Commit: "c1", ErrorCode: "unavailable", Error: "connection reset"},

@@ -11,7 +11,7 @@ import (
 const ReasonAncestry = "ancestry_unknown"
 
 // KnownHead returns the newest head of the branch that the state knows: Head, or LatestCommit until that is recorded.
-func (e *Environment) KnownHead() string { return orText(e.Head, e.LatestCommit) }
+func (e *Environment) KnownHead() string { return firstNonEmpty(e.Head, e.LatestCommit) }
 
 // AncestryUnknown reports whether a waiting deployment's commit has yet to be confirmed as an ancestor of the branch head.
 // Before format 5, this is tracked only for deployments behind a gate.
@@ -82,13 +82,13 @@ func (c *change) supersedeWithdrawn(env *Environment, d *Deployment, why string)
 	if err := c.move(d, Superseded, why); err != nil {
 		return err
 	}
-	c.unwait(env, d.ID)
+	c.dequeue(env, d.ID)
 	env.Sequence++
 	c.deployments.put(d)
 	return nil
 }
 
-// newCorrection returns what a newer commit withholds of a deployment, unless people have been asked about that already.
+// newCorrection returns what a newer commit withholds of a deployment, unless a new approval was already requested for it.
 func (c *change) newCorrection(d *Deployment) *pb.CorrectionValue {
 	for _, correction := range c.corrections {
 		if c.meta.Format >= format.Withdrawals && correction.GetDeploymentId() == d.ID && correction.GetDigest() != d.Corrected {
@@ -98,13 +98,13 @@ func (c *change) newCorrection(d *Deployment) *pb.CorrectionValue {
 	return nil
 }
 
-// correct asks for a new approval of each waiting deployment that gives something which the newest commit withholds (I21).
+// correct requests a new approval of each waiting deployment that exposes something which the newest commit withholds (I21).
 func (c *change) correct(env *Environment) error {
 	for known := range c.waiting(env) {
 		if correction := c.newCorrection(known); correction != nil {
 			d := *known
 			d.Corrected = correction.GetDigest()
-			if err := c.askAgain(env, &d, correction.GetSummary()); err != nil {
+			if err := c.resetApprovals(env, &d, correction.GetSummary()); err != nil {
 				return err
 			}
 			c.deployments.put(&d)
@@ -113,8 +113,8 @@ func (c *change) correct(env *Environment) error {
 	return nil
 }
 
-// uncorrect takes back a correction, because the branch has returned to the deployment's content.
-func (c *change) uncorrect(env *Environment, d Deployment) error {
+// revertCorrection reverts a correction, because the branch has returned to the deployment's bundle.
+func (c *change) revertCorrection(env *Environment, d Deployment) error {
 	if d.Corrected == "" {
 		return nil
 	}
@@ -125,8 +125,8 @@ func (c *change) uncorrect(env *Environment, d Deployment) error {
 	return err
 }
 
-// awaitPoll asks for a poll after a restore, and lets no deployment begin until that has succeeded. What the backup knows
-// of the branches is out of date (I21).
+// awaitPoll requests a poll after a restore, and lets no deployment begin until that has succeeded. What the backup
+// knows of the branches is out of date (I21).
 func (c *change) awaitPoll() {
 	if c.meta.Format < format.PollAfterRestore {
 		return

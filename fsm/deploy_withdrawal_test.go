@@ -16,7 +16,7 @@ func inFifthFormat(t *testing.T, policy *pb.PolicyValue) *lab {
 	l.deploy("production", "c1")
 	notifying := settings(environment("production", policy))
 	notifying.Notifications = []*pb.NotificationValue{hook("chat")}
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: notifying}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: notifying}))
 	return l
 }
 
@@ -68,7 +68,7 @@ func TestI21DeploymentThatLostItsTag(t *testing.T) {
 	}
 }
 
-func TestI21WhatIsExempt(t *testing.T) {
+func TestI21ExemptDeployments(t *testing.T) {
 	for name, prepare := range map[string]func(l *lab, id string){
 		"an override":          overridden,
 		"a running deployment": func(l *lab, id string) { l.ok(l.begin("production", id)) },
@@ -95,7 +95,7 @@ func TestHeadOfAnotherBranchIsIgnored(t *testing.T) {
 	}
 	moved := environment("production", approvers(1))
 	moved.Branch = "other"
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(moved)}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(moved)}))
 	if head := l.env("production").Head; head != "" {
 		t.Errorf("the head %s of the earlier branch stays", head)
 	}
@@ -126,7 +126,7 @@ func TestI21CorrectedDeploymentNeedsANewApproval(t *testing.T) {
 	l.is(id, fsm.AwaitingApproval)
 }
 
-// The corrected deployment stays in its state, because the policy still asks for an approval.
+// The corrected deployment stays in its state, because the policy still requires an approval.
 func TestI16RevertedCorrectionIsAudited(t *testing.T) {
 	l, id := approvedAtHead(t)
 	l.commit("production", "c3", correcting(id, "shelters"))
@@ -146,7 +146,7 @@ func TestCorrectionsWaitForTheFifthFormat(t *testing.T) {
 	l.is(id, fsm.Pending)
 }
 
-// At a gate a deployment outlives its successors also if no policy asks for approvals, and feeds are no exception.
+// At a gate a deployment outlives its successors also if no policy requires approvals, and feeds are no exception.
 func TestI21CorrectionAtAGate(t *testing.T) {
 	g := newLayered(t, func(p *pb.PolicyValue) { p.After.Feeds = []string{"roads"} })
 	g.raise(fsm.FifthFormat)
@@ -169,7 +169,8 @@ func TestI21CorrectionAtAGate(t *testing.T) {
 	}
 }
 
-// I5, I21: a new plan that is riskier only by narrowing exposure asks nobody. One that the newest commit corrects does.
+// I5, I21: a new plan that is riskier only by narrowing exposure needs no new approval. One that the newest commit
+// corrects does.
 func TestNewPlanThatNarrowsOrIsCorrected(t *testing.T) {
 	for name, test := range map[string]struct {
 		format uint32

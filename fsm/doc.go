@@ -1,37 +1,36 @@
-// Package fsm is the replicated state machine. It has everything that the
-// cluster has decided, such as environments, deployments, approvals and contents.
+// Package fsm is the replicated state machine. It has everything that the cluster has decided, such as environments,
+// deployments, approvals and bundles.
 //
 // # One command
 //
-// A command arrives as an Entry of the log, on every node in the same order.
-// [Store.Apply] decodes it, and answers a request that was executed before with
-// its first result. Otherwise it lets the command edit copies of the records (the
-// type change), and publishes the next [State]. A refused command leaves only its
-// remembered result. If a node cannot execute an entry, it must not skip it: the
-// error is a [FatalError], and the node halts.
+// A command arrives as an Entry of the log, on every node in the same order. [Store.Apply] decodes it, and returns the
+// first result of a request that was executed before. Otherwise it lets the command edit copies of the records (the
+// type change), and publishes the next [State]. A refused command leaves only its remembered result. If a node cannot
+// execute an entry, it must not skip it: the error is a [FatalError], and the node halts.
 //
 // # Files
 //
-//   - Applying an entry: start with commands.go, which names the function that executes each command. It is run by
-//     store.go, apply.go, envelope.go and transaction.go, with requests.go (idempotency), clock.go, errors.go and
-//     format*.go.
-//   - The state: state.go, table*.go and enums.go. Each kind of record is in a record_*.go, together with its
-//     encoding, which codec_*.go implements.
-//   - A deployment, in order: poll.go, tag.go, planning.go, create.go, approval_wait.go (whether it needs approval),
-//     approv*.go, staging.go, progress.go, activate.go and verify.go. rules.go says which step is allowed, and
-//     transitions.go changes the deployment's state.
-//   - Other paths of a deployment: pause.go, preview.go, replan.go, retry.go, rollback*.go, withdrawal.go and
-//     import.go.
-//   - Policies: policy*.go, signature.go, change_limits.go and restrictions.go.
-//   - Promotion gates: gate.go, manifest.go, gate_content.go, trial.go and evidence.go.
-//   - Captured tables: capture_*.go. The rules for their approval are in capture_rules.go.
-//   - Versions and data files: upload.go, datafile.go, reservation.go, data_replicas.go, bundles_in_service.go,
-//     retention.go, removed_data.go, commit_graph.go and layer_times.go.
-//   - Health: health.go, health_change.go, *fault.go, *outage.go and layer_rows.go.
-//   - Nodes and settings: *nodes.go, terms.go, settings*.go, default_environment.go and retirement.go.
-//   - Credentials and the audit log: token.go, session.go, credentials.go and audit.go.
-//   - Notifications: event.go, notification.go and delivery.go.
-//   - Snapshots and backups: snapshot*.go, backup.go and restore*.go.
+//   - apply: executing an entry. Start with apply_commands.go, which names the function that executes each command.
+//   - approval: which deployments need approval, and how approvers are counted.
+//   - audit: the hash chain of audit records.
+//   - auth: tokens and browser sessions.
+//   - capture: captured tables. The rules for their approval are in capture_rules.go.
+//   - codec: the deterministic encoding of records.
+//   - data: bundles and data files, with their replication and retention.
+//   - deploy: a deployment, from the poll to its verification. deploy_rules.go says which step is allowed.
+//   - format: enabling a new format.
+//   - gate: promotion gates.
+//   - health: the health of environments, faults and outages.
+//   - nodes: the members of the cluster and their reports.
+//   - notification: events, their targets and their delivery.
+//   - pause: pausing and resuming.
+//   - policy: policies, signatures and restrictions.
+//   - record: the kinds of records, each with its encoding.
+//   - restore: restoring a backup.
+//   - rollback: rollbacks and their targets.
+//   - settings: the shared settings, and retired environments.
+//   - snapshot: reading and writing snapshots and backups.
+//   - state: the State, its tables and its enumerations.
 //
 // # Concurrency
 //
@@ -46,18 +45,18 @@
 //     imports nothing that could differ between nodes: no time, os, net, math/rand or
 //     log/slog.
 //   - A time is in Unix milliseconds, and 0 means never.
-//   - What a later format changes depends on the format in force; see format.go.
+//   - What a later format changes depends on the enabled format; see format.go.
 //
 // # States of a deployment
 //
-// The table transitions in enums.go lists the states that can follow each state. The approval timeout runs only in
-// AwaitingApproval. Applying has the phases Staging, Activating, Verifying and RollingBack, and returns to Pending after a
-// dry run.
+// The table transitions in state_enums.go lists the states that can follow each state. The approval timeout runs only
+// in AwaitingApproval. Applying has the phases Staging, Activating, Verifying and RollingBack, and returns to Pending
+// after a dry run.
 //
 // # Records
 //
 // The state records when each layer last changed, because the retained history is too short to tell. An activation
-// lists a fingerprint of each layer, and those that were active already keep their time (fsm/deploy_layer_times.go).
+// lists a fingerprint of each layer, and those that were active already keep their time (deploy_layer_times.go).
 //
 // The state hash is a sum of the hashes of all records. A hash over the log would not notice that two builds apply one
 // entry differently, and a hash over the whole state would take too long. An attacker can forge a sum, so the chain of
@@ -77,7 +76,6 @@
 //
 // # Terms
 //
-//   - leader half, node half: The leader's control loop and the node's control loop.
 //   - operation: The work that brings one version onto the nodes: staging, activation, verification. An environment has
 //     one operation at a time, for a deployment or for a rollback.
 //   - participant: A voter that was available when an operation started. Nothing is activated while an available

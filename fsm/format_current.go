@@ -5,5 +5,5 @@ package fsm
 // ahead is how many formats the build is ahead of its release: none.
 const ahead = 0
 
-// trial stands for what the next format changes, in a build for tests of upgrades.
-func (*change) trial() string { return "" }
+// nextFormatDetail stands for what the next format changes, in a build for tests of upgrades.
+func (*change) nextFormatDetail() string { return "" }

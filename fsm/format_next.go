@@ -8,9 +8,9 @@ import "fmt"
 // that does not exist.
 const ahead = 1
 
-// trial stands for a feature of the next format. The audit of a pause mentions
-// it once the format is in force.
-func (c *change) trial() string {
+// nextFormatDetail stands for a feature of the next format. The audit of a pause mentions it once the format is
+// enabled.
+func (c *change) nextFormatDetail() string {
 	if c.meta.Format < FormatVersion {
 		return ""
 	}

@@ -58,7 +58,7 @@ func TestI11GoldenLogs(t *testing.T) {
 	}
 }
 
-// inSecondFormat returns a lab whose log continues in the second format.
+// inSecondFormat returns a lab whose log continues in format 2.
 func inSecondFormat(t testing.TB) *lab {
 	l := eventful(t)
 	l.knows(fsm.SecondFormat, "a", "b", "c")
@@ -66,7 +66,7 @@ func inSecondFormat(t testing.TB) *lab {
 	if !l.state.FormatEnabled(fsm.SecondFormat) {
 		t.Fatalf("in force is %d", l.state.Meta().Format)
 	}
-	l.ok(l.ask("ann", &pb.ResumeCommand{All: true, Reason: "over"}))
+	l.ok(l.submit("ann", &pb.ResumeCommand{All: true, Reason: "over"}))
 	l.deploy("staging", "c5")
 	l.notify(hook("hook"), &pb.NotificationValue{Name: "chat", Type: fsm.NotificationTeams, Url: "${CHAT}", Events: []string{"paused"}})
 	l.pauses(2)

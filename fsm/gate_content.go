@@ -11,7 +11,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// passageByContent is passage from the fourth format on.
+// passageByContent is passage from format 4 on.
 func (r rules) passageByContent(own, other *Environment, d *Deployment, now int64) Passage {
 	e := d.Evidence
 	switch {
@@ -27,12 +27,12 @@ func (r rules) passageByContent(own, other *Environment, d *Deployment, now int6
 	if since == 0 {
 		return p
 	}
-	if now-r.observed >= healthSettles {
+	if now-r.observed >= healthDebounce {
 		since = now
 	}
 	since = max(since, e.Since)
 	p.Opens, p.Healthy = since+d.Gate().HealthyFor, max(0, now-since)
-	// The evidence is not final during a verification or a rollback, nor before the leader has looked at a new head.
+	// The evidence is not final during a verification or a rollback, nor before the leader has checked a new head.
 	op := other.Operation
 	settled := op == nil || (op.Kind == Deploy && op.Phase != Verifying)
 	final := other.TrialIndex == other.Base().Activation && settled && d.Head == own.KnownHead()
@@ -43,7 +43,7 @@ func (r rules) passageByContent(own, other *Environment, d *Deployment, now int6
 
 // noteUnobserved restarts the time at all gates if no leader has written anything for as long as an outage lasts.
 func (c *change) noteUnobserved() {
-	if c.meta.Format < format.LayerGates || c.now()-c.base.meta.Now < healthSettles {
+	if c.meta.Format < format.LayerGates || c.now()-c.base.meta.Now < healthDebounce {
 		return
 	}
 	for known := range c.environments.all("") {
@@ -55,7 +55,7 @@ func (c *change) noteUnobserved() {
 	}
 }
 
-// observeGates moves the replicated clock, and looks at the gates whose time may be over.
+// observeGates advances the replicated clock, and reviews the gates whose time may be over.
 func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
 	if c.now() < command.GetDueMs() {
 		return Result{}, refuse(ClassAborted, "not_due", "the replicated clock has not reached that time")
@@ -71,7 +71,7 @@ func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
 	return Result{}, nil
 }
 
-// Gates yields the environments that have a gate, with that of the policy in force or those of their first deployments.
+// Gates yields the environments that have a gate, with that of the policy in effect or those of their first deployments.
 func (s *State) Gates() iter.Seq2[*Environment, *Gate] { return tablesOf(s).gates(s.meta.Settings) }
 
 func (t *tables) gates(settings *Settings) iter.Seq2[*Environment, *Gate] {
@@ -96,7 +96,7 @@ func (t *tables) gates(settings *Settings) iter.Seq2[*Environment, *Gate] {
 	}
 }
 
-// reviewLater notes that the gates before and behind an environment have to be looked at when the command is done.
+// reviewLater notes that the gates before and behind an environment need a review when the command is done.
 func (c *change) reviewLater(environment string) {
 	if c.meta.Format < format.LayerGates || c.manifests.len() == 0 {
 		return
@@ -135,7 +135,7 @@ func (c *change) reviewGates() error {
 				return err
 			}
 		}
-		if changed[name] { // else not all followers were looked at
+		if changed[name] { // else not all followers were reviewed
 			c.trimTrials(name, reader.used)
 		}
 	}
@@ -145,7 +145,7 @@ func (c *change) reviewGates() error {
 	return nil
 }
 
-// reviewGate weighs the deployments of an environment that wait for the reader's environment.
+// reviewGate updates the evidence of the deployments of an environment that wait for the reader's environment.
 func (c *change) reviewGate(env Environment, reader *trialReader) error {
 	for known := range c.waiting(&env) {
 		if gate := known.Gate(); gate == nil || gate.Environment != reader.environment {
@@ -157,7 +157,7 @@ func (c *change) reviewGate(env Environment, reader *trialReader) error {
 		}
 		crossed := c.cross(&d)
 		d.Evidence = reader.evidence(&env, &d)
-		if err := c.askAfterReplaced(&env, &d); err != nil {
+		if err := c.reviewReplacement(&env, &d); err != nil {
 			return err
 		}
 		if !crossed && d.AfterReplaced == known.AfterReplaced && d.Head == known.Head && d.Evidence.equal(known.Evidence) {
@@ -170,13 +170,13 @@ func (c *change) reviewGate(env Environment, reader *trialReader) error {
 	return nil
 }
 
-// askAfterReplaced asks for an approval when the time of a deployment is over and the other environment has replaced one of
-// its changes. It takes the question back if that environment returns to them.
-func (c *change) askAfterReplaced(env *Environment, d *Deployment) error {
+// reviewReplacement requests an approval when a deployment's time at the gate is over and the other environment has
+// replaced one of its changes. It withdraws the request if that environment returns to them.
+func (c *change) reviewReplacement(env *Environment, d *Deployment) error {
 	switch {
 	case c.rules().passage(d, c.now()).Asks:
 		d.AfterReplaced = true
-		return c.askAgain(env, d, d.Gate().Environment+" replaced "+strings.Join(d.Evidence.ReplacedNames(), ", ")+" before the time was over")
+		return c.resetApprovals(env, d, d.Gate().Environment+" replaced "+strings.Join(d.Evidence.ReplacedNames(), ", ")+" before the time was over")
 	case d.AfterReplaced && d.Evidence != nil && len(d.Evidence.Replaced) == 0:
 		d.AfterReplaced = false
 		return c.clearReason(env, d, ReasonAfterReplaced)
@@ -192,28 +192,28 @@ func (e *Evidence) ReplacedNames() (names []string) {
 	return names
 }
 
-// supersedeAtGate leaves three deployments at a gate: the newest, the oldest that can still pass unaided, and the newest
-// approved one. If none is approved, that place goes to the oldest that will ask because it was replaced: on a branch that
-// replaces everything in time, nobody would be asked otherwise.
+// supersedeAtGate leaves three deployments at a gate: the newest, the oldest that can still pass unaided, and the
+// newest approved one. If none is approved, that place goes to the oldest that will need an approval because it was
+// replaced: on a branch that replaces everything in time, no approval would be requested otherwise.
 func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
 	var unaided, approved, replaced string
 	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
 		p := c.rules().passage(d, c.now())
 		corrected := c.newCorrection(d) != nil // this command will drop its approvals
-		asksAgain := corrected || (d.State != Pending && (d.AfterReplaced || d.Corrected != ""))
+		needsNewApproval := corrected || (d.State != Pending && (d.AfterReplaced || d.Corrected != ""))
 		switch {
 		case p.Lost || p.Unfit:
-		case p.Replaced || asksAgain:
-			replaced = orText(replaced, d.ID)
+		case p.Replaced || needsNewApproval:
+			replaced = firstNonEmpty(replaced, d.ID)
 		default:
-			unaided = orText(unaided, d.ID)
+			unaided = firstNonEmpty(unaided, d.ID)
 		}
 		if !corrected && d.State == Pending && (d.Required > 0 || d.Overridden) {
 			approved = d.ID
 		}
 	}
 	return c.supersedeWhere(env, by, func(d *Deployment) bool {
-		return d.Ordinal < by.Ordinal && d.ID != unaided && d.ID != orText(approved, replaced)
+		return d.Ordinal < by.Ordinal && d.ID != unaided && d.ID != firstNonEmpty(approved, replaced)
 	})
 }
 

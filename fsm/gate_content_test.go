@@ -12,7 +12,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// layered is a cluster of the fourth format in which production waits for staging for an hour. A version is written like
+// layered is a cluster of format 4 in which production waits for staging for an hour. A version is written like
 // "roads:d1:x1 wells:d1:y1", with the definition and the data of each layer.
 type layered struct {
 	*pair
@@ -33,7 +33,7 @@ func newLayered(t *testing.T, alter ...func(*pb.PolicyValue)) *layered {
 	for _, f := range alter {
 		f(production.GetPolicy())
 	}
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(production, environment("staging", plainPolicy()))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(production, environment("staging", plainPolicy()))}))
 	g := &layered{pair: &pair{l}}
 	id := g.both(firstLayers)
 	overridden(l, id)
@@ -139,7 +139,7 @@ func TestGateCountsACopyFromItsTimeInStaging(t *testing.T) {
 	}
 }
 
-func TestGateAsksAfterAReplacement(t *testing.T) {
+func TestGateRequestsApprovalAfterAReplacement(t *testing.T) {
 	for name, test := range map[string]struct{ production, staging, then string }{
 		"other data":         {mistake, mistake, correction},
 		"another definition": {mistake, mistake, "roads:d2:x2 wells:d1:y1"},
@@ -180,7 +180,7 @@ func TestGateWithPrivateLayers(t *testing.T) {
 	}
 }
 
-func TestGateTakesItsQuestionBack(t *testing.T) {
+func TestGateWithdrawsItsApprovalRequest(t *testing.T) {
 	g := newLayered(t)
 	id := g.both(mistake)
 	g.push(mistake, correction)
@@ -206,7 +206,7 @@ func TestGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
 		_, newer := g.record(mistake, "roads:d1:x1 wells:d1:y3")
 		g.ok(g.lead(&pb.ObserveAncestry{DeploymentId: id, Head: g.env("production").LatestCommit, OnBranch: true}))
 		refuse(newer)
-		g.ok(g.ask("admin", &pb.RetryCommand{DeploymentId: original}))
+		g.ok(g.submit("admin", &pb.RetryCommand{DeploymentId: original}))
 		g.serve(original)
 		if format == fsm.FifthFormat {
 			g.opensAt(id, g.now+hour)
@@ -229,7 +229,7 @@ func TestGateCountsTheOriginalCommitAfterARollback(t *testing.T) {
 	g.watch(hour)
 	g.closed(id)
 
-	g.ok(g.ask("admin", &pb.RetryCommand{DeploymentId: original}))
+	g.ok(g.submit("admin", &pb.RetryCommand{DeploymentId: original}))
 	g.ok(g.lead(g.replanning(original)))
 	g.serve(original)
 	g.opensAt(id, g.now+hour)
@@ -296,7 +296,7 @@ func TestGateLetsAFeedPass(t *testing.T) {
 	}
 }
 
-func TestGateStopsWhatStagingRejected(t *testing.T) {
+func TestGateStopsChangesThatStagingRejected(t *testing.T) {
 	for name, reject := range map[string]func(g *layered, staging string){
 		"rolled back": func(g *layered, staging string) {
 			g.serve(staging)
@@ -314,7 +314,7 @@ func TestGateStopsWhatStagingRejected(t *testing.T) {
 			g.ok(g.stage("staging", "a: no such column", "b", "c"))
 		},
 		"cancelled": func(g *layered, staging string) {
-			g.ok(g.ask("bea", &pb.CancelCommand{DeploymentId: staging, Reason: "wrong"}))
+			g.ok(g.submit("bea", &pb.CancelCommand{DeploymentId: staging, Reason: "wrong"}))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -333,7 +333,7 @@ func TestGateStopsWhatStagingRejected(t *testing.T) {
 	}
 }
 
-func TestGateWaitsForWhatStagingIsDeciding(t *testing.T) {
+func TestGateWaitsForAnOperationInStaging(t *testing.T) {
 	g := newLayered(t, func(p *pb.PolicyValue) { p.After.HealthyForMs = 0 })
 	id, staging := g.record(mistake, mistake)
 	g.bring("staging", staging)
@@ -346,7 +346,7 @@ func TestGateWaitsForWhatStagingIsDeciding(t *testing.T) {
 	g.closed(id)
 }
 
-func TestGateSupersedesWhatLeftTheBranch(t *testing.T) {
+func TestGateSupersedesCommitsThatLeftTheBranch(t *testing.T) {
 	g := newLayered(t)
 	id := g.both(mistake)
 	g.watch(hour)
@@ -359,7 +359,7 @@ func TestGateSupersedesWhatLeftTheBranch(t *testing.T) {
 }
 
 // A change that staging never had counts from its commit, or from a newer one with the same content.
-func TestGateForWhatWasNotTried(t *testing.T) {
+func TestGateForUntriedChanges(t *testing.T) {
 	g := newLayered(t)
 	id, staging := g.record(mistake, "roads:d1:x1 wells:typo:y1")
 	g.ok(g.begin("staging", staging))
@@ -374,7 +374,7 @@ func TestGateForWhatWasNotTried(t *testing.T) {
 }
 
 // The two environments have different digests at one commit.
-func TestGateWaitsForWhatWaitsInStaging(t *testing.T) {
+func TestGateWaitsForADeploymentQueuedInStaging(t *testing.T) {
 	g := newLayered(t)
 	id, _ := g.record(mistake, mistake)
 	g.record(correction, mistake)
@@ -409,8 +409,8 @@ func TestThreeWaitAtAGate(t *testing.T) {
 	}
 }
 
-// A message says that an earlier deployment begins by itself only while its gate can still open.
-func TestApprovalEventLeavesOutWhatWaitsAtAClosedGate(t *testing.T) {
+// A message says that an earlier deployment starts automatically only while its gate can still open.
+func TestApprovalEventOmitsADeploymentAtAClosedGate(t *testing.T) {
 	for name, test := range map[string]struct {
 		then   func(g *layered, first string)
 		branch string // of staging
@@ -430,7 +430,7 @@ func TestApprovalEventLeavesOutWhatWaitsAtAClosedGate(t *testing.T) {
 			changed := settings(gatedBy("staging"), environment("staging", plainPolicy()))
 			withApproval(changed.GetEnvironments()[0].GetPolicy())
 			changed.Environments[1].Branch, changed.Notifications = test.branch, []*pb.NotificationValue{hook("chat")}
-			g.ok(g.ask("admin", &pb.SetSettings{Settings: changed}))
+			g.ok(g.submit("admin", &pb.SetSettings{Settings: changed}))
 			newer := g.commit("production", "newer000")
 			g.is(earlier, fsm.Pending)
 			events := slices.Collect(g.state.Undelivered("chat"))
@@ -441,7 +441,7 @@ func TestApprovalEventLeavesOutWhatWaitsAtAClosedGate(t *testing.T) {
 	}
 }
 
-func TestWhoseAncestryIsUnknown(t *testing.T) {
+func TestAncestryUnknown(t *testing.T) {
 	gate := &fsm.Policy{After: &fsm.Gate{}}
 	for name, d := range map[string]fsm.Deployment{
 		"unknown": {Policy: gate}, "first, with a gate of its own": {First: true, NextPolicy: gate},

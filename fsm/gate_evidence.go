@@ -5,11 +5,11 @@ import (
 	"strings"
 )
 
-// maxNamed bounds each list of an Evidence.
-const maxNamed = 100
+// maxListedNames bounds each list of an Evidence.
+const maxListedNames = 100
 
-func appendNamed[T any](list []T, entry T) []T {
-	if len(list) == maxNamed {
+func appendBounded[T any](list []T, entry T) []T {
+	if len(list) == maxListedNames {
 		return list
 	}
 	return append(list, entry)
@@ -35,13 +35,13 @@ func (e *Evidence) outage() LayerOutage { return LayerOutage{Since: e.FaultSince
 type trialReader struct {
 	c           *change
 	environment string
-	// byData finds a trial that knows some data. It is made when it is needed.
+	// byData finds a trial that has a data digest. It is built on first use.
 	byData map[string]*Trial
 	// used are the periods on which the evidence relies.
 	used map[periodKey]bool
 }
 
-// evidence weighs the changes of a deployment. It returns nil while a manifest is missing.
+// evidence evaluates the changes of a deployment. It returns nil while a manifest is missing.
 func (r *trialReader) evidence(env *Environment, d *Deployment) *Evidence {
 	other := r.c.environments.get(r.environment)
 	before, after := r.c.manifest(env.Name, env.Base().Digest), r.c.manifest(env.Name, d.Digest)
@@ -53,32 +53,32 @@ func (r *trialReader) evidence(env *Environment, d *Deployment) *Evidence {
 	}
 	e, gate, served := &Evidence{}, d.Gate(), d.Crossing.Served
 	outages := other.outagesByComponent()
-	for was, is := range ChangedComponents(before.Components, after.Components) {
-		brings := is.Brings(was)
-		t := r.counterpart(is)
-		outage := e.outage().merge(outages[is.Name]).merge(outages[t.Name])
+	for previous, next := range ChangedComponents(before.Components, after.Components) {
+		brings := next.Brings(previous)
+		t := r.counterpart(next)
+		outage := e.outage().merge(outages[next.Name]).merge(outages[t.Name])
 		e.FaultSince, e.FaultEnded = outage.Since, outage.Ended
 		if slices.ContainsFunc(brings, func(digest string) bool {
-			return slices.Contains(t.Rejected, digest) || slices.Contains(r.named(is.Name).Rejected, digest)
+			return slices.Contains(t.Rejected, digest) || slices.Contains(r.named(next.Name).Rejected, digest)
 		}) {
-			e.Rejected = appendNamed(e.Rejected, is.Name)
+			e.Rejected = appendBounded(e.Rejected, next.Name)
 			continue
 		}
-		p, tried := t.periodWith(is, brings, orDefault(served, d.Created), gate.HealthyFor)
+		p, tried := t.periodWith(next, brings, orDefault(served, d.Created), gate.HealthyFor)
 		replaced := p.Until > 0 && p.Healthy < gate.HealthyFor
 		if tried {
-			e.Tried, e.Since = appendNamed(e.Tried, is.Name), max(e.Since, p.Since)
+			e.Tried, e.Since = appendBounded(e.Tried, next.Name), max(e.Since, p.Since)
 		} else { // what the other environment had at the same commit stands in for it
-			e.Untried, p = appendNamed(e.Untried, is.Name), t.periodAt(served)
-			replaced = is.isLayer() && p.Until > 0 && min(p.Healthy, p.Until-served) < gate.HealthyFor
+			e.Untried, p = appendBounded(e.Untried, next.Name), t.periodAt(served)
+			replaced = next.isLayer() && p.Until > 0 && min(p.Healthy, p.Until-served) < gate.HealthyFor
 		}
 		r.used[periodKey{t.Name, p.Since}] = true
-		if !replaced && is.Definition != "" {
+		if !replaced && next.Definition != "" {
 			p.ReplacedBy, replaced = r.madePrivate(t.Name, p.Since, max(p.Since, served)+gate.HealthyFor)
-			replaced = replaced && !slices.ContainsFunc(after.Components, func(c Component) bool { return c.Name == AccessPrefix+is.Name })
+			replaced = replaced && !slices.ContainsFunc(after.Components, func(c Component) bool { return c.Name == AccessPrefix+next.Name })
 		}
-		if replaced && !gate.HasFeed(is.Name) {
-			e.Replaced = appendNamed(e.Replaced, Replacement{Name: is.Name, By: p.ReplacedBy})
+		if replaced && !gate.HasFeed(next.Name) {
+			e.Replaced = appendBounded(e.Replaced, Replacement{Name: next.Name, By: p.ReplacedBy})
 		}
 	}
 	byCommit := len(e.Untried) > 0 || len(e.Tried) == 0
@@ -118,9 +118,9 @@ func (r *trialReader) named(name string) *Trial {
 }
 
 // counterpart returns the trial with the name of a component, unless its data were only served under another name.
-func (r *trialReader) counterpart(is Component) *Trial {
-	own := r.named(is.Name)
-	if is.Data == "" || slices.ContainsFunc(own.Periods, func(p Period) bool { return p.Data == is.Data }) {
+func (r *trialReader) counterpart(next Component) *Trial {
+	own := r.named(next.Name)
+	if next.Data == "" || slices.ContainsFunc(own.Periods, func(p Period) bool { return p.Data == next.Data }) {
 		return own
 	}
 	if r.byData == nil {
@@ -136,7 +136,7 @@ func (r *trialReader) counterpart(is Component) *Trial {
 			}
 		}
 	}
-	if t := r.byData[is.Data]; t != nil {
+	if t := r.byData[next.Data]; t != nil {
 		return t
 	}
 	return own
@@ -144,10 +144,10 @@ func (r *trialReader) counterpart(is Component) *Trial {
 
 // periodWith returns a period that had all that a change brings: one that lasted long enough, or else the newest. A period
 // that began after the commit has to have the very same component: otherwise it may be the correction.
-func (t *Trial) periodWith(is Component, brings []string, committed, enough int64) (newest Period, found bool) {
+func (t *Trial) periodWith(next Component, brings []string, committed, enough int64) (newest Period, found bool) {
 	for _, p := range t.Periods {
 		had := t.component(p)
-		if had != is && (p.Since > committed || slices.ContainsFunc(brings, func(digest string) bool { return !had.Has(digest) })) {
+		if had != next && (p.Since > committed || slices.ContainsFunc(brings, func(digest string) bool { return !had.Has(digest) })) {
 			continue
 		}
 		if p.Until > 0 && p.Healthy >= enough {

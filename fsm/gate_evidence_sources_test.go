@@ -35,7 +35,7 @@ func TestDeploymentIsWeighedOnlyAgainstItsOwnGate(t *testing.T) {
 	id := g.push(mistake, mistake)
 	overridden(g.lab, id)
 	before := g.deployment(id).Evidence
-	g.ok(g.ask("admin", &pb.SetSettings{Settings: settings(gatedBy("lab"), environment("lab", plainPolicy()), environment("staging", plainPolicy()))}))
+	g.ok(g.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("lab"), environment("lab", plainPolicy()), environment("staging", plainPolicy()))}))
 	if after := g.deployment(id).Evidence; before == nil || !reflect.DeepEqual(after, before) {
 		t.Errorf("the evidence was %+v, and is %+v", before, after)
 	}

@@ -23,7 +23,7 @@ func (t *tables) manifest(environment, digest string) *Manifest {
 	return nil
 }
 
-// storeManifest takes one part of a manifest. The parts arrive in order, and the first one begins anew.
+// storeManifest stores one part of a manifest. The parts arrive in order, and the first one begins anew.
 func (c *change) storeManifest(command *pb.StoreManifest) (Result, error) {
 	env, err := c.environment(command.GetEnvironment())
 	if err != nil {
@@ -47,7 +47,7 @@ func (c *change) storeManifest(command *pb.StoreManifest) (Result, error) {
 	return result(env, ""), nil
 }
 
-// dropManifests drops the manifests of bundles that an environment does not keep any more.
+// dropManifests drops the manifests of bundles that an environment no longer retains.
 func (c *change) dropManifests(env *Environment) {
 	for m := range c.manifests.all(env.Name + "\x00") {
 		if !slices.Contains(env.Kept, m.Digest) {
@@ -59,28 +59,28 @@ func (c *change) dropManifests(env *Environment) {
 // ChangedComponents yields each component that differs between two lists, as it was and as it becomes. One that a list lacks
 // has only its name. The lists are sorted by name.
 func ChangedComponents(before, after []Component) iter.Seq2[Component, Component] {
-	return func(yield func(was, is Component) bool) {
+	return func(yield func(previous, next Component) bool) {
 		for before, after := before, after; len(before)+len(after) > 0; {
-			var was, is Component
+			var previous, next Component
 			switch {
 			case len(after) == 0 || (len(before) > 0 && before[0].Name < after[0].Name):
-				was, is, before = before[0], Component{Name: before[0].Name}, before[1:]
+				previous, next, before = before[0], Component{Name: before[0].Name}, before[1:]
 			case len(before) == 0 || after[0].Name < before[0].Name:
-				was, is, after = Component{Name: after[0].Name}, after[0], after[1:]
+				previous, next, after = Component{Name: after[0].Name}, after[0], after[1:]
 			default:
-				was, is, before, after = before[0], after[0], before[1:], after[1:]
+				previous, next, before, after = before[0], after[0], before[1:], after[1:]
 			}
-			if was != is && !yield(was, is) {
+			if previous != next && !yield(previous, next) {
 				return
 			}
 		}
 	}
 }
 
-// AccessPrefix begins the name of the component that a layer has beside its own while it is private.
+// AccessPrefix is the prefix of the name of the component that a layer has beside its own while it is private.
 const AccessPrefix = "access to "
 
-// SourcePrefix begins the name of a data source's component, and SettingsComponent is that of the settings.
+// SourcePrefix is the prefix of the name of a data source's component, and SettingsComponent is that of the settings.
 const (
 	SourcePrefix      = "data source "
 	SettingsComponent = "the settings"
@@ -91,13 +91,13 @@ const removal = "removed"
 
 // Has reports whether a digest that Brings returns is a part of the component.
 func (c Component) Has(digest string) bool {
-	return digest == orText(c.Definition, removal) || digest == c.Data
+	return digest == firstNonEmpty(c.Definition, removal) || digest == c.Data
 }
 
 // Brings returns the digests of what is new in a component. Definition and data count separately, because environments
 // often share a file, and describe it differently.
 func (c Component) Brings(before Component) []string {
-	return slices.DeleteFunc([]string{orText(c.Definition, removal), c.Data}, func(digest string) bool {
+	return slices.DeleteFunc([]string{firstNonEmpty(c.Definition, removal), c.Data}, func(digest string) bool {
 		return digest == "" || before.Has(digest)
 	})
 }

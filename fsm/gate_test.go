@@ -23,7 +23,7 @@ func newPair(t testing.TB) *pair {
 	t.Helper()
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
 	l.raise(fsm.ThirdFormat)
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(gatedBy("staging"), environment("staging", plainPolicy())), Reason: "gate"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("staging"), environment("staging", plainPolicy())), Reason: "gate"}))
 	return &pair{lab: l}
 }
 
@@ -113,7 +113,7 @@ func TestGateForACommitThatStagingHasAlready(t *testing.T) {
 func TestOverridePassesTheGate(t *testing.T) {
 	p := newPair(t)
 	production, _ := p.push("c1")
-	p.ok(p.ask("admin", &pb.ApproveCommand{DeploymentId: production, Override: true, Reason: "outage"}))
+	p.ok(p.submit("admin", &pb.ApproveCommand{DeploymentId: production, Override: true, Reason: "outage"}))
 	p.run("production", production)
 }
 
@@ -138,7 +138,7 @@ func TestLostCommitsNeverPass(t *testing.T) {
 	for name, lose := range map[string]func(*pair, string){
 		"rolled back": func(p *pair, staging string) {
 			p.serve(staging)
-			r := p.ok(p.ask("admin", &pb.RollbackCommand{Environment: "staging", Reason: "broken"}))
+			r := p.ok(p.submit("admin", &pb.RollbackCommand{Environment: "staging", Reason: "broken"}))
 			p.run("staging", r.DeploymentID)
 		},
 		"refused": func(p *pair, staging string) {
@@ -187,10 +187,10 @@ func TestGateAfterAFailedAttempt(t *testing.T) {
 	p := newPair(t)
 	first, staging := p.push("c1")
 	p.serve(staging)
-	p.ok(p.ask("admin", &pb.CancelCommand{DeploymentId: first, Reason: "not today"}))
+	p.ok(p.submit("admin", &pb.CancelCommand{DeploymentId: first, Reason: "not today"}))
 	_, staging = p.push("c2")
 	p.ok(p.begin("staging", staging))
-	p.ok(p.ask("admin", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	p.ok(p.submit("admin", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	back := p.commit("production", "c1")
 	p.head("c1", "c1")
 	p.ok(p.stage("staging", "a: no such table", "b", "c"))
@@ -210,7 +210,7 @@ func TestRollbackOverSeveralCommits(t *testing.T) {
 			p.serve(staging[i])
 			p.advance(minute)
 		}
-		r := p.ok(p.ask("admin", &pb.RollbackCommand{Environment: "staging", ToDeploymentId: staging[target], Reason: "broken"}))
+		r := p.ok(p.submit("admin", &pb.RollbackCommand{Environment: "staging", ToDeploymentId: staging[target], Reason: "broken"}))
 		p.run("staging", r.DeploymentID)
 		if got := p.passage(production[0]); got.Opens == 0 {
 			t.Errorf("the first commit was not rolled back: %+v", got)
@@ -234,7 +234,7 @@ func TestRollbackOfAnotherEnvironment(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			p := newPair(t)
 			set := func(production *pb.EnvironmentValue) {
-				p.ok(p.ask("admin", &pb.SetSettings{Settings: settings(production, environment("staging", plainPolicy()), environment("test", plainPolicy()))}))
+				p.ok(p.submit("admin", &pb.SetSettings{Settings: settings(production, environment("staging", plainPolicy()), environment("test", plainPolicy()))}))
 			}
 			set(test.before)
 			p.deploy("staging", "c1")
@@ -243,7 +243,7 @@ func TestRollbackOfAnotherEnvironment(t *testing.T) {
 			p.ok(p.lead(&pb.ObservePoll{Branch: "main", Head: "c3", Findings: []*pb.PollFinding{{Environment: "test", Commit: "c3", Digest: digestOf("c3")}}}))
 			p.deploy("test", "c3")
 			set(test.after)
-			p.run("staging", p.ok(p.ask("admin", &pb.RollbackCommand{Environment: "staging", Reason: "broken"})).DeploymentID)
+			p.run("staging", p.ok(p.submit("admin", &pb.RollbackCommand{Environment: "staging", Reason: "broken"})).DeploymentID)
 			if got := p.passage(production); got != test.want(p.now) {
 				t.Errorf("%+v", got)
 			}
@@ -254,7 +254,7 @@ func TestRollbackOfAnotherEnvironment(t *testing.T) {
 // A gate that names no environment lets nothing through, and the environment goes on otherwise.
 func TestGateThatLeadsNowhere(t *testing.T) {
 	p := newPair(t)
-	p.ok(p.ask("admin", &pb.SetSettings{Settings: settings(gatedBy("nowhere"), environment("staging", plainPolicy()))}))
+	p.ok(p.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("nowhere"), environment("staging", plainPolicy()))}))
 	production, _ := p.push("c1")
 	if got := p.passage(production); !got.Unfit || got.Open {
 		t.Errorf("%+v", got)
@@ -286,7 +286,7 @@ func TestOldestKeepsItsPlaceAfterADryRun(t *testing.T) {
 	p.advance(hour)
 	dry := settings(gatedBy("staging"), environment("staging", plainPolicy()))
 	dry.DryRun = true
-	p.ok(p.ask("admin", &pb.SetSettings{Settings: dry}))
+	p.ok(p.submit("admin", &pb.SetSettings{Settings: dry}))
 	p.ok(p.begin("production", first))
 	second, _ := p.push("c2")
 	p.push("c3")
@@ -294,7 +294,7 @@ func TestOldestKeepsItsPlaceAfterADryRun(t *testing.T) {
 	if waiting := p.env("production").Waiting; len(waiting) != 3 || waiting[2] != first {
 		t.Fatalf("%q wait", waiting)
 	}
-	p.ok(p.ask("admin", &pb.ApproveCommand{DeploymentId: second, Override: true, Reason: "outage"}))
+	p.ok(p.submit("admin", &pb.ApproveCommand{DeploymentId: second, Override: true, Reason: "outage"}))
 	p.is(first, fsm.Pending)
 }
 
@@ -338,10 +338,10 @@ func TestCommitsHideNoOutage(t *testing.T) {
 		_, staging := p.push(commit)
 		p.bring("staging", staging)
 		p.advance(29 * second)
-		answers := p.answers([]string{"a", "b", "c"})
-		answers[0].Problems = []string{"layer roads: the table is gone"}
+		responses := p.responses([]string{"a", "b", "c"})
+		responses[0].Problems = []string{"layer roads: the table is gone"}
 		p.ok(p.lead(&pb.FinishDeployment{
-			Environment: "staging", ExpectedSequence: p.env("staging").Sequence, Operation: p.operation("staging"), Answers: answers,
+			Environment: "staging", ExpectedSequence: p.env("staging").Sequence, Operation: p.operation("staging"), Answers: responses,
 		}))
 		p.is(staging, fsm.Completed)
 		if got := p.env("staging"); got.Health != fsm.Degraded || got.HealthMessage != "node a: layer roads: the table is gone" {
@@ -422,7 +422,7 @@ func TestLostDeploymentGivesUpItsPlace(t *testing.T) {
 }
 
 // If the branch goes back to a bundle that waits, what came after it is not deployed in between.
-func TestBranchGoesBackToWhatWaits(t *testing.T) {
+func TestBranchGoesBackToAWaitingDeployment(t *testing.T) {
 	p := newPair(t)
 	first, staging := p.push("c1")
 	p.serve(staging)
@@ -439,7 +439,7 @@ func TestNoGateBeforeTheThirdFormat(t *testing.T) {
 	l.raise(fsm.SecondFormat)
 	gate := plainPolicy()
 	gate.After = &pb.GateValue{Environment: "staging"}
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}))
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) { m.NextPolicy = gate })
 	if d := l.deployment(id); d.Gate() != nil || d.NextPolicy.After != nil || d.First {
 		t.Errorf("%+v", d)
@@ -447,18 +447,18 @@ func TestNoGateBeforeTheThirdFormat(t *testing.T) {
 	l.run("production", id)
 }
 
-// A gate that comes with the third format also counts for a deployment that waits since before, although the text of its
-// policy is the same.
-func TestGateComesToWhatWaits(t *testing.T) {
+// A gate that comes with format 3 also counts for a deployment that waits since before, although the text of its policy
+// is the same.
+func TestNewGateAppliesToAWaitingDeployment(t *testing.T) {
 	l := newLab(t)
 	l.raise(fsm.SecondFormat)
 	gate := plainPolicy()
 	gate.After = &pb.GateValue{Environment: "staging"}
 	set := &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}
-	l.ok(l.ask("admin", set))
+	l.ok(l.submit("admin", set))
 	id := l.commit("production", "c1")
 	l.raise(fsm.ThirdFormat)
-	l.ok(l.ask("admin", set))
+	l.ok(l.submit("admin", set))
 	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonGate)
 }
 
@@ -477,7 +477,7 @@ func TestGateForAnEarlierCommit(t *testing.T) {
 	}}))
 	gate := plainPolicy()
 	gate.Canonical, gate.After = []byte("gate"), &pb.GateValue{Environment: "staging"}
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}))
 	p.closed(production)
 	p.serve(staging)
 	l.run("production", production)
@@ -500,7 +500,7 @@ func TestGateForAnotherCommit(t *testing.T) {
 			production := l.commit("production", "c1")
 			l.deploy("staging", "c1")
 			l.ok(l.lead(&pb.ObservePoll{Branch: "main", Head: "c2", Findings: findings}))
-			l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(gatedBy("staging"), environment("staging", plainPolicy()))}))
+			l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("staging"), environment("staging", plainPolicy()))}))
 			l.advance(hour)
 			p.closed(production)
 		})
@@ -514,14 +514,14 @@ func TestGateWaitsForThePoll(t *testing.T) {
 	first, staging := p.push("c1")
 	p.serve(staging)
 	p.advance(hour)
-	p.ok(p.ask("admin", &pb.CancelCommand{DeploymentId: first, Reason: "not today"}))
-	p.ok(p.ask("admin", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	p.ok(p.submit("admin", &pb.CancelCommand{DeploymentId: first, Reason: "not today"}))
+	p.ok(p.submit("admin", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	again := p.commit("production", "c2", func(m *pb.CreateDeployment) { m.Digest = digestOf("c1") })
 	p.advance(hour)
 	p.closed(again)
 }
 
-// I5: the first deployment of an environment also needs what the policy in its own content asks for.
+// I5: the first deployment of an environment also needs what the policy in its own bundle requires.
 func TestI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
 	for format, want := range map[uint32]fsm.DeploymentState{fsm.SecondFormat: fsm.Pending, fsm.ThirdFormat: fsm.AwaitingApproval} {
 		l := newLab(t)
@@ -536,10 +536,10 @@ func TestI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
 		if format < fsm.ThirdFormat {
 			continue
 		}
-		l.refused(l.ask("ada", &pb.ApproveCommand{DeploymentId: id}), fsm.ClassDenied, "contributor")
-		l.ok(l.ask("bob", &pb.ApproveCommand{DeploymentId: id}))
+		l.refused(l.submit("ada", &pb.ApproveCommand{DeploymentId: id}), fsm.ClassDenied, "contributor")
+		l.ok(l.submit("bob", &pb.ApproveCommand{DeploymentId: id}))
 		l.is(id, fsm.AwaitingApproval)
-		l.ok(l.ask("carl", &pb.ApproveCommand{DeploymentId: id}))
+		l.ok(l.submit("carl", &pb.ApproveCommand{DeploymentId: id}))
 		l.run("production", id)
 		// From now on the active policy decides alone.
 		if d := l.deployment(l.commit("production", "c2")); d.First || d.Required != 2 {
@@ -562,15 +562,15 @@ func TestRollbackDuringADeployment(t *testing.T) {
 			t.Errorf("%v", refusal)
 		}
 		if format < fsm.ThirdFormat { // nodes of earlier builds decide so
-			l.ok(l.ask("admin", back))
+			l.ok(l.submit("admin", back))
 			continue
 		}
-		l.refused(l.ask("admin", back), fsm.ClassPrecondition, "not_active")
+		l.refused(l.submit("admin", back), fsm.ClassPrecondition, "not_active")
 		l.serves("production", good)
 		l.is(hangs, fsm.Applying)
 		l.ok(l.stage("production", "a", "b", "c"))
 		l.ok(l.activate("production"))
-		l.run("production", l.ok(l.ask("admin", back)).DeploymentID)
+		l.run("production", l.ok(l.submit("admin", back)).DeploymentID)
 		l.serves("production", good)
 	}
 }
@@ -580,7 +580,7 @@ func TestRollbackAfterADeploymentThatWasNeverActive(t *testing.T) {
 	for name, end := range map[string]func(l *lab, id string){
 		"rejected by a node": func(l *lab, _ string) { l.ok(l.stage("production", "a: connection refused")) },
 		"cancelled by a person": func(l *lab, id string) {
-			l.ok(l.ask("admin", &pb.CancelCommand{DeploymentId: id, Reason: "it hangs"}))
+			l.ok(l.submit("admin", &pb.CancelCommand{DeploymentId: id, Reason: "it hangs"}))
 		},
 	} {
 		l := newLab(t)
@@ -622,14 +622,14 @@ func TestReviewedHolds(t *testing.T) {
 	}
 }
 
-// The message about a newer commit names the approved deployment that begins by itself before it.
+// The message about a newer commit names the approved deployment that starts automatically before it.
 func TestApprovalEventNamesTheEarlierDeployment(t *testing.T) {
 	for _, format := range []uint32{fsm.SecondFormat, fsm.ThirdFormat} {
 		l := newLab(t, environment("production", approvers(1)))
 		l.raise(format)
 		l.notify(hook("chat"))
 		faulty := l.commit("production", "faulty00", func(m *pb.CreateDeployment) { m.Message = "FAULTY\n\nmore" })
-		l.ok(l.ask("bob", &pb.ApproveCommand{DeploymentId: faulty}))
+		l.ok(l.submit("bob", &pb.ApproveCommand{DeploymentId: faulty}))
 		l.advance(second)
 		fixed := l.commit("production", "fixed000", func(m *pb.CreateDeployment) { m.EarlierBeginsMs = l.now + hour })
 		var last *fsm.Event
@@ -665,7 +665,7 @@ func TestCommitsThatMayStillPassTheGate(t *testing.T) {
 			return production
 		},
 		"it waits behind another one": func(p *pair) string {
-			p.ok(p.ask("admin", &pb.SetSettings{Settings: settings(gatedBy("staging"), environment("staging", approvers(1)))}))
+			p.ok(p.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("staging"), environment("staging", approvers(1)))}))
 			_, staging := p.push("c2")
 			p.ok(p.approve("bea", staging))
 			production, _ := p.push("c3")

@@ -6,8 +6,8 @@ const (
 	// maxPeriods and maxRejected bound the lists of a trial.
 	maxPeriods  = 16
 	maxRejected = 256
-	// keepRemoved is how long the trial of a removed component is kept, in milliseconds. No gate lasts longer.
-	keepRemoved = 366 * 24 * 60 * 60 * 1000
+	// removedRetention is how long the trial of a removed component is retained, in milliseconds. No gate lasts longer.
+	removedRetention = 366 * 24 * 60 * 60 * 1000
 )
 
 func (t *Trial) component(p Period) Component {
@@ -45,8 +45,8 @@ func (c *change) editTrial(environment, name string) *Trial {
 	return t
 }
 
-// updateTrials adds to the trials of an environment what it has activated and refused since the last call. The first call
-// goes back as far as the bundles are kept. It does nothing while a manifest is missing.
+// updateTrials adds to the trials of an environment what it has activated and refused since the last call. The first
+// call goes back as far as the bundles are retained. It does nothing while a manifest is missing.
 func (c *change) updateTrials(env *Environment) {
 	if slices.ContainsFunc(env.Kept, func(digest string) bool { return c.manifest(env.Name, digest) == nil }) {
 		return
@@ -84,24 +84,24 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 	}
 	undone := c.undoneSince(a)
 	outages := env.outagesByComponent()
-	for was, is := range ChangedComponents(served, m.Components) {
-		t := c.editTrial(env.Name, is.Name)
+	for previous, next := range ChangedComponents(served, m.Components) {
+		t := c.editTrial(env.Name, next.Name)
 		if n := len(t.Periods); n > 0 {
 			last := &t.Periods[n-1]
 			last.Until, last.ReplacedBy = a.At, a.DeploymentID
-			if since := env.healthyDespite(outages[is.Name], a.At); since > 0 {
+			if since := env.healthyDespite(outages[next.Name], a.At); since > 0 {
 				last.Healthy = max(0, a.At-max(since, last.Since))
 			}
 			if last.Healthy > 0 {
-				t.Rejected = slices.DeleteFunc(t.Rejected, was.Has)
+				t.Rejected = slices.DeleteFunc(t.Rejected, previous.Has)
 			}
 		}
 		for _, p := range t.Periods {
 			if a.Kind == Rollback && p.Since >= undone {
-				t.reject(t.component(p).Brings(is))
+				t.reject(t.component(p).Brings(next))
 			}
 		}
-		t.Periods = append(t.Periods, Period{Definition: is.Definition, Data: is.Data, Since: a.At})
+		t.Periods = append(t.Periods, Period{Definition: next.Definition, Data: next.Data, Since: a.At})
 		c.trials.put(t)
 	}
 }
@@ -131,9 +131,9 @@ func (c *change) noteRefusals(env *Environment) {
 		if base == nil {
 			continue
 		}
-		for was, is := range ChangedComponents(base.Components, known.Components) {
-			t := c.editTrial(env.Name, is.Name)
-			t.reject(is.Brings(was))
+		for previous, next := range ChangedComponents(base.Components, known.Components) {
+			t := c.editTrial(env.Name, next.Name)
+			t.reject(next.Brings(previous))
 			c.trials.put(t)
 		}
 		m := *known
@@ -147,7 +147,7 @@ func refusesContent(reason string) bool {
 	return slices.Contains([]string{"staging_rejected", "verification_failed", "rollback_failed", "rejected", "cancelled"}, reason)
 }
 
-// acceptServed takes back the rejection of what an environment serves without a fault.
+// acceptServed clears the rejection of what an environment serves without a fault.
 func (c *change) acceptServed(env *Environment) {
 	outages := env.outagesByComponent()
 	for known := range c.trials.all(env.Name + "\x00") {
@@ -169,21 +169,21 @@ type periodKey struct {
 func (c *change) trimTrials(environment string, used map[periodKey]bool) {
 	for known := range c.trials.all(environment + "\x00") {
 		n := len(known.Periods)
-		if n > 0 && known.current().Definition == "" && c.now()-known.Periods[n-1].Since > keepRemoved {
+		if n > 0 && known.current().Definition == "" && c.now()-known.Periods[n-1].Since > removedRetention {
 			c.trials.drop(join(environment, known.Name))
 			continue
 		}
 		old := known.Periods[:max(0, n-maxPeriods)]
-		kept := slices.DeleteFunc(slices.Clone(old), func(p Period) bool { return !used[periodKey{known.Name, p.Since}] })
-		if len(kept) < len(old) {
+		retained := slices.DeleteFunc(slices.Clone(old), func(p Period) bool { return !used[periodKey{known.Name, p.Since}] })
+		if len(retained) < len(old) {
 			t := *known
-			t.Periods = append(kept, known.Periods[len(old):]...)
+			t.Periods = append(retained, known.Periods[len(old):]...)
 			c.trials.put(&t)
 		}
 	}
 }
 
-// trialsNotAfter takes back the times that a wrong clock gave to trials.
+// trialsNotAfter corrects the times that a wrong clock gave to trials.
 func (c *change) trialsNotAfter(now int64) {
 	notAfter(&c.trials, now, func(t *Trial) (stamps []*int64) {
 		t.Periods = slices.Clone(t.Periods)

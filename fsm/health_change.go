@@ -5,9 +5,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// healthSettles says how long, in milliseconds, a change of an environment's health has to last before people are told.
-// The restart of a node is shorter.
-const healthSettles = 60 * 1000
+// healthDebounce is how long, in milliseconds, a change of an environment's health has to last before users are
+// notified. The restart of a node is shorter.
+const healthDebounce = 60 * 1000
 
 // troubled reports whether a health is not good. settled is false if that is not known yet.
 func (h Health) troubled() (troubled, settled bool) {
@@ -27,8 +27,8 @@ func (c *change) noteHealthChange(env *Environment) {
 	}
 }
 
-// HealthDue returns the time at which people are told of the health, in Unix milliseconds, or 0 if there is nothing to
-// tell.
+// HealthDue returns the time at which users are notified of the health, in Unix milliseconds, or 0 if there is nothing
+// to report.
 func (e *Environment) HealthDue() int64 {
 	troubled, settled := e.Health.troubled()
 	if troubled && e.hasFailingLayers() {
@@ -37,11 +37,11 @@ func (e *Environment) HealthDue() int64 {
 	if !settled || e.TurnedAt == 0 {
 		return 0
 	}
-	return e.TurnedAt + healthSettles
+	return e.TurnedAt + healthDebounce
 }
 
-// reportHealth records that an environment has been in trouble, or well again, for a minute. From format 6 on, a
-// further layer that fails is recorded too.
+// reportHealth records that an environment has been unhealthy or degraded, or healthy again, for a minute. From format
+// 6 on, a further layer that fails is recorded too.
 func (c *change) reportHealth(command *pb.ReportHealth) (Result, error) {
 	env, err := c.environment(command.GetEnvironment())
 	if err != nil {

@@ -7,9 +7,9 @@ import (
 )
 
 const (
-	// faultMemory says how long, in milliseconds, the end of a fault is remembered. A fault that comes back within this
+	// faultRetention is how long, in milliseconds, the end of a fault is remembered. A fault that comes back within this
 	// time is not recorded again, so that an unreliable repository does not fill the audit.
-	faultMemory = 60 * 60 * 1000
+	faultRetention = 60 * 60 * 1000
 	// maxFaults bounds what an environment remembers; there are fewer codes than that.
 	maxFaults = 32
 )
@@ -45,18 +45,18 @@ func (c *change) recordFault(command *pb.RecordFault) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	changed, news := false, false
+	changed, isNew := false, false
 	for _, env := range affected {
 		altered, first := c.noteFault(env, code)
 		if altered {
 			c.touch(env)
 		}
-		changed, news = changed || altered, news || first
+		changed, isNew = changed || altered, isNew || first
 	}
 	if !changed {
 		return Result{}, refuse(ClassExists, "recorded", "the fault %s is on record", code)
 	}
-	if news {
+	if isNew {
 		object := command.GetEnvironment()
 		if object == "" {
 			object = "branch " + command.GetBranch()
@@ -89,11 +89,11 @@ func (c *change) affected(command *pb.RecordFault) ([]*Environment, error) {
 	return found, nil
 }
 
-// noteFault remembers a fault of an environment. news is false if the fault is known already, or was over only for a
+// noteFault remembers a fault of an environment. isNew is false if the fault is known already, or was over only for a
 // short time.
-func (c *change) noteFault(env *Environment, code string) (changed, news bool) {
+func (c *change) noteFault(env *Environment, code string) (changed, isNew bool) {
 	faults := slices.DeleteFunc(slices.Clone(env.Faults), func(f Fault) bool {
-		return f.Over > 0 && c.now()-f.Over > faultMemory
+		return f.Over > 0 && c.now()-f.Over > faultRetention
 	})
 	defer func() { env.Faults = faults }()
 	for i, f := range faults {

@@ -14,7 +14,7 @@ type LayerOutage struct {
 	Since int64
 	// Ended is the end of the latest fault that lasted a minute or was announced, or 0.
 	Ended int64
-	// Partial means that the layer answers, but with some damaged features.
+	// Partial means that the layer responds, but with some damaged features.
 	Partial bool
 	// Announced means that an event has named the layer.
 	Announced bool
@@ -35,7 +35,7 @@ func (e *Environment) hasFailingLayers() bool {
 
 // ended returns the outage after its present fault is over.
 func (o LayerOutage) ended(now int64) LayerOutage {
-	if o.Since != 0 && (o.Announced || now-o.Since >= healthSettles) {
+	if o.Since != 0 && (o.Announced || now-o.Since >= healthDebounce) {
 		o.Ended = now
 	}
 	o.Since = 0
@@ -51,7 +51,7 @@ func (o LayerOutage) continued(fault LayerOutage, now int64) LayerOutage {
 	}
 	if o.Since == 0 {
 		o.Since = now
-		o.Announced = o.Announced && now-o.Ended < healthSettles
+		o.Announced = o.Announced && now-o.Ended < healthDebounce
 	}
 	o.Source, o.Partial = fault.Source, fault.Partial
 	return o
@@ -70,7 +70,7 @@ func (c *change) noteLayerOutages(env *Environment) {
 		} else {
 			o = o.ended(c.now())
 		}
-		if o.Since != 0 || (o.Ended != 0 && c.now()-o.Ended < keepRemoved) {
+		if o.Since != 0 || (o.Ended != 0 && c.now()-o.Ended < removedRetention) {
 			outages = append(outages, o)
 		}
 	}
@@ -112,7 +112,7 @@ func (e *Environment) outagesDue() int64 {
 	if oldest == 0 {
 		return 0
 	}
-	return oldest + healthSettles
+	return oldest + healthDebounce
 }
 
 // earliest returns the earlier of two times, of which 0 means never.
@@ -126,7 +126,7 @@ func earliest(a, b int64) int64 {
 // announceOutages marks the faults that an EventDegraded is about, and adds their layers to it. Faults that began within
 // half a minute of the oldest belong to the same outage. Younger ones may be a load that is still running.
 func (c *change) announceOutages(env *Environment, e *Event) {
-	belongs := func(since int64) bool { return since != 0 && c.now()-since >= healthSettles/2 }
+	belongs := func(since int64) bool { return since != 0 && c.now()-since >= healthDebounce/2 }
 	env.LayerOutages = slices.Clone(env.LayerOutages)
 	announced := map[string]bool{}
 	for i, o := range env.LayerOutages {
@@ -145,7 +145,7 @@ func (c *change) announceOutages(env *Environment, e *Event) {
 
 // eventLayers returns the value of Event.Layers.
 func eventLayers(layers []string) string {
-	return strings.Join(layers[:min(len(layers), maxNamed)], " ")
+	return strings.Join(layers[:min(len(layers), maxListedNames)], " ")
 }
 
 // describeFaults returns the part of the health message that is about some layers.
@@ -200,7 +200,7 @@ func (o LayerOutage) merge(other LayerOutage) LayerOutage {
 // healthyDespite is healthySince for something that an outage of layers also affects.
 func (e *Environment) healthyDespite(o LayerOutage, now int64) int64 {
 	since := e.healthySince(now)
-	if since == 0 || (o.Since != 0 && now-o.Since >= healthSettles) {
+	if since == 0 || (o.Since != 0 && now-o.Since >= healthDebounce) {
 		return 0
 	}
 	return max(since, o.Ended)

@@ -93,7 +93,7 @@ func TestFailedRowCheckCanBeRetriedAndRejectsNothingAtAGate(t *testing.T) {
 		t.Errorf("the gate rejects %q", rejected)
 	}
 	g.refused(g.rollback("staging", ""), fsm.ClassPrecondition, "not_active")
-	g.ok(g.ask("ann", &pb.RetryCommand{DeploymentId: staging}))
+	g.ok(g.submit("ann", &pb.RetryCommand{DeploymentId: staging}))
 	g.serve(staging)
 	g.opensAt(production, g.env("staging").Active.At+hour)
 }

@@ -8,7 +8,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// How long a loss and a return have to last before people are told, in milliseconds. A machine that restarts is back
+// How long a loss and a return have to last before users are notified, in milliseconds. A machine that restarts is back
 // sooner, and one that crashes again and again causes one message.
 const (
 	lossDelay   = 2 * 60 * 1000
@@ -21,14 +21,14 @@ const (
 	nodePrefix = "node/"
 )
 
-// outage follows a node or the Git server from its loss until people know that it is back. It is replicated, so that a
-// new leader neither repeats nor forgets a message.
+// outage follows a node or the Git server from its loss until users are notified that it is back. It is replicated, so
+// that a new leader neither repeats nor forgets a message.
 type outage struct {
 	Subject string
 	// Down is what was observed last, and Since when it began.
 	Down  bool
 	Since int64
-	// Reported means that the event of the loss was made.
+	// Reported means that the event of the loss was emitted.
 	Reported bool
 }
 
@@ -56,7 +56,7 @@ func IsOutageEvent(name string) bool {
 	return slices.Contains(eventNames[EventNodeLost:EventGitBack+1], name)
 }
 
-// unreachableCodes are the errors of polls that got no usable answer. Those about one branch or commit are no outage.
+// unreachableCodes are the errors of polls that got no usable response. Those about one branch or commit are no outage.
 var unreachableCodes = []string{"repository_unavailable", "authentication_failed", "host_key_refused", "redirect_refused", "garbage_answer", "fetch_timeout"}
 
 // observation is the present condition of a subject, and the event that would report it.
@@ -68,7 +68,7 @@ type observation struct {
 	event Event
 }
 
-// observations returns the subjects about which a target wants to be told.
+// observations returns the subjects about which a target wants to be notified.
 func (s *State) observations() []observation {
 	var found []observation
 	if s.Notifies(Event{Kind: EventNodeLost}) || s.Notifies(Event{Kind: EventNodeBack}) {
@@ -115,7 +115,7 @@ func (s *State) OutagesDue() int64 {
 	return due
 }
 
-// observeOutages brings the records up to date, and makes the events that are due. It forgets nodes that were removed.
+// observeOutages brings the records up to date, and emits the events that are due. It forgets nodes that were removed.
 func (c *change) observeOutages(*pb.ObserveOutages) (Result, error) {
 	if due := c.base.OutagesDue(); due == 0 || due > c.now() {
 		return Result{}, refuse(ClassAborted, "not_due", "no outage has begun, ended or lasted long enough")

@@ -35,7 +35,7 @@ func (l *lab) watchOutages(seconds int) {
 }
 
 // I11, I16: one event for the loss and one for the return, through changes of the leader and a restore.
-func TestOutageOfANodeIsToldOnce(t *testing.T) {
+func TestOutageOfANodeIsReportedOnce(t *testing.T) {
 	l := newOutageLab(t)
 	backup := l.save()
 	l.deploy("staging", "c1")
@@ -61,7 +61,7 @@ func TestOutageOfANodeIsToldOnce(t *testing.T) {
 	l.waits("all", "completed staging")
 }
 
-func TestOutagesOfARollingRestartAreNotTold(t *testing.T) {
+func TestOutagesOfARollingRestartAreNotReported(t *testing.T) {
 	l := newOutageLab(t)
 	for _, node := range []string{"a", "b", "c", "a"} {
 		l.observe(node, false)
@@ -73,7 +73,7 @@ func TestOutagesOfARollingRestartAreNotTold(t *testing.T) {
 	l.waits("pager")
 }
 
-func TestOutageOfGitIsToldOnceForAllEnvironments(t *testing.T) {
+func TestOutageOfGitIsReportedOnceForAllEnvironments(t *testing.T) {
 	l := newOutageLab(t)
 	poll := func(code string, seconds int) {
 		l.ok(l.lead(&pb.ObservePoll{Branch: "main", ErrorCode: code, Error: code}))
@@ -91,10 +91,10 @@ func TestOutageOfGitIsToldOnceForAllEnvironments(t *testing.T) {
 	l.waits("all")
 }
 
-// I11: earlier builds refuse these events, so this one does until the format is in force.
+// I11: earlier builds refuse these events, so this one does until the format is enabled.
 func TestOutageEventsNeedTheFourthFormat(t *testing.T) {
 	l := newMessageLab(t, nil)
 	changed := settings(environment("production", plainPolicy()))
 	changed.Notifications = []*pb.NotificationValue{pager()}
-	l.refused(l.ask("ann", &pb.SetSettings{Settings: changed}), fsm.ClassInvalid, "bad_notification")
+	l.refused(l.submit("ann", &pb.SetSettings{Settings: changed}), fsm.ClassInvalid, "bad_notification")
 }

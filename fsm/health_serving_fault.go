@@ -27,7 +27,7 @@ type ServingFault struct {
 	Layers []string
 	// Message is the cause, as it follows the layer's name in a health message.
 	Message string
-	// Partial means that the layers answer, but with some damaged features.
+	// Partial means that the layers respond, but with some damaged features.
 	Partial bool
 }
 
@@ -113,5 +113,5 @@ func (c *change) onlyLayersFail(env *Environment) bool {
 			return false
 		}
 	}
-	return !c.complaints(env.Name)
+	return !c.hasServingProblems(env.Name)
 }

@@ -112,17 +112,17 @@ func (l *lab) beginWith(env, id string, voters ...string) fsm.Result {
 	return l.lead(m)
 }
 
-// answers converts words to the answers of nodes. "a" means that a accepts, and
-// "a: problem" that it rejects for this reason.
-func (l *lab) answers(words []string) []*pb.AnswerValue {
+// responses converts words to the responses of nodes. "a" means that a accepts, and "a: problem" that it rejects for this
+// reason.
+func (l *lab) responses(words []string) []*pb.AnswerValue {
 	var out []*pb.AnswerValue
 	for _, word := range words {
 		node, problem, rejected := strings.Cut(word, ": ")
-		answer := &pb.AnswerValue{NodeId: node, Incarnation: l.state.Node(node).Incarnation, Accepted: !rejected}
+		response := &pb.AnswerValue{NodeId: node, Incarnation: l.state.Node(node).Incarnation, Accepted: !rejected}
 		if rejected {
-			answer.Problems = []string{problem}
+			response.Problems = []string{problem}
 		}
-		out = append(out, answer)
+		out = append(out, response)
 	}
 	return out
 }
@@ -139,7 +139,7 @@ func (l *lab) operation(env string) uint64 {
 func (l *lab) stage(env string, words ...string) fsm.Result {
 	l.t.Helper()
 	return l.lead(&pb.RecordStaging{
-		Environment: env, ExpectedSequence: l.env(env).Sequence, Operation: l.operation(env), Answers: l.answers(words),
+		Environment: env, ExpectedSequence: l.env(env).Sequence, Operation: l.operation(env), Answers: l.responses(words),
 	})
 }
 
@@ -149,7 +149,7 @@ func (l *lab) stageLate(env string, words ...string) fsm.Result {
 	l.advance(minute)
 	return l.lead(&pb.RecordStaging{
 		Environment: env, ExpectedSequence: l.env(env).Sequence, Operation: l.operation(env),
-		Answers: l.answers(words), Deadline: true,
+		Answers: l.responses(words), Deadline: true,
 	})
 }
 
@@ -168,7 +168,7 @@ func (l *lab) activateWith(env string, voters ...string) fsm.Result {
 func (l *lab) finish(env string, words ...string) fsm.Result {
 	l.t.Helper()
 	return l.lead(&pb.FinishDeployment{
-		Environment: env, ExpectedSequence: l.env(env).Sequence, Operation: l.operation(env), Answers: l.answers(words),
+		Environment: env, ExpectedSequence: l.env(env).Sequence, Operation: l.operation(env), Answers: l.responses(words),
 	})
 }
 
@@ -177,7 +177,7 @@ func (l *lab) finishLate(env string, words ...string) fsm.Result {
 	l.advance(minute)
 	return l.lead(&pb.FinishDeployment{
 		Environment: env, ExpectedSequence: l.env(env).Sequence, Operation: l.operation(env),
-		Answers: l.answers(words), Deadline: true,
+		Answers: l.responses(words), Deadline: true,
 	})
 }
 

@@ -100,14 +100,14 @@ func fields(m protoreflect.Message) func(func(protoreflect.FieldDescriptor) bool
 	}
 }
 
-// lead applies a command of the leader half.
+// lead applies a command of the leader's control loop.
 func (l *lab) lead(command proto.Message) fsm.Result {
 	l.t.Helper()
 	return l.apply(fsm.Header{Proposer: "a", Term: l.term, ProposedAt: l.now}, command)
 }
 
-// ask applies a command of a caller, with a request id of its own.
-func (l *lab) ask(who string, command proto.Message) fsm.Result {
+// submit applies a command of a caller, with a request id of its own.
+func (l *lab) submit(who string, command proto.Message) fsm.Result {
 	l.t.Helper()
 	l.calls++
 	return l.request(who, fmt.Sprintf("request-%d", l.calls), command)

@@ -148,8 +148,8 @@ func (n *Node) Serving(environment string) (Served, bool) {
 	return Served{}, false
 }
 
-// noteServed records that a node serves an activation, as it said in an answer. A verification passes although some data
-// are broken, if they were so at staging. The node is not healthy then; earlier formats do not know that.
+// noteServed records that a node serves an activation, as its verification response reported. A verification passes although
+// some data are broken, if they were so at staging. The node is not healthy then; earlier formats do not know that.
 func (c *change) noteServed(p *Participant, active *Active, environment string) {
 	known := c.nodes.get(p.NodeID)
 	if known == nil {

@@ -53,7 +53,7 @@ func NotificationTypes() []string {
 // secretReference matches a reference to a secret. Settings have references, and never the secrets themselves.
 var secretReference = regexp.MustCompile(`^\$\{(file:[^{}]+|[A-Za-z_][A-Za-z0-9_]*)\}$`)
 
-// IsReference reports whether a text is a reference to a secret: ${NAME} or ${file:PATH}.
+// IsReference reports whether a string is a reference to a secret: ${NAME} or ${file:PATH}.
 func IsReference(text string) bool { return secretReference.MatchString(text) }
 
 // Notification returns the target of that name, or nil.
@@ -78,7 +78,7 @@ func notificationOf(m *pb.NotificationValue) Notification {
 }
 
 // check refuses values that this build does not know. It also refuses secrets, because they would stay in the log.
-func (n *Notification) check(inForce uint32) error {
+func (n *Notification) check(enabledFormat uint32) error {
 	bad := func(format string, args ...any) error {
 		return refuse(ClassInvalid, "bad_notification", "notification %q: "+format, append([]any{n.Name}, args...)...)
 	}
@@ -96,21 +96,21 @@ func (n *Notification) check(inForce uint32) error {
 		}
 	}
 	for _, event := range n.Events {
-		if !slices.Contains(EventNames(), event) || (inForce < format.OutageEvents && IsOutageEvent(event)) {
+		if !slices.Contains(EventNames(), event) || (enabledFormat < format.OutageEvents && IsOutageEvent(event)) {
 			return bad("there is no event %q", event)
 		}
 	}
 	return nil
 }
 
-func checkNotifications(m *pb.SettingsValue, inForce uint32) error {
+func checkNotifications(m *pb.SettingsValue, enabledFormat uint32) error {
 	if count := len(m.GetNotifications()); count > maxNotifications {
 		return refuse(ClassInvalid, "bad_notification", "%d notifications: at most %d are possible", count, maxNotifications)
 	}
 	named := map[string]bool{}
 	for _, value := range m.GetNotifications() {
 		n := notificationOf(value)
-		if err := n.check(inForce); err != nil {
+		if err := n.check(enabledFormat); err != nil {
 			return err
 		}
 		if named[n.Name] {

@@ -17,7 +17,7 @@ type Delivery struct {
 	Done uint64
 	// Claim is the message that is being sent, if the target could not recognise a repetition.
 	Claim *Claim
-	// Refusals is how often the next message was refused for good.
+	// Refusals is how often the next message was refused permanently.
 	Refusals uint32
 	// Again are events that are sent before those after Done: events that were set aside and are tried again, and notices
 	// that events were dropped.
@@ -35,14 +35,14 @@ type Delivery struct {
 	// Retries counts the requests to try again at once.
 	Retries uint64
 	// Delivered and Refused count messages, and Dropped counts events. Skipped counts messages, and also the events that
-	// somebody gave up.
+	// somebody skipped.
 	Delivered, Refused, Skipped, Dropped uint64
 }
 
 // Claim is a message by the numbers of its first and its last event.
 type Claim struct{ First, Last uint64 }
 
-// SetAside is an event that a target refused for good. Without a Problem, it is tried again after the claimed message.
+// SetAside is an event that a target refused permanently. Without a Problem, it is tried again after the claimed message.
 type SetAside struct {
 	Event   Event
 	Problem string
@@ -58,13 +58,13 @@ type Posted struct {
 const (
 	// FloodLimit is the number of messages that a person gets in a minute. Further events are sent as one message.
 	FloodLimit = 5
-	// refusalLimit is the number of attempts to send a message that is refused for good.
+	// refusalLimit is the number of attempts to send a message that is refused permanently.
 	refusalLimit = 3
-	// maxSetAside and maxPosted bound what is kept for each target.
+	// maxSetAside and maxPosted bound what is retained for each target.
 	maxSetAside = 100
 	maxPosted   = 100
-	// forgottenAtOnce is the greatest number of events that one command drops because no target needs them any more.
-	forgottenAtOnce = 200
+	// maxEventsDroppedAtOnce is the maximum number of events that one command drops because no target needs them any more.
+	maxEventsDroppedAtOnce = 200
 )
 
 // Delivery returns the record of a target's deliveries, or nil.
@@ -178,7 +178,7 @@ func (c *change) forgetEvents() {
 	}
 	var over []uint64
 	for e := range c.events.all("") {
-		if e.Number > past || len(over) == forgottenAtOnce {
+		if e.Number > past || len(over) == maxEventsDroppedAtOnce {
 			break
 		}
 		over = append(over, e.Number)
@@ -247,25 +247,25 @@ func (c *change) recordDelivery(command *pb.RecordDelivery) (Result, error) {
 		d.Delivered++
 		d.LastDelivered = c.now()
 		d.note(message[0], command.GetReference(), uint64(c.now()))
-		d.trouble("", 0)
+		d.setProblem("", 0)
 		if problem := command.GetProblem(); problem != "" { // some recipients did not get it
-			d.trouble(problem, c.now())
+			d.setProblem(problem, c.now())
 		}
 		c.advance(&d, command)
 	case pb.DeliveryStep_DELIVERY_STEP_REFUSED:
 		d.Claim = nil
 		d.Refusals++
-		d.trouble(command.GetProblem(), c.now())
+		d.setProblem(command.GetProblem(), c.now())
 		if d.Refusals >= refusalLimit {
 			c.advance(&d, command)
 			c.setAside(&d, message, command.GetProblem())
 		}
 	case pb.DeliveryStep_DELIVERY_STEP_SKIPPED:
 		d.Skipped++
-		d.trouble(command.GetProblem(), c.now())
+		d.setProblem(command.GetProblem(), c.now())
 		c.advance(&d, command)
 	case pb.DeliveryStep_DELIVERY_STEP_WAITING:
-		d.trouble(command.GetProblem(), c.now())
+		d.setProblem(command.GetProblem(), c.now())
 	default:
 		return Result{}, refuse(ClassInvalid, "stale_delivery", "a delivery has no step %d", command.GetStep())
 	}
@@ -332,16 +332,15 @@ func (d *Delivery) note(e *Event, reference string, now uint64) {
 	}
 }
 
-// trouble notes why messages do not arrive, and since when.
-func (d *Delivery) trouble(problem string, now int64) {
+// setProblem records why messages do not arrive, and since when.
+func (d *Delivery) setProblem(problem string, now int64) {
 	if d.Problem == "" || problem == "" {
 		d.ProblemSince = now
 	}
 	d.Problem = shorten(problem)
 }
 
-// setAside keeps a message that a target refused. It then blocks no other
-// message, and can be tried again.
+// setAside stores a message that a target refused. It then blocks no other message, and can be tried again.
 func (c *change) setAside(d *Delivery, message []*Event, problem string) {
 	d.Refused++
 	d.SetAside = slices.Clone(d.SetAside)
@@ -356,7 +355,7 @@ func (c *change) setAside(d *Delivery, message []*Event, problem string) {
 	}
 }
 
-// changeDelivery lets the leader try all events of a target again, or gives up those that wait. Value is the number of
+// changeDelivery lets the leader try all events of a target again, or skips those that wait. Value is the number of
 // events.
 func (c *change) changeDelivery(command *pb.ChangeDelivery) (Result, error) {
 	known, n := c.deliveries.get(command.GetTarget()), c.meta.Settings.Notification(command.GetTarget())
@@ -375,7 +374,7 @@ func (c *change) changeDelivery(command *pb.ChangeDelivery) (Result, error) {
 		action = "notification.skip"
 		d.Claim, d.Again, d.SetAside, d.Done = nil, nil, nil, c.meta.Events
 		d.Skipped += count
-		d.trouble("", 0)
+		d.setProblem("", 0)
 	} else {
 		d.SetAside = slices.Clone(d.SetAside)
 		for i := range d.SetAside {

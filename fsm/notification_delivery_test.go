@@ -8,12 +8,12 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// pauses makes this number of events: pauses and their ends.
+// pauses emits this number of events: pauses and resumes.
 func (l *lab) pauses(count int) {
 	l.t.Helper()
 	for range count {
-		l.ok(l.ask("ann", &pb.PauseCommand{Environment: "staging", Reason: "r"}))
-		l.ok(l.ask("ann", &pb.ResumeCommand{Environment: "staging"}))
+		l.ok(l.submit("ann", &pb.PauseCommand{Environment: "staging", Reason: "r"}))
+		l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "staging"}))
 	}
 }
 
@@ -51,7 +51,7 @@ func TestDeliveriesGoOnInOrder(t *testing.T) {
 // A message that is refused for good three times is set aside, so that the next one can be sent. It can be tried again
 // or given up.
 func TestRefusedMessagesAreSetAside(t *testing.T) {
-	l := newMessageLab(t, []*pb.NotificationValue{hook("a"), hook("slow")}) // as long as one of them is slow, all events are kept
+	l := newMessageLab(t, []*pb.NotificationValue{hook("a"), hook("slow")}) // as long as one of them is slow, all events are retained
 	l.pauses(1)
 	first := l.undelivered("a")[0].ID
 	for range 2 {
@@ -64,7 +64,7 @@ func TestRefusedMessagesAreSetAside(t *testing.T) {
 		t.Fatalf("%+v", d)
 	}
 	l.ok(l.deliver("a", delivered))
-	if r := l.ok(l.ask("ann", &pb.ChangeDelivery{Target: "a", Reason: "mended"})); r.Value != 1 {
+	if r := l.ok(l.submit("ann", &pb.ChangeDelivery{Target: "a", Reason: "mended"})); r.Value != 1 {
 		t.Errorf("%d are tried again", r.Value)
 	}
 	l.waits("a", "paused staging")
@@ -74,11 +74,11 @@ func TestRefusedMessagesAreSetAside(t *testing.T) {
 	l.ok(l.deliver("a", delivered))
 	l.waits("a")
 	l.pauses(2)
-	if r := l.ok(l.ask("ann", &pb.ChangeDelivery{Target: "a", Skip: true})); r.Value != 4 {
+	if r := l.ok(l.submit("ann", &pb.ChangeDelivery{Target: "a", Skip: true})); r.Value != 4 {
 		t.Errorf("%d are given up", r.Value)
 	}
 	l.waits("a")
-	l.refused(l.ask("ann", &pb.ChangeDelivery{Target: "b"}), fsm.ClassNotFound, "unknown_notification")
+	l.refused(l.submit("ann", &pb.ChangeDelivery{Target: "b"}), fsm.ClassNotFound, "unknown_notification")
 	l.replayed()
 }
 
@@ -110,8 +110,8 @@ func TestClaimsOutliveTheirLeader(t *testing.T) {
 	}
 }
 
-// Somebody asks to try a refused event again while another message is being sent. That message stays the next one, so it
-// is not sent twice.
+// Somebody retries a refused event while another message is being sent. That message stays the next one, so it is not
+// sent twice.
 func TestTryingAgainWaitsForTheClaimedMessage(t *testing.T) {
 	l := newMessageLab(t, []*pb.NotificationValue{{Name: "chat", Type: fsm.NotificationTeams, Url: "${HOOK}"}})
 	l.pauses(1)
@@ -120,7 +120,7 @@ func TestTryingAgainWaitsForTheClaimedMessage(t *testing.T) {
 		l.ok(l.deliver("chat", pb.DeliveryStep_DELIVERY_STEP_REFUSED))
 	}
 	l.ok(l.deliver("chat", pb.DeliveryStep_DELIVERY_STEP_CLAIMED))
-	l.ok(l.ask("ann", &pb.ChangeDelivery{Target: "chat"}))
+	l.ok(l.submit("ann", &pb.ChangeDelivery{Target: "chat"}))
 	l.waits("chat", "resumed staging")
 	l.ok(l.deliver("chat", delivered))
 	l.waits("chat", "paused staging")
@@ -233,10 +233,10 @@ func TestEventsThatATargetWants(t *testing.T) {
 			t.Errorf("%s: %t", name, !test.want)
 		}
 	}
-	l := knowingAll(t)
+	l := withAllCommands(t)
 	many := settings(environment("production", plainPolicy()))
 	for i := range 100 {
 		many.Notifications = append(many.Notifications, &pb.NotificationValue{Name: strings.Repeat("n", 1+i%60) + strings.Repeat("m", i/60), Type: "webhook", Url: "${U}"})
 	}
-	l.refused(l.ask("ann", &pb.SetSettings{Settings: many}), fsm.ClassInvalid, "bad_notification")
+	l.refused(l.submit("ann", &pb.SetSettings{Settings: many}), fsm.ClassInvalid, "bad_notification")
 }

@@ -67,7 +67,7 @@ func EventNames() []string {
 	return slices.Concat(eventNames[EventApproval:EventResumed+1], eventNames[EventNodeLost:EventGitBack+1], []string{EventCaptured.String()})
 }
 
-// Event is something that happened and that people or programs may want to know. It never changes, so that a repeated
+// Event is something that happened and that users or API clients may want to know. It never changes, so that a repeated
 // message is the same.
 type Event struct {
 	// Number orders the events of a cluster. It only grows, also through restores.
@@ -93,15 +93,15 @@ type Event struct {
 	RollbackTo string
 	// Required is how many approvers are needed.
 	Required uint32
-	// Until is when the wait for approval, or the pause, ends; 0 if nothing ends it.
+	// Until is when the approval request or the pause expires; 0 if it never does.
 	Until int64
 	// Count is how many events an EventDropped stands for.
 	Count uint64
-	// EarlierID is an approved deployment that begins by itself before this one, EarlierSummary its commit, and
+	// EarlierID is an approved deployment that starts automatically before this one, EarlierSummary its commit, and
 	// EarlierBegins the time if it is known. Earlier formats have none.
 	EarlierID, EarlierSummary string
 	EarlierBegins             int64
-	// AskedAgain says why people are asked for an approval once more.
+	// AskedAgain says why an approval is requested again.
 	AskedAgain string
 	// NodeID is the node that is lost or back.
 	NodeID string
@@ -114,9 +114,9 @@ type Event struct {
 }
 
 const (
-	// maxEvents is the number of events that are kept for targets that have not received them.
+	// maxEvents is the number of events that are retained for targets that have not received them.
 	maxEvents = 10_000
-	// maxEventText bounds each text of an event, in bytes.
+	// maxEventText bounds each string of an event, in bytes.
 	maxEventText = 500
 )
 
@@ -150,44 +150,44 @@ func (c *change) identifyEvent(e *Event) string {
 	if e.Kind == EventCaptured { // it has no audit record, so that it cannot displace one
 		return c.eventID(c.meta.AuditSequence) + "." + strconv.FormatUint(e.Number, 10)
 	}
-	if c.meta.AuditSequence <= c.told {
+	if c.meta.AuditSequence <= c.lastEventAudit {
 		c.audit("event."+e.Kind.String(), e.Environment, e.DeploymentID, e.Reason, "")
 	}
-	c.told = c.meta.AuditSequence
-	return c.eventID(c.told)
+	c.lastEventAudit = c.meta.AuditSequence
+	return c.eventID(c.lastEventAudit)
 }
 
 // eventID names the event of an audit record. The id also has the epoch and the recovery, because audit records are
 // numbered again after a restore or a recovery.
 func (c *change) eventID(sequence uint64) string {
-	return c.meta.ClusterID + "-" + orText(c.envelope.GetRecovery(), "0") + "-" +
+	return c.meta.ClusterID + "-" + firstNonEmpty(c.envelope.GetRecovery(), "0") + "-" +
 		strconv.FormatUint(c.meta.Epoch, 10) + "-" + strconv.FormatUint(sequence, 10)
 }
 
-// tellOf is tell for an event of a deployment.
-func (c *change) tellOf(d *Deployment, e Event) {
+// emitDeployment emits an event about a deployment.
+func (c *change) emitDeployment(d *Deployment, e Event) {
 	e.Environment, e.DeploymentID, e.Commit, e.Author, e.Risk = d.Environment, d.ID, d.Commit, d.Author, d.Risk
 	e.Summary, _, _ = strings.Cut(strings.TrimSpace(d.Message), "\n")
 	c.emit(e)
 }
 
-// tellMove makes the event for a deployment that went to another state, if there is one for this change.
-func (c *change) tellMove(d *Deployment, from DeploymentState) {
+// emitTransition emits the event for a deployment's change of state, if that change has one.
+func (c *change) emitTransition(d *Deployment, from DeploymentState) {
 	switch {
 	case d.State == AwaitingApproval:
 		e := Event{Kind: EventApproval, Reason: strings.Join(d.ApprovalReasons, ", "), Required: d.Required, Until: d.ApprovalExpires(), AskedAgain: d.AskedAgain}
 		c.nameEarlier(d, &e)
-		c.tellOf(d, e)
+		c.emitDeployment(d, e)
 	case d.State == Failed:
-		c.tellOf(d, Event{Kind: failureKind(d.ReasonCode), Reason: d.Error})
+		c.emitDeployment(d, Event{Kind: failureKind(d.ReasonCode), Reason: d.Error})
 	case d.State == Superseded:
-		c.tellOf(d, Event{Kind: EventSuperseded, Reason: d.SupersededBy})
+		c.emitDeployment(d, Event{Kind: EventSuperseded, Reason: d.SupersededBy})
 	case d.State == Completed && from == Applying:
-		c.tellOf(d, Event{Kind: EventCompleted, Actor: d.InitiatedBy, Reason: approvers(d)})
+		c.emitDeployment(d, Event{Kind: EventCompleted, Actor: d.InitiatedBy, Reason: approvers(d)})
 	}
 }
 
-// nameEarlier adds the approved deployment that begins by itself although a newer one awaits approval.
+// nameEarlier adds the approved deployment that starts automatically although a newer one awaits approval.
 func (c *change) nameEarlier(d *Deployment, e *Event) {
 	env := c.environments.get(d.Environment)
 	if c.meta.Format < format.Gates || env == nil {
@@ -198,7 +198,7 @@ func (c *change) nameEarlier(d *Deployment, e *Event) {
 			continue // it does not begin before somebody acts
 		}
 		if c.newCorrection(earlier) != nil {
-			continue // it is about to ask for another approval
+			continue // it is about to request another approval
 		}
 		if earlier.State == Pending && earlier.Ordinal < d.Ordinal && (earlier.Required > 0 || earlier.Overridden) {
 			summary, _, _ := strings.Cut(strings.TrimSpace(earlier.Message), "\n")
@@ -219,7 +219,7 @@ func failureKind(reason string) EventKind {
 	}
 }
 
-// shorten cuts a text of an event.
+// shorten truncates a string to maxEventText bytes.
 func shorten(text string) string {
 	if len(text) <= maxEventText {
 		return text

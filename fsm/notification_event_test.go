@@ -15,7 +15,7 @@ func hook(name string) *pb.NotificationValue {
 	return &pb.NotificationValue{Name: name, Type: fsm.NotificationWebhook, Url: "${HOOK}"}
 }
 
-// newMessageLab returns a cluster in the second format with these targets.
+// newMessageLab returns a cluster in format 2 with these targets.
 func newMessageLab(t testing.TB, targets []*pb.NotificationValue, environments ...*pb.EnvironmentValue) *lab {
 	t.Helper()
 	if len(environments) == 0 {
@@ -43,7 +43,7 @@ func (l *lab) notify(targets ...*pb.NotificationValue) {
 		changed.Environments = append(changed.Environments, environment(e.Name, policy))
 	}
 	changed.Notifications = targets
-	l.ok(l.ask("ann", &pb.SetSettings{Settings: changed}))
+	l.ok(l.submit("ann", &pb.SetSettings{Settings: changed}))
 }
 
 // undelivered are the events that a target waits for.
@@ -86,24 +86,24 @@ const (
 func TestEventsAtEdgesOnly(t *testing.T) {
 	l := newMessageLab(t, []*pb.NotificationValue{hook("all")})
 	first := l.commit("production", "c1", func(m *pb.CreateDeployment) { m.Author, m.Message = "Ada", "Add roads\n\nand more" })
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: first, Comment: "fine"}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: first, Comment: "fine"}))
 	l.run("production", first)
 	l.advance(minute)
 	second := l.commit("production", "c2")
-	l.ok(l.ask("bea", &pb.RejectCommand{DeploymentId: second, Reason: "not now"}))
+	l.ok(l.submit("bea", &pb.RejectCommand{DeploymentId: second, Reason: "not now"}))
 	l.advance(minute)
 	third := l.commit("production", "c3")
 	l.advance(25 * hour)
 	l.ok(l.lead(&pb.ExpireApproval{Environment: "production", ExpectedSequence: l.env("production").Sequence, DeploymentId: third}))
 	l.deploy("staging", "s1")
 	l.deploy("staging", "s2")
-	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "staging", Reason: "it is slow"}))
+	l.ok(l.submit("ann", &pb.RollbackCommand{Environment: "staging", Reason: "it is slow"}))
 	l.run("staging", "")
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "staging", Reason: "census"}))
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "staging", Reason: "census, still"}))
-	l.ok(l.ask("ann", &pb.ResumeCommand{Environment: "staging"}))
-	l.ok(l.ask("ann", &pb.PauseCommand{All: true, Reason: "move"}))
-	l.ok(l.ask("ann", &pb.ResumeCommand{All: true}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "staging", Reason: "census"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "staging", Reason: "census, still"}))
+	l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "staging"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{All: true, Reason: "move"}))
+	l.ok(l.submit("ann", &pb.ResumeCommand{All: true}))
 	l.waits("all", "approval production", "approved production", "completed production",
 		"approval production", "rejected production", "approval production", "expired production",
 		"completed staging", "completed staging", "rolled-back staging", "paused staging", "resumed staging", "paused", "resumed")
@@ -138,12 +138,12 @@ func TestEventsOfAGatedRollback(t *testing.T) {
 	l := newMessageLab(t, []*pb.NotificationValue{hook("all"), {Name: "status", Type: fsm.NotificationCommitStatus}}, environment("production", gatedPolicy()))
 	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
 	l.ok(l.rollback("production", ""))
-	l.ok(l.ask("bea", &pb.RejectCommand{DeploymentId: second, Reason: "no"}))
+	l.ok(l.submit("bea", &pb.RejectCommand{DeploymentId: second, Reason: "no"}))
 	l.ok(l.rollback("production", ""))
-	l.ok(l.ask("bea", &pb.CancelCommand{DeploymentId: second, Reason: "no"}))
+	l.ok(l.submit("bea", &pb.CancelCommand{DeploymentId: second, Reason: "no"}))
 	l.ok(l.rollback("production", ""))
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: second}))
-	l.ok(l.ask("cyd", &pb.ApproveCommand{DeploymentId: second}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: second}))
+	l.ok(l.submit("cyd", &pb.ApproveCommand{DeploymentId: second}))
 	l.run("production", "")
 	l.waits("all", "completed production", "completed production", "approval production", "rejected production",
 		"approval production", "failed production", "approval production", "approved production", "rolled-back production")
@@ -158,7 +158,7 @@ func TestEventsOfAGatedRollback(t *testing.T) {
 
 // There is an event when an environment has been degraded for a minute, and another one when it has been healthy again
 // for a minute.
-func TestHealthIsToldAfterAMinute(t *testing.T) {
+func TestHealthIsReportedAfterAMinute(t *testing.T) {
 	l := newMessageLab(t, []*pb.NotificationValue{{Name: "health", Type: fsm.NotificationWebhook, Url: "${HOOK}", Events: []string{"degraded", "recovered"}}})
 	l.deploy("staging", "s1")
 	serves := func(healthy bool) {
@@ -207,7 +207,7 @@ func TestReminderBeforeAnApprovalExpires(t *testing.T) {
 	l.waits("late", "reminder production")
 }
 
-// A target gets only events of its environments and kinds. Events that no target wants are not kept.
+// A target gets only events of its environments and kinds. Events that no target wants are not stored.
 func TestTargetsChooseEvents(t *testing.T) {
 	l := newMessageLab(t, []*pb.NotificationValue{
 		{Name: "failures", Type: fsm.NotificationTeams, Url: "${HOOK}", Environments: []string{"staging"}, Events: []string{"failed", "paused"}},
@@ -215,24 +215,24 @@ func TestTargetsChooseEvents(t *testing.T) {
 	})
 	l.commit("production", "c1")
 	l.commit("production", "c2")
-	l.ok(l.ask("ann", &pb.PauseCommand{All: true, Reason: "all"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{All: true, Reason: "all"}))
 	id := l.commit("staging", "s1")
-	l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: id, Reason: "no"}))
+	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: id, Reason: "no"}))
 	l.waits("failures", "paused", "failed staging")
 	l.waits("status", "approval production", "approval production", "superseded production", "failed staging")
-	l.ok(l.ask("ann", &pb.ResumeCommand{All: true}))
+	l.ok(l.submit("ann", &pb.ResumeCommand{All: true}))
 	if newest := l.undelivered("status")[3]; newest.Number != l.state.Meta().Events {
 		t.Errorf("an event that nobody wants was counted: %d after %d", l.state.Meta().Events, newest.Number)
 	}
 }
 
-// The state in the first format has nothing that this format does not know. Commands of the second format halt every
-// build in the same way.
+// The state in format 1 has nothing that this format does not know. Commands of format 2 halt every build in the same
+// way.
 func TestMessagesBelongToTheSecondFormat(t *testing.T) {
 	l := newLab(t)
 	changed := settings(environment("production", plainPolicy()))
 	changed.Notifications = []*pb.NotificationValue{{Name: "not checked", Url: "https://hooks.example.org/secret"}}
-	l.ok(l.ask("ann", &pb.SetSettings{Settings: changed}))
+	l.ok(l.submit("ann", &pb.SetSettings{Settings: changed}))
 	l.deploy("production", "c1")
 	if s := l.state; s.Settings().Notifications != nil || s.Meta().Events != 0 || l.env("production").TurnedAt != 0 {
 		t.Errorf("there are %+v, %d events", s.Settings().Notifications, s.Meta().Events)
@@ -260,7 +260,7 @@ func TestNotificationsAreChecked(t *testing.T) {
 	} {
 		changed := settings(environment("production", plainPolicy()))
 		changed.Notifications = []*pb.NotificationValue{target}
-		r := l.ask("ann", &pb.SetSettings{Settings: changed})
+		r := l.submit("ann", &pb.SetSettings{Settings: changed})
 		l.refused(r, fsm.ClassInvalid, "bad_notification")
 		if strings.Contains(r.Refusal.Message, "secret") {
 			t.Errorf("%s: the refusal says %q", name, r.Refusal.Message)
@@ -268,14 +268,14 @@ func TestNotificationsAreChecked(t *testing.T) {
 	}
 	twice := settings(environment("production", plainPolicy()))
 	twice.Notifications = []*pb.NotificationValue{hook("a"), hook("a")}
-	l.refused(l.ask("ann", &pb.SetSettings{Settings: twice}), fsm.ClassInvalid, "bad_notification")
+	l.refused(l.submit("ann", &pb.SetSettings{Settings: twice}), fsm.ClassInvalid, "bad_notification")
 }
 
-func TestPausesAreToldWithTheirReasons(t *testing.T) {
+func TestPausesAreReportedWithTheirReasons(t *testing.T) {
 	for _, environment := range []string{"staging", ""} {
 		l := newMessageLab(t, []*pb.NotificationValue{hook("hook")})
-		l.ok(l.ask("ann", &pb.PauseCommand{Environment: environment, All: environment == "", Reason: "a census"}))
-		l.ok(l.ask("bob", &pb.ResumeCommand{Environment: environment, All: environment == "", Reason: "it is over"}))
+		l.ok(l.submit("ann", &pb.PauseCommand{Environment: environment, All: environment == "", Reason: "a census"}))
+		l.ok(l.submit("bob", &pb.ResumeCommand{Environment: environment, All: environment == "", Reason: "it is over"}))
 		var got []string
 		for _, e := range l.undelivered("hook") {
 			got = append(got, strings.Join([]string{e.Kind.String(), e.Environment, e.Actor, e.Reason}, "/"))

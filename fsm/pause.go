@@ -6,8 +6,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// pause keeps new content from being applied to an environment, or to all of
-// them. Polling continues, so that people see what waits.
+// pause blocks new deployments in an environment, or in all of them. Polling continues, so that people see what waits.
 func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	reason := strings.TrimSpace(command.GetReason())
 	if reason == "" {
@@ -19,7 +18,7 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	pause := &Pause{Reason: reason, Actor: c.actor(), Since: c.now(), Until: command.GetUntilMs()}
 	if command.GetAll() {
 		c.audit("cluster.freeze", "", "", reason, "")
-		c.tellPause("", c.meta.Freeze, pause)
+		c.emitPause("", c.meta.Freeze, pause)
 		c.meta.Freeze = c.addPause(c.meta.Freeze, pause)
 		return Result{}, nil
 	}
@@ -27,8 +26,8 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	c.audit("environment.pause", env.Name, env.Name, reason, c.trial())
-	c.tellPause(env.Name, env.Pause, pause)
+	c.audit("environment.pause", env.Name, env.Name, reason, c.nextFormatDetail())
+	c.emitPause(env.Name, env.Pause, pause)
 	env.Pause = c.addPause(env.Pause, pause)
 	c.decide(env)
 	return result(env, ""), nil
@@ -38,12 +37,11 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 // person, it ends with a restore.
 const StartPausedReason = "the cluster was created with GitOps.StartPaused, and waits for a restore"
 
-// pauseOver is the reason in the event of a pause that ended by itself.
-const pauseOver = "the time of the pause is over"
+// pauseExpiredReason is the reason in the event of a pause that expired.
+const pauseExpiredReason = "the time of the pause is over"
 
-// tellPause makes the event of a pause that begins. A change of its end or
-// reason is no event.
-func (c *change) tellPause(environment string, before, pause *Pause) {
+// emitPause emits the event of a new pause. A change of its expiry or reason is no event.
+func (c *change) emitPause(environment string, before, pause *Pause) {
 	if before == nil {
 		c.emit(Event{Kind: EventPaused, Environment: environment, Reason: pause.Reason, Until: pause.Until})
 	}
@@ -80,7 +78,7 @@ func (c *change) recordResume(action, environment, reason string, remaining *Pau
 	c.emit(Event{Kind: EventResumed, Environment: environment, Reason: reason})
 }
 
-// expirePause ends a pause whose time is over, by the replicated clock.
+// expirePause lifts a pause that has expired, by the replicated clock.
 func (c *change) expirePause(command *pb.ExpirePause) (Result, error) {
 	over := func(p *Pause) bool { return p != nil && p.Until != 0 && c.now() >= p.Until }
 	if command.GetEnvironment() == "" {
@@ -89,7 +87,7 @@ func (c *change) expirePause(command *pb.ExpirePause) (Result, error) {
 		}
 		c.meta.Freeze = nil
 		c.audit("cluster.unfreeze", "", "", "expired", "")
-		c.emit(Event{Kind: EventResumed, Reason: pauseOver})
+		c.emit(Event{Kind: EventResumed, Reason: pauseExpiredReason})
 		return Result{}, nil
 	}
 	env, err := c.environment(command.GetEnvironment())
@@ -101,7 +99,7 @@ func (c *change) expirePause(command *pb.ExpirePause) (Result, error) {
 	}
 	env.Pause = nil
 	c.audit("environment.resume", env.Name, env.Name, "expired", "")
-	c.emit(Event{Kind: EventResumed, Environment: env.Name, Reason: pauseOver})
+	c.emit(Event{Kind: EventResumed, Environment: env.Name, Reason: pauseExpiredReason})
 	c.decide(env)
 	return result(env, ""), nil
 }

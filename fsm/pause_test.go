@@ -33,7 +33,7 @@ func TestRestoreEndsOnlyThePauseOfANewCluster(t *testing.T) {
 }
 
 func TestPausesOfTwoPeople(t *testing.T) {
-	// A step is a person's pause for some hours, of which 0 has no end, or their resume.
+	// A step is a person's pause for some hours, of which 0 never expires, or their resume.
 	for steps, want := range map[string]string{
 		"admin:0 job:1":                       "admin",
 		"job:1 admin:0":                       "admin",
@@ -60,10 +60,10 @@ func TestPausesOfTwoPeople(t *testing.T) {
 				case "":
 					l.advance(2 * hour)
 				case "resume":
-					l.ok(l.ask(who, &pb.ResumeCommand{Environment: name, All: name == ""}))
+					l.ok(l.submit(who, &pb.ResumeCommand{Environment: name, All: name == ""}))
 				default:
 					until := map[string]int64{"1": l.now + hour, "2": l.now + 2*hour}[what]
-					l.ok(l.ask(who, &pb.PauseCommand{Environment: name, All: name == "", Reason: "work", UntilMs: until}))
+					l.ok(l.submit(who, &pb.PauseCommand{Environment: name, All: name == "", Reason: "work", UntilMs: until}))
 				}
 			}
 			pause := l.env("production").Pause

@@ -21,17 +21,17 @@ func (a *Active) PolicySource() string {
 	if a == nil || a.Policy == nil {
 		return ""
 	}
-	return orText(a.PolicyCommit, a.Commit)
+	return firstNonEmpty(a.PolicyCommit, a.Commit)
 }
 
-// VersionPolicy returns the policy in a deployment's content, or that of the settings if it has none.
+// VersionPolicy returns the policy in a deployment's bundle, or that of the settings if it has none.
 func (s *State) VersionPolicy(d *Deployment) *Policy { return versionPolicy(s.meta.Settings, d) }
 
 func versionPolicy(settings *Settings, d *Deployment) *Policy {
 	if d.NextPolicy != nil {
 		return d.NextPolicy
 	}
-	return policyInForce(settings, nil, d.Environment)
+	return effectivePolicy(settings, nil, d.Environment)
 }
 
 // policyAfterRollback returns the policy that a manual rollback leaves in effect instead of its target's, or nil (I24). Only
@@ -41,7 +41,7 @@ func (c *change) policyAfterRollback(env *Environment, target *Deployment, verdi
 	if op := env.Operation; c.meta.Format < format.RetainedPolicy || op.Kind != Rollback || op.Automatic {
 		return nil, nil
 	}
-	current := policyInForce(c.meta.Settings, env, env.Name)
+	current := effectivePolicy(c.meta.Settings, env, env.Name)
 	next := versionPolicy(c.meta.Settings, target)
 	switch {
 	case current.same(next):
@@ -66,7 +66,7 @@ func (a *Active) policyInEffect() *PreviousPolicy {
 	return &PreviousPolicy{Policy: a.Policy, Commit: a.PolicySource()}
 }
 
-// carryPolicy decides the policy of a new activation, which starts with that of its content (I24).
+// carryPolicy decides the policy of a new activation, which starts with that of its bundle (I24).
 func (c *change) carryPolicy(before, active *Active, op *Operation, retained *PreviousPolicy) {
 	switch {
 	case c.meta.Format < format.RetainedPolicy || before == nil:

@@ -74,7 +74,7 @@ func TestI24PolicyOfTheSettingsIsNeverCopied(t *testing.T) {
 		l.deploy("production", "c2")
 		l.stageRollback()
 		l.ok(l.activateCompared(comparison("plain", "own", restore)))
-		l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(3)))}))
+		l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", approvers(3)))}))
 		if restore {
 			l.wantPolicy("own", "c1", false)
 		} else {
@@ -88,7 +88,7 @@ func TestRollbackOutcomesAreBoundedAndSurviveARestore(t *testing.T) {
 	l.raise(fsm.SixthFormat)
 	limited := settings(environment("production", plainPolicy()))
 	limited.HistoryLimit = 3
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: limited}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: limited}))
 	ids := []string{l.deploy("production", "c1"), l.deploy("production", "c2")}
 	backup := l.save()
 	var operations []uint64

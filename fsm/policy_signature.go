@@ -61,9 +61,9 @@ func (v Verification) check() error {
 	}
 }
 
-// signed refuses a deployment without a good signature if the settings require
-// one. Only the present settings count, whatever the leader proposes.
-func (c *change) signed(environment string, s Signature) error {
+// checkSignature refuses a deployment without a good signature if the settings require one. Only the present settings
+// count, whatever the leader proposes.
+func (c *change) checkSignature(environment string, s Signature) error {
 	es := c.meta.Settings.Environment(environment)
 	if es == nil || !es.Verification.Required() || s.Status == SignatureGood {
 		return nil
@@ -81,7 +81,7 @@ func refusedForSignature(reason string) bool { return strings.HasPrefix(reason, 
 // failUnsigned fails waiting deployments that the new settings would not accept.
 func (c *change) failUnsigned(env *Environment) {
 	for known := range c.waiting(env) {
-		if c.signed(env.Name, known.Signature) == nil {
+		if c.checkSignature(env.Name, known.Signature) == nil {
 			continue
 		}
 		d := *known

@@ -51,7 +51,7 @@ func TestSignaturesThatOnlyWarn(t *testing.T) {
 	if d := l.is(l.commit("production", "c1", withSignature("unsigned")), fsm.Pending); d.Signature.Status != "unsigned" {
 		t.Errorf("%+v", d.Signature)
 	}
-	l.refused(l.ask("ann", &pb.SetSettings{Settings: settings(signedOnly("perhaps"))}), fsm.ClassInvalid, "bad_verification")
+	l.refused(l.submit("ann", &pb.SetSettings{Settings: settings(signedOnly("perhaps"))}), fsm.ClassInvalid, "bad_verification")
 }
 
 // When signatures become required, waiting deployments without a good one fail, and earlier failed ones cannot be
@@ -59,15 +59,15 @@ func TestSignaturesThatOnlyWarn(t *testing.T) {
 func TestSignaturesBecomeRequired(t *testing.T) {
 	l := newLab(t, signedOnly("none"))
 	old := l.commit("production", "c1")
-	l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: old, Reason: "later"}))
+	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: old, Reason: "later"}))
 	waiting := l.commit("production", "c2")
-	l.ok(l.ask("ann", &pb.SetSettings{Settings: settings(signedOnly("required")), Reason: "policy"}))
+	l.ok(l.submit("ann", &pb.SetSettings{Settings: settings(signedOnly("required")), Reason: "policy"}))
 	if d := l.is(waiting, fsm.Failed); d.ReasonCode != "verification_required" {
 		t.Errorf("%s", d.ReasonCode)
 	}
 	for _, id := range []string{old, waiting} {
-		l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "verification_required")
-		l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: id, Override: true, Reason: "now"}), fsm.ClassPrecondition, "verification_required")
+		l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "verification_required")
+		l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: id, Override: true, Reason: "now"}), fsm.ClassPrecondition, "verification_required")
 	}
 }
 
@@ -89,16 +89,16 @@ func TestI12RefusedSignatureIsTheSameRecord(t *testing.T) {
 		t.Fatalf("%+v", d)
 	}
 	l.refused(l.lead(l.unsignedCreation("c1", "one")), fsm.ClassPrecondition, "held")
-	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "no_content")
+	l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: id}), fsm.ClassPrecondition, "no_content")
 	l.upload("one")
 	other := l.creation("production", "c2", "one")
 	withSignature("good")(other)
 	l.run("production", l.ok(l.lead(other)).DeploymentID)
 
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	l.ok(l.lead(l.unsignedCreation("c1", "two"))) // the signer is still unknown
 	second := l.state.DeploymentByContent("production", "c1", digestOf("two"))
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	l.upload("two")
 	good := l.creation("production", "c1", "two")
 	withSignature("good")(good)
@@ -117,7 +117,7 @@ func TestI12CommitThatCompletedIsRefusedLater(t *testing.T) {
 	l := newLab(t, signedOnly("none"))
 	first := l.deploy("production", "c1")
 	l.deploy("production", "c2")
-	l.ok(l.ask("ann", &pb.SetSettings{Settings: settings(signedOnly("required")), Reason: "policy"}))
+	l.ok(l.submit("ann", &pb.SetSettings{Settings: settings(signedOnly("required")), Reason: "policy"}))
 	if got := l.ok(l.lead(l.unsignedCreation("c1", "c1"))).DeploymentID; got != first {
 		t.Fatalf("%s is a second record beside %s", got, first)
 	}
@@ -126,7 +126,7 @@ func TestI12CommitThatCompletedIsRefusedLater(t *testing.T) {
 	}
 	l.refused(l.lead(l.unsignedCreation("c1", "c1")), fsm.ClassPrecondition, "held")
 	l.refused(l.lead(l.unsignedCreation("c2", "c2")), fsm.ClassExists, "recorded") // the active deployment does not change
-	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", ToDeploymentId: first, Reason: "it was better"}))
+	l.ok(l.submit("ann", &pb.RollbackCommand{Environment: "production", ToDeploymentId: first, Reason: "it was better"}))
 	l.run("production", "")
 	if l.state.Hold("production", "commit:c1") != nil {
 		t.Error("what is served by a rollback is held")
@@ -140,7 +140,7 @@ func TestContributorsUnknown(t *testing.T) {
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) { m.ContributorsUnknown = true })
 	l.refused(l.approve("bea", id), fsm.ClassDenied, "contributors_unknown")
 	l.is(id, fsm.AwaitingApproval)
-	l.ok(l.ask("root", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "read it all"}))
+	l.ok(l.submit("root", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "read it all"}))
 	l.is(id, fsm.Pending)
 
 	open := approvers(1)

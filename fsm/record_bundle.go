@@ -9,7 +9,7 @@ type Bundle struct {
 	// Term is the term that uploaded it, StoredAt the raft index.
 	Term     uint64
 	StoredAt uint64
-	// Refs counts the environments that keep it.
+	// Refs counts the environments that retain it.
 	Refs uint32
 	// Data are the hashes of the data files to which it refers.
 	Data []string

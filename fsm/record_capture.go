@@ -14,7 +14,8 @@ type CapturedTable struct {
 	Waiting string
 	// AfterRollback makes every capture need approval, until one is approved.
 	AfterRollback bool
-	// Requested is the Raft index of the newest request for a read, and Requesters are the callers that have no answer yet.
+	// Requested is the Raft index of the newest request for a read, and Requesters are the callers whose request is still
+	// pending.
 	Requested  uint64
 	Requesters []string
 	// Answered is the newest request that was followed by a read. That read ended in the capture Answer, or in AnswerError.
@@ -49,9 +50,9 @@ type CapturedTable struct {
 	// Unidentified means that the record predates state format 9, and the leader has yet to fill in the three fields
 	// above and the Content of the table's captures.
 	Unidentified bool
-	// Dormant means that neither the active nor the previous version reads the table. The record is kept in case a layer
-	// reads the table again: the table then still has its history, and its captures still need approval after an earlier
-	// rejection or rollback.
+	// Dormant means that neither the active nor the previous version reads the table. The record is retained in case a
+	// layer reads the table again: the table then still has its history, and its captures still need approval after an
+	// earlier rejection or rollback.
 	Dormant bool
 	// AfterApproveAlways means that the table had the setting "approval: always" when the last layer stopped reading it.
 	// AfterRemoval means that an operator removed a capture whose content digest is unknown, so the cluster would not
@@ -169,7 +170,7 @@ type Capture struct {
 	Rows   uint64
 	// Content is the digest of the rows, independent of the file's compression and layout. Relation is the table or view
 	// that was read, and BaseTables are all tables and views from which its rows came. Both have the form
-	// "schema.table@<hash of the database's name>". All three fields are kept when the cluster stops retaining the file.
+	// "schema.table@<hash of the database's name>". All three fields remain when the cluster stops retaining the file.
 	//
 	// They exist from state format 9 (0.9.0) on. An older capture gets a Content only if its file is still retained when
 	// the cluster upgrades to that format.
@@ -177,7 +178,7 @@ type Capture struct {
 	BaseTables        []string
 	// Scope describes the database, the columns and the audiences for which the table was read. The state machine reads only the database.
 	Scope []byte
-	// Retained means that the cluster keeps the file for this capture.
+	// Retained means that the cluster retains the file for this capture.
 	Retained bool
 	// Serves means that the capture may be published for the active version (I27).
 	Serves bool
@@ -187,7 +188,7 @@ type Capture struct {
 	DeploymentID string
 	// RollbackTo is the earlier capture whose rows this one publishes again, or "".
 	RollbackTo string
-	// Requesters asked for the read or the rollback.
+	// Requesters requested the read or the rollback.
 	Requesters []string
 
 	// Comparison was made against the capture Base, and judged by the policy with PolicyDigest. Revision counts comparisons.

@@ -2,7 +2,7 @@ package fsm
 
 import "bytes"
 
-// DataFile is a file of the repository with the features of layers. It is stored once, and contents refer to it by its
+// DataFile is a file of the repository with the features of layers. It is stored once, and bundles refer to it by its
 // hash. If an operator removed it, only the record that refuses it stays.
 type DataFile struct {
 	// SHA256 is the hash of the whole file, lower-case hexadecimal.
@@ -16,7 +16,7 @@ type DataFile struct {
 	Parts [][]byte
 	// Hash is the state of the computation of SHA256 after Received bytes. It is empty once the file is complete.
 	Hash []byte
-	// Refs counts the contents that refer to the file.
+	// Refs counts the bundles that refer to the file.
 	Refs       uint32
 	Term       uint64
 	StoredAtMs int64
@@ -26,13 +26,13 @@ type DataFile struct {
 	Reason      string
 	// RemovedIndex is the newest entry of the log that may have the removed file.
 	RemovedIndex uint64
-	// Contents are the digests of removed contents that had the whole file.
+	// Contents are the digests of removed bundles that had the whole file.
 	Contents []string
 	// Detached means that the bytes are on the disks of the nodes, and not in Parts.
 	Detached bool
-	// Copies are what nodes have said of the file; see State.Holders.
+	// Copies are the nodes' reports about the file; see State.Holders.
 	Copies []DataCopy
-	// Reservations counts those that keep the file.
+	// Reservations counts the reservations that name the file.
 	Reservations uint32
 	// Since is the raft index from which on the file has been on record, or 0 if it came through the log.
 	Since uint64
@@ -57,7 +57,7 @@ var dataCopyCodec = codec[DataCopy]{
 // unused reports whether nothing needs the record.
 func (f *DataFile) unused() bool { return f.RemovedAtMs == 0 && f.Refs == 0 && f.Reservations == 0 }
 
-// Complete reports whether the cluster keeps the whole file, in the state or detached.
+// Complete reports whether the cluster stores the whole file, in the state or detached.
 func (f *DataFile) Complete() bool {
 	return f.RemovedAtMs == 0 && f.Received == f.Size && len(f.Hash) == 0
 }

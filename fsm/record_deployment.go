@@ -1,7 +1,7 @@
 package fsm
 
-// Deployment is the record of a commit's content in an environment. There is one for each environment, commit and
-// digest (I12).
+// Deployment is the record of a commit's bundle in an environment. There is one for each environment, commit and digest
+// (I12).
 type Deployment struct {
 	ID             string
 	Ordinal        uint64
@@ -38,7 +38,7 @@ type Deployment struct {
 	Activation uint64
 	// EverCompleted is set once the deployment completed. Only then can it be the target of a rollback (I7).
 	EverCompleted bool
-	// Policy decides about this deployment. NextPolicy comes into force with its content.
+	// Policy decides about this deployment. NextPolicy takes effect with its bundle.
 	Policy     *Policy
 	NextPolicy *Policy
 	// Required is the number of approvers that it needs, or 0. ApprovalReasons say why.
@@ -63,12 +63,11 @@ type Deployment struct {
 	Signature Signature
 	// ContributorsUnknown means that the history is too long to name everybody who contributed.
 	ContributorsUnknown bool
-	// Participants are the answers of the nodes at the end of the latest attempt. Records of the first format have
-	// none.
+	// Participants are the responses of the nodes at the end of the latest attempt. Records of format 1 have none.
 	Participants []Participant
-	// Reminded means that people were told that the wait for approvals ends soon.
+	// Reminded means that approvers were reminded that the approval request expires soon.
 	Reminded bool
-	// First means that the policy in its own content counts too; see Policies.
+	// First means that the policy in its own bundle counts too; see Policies.
 	First bool
 	// Crossing is what is known at the gate, or nil.
 	Crossing *Crossing
@@ -80,13 +79,14 @@ type Deployment struct {
 	Risks []byte
 	// AskedAgain says why earlier approvals do not count any more.
 	AskedAgain string
-	// Evidence is what the environment at the gate has made of its changes; nil until that is known.
+	// Evidence is the status of its changes in the environment at the gate; nil until that is known.
 	Evidence *Evidence
 	// AfterReplaced means that its time at the gate is over, and that it needs an approval because of Evidence.Replaced.
 	AfterReplaced bool
 	// Head is the newest head of the branch that is known not to have dropped its commit.
 	Head string
-	// Corrected identifies what it gives to an audience and a newer commit withholds. If it is set, it needs an approval (I21).
+	// Corrected identifies what it exposes to an audience and a newer commit withholds. If it is set, it needs an approval
+	// (I21).
 	Corrected string
 	// DecidedRisk replaces Risk in the decision about approvals, if a new plan was riskier only by narrowing exposure.
 	DecidedRisk Risk
@@ -255,8 +255,7 @@ type Hold struct {
 	Since        int64
 }
 
-// Reviewable reports whether a build that knows more may find the content valid. Holds after a decision or a rollback
-// stay.
+// Reviewable reports whether a newer build may find the bundle valid. Holds after a decision or a rollback stay.
 func (h *Hold) Reviewable() bool {
 	return h.Reason == "policy_invalid" || h.Reason == "validation_failed"
 }

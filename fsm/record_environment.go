@@ -1,17 +1,16 @@
 package fsm
 
-// Environment is one environment, with what it serves and what its branch asks for.
+// Environment is one environment, with its active version and the head of its branch.
 type Environment struct {
 	Name   string
 	Branch string
 	// Sequence counts the decisions about this environment (I10).
 	Sequence uint64
-	// LastActivation is the highest activation index given out (I4).
+	// LastActivation is the highest activation index assigned (I4).
 	LastActivation uint64
-	// Active is the content that every node has to serve. It is nil before the first activation.
+	// Active is the bundle that every node has to serve. It is nil before the first activation.
 	Active *Active
-	// LatestCommit is the head that the last successful poll saw, and
-	// LatestDigest its content, as far as it is known.
+	// LatestCommit is the head that the last successful poll saw, and LatestDigest its bundle, as far as it is known.
 	LatestCommit string
 	LatestDigest string
 	// SyncedCommit is the newest commit with exactly the active bundle.
@@ -43,17 +42,17 @@ type Environment struct {
 	Counters      Counters
 	// Changed is the raft index of the last change.
 	Changed uint64
-	// Retired means that the settings no longer name the environment. It is kept for its history.
+	// Retired means that the settings no longer name the environment. It is retained for its history.
 	Retired bool
-	// Kept are the digests that this environment keeps content for.
+	// Kept are the digests of the bundles that this environment retains.
 	Kept []string
 	// Faults are the present and recent reasons why the repository could not be read, the oldest first.
 	Faults []Fault
-	// Troubled is set if the newest event about the health says that it is not good. TurnedAt is the time since which
-	// the health is another one, or 0. In the first format there are no such records.
+	// Troubled is set if the newest event about the health says that it is not good. TurnedAt is the time since which the
+	// health has differed from that event, or 0. Format 1 has no such records.
 	Troubled bool
 	TurnedAt int64
-	// HealthySince is the time since which the environment has been healthy, apart from short troubles; 0 if it never was
+	// HealthySince is the time since which the environment has been healthy, apart from short problems; 0 if it never was
 	// since something broke. AilingSince is the time since which it is not healthy, or 0. Earlier formats have neither.
 	HealthySince, AilingSince int64
 	// LatestTag names LatestCommit, if the environment follows tags.
@@ -68,14 +67,14 @@ type Environment struct {
 	// Planning is the leader's work on a commit that has no deployment yet, or nil. Earlier formats have none.
 	Planning *Planning
 	// LayerOutages are the present and past faults of single layers. From format 6 on, AilingSince leaves those out, and
-	// AilingAnnounced means that an event has told of the other trouble.
+	// AilingAnnounced means that an event has reported the other problem.
 	LayerOutages    []LayerOutage
 	AilingAnnounced bool
 	// Skipped are the voters that were left behind by the last activation. Formats before 6 have none.
 	Skipped []string
 	// AwaitedPoll is the generation of the poll that has to succeed after a restore before a deployment begins, or 0 (I21).
 	AwaitedPoll uint64
-	// Removed means that an admin has told the nodes to stop serving the environment. The next activation ends that.
+	// Removed means that an admin has told the nodes to stop serving the environment. The next activation clears it.
 	Removed bool
 }
 
@@ -175,7 +174,7 @@ var histogramCodec = codec[Histogram]{
 	numberField(2, func(h *Histogram) *uint64 { return &h.SumMs }),
 }
 
-// Active is the content that an environment serves.
+// Active is the bundle that an environment serves.
 type Active struct {
 	Index        uint64
 	Epoch        uint64
@@ -184,10 +183,10 @@ type Active struct {
 	Commit       string
 	Digest       string
 	At           int64
-	// Policy is the policy in effect; nil stands for that of the settings. It is the one inside the content, unless
+	// Policy is the policy in effect; nil stands for that of the settings. It is the one inside the bundle, unless
 	// PolicyRetained is set.
 	Policy *Policy
-	// PolicyRetained means that a rollback did not restore the content's own policy (I24). PolicyCommit is then the commit
+	// PolicyRetained means that a rollback did not restore the bundle's own policy (I24). PolicyCommit is then the commit
 	// that Policy, or its stricter part, comes from.
 	PolicyRetained bool
 	PolicyCommit   string
@@ -217,7 +216,7 @@ var activeCodec = codec[Active]{
 	textField(14, func(a *Active) *string { return &a.PreviousChangeLimits }),
 }
 
-// Pause keeps new content from being applied.
+// Pause blocks new deployments.
 type Pause struct {
 	Reason string
 	Actor  string

@@ -11,7 +11,7 @@ type Erasure struct {
 	Ordinal uint64
 	// Index is the newest log entry after which the nodes have to clean their disks.
 	Index uint64
-	// Files are the hashes of the captures that were on record when it was made.
+	// Files are the hashes of the captures that were on record when it was recorded.
 	Files []string
 }
 

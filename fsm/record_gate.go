@@ -74,8 +74,8 @@ var periodCodec = codec[Period]{
 	textField(6, func(p *Period) *string { return &p.ReplacedBy }),
 }
 
-// Evidence is what the environment at a gate has made of the components that a deployment changes. The lists have at
-// most maxNamed entries.
+// Evidence is the status, in the environment at a gate, of the components that a deployment changes. The lists have at
+// most maxListedNames entries.
 type Evidence struct {
 	// Since is the time from which the wait counts, or 0 if it has not begun.
 	Since int64

@@ -1,12 +1,12 @@
 package fsm
 
-// Operation is the work of bringing one content onto the nodes.
+// Operation is the work of bringing one bundle onto the nodes.
 type Operation struct {
 	// ID is the raft index at which it began.
 	ID   uint64
 	Kind Kind
-	// DeploymentID is the deployment that is deployed or rolled back. TargetID
-	// is the deployment whose content is activated.
+	// DeploymentID is the deployment that is deployed or rolled back. TargetID is the deployment whose bundle is
+	// activated.
 	DeploymentID string
 	TargetID     string
 	Digest       string
@@ -15,7 +15,7 @@ type Operation struct {
 	Gated     bool
 	Approvals []Approval
 	Begun     int64
-	// Deadline ends the phase.
+	// Deadline is when the phase times out.
 	Deadline        int64
 	Participants    []Participant
 	ActivationIndex uint64
@@ -50,10 +50,10 @@ var operationCodec = codec[Operation]{
 	listField(18, progressCodec, func(o *Operation) *[]Progress { return &o.Progress }),
 }
 
-// Answer is the answer of a participant.
+// Answer is the response of a participant.
 type Answer uint8
 
-// The answers of a participant to staging and to verification.
+// The responses of a participant to staging and to verification.
 const (
 	AnswerNone Answer = iota
 	AnswerYes
@@ -69,7 +69,7 @@ type Participant struct {
 	Problems    []string
 	// Abstained means that it has no room for the data files, or that its imports are killed.
 	Abstained bool
-	// Lagging means that the operation went on without it, so its answers do not count.
+	// Lagging means that the operation went on without it, so its responses do not count.
 	Lagging bool
 }
 

@@ -2,8 +2,8 @@ package fsm
 
 import "github.com/honua-io/honua-gitops/fsm/bundle"
 
-// Reservation keeps the data files of a commit or of a backup while nodes fetch them. Each environment has one at most.
-// It ends with the environment's next deployment, or with the leader's term.
+// Reservation retains the data files of a commit or of a backup while nodes fetch them. Each environment has one at
+// most. It is released at the environment's next deployment, or when the leader's term ends.
 type Reservation struct {
 	// Environment is empty for a backup.
 	Environment string
@@ -36,7 +36,7 @@ var referenceCodec = codec[bundle.Reference]{
 	textField(3, func(r *bundle.Reference) *string { return &r.Path }),
 }
 
-// Progress says how far a node has come with data files.
+// Progress is a node's progress with data files.
 type Progress struct {
 	NodeID string
 	// Step is StepTransfer or StepImport.
@@ -45,7 +45,7 @@ type Progress struct {
 	Done, Total int64
 	// Since is the time of the node's first report.
 	Since int64
-	// Updated is the time of its last report. Formats before the fifth have none.
+	// Updated is the time of its last report. Formats before 5 have none.
 	Updated int64
 }
 

@@ -38,7 +38,7 @@ type Settings struct {
 	FetchTimeout     int64
 	FetchMemoryBytes int64
 	Identities       map[string]string
-	// Notifications are the targets of messages, by name. In the first format there are none.
+	// Notifications are the targets of messages, by name. Format 1 has none.
 	Notifications []Notification
 	// MaxDataBytes limits all data files together; 0 means the default.
 	MaxDataBytes int64

@@ -15,9 +15,8 @@ const maxBackupChunks = 4096
 // backupUpload returns the key of a backup's upload among all uploads.
 func backupUpload(id string) string { return "backup/" + id }
 
-// storeBackup takes one part of a snapshot file. There is one such upload at a
-// time: another one replaces it, and so does the end of the term. Value is the
-// number of parts that are there.
+// storeBackup stores one part of a snapshot file. There is one such upload at a time: another one replaces it, and so
+// does the end of the term. Value is the number of parts that are there.
 func (c *change) storeBackup(command *pb.StoreBackup) (Result, error) {
 	switch {
 	case len(command.GetData()) == 0 || len(command.GetData()) > MaxChunk:

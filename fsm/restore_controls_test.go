@@ -13,7 +13,7 @@ func TestI21RestoredDeploymentWaitsForASuccessfulPoll(t *testing.T) {
 	l.raise(format.PollAfterRestore)
 	l.deploy("production", "c1")
 	id := l.commit("production", "c2")
-	earlier := l.ok(l.ask("ann", &pb.RequestPoll{})).Value
+	earlier := l.ok(l.submit("ann", &pb.RequestPoll{})).Value
 	l.ok(l.restore(l.bringBackup(l.save(), 1<<16), false))
 	awaited := l.env("production").PollRequested
 	for _, poll := range []*pb.ObservePoll{

@@ -26,8 +26,8 @@ func (c *change) checkBackupData(command *pb.RestoreBackup) error {
 	return nil
 }
 
-// restoreData says where the files of a restored state are now, and keeps every removal. An active version stays even if
-// one of its files was removed; other versions with such a file go.
+// restoreData records where the files of a restored state are now, and keeps every removal. An active version stays
+// even if one of its files was removed; other versions with such a file go.
 func (c *change) restoreData(before *State) {
 	if c.meta.Format < format.DataOutsideLog {
 		return

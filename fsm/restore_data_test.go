@@ -13,7 +13,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestRestoreKeepsRemovalsOfWhatTheBackupHas(t *testing.T) {
+func TestRestoreKeepsRemovalsOfFilesInTheBackup(t *testing.T) {
 	old := storeLab(t, 100)
 	old.deployFiles("production", "good")
 	earlier := old.deployFiles("production", "earlier")
@@ -22,7 +22,7 @@ func TestRestoreKeepsRemovalsOfWhatTheBackupHas(t *testing.T) {
 	l := storeLab(t, 100)
 	removed := []string{"earlier", "active", "waiting"}
 	for _, f := range referencesTo(removed...) {
-		l.ok(l.ask("ann", &pb.RemoveData{Sha256: f.SHA256, Reason: "personal"}))
+		l.ok(l.submit("ann", &pb.RemoveData{Sha256: f.SHA256, Reason: "personal"}))
 	}
 	l.ok(l.restore(l.bringBackup(old.save(), 1<<16), true))
 	l.keepsFiles("good roads")
@@ -46,15 +46,15 @@ func TestI20RestoreNeedsAMajorityOfHolders(t *testing.T) {
 	old.deployFiles("production", "roads")
 	digest := l.bringBackup(old.save(), 1<<16)
 	restore := &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a test", Voters: threeVoters()}
-	l.refused(l.ask("ann", restore), fsm.ClassAborted, "backup_incomplete")
+	l.refused(l.submit("ann", restore), fsm.ClassAborted, "backup_incomplete")
 	l.ok(l.reserve("", digest, "roads"))
 	l.holdsFiles("b", "roads")
-	l.refused(l.ask("ann", restore), fsm.ClassAborted, "backup_incomplete")
+	l.refused(l.submit("ann", restore), fsm.ClassAborted, "backup_incomplete")
 	l.holdsFiles("c", "roads")
 	l.ok(l.reserve("", "another backup", "roads"))
-	l.refused(l.ask("ann", restore), fsm.ClassAborted, "backup_incomplete")
+	l.refused(l.submit("ann", restore), fsm.ClassAborted, "backup_incomplete")
 	l.ok(l.reserve("", digest, "roads"))
-	l.ok(l.ask("ann", restore))
+	l.ok(l.submit("ann", restore))
 	if got := l.state.Holders(l.dataFile("roads")); !slices.Equal(got, []string{"b", "c"}) || l.state.Reservation("") != nil {
 		t.Errorf("the holders are %v", got)
 	}

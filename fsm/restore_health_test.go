@@ -27,7 +27,7 @@ func TestRestoreKeepsAFailedVersionUnhealthy(t *testing.T) {
 		"nothing to roll back to": {failVerification, fsm.Failed, false},
 		"during a retry": {func(l *lab) string {
 			id := failVerification(l)
-			l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: id}))
+			l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: id}))
 			l.ok(l.lead(l.replanning(id)))
 			l.ok(l.begin("production", id))
 			return id

@@ -8,10 +8,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// token makes a token whose secret is its name, and returns its id.
+// token creates a token whose secret is its name, and returns its id.
 func (l *lab) token(name string) string {
 	l.t.Helper()
-	return l.ok(l.ask("ann", approverToken(name, l.now+24*hour))).Message
+	return l.ok(l.submit("ann", approverToken(name, l.now+24*hour))).Message
 }
 
 // tokens returns the ids of all tokens.
@@ -35,19 +35,19 @@ func livedOn(t *testing.T) (l *lab, backup []byte) {
 	l.commit("staging", "s1")
 	l.token("revoked later")
 	l.token("kept")
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "staging", Reason: "before"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "staging", Reason: "before"}))
 	backup = l.save()
 	l.advance(minute)
 	return l, backup
 }
 
 // A restore does not change the parts of the state that belong to the running cluster, as the manual says.
-func TestRestoreKeepsWhatBelongsToTheCluster(t *testing.T) {
+func TestRestoreKeepsClusterLocalState(t *testing.T) {
 	l, backup := livedOn(t)
 	revoked, kept := fsm.TokenID([32]byte(tokenHash("revoked later"))), fsm.TokenID([32]byte(tokenHash("kept")))
-	l.ok(l.ask("ann", &pb.RevokeTokenCommand{TokenId: revoked}))
+	l.ok(l.submit("ann", &pb.RevokeTokenCommand{TokenId: revoked}))
 	made := l.token("made later")
-	l.ok(l.ask("ann", &pb.PauseCommand{All: true, Reason: "restore"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{All: true, Reason: "restore"}))
 	l.ok(l.lead(&pb.ForgetNode{NodeId: "c"}))
 	l.ok(l.lead(&pb.RegisterNode{NodeId: "d", Incarnation: "d1", Voter: true}))
 	l.ok(l.lead(&pb.RegisterNode{NodeId: "b", Incarnation: "b2", Voter: true}))
@@ -74,15 +74,15 @@ func TestRestoreKeepsWhatBelongsToTheCluster(t *testing.T) {
 func TestRestoreTakesDecisionsFromTheBackup(t *testing.T) {
 	l, backup := livedOn(t)
 	before := l.state
-	l.ok(l.ask("ann", &pb.ResumeCommand{Environment: "staging"}))
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "since"}))
+	l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "staging"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "since"}))
 	waiting := l.env("staging").Waiting[0]
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: waiting}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: waiting}))
 	failed := l.commit("production", "c2")
-	l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: failed, Reason: "no"}))
+	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: failed, Reason: "no"}))
 	changed := settings(environment("production", plainPolicy()))
 	changed.HistoryLimit = 5
-	l.ok(l.ask("ann", &pb.SetSettings{Settings: changed}))
+	l.ok(l.submit("ann", &pb.SetSettings{Settings: changed}))
 	l.ok(l.restore(l.bringBackup(backup, fsm.MaxChunk), false))
 
 	if got := l.state.Settings(); got.HistoryLimit != before.Settings().HistoryLimit || len(got.Environments) != 2 {
@@ -107,11 +107,11 @@ func TestRestoreTakesDecisionsFromTheBackup(t *testing.T) {
 func TestRestoreNeverGoesBack(t *testing.T) {
 	l, backup := livedOn(t)
 	for range 3 {
-		l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production"}))
+		l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production"}))
 	}
 	l.deploy("production", "c2")
 	l.advance(hour)
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "staging", Reason: "r"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "staging", Reason: "r"}))
 	before, production, staging := l.state.Meta(), *l.env("production"), *l.env("staging")
 	digest := l.bringBackup(backup, fsm.MaxChunk)
 	l.ok(l.restore(digest, false))
@@ -152,7 +152,7 @@ func TestRestoreOnANewClusterTakesTokens(t *testing.T) {
 		t.Errorf("the new cluster has the tokens %q, not %q", got, want)
 	}
 	// From now on it is no new cluster any more.
-	l.ok(l.ask("ann", &pb.RevokeTokenCommand{TokenId: from.tokens()[0]}))
+	l.ok(l.submit("ann", &pb.RevokeTokenCommand{TokenId: from.tokens()[0]}))
 	l.ok(l.restore(l.bringBackup(backup, fsm.MaxChunk), true))
 	if got, want := l.tokens(), sorted(from.tokens()[1], own); !slices.Equal(got, want) {
 		t.Errorf("restored again, it has the tokens %q, not %q", got, want)
@@ -168,7 +168,7 @@ func TestRestoredClusterIsNoNewOne(t *testing.T) {
 	backup := from.save()
 	l := newRestoreLab(t, "other", "lab")
 	l.ok(l.restore(l.bringBackup(backup, fsm.MaxChunk), false))
-	l.ok(l.ask("ann", &pb.RevokeTokenCommand{TokenId: id}))
+	l.ok(l.submit("ann", &pb.RevokeTokenCommand{TokenId: id}))
 	l.refused(l.restore(l.bringBackup(backup, fsm.MaxChunk), false), fsm.ClassPrecondition, "foreign_backup")
 	l.ok(l.restore(l.bringBackup(backup, fsm.MaxChunk), true))
 	if got := l.tokens(); len(got) != 0 {
@@ -180,7 +180,7 @@ func TestRestoredClusterIsNoNewOne(t *testing.T) {
 // deployed in spite of it.
 func TestRestoreBringsBackAPauseOfAll(t *testing.T) {
 	from := newLab(t)
-	from.ok(from.ask("ann", &pb.PauseCommand{All: true, Reason: "holidays"}))
+	from.ok(from.submit("ann", &pb.PauseCommand{All: true, Reason: "holidays"}))
 	l := newRestoreLab(t, "other", "lab")
 	l.ok(l.restore(l.bringBackup(from.save(), fsm.MaxChunk), false))
 	if freeze := l.state.Meta().Freeze; freeze == nil || freeze.Reason != "holidays" {
@@ -193,10 +193,10 @@ func TestBackupsThatAreNotWhole(t *testing.T) {
 	l := newLab(t)
 	file := l.save()
 	digest := l.bringBackup(file[:len(file)-1], len(file))
-	l.ok(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 2, Data: file[:100]}))
+	l.ok(l.submit("ann", &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 2, Data: file[:100]}))
 	l.refused(l.restore(digest, false), fsm.ClassAborted, "backup_incomplete")
 	other := hashOf([]byte("another file"))
-	l.ok(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: other, Total: 1, Data: file}))
+	l.ok(l.submit("ann", &pb.StoreBackup{UploadId: "u", Digest: other, Total: 1, Data: file}))
 	l.refused(l.restore(other, false), fsm.ClassInvalid, "backup_digest")
 	l.refused(l.restore(l.bringBackup(recordsOf(t, fsm.New()), fsm.MaxChunk), true), fsm.ClassInvalid, "backup_empty")
 }

@@ -25,15 +25,15 @@ func (l *lab) bringBackup(file []byte, size int) string {
 	parts := slices.Collect(slices.Chunk(file, size))
 	for i, part := range parts {
 		m := &pb.StoreBackup{UploadId: "u", Digest: digest, Sequence: uint32(i), Total: uint32(len(parts)), Data: part}
-		l.ok(l.ask("ann", m))
-		l.ok(l.ask("ann", m)) // once more, as after an unknown outcome
+		l.ok(l.submit("ann", m))
+		l.ok(l.submit("ann", m)) // once more, as after an unknown outcome
 	}
 	return digest
 }
 
 func (l *lab) restore(digest string, force bool) fsm.Result {
 	l.t.Helper()
-	return l.ask("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Force: force, Reason: "a test"})
+	return l.submit("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Force: force, Reason: "a test"})
 }
 
 // newRestoreLab returns another cluster, with its own nodes.
@@ -117,15 +117,15 @@ func (l *lab) replayed() {
 func TestRestoreTakesBackRetiredEnvironments(t *testing.T) {
 	both := settings(environment("production", plainPolicy()), environment("staging", plainPolicy()))
 	l := newLab(t)
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: both}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: both}))
 	first := l.deploy("staging", "c1")
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
 	file := l.save()
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: both}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: both}))
 	l.deploy("staging", "c2")
 	highest := l.env("staging").LastActivation
 	l.ok(l.restore(l.bringBackup(file, fsm.MaxChunk), false))
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: both}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: both}))
 	if active := l.env("staging").Active; active.DeploymentID != first || active.Index != highest+1 || active.Epoch != 2 {
 		t.Errorf("nodes that serve activation %d of epoch 1 are told to serve %+v", highest, active)
 	}
@@ -159,8 +159,8 @@ func TestRestoreOnARunningCluster(t *testing.T) {
 	l.serves("production", third)
 }
 
-// Operations that were under way when the backup was made do not continue.
-func TestRestoreEndsWhatWasUnderWay(t *testing.T) {
+// Operations that were under way when the backup was created do not continue.
+func TestRestoreInterruptsRunningOperations(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
 	l.deploy("production", "c1")
 	staged := l.commit("production", "c2")
@@ -171,14 +171,14 @@ func TestRestoreEndsWhatWasUnderWay(t *testing.T) {
 	l.is(staged, fsm.Failed)
 	l.is(verified, fsm.Completed)
 	l.serves("staging", verified)
-	l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: staged}))
+	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: staged}))
 	l.run("production", staged)
 	l.replayed()
 }
 
 func TestRestoreRefusals(t *testing.T) {
 	foreign := newRestoreLab(t, "other", "elsewhere")
-	foreign.ok(foreign.ask("ann", &pb.PauseCommand{All: true, Reason: "r"}))
+	foreign.ok(foreign.submit("ann", &pb.PauseCommand{All: true, Reason: "r"}))
 	namesake := newRestoreLab(t, "other", "lab")
 	l := newLab(t)
 	l.deploy("production", "c1")
@@ -193,11 +193,11 @@ func TestRestoreRefusals(t *testing.T) {
 	l.refused(l.restore(l.bringBackup(damaged, 5000), true), fsm.ClassInvalid, "backup_damaged")
 	l.refused(l.restore(strings.Repeat("0", 64), true), fsm.ClassAborted, "backup_incomplete")
 	digest := l.bringBackup(good, 5000)
-	l.refused(l.ask("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest}), fsm.ClassInvalid, "no_reason")
+	l.refused(l.submit("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest}), fsm.ClassInvalid, "no_reason")
 	l.newTerm()
 	l.refused(l.restore(digest, true), fsm.ClassAborted, "backup_incomplete")
-	l.refused(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: digest, Sequence: 1, Total: 2, Data: []byte("x")}), fsm.ClassAborted, "chunk_out_of_order")
-	l.refused(l.ask("ann", &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 1 << 20, Data: []byte("x")}), fsm.ClassExhausted, "backup_too_large")
+	l.refused(l.submit("ann", &pb.StoreBackup{UploadId: "u", Digest: digest, Sequence: 1, Total: 2, Data: []byte("x")}), fsm.ClassAborted, "chunk_out_of_order")
+	l.refused(l.submit("ann", &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 1 << 20, Data: []byte("x")}), fsm.ClassExhausted, "backup_too_large")
 	if l.env("production").Active != active || l.state.Meta().Epoch != 1 {
 		t.Fatal("a refused restore changed something")
 	}

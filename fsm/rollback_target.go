@@ -50,8 +50,8 @@ func (c *change) chooseTarget(env *Environment, id string) (*Deployment, error) 
 }
 
 // NotActiveYet refuses a rollback without a target if the environment's current deployment is being applied and not
-// active yet, or failed before it was. The rollback would replace the content before that deployment, which is well.
-// Before the third format, only the API asks.
+// active yet, or failed before it was. The rollback would replace the version before that deployment, which works.
+// Before format 3, only the API checks this.
 func NotActiveYet(env *Environment, current *Deployment, target string) *Refusal {
 	if target != "" || env.Active == nil || current == nil {
 		return nil

@@ -18,7 +18,7 @@ func TestDefaultRollbackTargetSkipsAVersionThatFailedVerification(t *testing.T) 
 	l.bring("production", "")
 	l.ok(l.finish("production", "a: 503", "b: 503", "c: 503"))
 	l.deploy("production", "c4")
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	if target := l.ok(l.rollback("production", "")).Message; target != first {
 		t.Errorf("the target is %s, want %s", target, first)
 	}

@@ -9,7 +9,7 @@ import (
 
 func (l *lab) rollback(env, to string) fsm.Result {
 	l.t.Helper()
-	return l.ask("ann", &pb.RollbackCommand{Environment: env, ToDeploymentId: to, Reason: "wrong colours"})
+	return l.submit("ann", &pb.RollbackCommand{Environment: env, ToDeploymentId: to, Reason: "wrong colours"})
 }
 
 func TestOperatorRollsBack(t *testing.T) {
@@ -45,8 +45,8 @@ func TestRollbackPassesPauseAndApproval(t *testing.T) {
 	l := newLab(t, environment("production", policy))
 	first := l.approved("production", "c1")
 	l.approved("production", "c2")
-	l.ok(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "incident"}))
-	l.ok(l.ask("ann", &pb.PauseCommand{All: true, Reason: "incident"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "incident"}))
+	l.ok(l.submit("ann", &pb.PauseCommand{All: true, Reason: "incident"}))
 	l.ok(l.rollback("production", ""))
 	l.run("production", "")
 	l.serves("production", first)
@@ -58,7 +58,7 @@ func (l *lab) approved(env, commit string) string {
 	id := l.commit(env, commit)
 	for _, who := range []string{"bea", "cyd"} {
 		if l.deployment(id).State == fsm.AwaitingApproval {
-			l.ok(l.ask(who, &pb.ApproveCommand{DeploymentId: id}))
+			l.ok(l.submit(who, &pb.ApproveCommand{DeploymentId: id}))
 		}
 	}
 	l.run(env, id)
@@ -67,7 +67,7 @@ func (l *lab) approved(env, commit string) string {
 	return id
 }
 
-func TestRollbackCancelsWhatIsStaged(t *testing.T) {
+func TestRollbackCancelsADeploymentInStaging(t *testing.T) {
 	l := newLab(t)
 	first := l.deploy("production", "c1")
 	l.deploy("production", "c2")
@@ -111,13 +111,13 @@ func TestI7RefusedTargets(t *testing.T) {
 	l.refused(l.rollback("production", failed), fsm.ClassPrecondition, "never_completed")
 	l.refused(l.rollback("production", second), fsm.ClassPrecondition, "active")
 	l.refused(l.rollback("nowhere", ""), fsm.ClassNotFound, "unknown_environment")
-	l.refused(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: " "}), fsm.ClassInvalid, "no_reason")
+	l.refused(l.submit("ann", &pb.RollbackCommand{Environment: "production", Reason: " "}), fsm.ClassInvalid, "no_reason")
 
 	l.ok(l.rollback("production", first))
 	l.refused(l.rollback("production", first), fsm.ClassAborted, "busy")
 }
 
-func TestI7ContentThatIsNotKeptIsRefused(t *testing.T) {
+func TestI7TargetThatIsNotRetainedIsRefused(t *testing.T) {
 	l := newLab(t)
 	oldest := l.deploy("production", "c0")
 	for i := range 12 {
@@ -127,7 +127,7 @@ func TestI7ContentThatIsNotKeptIsRefused(t *testing.T) {
 }
 
 // A bundle that was active and never passed its verification is no target, also after its hold was lifted.
-func TestRollbackPastWhatNeverCompleted(t *testing.T) {
+func TestRollbackSkipsDeploymentsThatNeverCompleted(t *testing.T) {
 	policy := plainPolicy()
 	policy.AutoRollback = false
 	l := newLab(t, environment("production", policy))
@@ -135,7 +135,7 @@ func TestRollbackPastWhatNeverCompleted(t *testing.T) {
 	l.bring("production", l.commit("production", "c2"))
 	l.ok(l.finish("production", "a: 503"))
 	l.deploy("production", "c3")
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	if r := l.ok(l.rollback("production", "")); r.Message != first {
 		t.Errorf("it goes back to %s", r.Message)
 	}
@@ -189,12 +189,12 @@ func TestGatedRollback(t *testing.T) {
 	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
 	l.ok(l.rollback("production", ""))
 	l.refused(l.begin("production", ""), fsm.ClassPrecondition, "busy")
-	l.refused(l.ask("Ann", &pb.ApproveCommand{DeploymentId: second}), fsm.ClassDenied, "initiator")
-	l.refused(l.ask("", &pb.ApproveCommand{DeploymentId: second}), fsm.ClassDenied, "no_identity")
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: second}))
-	l.ok(l.ask("BEA", &pb.ApproveCommand{DeploymentId: second}))
+	l.refused(l.submit("Ann", &pb.ApproveCommand{DeploymentId: second}), fsm.ClassDenied, "initiator")
+	l.refused(l.submit("", &pb.ApproveCommand{DeploymentId: second}), fsm.ClassDenied, "no_identity")
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: second}))
+	l.ok(l.submit("BEA", &pb.ApproveCommand{DeploymentId: second}))
 	l.refused(l.begin("production", ""), fsm.ClassPrecondition, "busy")
-	l.ok(l.ask("cyd", &pb.ApproveCommand{DeploymentId: second}))
+	l.ok(l.submit("cyd", &pb.ApproveCommand{DeploymentId: second}))
 	l.run("production", "")
 	l.serves("production", first)
 }
@@ -202,10 +202,10 @@ func TestGatedRollback(t *testing.T) {
 func TestGatedRollbackEndsWithoutApproval(t *testing.T) {
 	for name, end := range map[string]func(l *lab, id string) fsm.Result{
 		"rejected": func(l *lab, id string) fsm.Result {
-			return l.ask("bea", &pb.RejectCommand{DeploymentId: id, Reason: "no"})
+			return l.submit("bea", &pb.RejectCommand{DeploymentId: id, Reason: "no"})
 		},
 		"cancelled": func(l *lab, id string) fsm.Result {
-			return l.ask("bea", &pb.CancelCommand{DeploymentId: id, Reason: "no"})
+			return l.submit("bea", &pb.CancelCommand{DeploymentId: id, Reason: "no"})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -229,8 +229,8 @@ func TestOverrideOfAGatedRollback(t *testing.T) {
 	l := newLab(t, environment("production", gatedPolicy()))
 	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
 	l.ok(l.rollback("production", ""))
-	l.refused(l.ask("admin", &pb.ApproveCommand{DeploymentId: second, Override: true}), fsm.ClassInvalid, "no_reason")
-	l.ok(l.ask("admin", &pb.ApproveCommand{DeploymentId: second, Override: true, Reason: "nobody else is awake"}))
+	l.refused(l.submit("admin", &pb.ApproveCommand{DeploymentId: second, Override: true}), fsm.ClassInvalid, "no_reason")
+	l.ok(l.submit("admin", &pb.ApproveCommand{DeploymentId: second, Override: true, Reason: "nobody else is awake"}))
 	l.run("production", "")
 	l.serves("production", first)
 	if !l.audited("deployment.override", "nobody else is awake") {
@@ -247,7 +247,7 @@ func (l *lab) audited(action, reason string) bool {
 	return false
 }
 
-func TestGatedRollbackWaitsForWhatIsApplied(t *testing.T) {
+func TestGatedRollbackWaitsForARunningDeployment(t *testing.T) {
 	l := newLab(t, environment("production", gatedPolicy()))
 	l.deploy("production", "c1")
 	l.deploy("production", "c2")
@@ -266,7 +266,7 @@ func TestRollbackAndRetryOfTheSameContent(t *testing.T) {
 		l.run("production", "")
 		return l, first, second
 	}
-	retry := func(l *lab, id string) fsm.Result { return l.ask("ann", &pb.RetryCommand{DeploymentId: id}) }
+	retry := func(l *lab, id string) fsm.Result { return l.submit("ann", &pb.RetryCommand{DeploymentId: id}) }
 
 	t.Run("a waiting target is refused", func(t *testing.T) {
 		l, first, second := later(t)
@@ -294,7 +294,7 @@ func TestRollbackAndRetryOfTheSameContent(t *testing.T) {
 	})
 	t.Run("a superseded target is served as completed", func(t *testing.T) {
 		l, first, second := later(t)
-		l.ok(l.ask("ann", &pb.PauseCommand{Environment: "production", Reason: "incident"}))
+		l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "incident"}))
 		l.ok(retry(l, second))
 		l.advance(minute)
 		l.commit("production", "c3")
@@ -309,7 +309,7 @@ func TestRollbackAndRetryOfTheSameContent(t *testing.T) {
 	t.Run("a failed target is served as completed", func(t *testing.T) {
 		l, _, second := later(t)
 		l.ok(retry(l, second))
-		l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: second, Reason: "not now"}))
+		l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: second, Reason: "not now"}))
 		l.is(second, fsm.Failed)
 		l.ok(l.rollback("production", second))
 		l.run("production", "")
@@ -321,23 +321,23 @@ func TestRollbackAndRetryOfTheSameContent(t *testing.T) {
 
 // An unhealthy active bundle can be retried. A rollback cancels the waiting
 // attempt first.
-func TestRollbackOfWhatWaitsForARetry(t *testing.T) {
+func TestRollbackOfADeploymentThatWaitsForARetry(t *testing.T) {
 	policy := approvers(1)
 	policy.AutoRollback = false
 	l := newLab(t, environment("production", policy))
 	first := l.approved("production", "c1")
 	second := l.commit("production", "c2")
-	l.ok(l.ask("bea", &pb.ApproveCommand{DeploymentId: second}))
+	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: second}))
 	l.bring("production", second)
 	l.ok(l.finish("production", "a: 503"))
 	l.is(second, fsm.Failed)
-	l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: second}))
+	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: second}))
 	l.is(second, fsm.AwaitingApproval)
 
 	l.ok(l.rollback("production", ""))
 	l.is(second, fsm.Failed)
-	l.refused(l.ask("ann", &pb.RetryCommand{DeploymentId: second}), fsm.ClassExists, "in_flight")
-	l.ok(l.ask("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.refused(l.submit("ann", &pb.RetryCommand{DeploymentId: second}), fsm.ClassExists, "in_flight")
+	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	l.refused(l.lead(l.creation("production", "c2", "c2")), fsm.ClassExists, "in_flight")
 	l.run("production", "")
 	l.serves("production", first)
@@ -346,7 +346,7 @@ func TestRollbackOfWhatWaitsForARetry(t *testing.T) {
 
 // A commit with the content that a rollback is replacing is not recorded,
 // because the content will be held a moment later.
-func TestNothingIsRecordedOfWhatIsRolledAwayFrom(t *testing.T) {
+func TestBundleThatIsBeingRolledBackGetsNoNewRecord(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")
 	l.deploy("production", "c2")
@@ -361,7 +361,7 @@ func TestCommitsDuringARollback(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")
 	l.deploy("production", "c2")
-	l.ok(l.ask("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
+	l.ok(l.submit("ann", &pb.RollbackCommand{Environment: "production", Reason: "broken"}))
 	l.refused(l.lead(l.creation("production", "c3", "c2")), fsm.ClassExists, "in_flight")
 	l.is(l.commit("production", "c4"), fsm.Pending)
 }
@@ -371,11 +371,11 @@ func TestRollbackPastForgottenDeployments(t *testing.T) {
 	l := newLab(t)
 	few := settings(environment("production", plainPolicy()))
 	few.HistoryLimit = 2
-	l.ok(l.ask("ann", &pb.SetSettings{Settings: few}))
+	l.ok(l.submit("ann", &pb.SetSettings{Settings: few}))
 	first := l.deploy("production", "c1")
 	l.deploy("production", "c2")
 	for _, commit := range []string{"c3", "c4"} {
-		l.ok(l.ask("ann", &pb.CancelCommand{DeploymentId: l.commit("production", commit), Reason: "no"}))
+		l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: l.commit("production", commit), Reason: "no"}))
 		l.advance(second)
 	}
 	if l.state.Deployment(first) != nil || l.state.Activation("production", 1) == nil {
@@ -385,14 +385,14 @@ func TestRollbackPastForgottenDeployments(t *testing.T) {
 }
 
 // I7: a second rollback goes further back, also if the holds were lifted and the first one passed over a version.
-func TestRollbackNeverProposesWhatWasRolledBack(t *testing.T) {
+func TestRollbackNeverProposesARolledBackVersion(t *testing.T) {
 	l := newLab(t)
 	l.raise(fsm.FourthFormat)
 	oldest, good, passedOver := l.deploy("production", "c1"), l.deploy("production", "c2"), l.deploy("production", "c3")
 	l.deploy("production", "c4")
 	l.ok(l.rollback("production", good))
 	l.run("production", "")
-	l.ok(l.ask("admin", &pb.RequestPoll{Environment: "production", LiftHold: true}))
+	l.ok(l.submit("admin", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	if target := l.ok(l.rollback("production", "")).Message; target != oldest {
 		t.Errorf("it goes to %s, want %s", target, oldest)
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-func TestDefaultEnvironmentIsTheKeptOneOrTheFirst(t *testing.T) {
+func TestDefaultEnvironmentIsTheStoredOneOrTheFirst(t *testing.T) {
 	two := &Settings{Environments: []EnvironmentSettings{{Name: "staging"}, {Name: "production"}}}
 	for want, m := range map[string]Meta{"": {}, "production": {Settings: two}, "staging": {Settings: two, DefaultEnvironment: "staging"}} {
 		if got := m.defaultEnvironment(); got != want {

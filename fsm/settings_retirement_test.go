@@ -16,7 +16,7 @@ func (l *lab) applyEnvironments(names ...string) {
 	for _, name := range names {
 		value.Environments = append(value.Environments, environment(name, plainPolicy()))
 	}
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: value}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: value}))
 }
 
 func (l *lab) wantRetired(names ...string) {
@@ -33,12 +33,12 @@ func TestRemovedEnvironmentStaysRemovedAndKeepsItsIndex(t *testing.T) {
 	id := l.deploy("staging", "c1")
 	digest, backup := l.deployment(id).Digest, l.save()
 	remove := &pb.RemoveEnvironment{Environment: "staging"}
-	l.refused(l.ask("admin", remove), fsm.ClassPrecondition, "not_retired")
-	l.refused(l.ask("admin", &pb.RemoveEnvironment{Environment: "other"}), fsm.ClassNotFound, "unknown_environment")
+	l.refused(l.submit("admin", remove), fsm.ClassPrecondition, "not_retired")
+	l.refused(l.submit("admin", &pb.RemoveEnvironment{Environment: "other"}), fsm.ClassNotFound, "unknown_environment")
 
 	l.applyEnvironments("production")
 	l.wantRetired("staging")
-	l.ok(l.ask("admin", remove))
+	l.ok(l.submit("admin", remove))
 	for _, when := range []string{"before", "after"} {
 		l.wantRetired()
 		env := l.env("staging")
@@ -69,7 +69,7 @@ func TestEnvironmentThatABackupLacksIsListedUntilItIsRemoved(t *testing.T) {
 		if restoredIn < format.EnvironmentRemoval {
 			l.raise(format.EnvironmentRemoval)
 		}
-		l.ok(l.ask("admin", &pb.RemoveEnvironment{Environment: "staging"}))
+		l.ok(l.submit("admin", &pb.RemoveEnvironment{Environment: "staging"}))
 		l.wantRetired()
 		if env := l.env("staging"); !env.Removed || env.LastActivation != 1 {
 			t.Errorf("restored in format %d: %+v", restoredIn, env)

@@ -45,9 +45,9 @@ func TestSettingsFollowAMajorityOfFiles(t *testing.T) {
 	}
 	l.refused(follow("file-2"), fsm.ClassAborted, "settings_known")
 	// An admin's change is not undone by files that were followed before.
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy())), Reason: "less"}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy())), Reason: "less"}))
 	l.refused(follow("file-2"), fsm.ClassAborted, "settings_known")
-	l.refused(l.ask("admin", &pb.SetSettings{Settings: settings()}), fsm.ClassInvalid, "no_environment")
+	l.refused(l.submit("admin", &pb.SetSettings{Settings: settings()}), fsm.ClassInvalid, "no_environment")
 }
 
 // A new cluster begins with the newest format, and with what only that one knows of its first leader's settings. As soon as
@@ -78,13 +78,13 @@ func TestFirstLeaderCompletesTheSettings(t *testing.T) {
 func TestRetiredEnvironmentKeepsItsHistory(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
 	id := l.deploy("staging", "c1")
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
 	if !l.env("staging").Retired || l.state.Deployment(id) == nil {
 		t.Fatal("the history is gone")
 	}
-	l.refused(l.ask("ann", &pb.PauseCommand{Environment: "staging", Reason: "r"}), fsm.ClassNotFound, "unknown_environment")
+	l.refused(l.submit("ann", &pb.PauseCommand{Environment: "staging", Reason: "r"}), fsm.ClassNotFound, "unknown_environment")
 	l.refused(l.lead(l.creation("staging", "c2", "c1")), fsm.ClassNotFound, "unknown_environment")
-	l.ok(l.ask("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()), environment("staging", plainPolicy()))}))
+	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()), environment("staging", plainPolicy()))}))
 	l.deploy("staging", "c2")
 	if got := l.env("staging").LastActivation; got != 2 {
 		t.Fatalf("I4: the activation index is %d after its return", got)
@@ -113,13 +113,13 @@ func TestRetiredMidDeployment(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
 	id := l.commit("staging", "c1")
 	l.ok(l.begin("staging", id))
-	l.ok(l.ask("ann", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
+	l.ok(l.submit("ann", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()))}))
 	d := l.is(id, fsm.Failed)
 	if d.ReasonCode != "environment_retired" || l.env("staging").Operation != nil {
 		t.Fatalf("%+v", d)
 	}
-	l.ok(l.ask("ann", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()), environment("staging", plainPolicy()))}))
-	l.ok(l.ask("ann", &pb.RetryCommand{DeploymentId: id}))
+	l.ok(l.submit("ann", &pb.SetSettings{Settings: settings(environment("production", plainPolicy()), environment("staging", plainPolicy()))}))
+	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: id}))
 	l.run("staging", id)
 }
 

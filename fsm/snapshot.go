@@ -18,8 +18,8 @@ import (
 
 const (
 	snapshotMagic = "HONUASNP"
-	// maxFrame bounds a record, bytes. The limits of contents allow much less.
-	// Memory is allocated only for bytes that are really there.
+	// maxFrame bounds a record, bytes. The limits of bundles allow much less. Memory is allocated only for bytes that are
+	// really there.
 	maxFrame = 1 << 30
 )
 
@@ -83,27 +83,26 @@ type migration func(kind pb.SnapshotKind, body []byte) ([]byte, error)
 
 func formats() snapshotFormats { return snapshotFormats{newest: containerOf(FormatVersion)} }
 
-// containerOf returns the format of the snapshot files for a state format.
-// Every node can read the files of the others, because no node is older than
-// the format in force.
+// containerOf returns the format of the snapshot files for a state format. Every node can read the files of the others,
+// because no node is older than the enabled format.
 func containerOf(uint32) uint32 { return 1 }
 
-// newerThan reports whether a snapshot has a later format than the one in
-// force. All builds answer the same, whether they can read the snapshot or not.
-func newerThan(r io.Reader, inForce uint32) bool {
+// newerThan reports whether a snapshot has a later format than the enabled one. All builds return the same result,
+// whether they can read the snapshot or not.
+func newerThan(r io.Reader, enabledFormat uint32) bool {
 	in := newFrameReader(r)
 	start, err := in.take(len(snapshotMagic) + 4)
 	if err != nil || string(start[:len(snapshotMagic)]) != snapshotMagic {
 		return false
 	}
-	if binary.BigEndian.Uint32(start[len(snapshotMagic):]) > containerOf(inForce) {
+	if binary.BigEndian.Uint32(start[len(snapshotMagic):]) > containerOf(enabledFormat) {
 		return true
 	}
 	h := &pb.SnapshotHeader{}
 	if _, body, err := in.frame(); err != nil || proto.Unmarshal(body, h) != nil {
 		return false // it is damaged, as whoever reads it will say
 	}
-	return h.GetStateFormat() > inForce
+	return h.GetStateFormat() > enabledFormat
 }
 
 // check refuses a format without a chain of migrations to the newest one.

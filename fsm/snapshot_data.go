@@ -14,7 +14,7 @@ import (
 )
 
 // A backup is a snapshot with the detached data files between its last record and its trailer. Whoever reads it as a
-// snapshot checks them with the rest, and passes over them.
+// snapshot checks them with the rest, and skips them.
 
 // WriteBackup writes a state and the data files of its versions, except those that no node has. content writes one whole
 // file. No file is held in memory.
@@ -174,7 +174,7 @@ func VerifySnapshot(r io.Reader, size int64) error {
 		return corruptSnapshotError("it does not begin as a snapshot does")
 	}
 	if _, err := io.CopyN(in.sum, in.in, size-in.size-sha256.Size); err != nil {
-		return failed(err)
+		return snapshotReadError(err)
 	}
 	return in.end()
 }

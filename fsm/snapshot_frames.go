@@ -19,9 +19,9 @@ type frameReader struct {
 	sum  hash.Hash
 	size int64
 	buf  []byte
-	// dataFile takes the data files of a backup; nil passes over them.
+	// dataFile receives the data files of a backup; nil skips them.
 	dataFile func(hash string, size int64, content io.Reader) error
-	// skippedPart is told whose parts are passed over; it may be nil.
+	// skippedPart is called with the hash of each file whose part is skipped; it may be nil.
 	skippedPart func(hash string)
 }
 
@@ -31,10 +31,10 @@ func newFrameReader(r io.Reader) *frameReader {
 
 // frame reads one frame; its body is valid until the next read.
 func (in *frameReader) frame() (pb.SnapshotKind, []byte, error) {
-	// The peek may be shorter than what was asked for, at the end.
+	// The peek may be shorter than requested at the end of the file.
 	head, err := in.in.Peek(1 + binary.MaxVarintLen64)
 	if len(head) < 2 {
-		return 0, nil, failed(err)
+		return 0, nil, snapshotReadError(err)
 	}
 	n, size := binary.Uvarint(head[1:])
 	if size <= 0 || n > maxFrame {
@@ -58,7 +58,7 @@ func (in *frameReader) take(n int) ([]byte, error) {
 		part := min(n-have, step)
 		in.buf = slices.Grow(in.buf, part)[:have+part]
 		if _, err := io.ReadFull(in.in, in.buf[have:]); err != nil {
-			return nil, failed(err)
+			return nil, snapshotReadError(err)
 		}
 	}
 	in.sum.Write(in.buf)
@@ -66,8 +66,8 @@ func (in *frameReader) take(n int) ([]byte, error) {
 	return in.buf, nil
 }
 
-// failed distinguishes a snapshot that ends too early from one that cannot be read.
-func failed(err error) error {
+// snapshotReadError distinguishes a snapshot that ends too early from one that cannot be read.
+func snapshotReadError(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return corruptSnapshotError("it ends early")
 	}

@@ -137,6 +137,6 @@ func (in *frameReader) end() error {
 	case errors.Is(err, io.EOF):
 		return nil
 	default:
-		return failed(err)
+		return snapshotReadError(err)
 	}
 }

@@ -13,8 +13,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// WriteSnapshot writes a state as ReadSnapshot reads it. Equal states make
-// equal bytes. The error is that of the writer.
+// WriteSnapshot writes a state as ReadSnapshot reads it. Equal states encode to equal bytes. The error is that of the
+// writer.
 func WriteSnapshot(w io.Writer, s *State) error {
 	f := newFrameWriter(w)
 	f.state(s)

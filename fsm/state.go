@@ -97,9 +97,8 @@ func deploymentBundleKey(environment, commit, digest string) string {
 	return join(environment, commit, digest)
 }
 
-// New returns the state before the first entry. It has the first format,
-// whatever the build knows, so that a log leads to the same state everywhere
-// (I11).
+// New returns the state before the first entry. It has format 1, whatever the build knows, so that a log leads to the
+// same state everywhere (I11).
 func New() *State {
 	return newState(Meta{Format: format.Initial, Epoch: 1, Ordinal: importedOrdinals}, newTables())
 }
@@ -208,7 +207,7 @@ func (s *State) AuditBack(to uint64) iter.Seq[*AuditRecord] {
 	return tablesOf(s).audits.back("", number(to))
 }
 
-// FirstAudit returns the sequence of the oldest record that is kept; 0 if there is none.
+// FirstAudit returns the sequence of the oldest record that is retained; 0 if there is none.
 func (s *State) FirstAudit() uint64 {
 	for r := range tablesOf(s).audits.all("") {
 		return r.Sequence

@@ -22,7 +22,7 @@ var stateNames = [...]string{
 // String returns the spelling of the state files.
 func (s DeploymentState) String() string { return stateNames[s] }
 
-// Terminal reports whether nothing more happens unless a caller asks for it.
+// Terminal reports whether nothing more happens unless a caller requests it.
 func (s DeploymentState) Terminal() bool { return s >= Completed }
 
 // Waiting reports whether the deployment has not begun applying.
@@ -113,10 +113,9 @@ func (k Kind) String() string { return kindNames[k] }
 
 // transitions lists, for each state, the states that can follow it.
 //
-// A deployment that completed once becomes Completed again when a rollback
-// activates its content. It becomes Pending again when the branch comes back to
-// its commit, because there is one record for each commit and digest (I12). Such
-// a second attempt can be Superseded when the deployment is rolled back.
+// A deployment that completed once becomes Completed again when a rollback activates its bundle. It becomes Pending
+// again when the branch comes back to its commit, because there is one record for each commit and digest (I12). Such a
+// second attempt can be Superseded when the deployment is rolled back.
 var transitions = map[DeploymentState][]DeploymentState{
 	StateNone:        {Pending, Failed},
 	Pending:          {AwaitingApproval, Applying, Superseded, Failed},

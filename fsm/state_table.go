@@ -93,7 +93,7 @@ func (t *tree) own() *tree {
 	return &tree{BTreeG: t.Clone(), hash: t.hash, unhashed: slices.Clone(t.unhashed)}
 }
 
-// share keeps the tree as it is from now on. States are read by many at once, and their trees are shared already, so
+// share makes the tree immutable from now on. States are read by many at once, and their trees are shared already, so
 // nothing is written then.
 func (t *tree) share() {
 	if !t.shared {
@@ -197,8 +197,8 @@ func (s *schema[T]) covered(to []byte, value *T) []byte {
 	return s.codec.append(to, value)
 }
 
-// table is an ordered map of records. Changing one copies what others have as well, so that a copy of a table stays as it
-// is.
+// table is an ordered map of records. Changing one copies the nodes that it shares, so that other copies of the table
+// are unaffected.
 type table[T any] struct {
 	view[T]
 	indexes [maxIndexes]*tree
@@ -274,7 +274,7 @@ func (t *table[T]) replace(by table[T]) {
 // encodings are for records that are encoded only for their hash.
 var encodings = sync.Pool{New: func() any { return new([]byte) }}
 
-// seal ends a change of the table: its new records get their hashes, and it stays as it is.
+// seal ends a change of the table: its new records get their hashes, and it becomes immutable.
 func (t *table[T]) seal() {
 	if len(t.rows.unhashed) > 0 {
 		buffer := encodings.Get().(*[]byte)
@@ -307,8 +307,8 @@ func (t *table[T]) sum() setHash {
 	return sum
 }
 
-// join makes a key of several parts. The separator sorts before every other
-// byte, so that all records of one name are next to each other.
+// join builds a key from several parts. The separator sorts before every other byte, so that all records of one name
+// are next to each other.
 func join(parts ...string) string {
 	n := len(parts)
 	for _, p := range parts {
@@ -324,8 +324,8 @@ func join(parts ...string) string {
 	return string(b)
 }
 
-// number makes a key that sorts like the number. Keys are part of the state
-// hash, which all builds must compute alike, so their form never changes.
+// number returns a key that sorts like the number. Keys are part of the state hash, which all builds must compute
+// alike, so their form never changes.
 func number(n uint64) string {
 	const digits = "0123456789abcdef"
 	var b [16]byte

@@ -14,7 +14,7 @@ import (
 
 // The hash of a table depends only on the records that are left, and not on how often each of them was put and dropped,
 // in one change or in several (I11).
-func TestHashIsOfWhatIsLeft(t *testing.T) {
+func TestHashCoversOnlyTheRemainingRecords(t *testing.T) {
 	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
 		left := map[string]*Hold{}
@@ -50,7 +50,7 @@ func TestHashIsOfWhatIsLeft(t *testing.T) {
 	})
 }
 
-// A table whose records are hashed late adds the same to the state hash as one that keeps their hashes (I11).
+// A table whose records are hashed late adds the same to the state hash as one that caches their hashes (I11).
 func TestLateHashIsTheSame(t *testing.T) {
 	late := *newTables().holds.schema
 	late.late = true
@@ -127,7 +127,7 @@ func TestEachTableIsDeclaredOnce(t *testing.T) {
 }
 
 // Knows returns true exactly if merging the report changes nothing.
-func TestKnowsIsWhatMergingChanges(t *testing.T) {
+func TestKnowsAgreesWithMerging(t *testing.T) {
 	served := rapid.Custom(func(t *rapid.T) Served {
 		return Served{
 			Environment: rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "environment"),

@@ -165,7 +165,7 @@ var declarations = []declaration{
 // declaration is one table of every state.
 type declaration struct {
 	kind pb.SnapshotKind
-	// create makes the empty table, and of returns it.
+	// create creates the empty table, and of returns it.
 	create func(*tables)
 	of     func(*tables) recordTable
 }

@@ -16,15 +16,14 @@ var (
 	ErrCompressed = errors.New("the compressed content is damaged")
 )
 
-// maxWindow is the window of the encoder's level, bytes: a stream that asks for
-// more was not made by Compress.
+// maxWindow is the window of the encoder's level, bytes: a stream that needs more was not written by Compress.
 const maxWindow = 8 << 20
 
-// Compressor packs many encodings. Creating one takes as long as compressing a small content a hundred times. Many
+// Compressor compresses many encodings. Creating one takes as long as compressing a small bundle a hundred times. Many
 // goroutines may use it; they take turns.
 type Compressor struct{ encoder *zstd.Encoder }
 
-// NewCompressor makes a Compressor.
+// NewCompressor returns a Compressor.
 func NewCompressor() Compressor {
 	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedDefault))
 	if err != nil {
@@ -34,8 +33,8 @@ func NewCompressor() Compressor {
 	return Compressor{encoder}
 }
 
-// Compress packs an encoding with zstd. Equal input makes equal output only
-// within one build: the digest is therefore of the encoding, not of this.
+// Compress compresses an encoding with zstd. Equal input gives equal output only within one build: the digest is
+// therefore of the encoding, not of the compressed bytes.
 func (c Compressor) Compress(encoded []byte) []byte {
 	return c.encoder.EncodeAll(encoded, make([]byte, 0, len(encoded)/2))
 }
@@ -43,11 +42,9 @@ func (c Compressor) Compress(encoded []byte) []byte {
 // Compress compresses an encoding with a new Compressor.
 func Compress(encoded []byte) []byte { return NewCompressor().Compress(encoded) }
 
-// Decompress unpacks what Compress packed. rawSize is the exact size of the
-// encoding in bytes, and at most limit. Decompress never allocates more memory
-// than that for the result, whatever the stream says. The errors are ErrSize
-// and ErrCompressed, with the same text on every build, because state machines
-// answer with them.
+// Decompress reverses Compress. rawSize is the exact size of the encoding in bytes, and at most limit. Decompress never
+// allocates more memory than that for the result, whatever the stream says. The errors are ErrSize and ErrCompressed,
+// with the same text on every build, because state machines return them in results.
 func Decompress(compressed []byte, rawSize, limit int64) ([]byte, error) {
 	if rawSize < 0 || rawSize > limit {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d are taken", ErrSize, rawSize, limit)

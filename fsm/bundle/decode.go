@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// minFile is the least that a file takes: a path of one byte and two lengths.
+// minFile is the smallest size of an encoded file: a path of one byte and two lengths.
 const minFile = 3
 
 // Decode reads what Encode wrote, and nothing else: paths in order, lengths in
@@ -41,7 +41,7 @@ func Decode(encoded []byte) ([]File, error) {
 	return files, nil
 }
 
-// reader takes an encoding apart from its beginning.
+// reader parses an encoding sequentially.
 type reader struct{ rest []byte }
 
 func (r *reader) file() (File, error) {

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// FuzzDecode checks that Decode accepts only what Encode makes. A bundle
-// therefore has one encoding, and one digest (I6).
+// FuzzDecode checks that Decode accepts only what Encode writes. A bundle therefore has one encoding, and one digest
+// (I6).
 func FuzzDecode(f *testing.F) {
 	f.Add([]byte{})
 	f.Add([]byte(magic))
@@ -29,8 +29,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzDecompress checks that Decompress returns either an error or as many
-// bytes as were asked for.
+// FuzzDecompress checks that Decompress returns either an error or as many bytes as were requested.
 func FuzzDecompress(f *testing.F) {
 	const limit = 1 << 20
 	packed := Compress(encode(f, example()))

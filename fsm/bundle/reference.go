@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Reference stands in a bundle for a data file, which is stored once for all contents under its hash.
+// Reference stands in a bundle for a data file, which is stored once for all bundles under its hash.
 type Reference struct {
 	// Path is the file's path in the repository.
 	Path string
@@ -15,7 +15,7 @@ type Reference struct {
 	Size   int64
 }
 
-// referenceFolder begins the paths of references in a bundle. No file of an environment can have such a path.
+// referenceFolder is the prefix of the paths of references in a bundle. No file of an environment can have such a path.
 const referenceFolder = ".data/"
 
 // File returns the reference as a file of a bundle.
@@ -42,7 +42,7 @@ func References(files []File) (references []Reference, others []File, err error)
 	return references, others, nil
 }
 
-// IsHash reports whether a text is a SHA-256 in lower-case hexadecimal.
+// IsHash reports whether a string is a SHA-256 in lower-case hexadecimal.
 func IsHash(text string) bool {
 	return len(text) == 64 && strings.TrimLeft(text, "0123456789abcdef") == ""
 }

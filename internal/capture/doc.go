@@ -33,7 +33,7 @@
 //     [Choice] applies that rule to a deployment, a rollback or a restore.
 //  8. The capture is replaced by a newer one, or honua capture rollback marks it RolledBack and proposes earlier rows as
 //     a new capture. The old capture's file is retained for a while so that a rollback can use it, and its fsm.Capture is
-//     kept longer. The rule is keepReasons in fsm. After honua capture erase, the file is deleted as soon as the capture
+//     kept longer. The rule is retentionReasons in fsm. After honua capture erase, the file is deleted as soon as the capture
 //     is no longer served. The published capture is exempt if a read after the erasure finds the same rows, which shows
 //     that the capture contains nothing that was deleted from the table (I30).
 //
