@@ -45,14 +45,14 @@ func (s *audits) ListAuditRecords(ctx context.Context, r *pb.ListAuditRecordsReq
 		return nil, err
 	}
 	messages, last, more := page(visibleOnly(auditOf(records, r), func(r *fsm.AuditRecord) string { return r.Environment }, visible), pageSize(r.GetPageSize()), auditMessage)
-	answer := &pb.ListAuditRecordsResponse{Records: messages, AppliedIndex: state.Index()}
+	response := &pb.ListAuditRecordsResponse{Records: messages, AppliedIndex: state.Index()}
 	if r.GetAscending() && len(messages) > 0 {
-		answer.PreviousHash = hashBefore(state, messages[0].GetSequence())
+		response.PreviousHash = hashBefore(state, messages[0].GetSequence())
 	}
 	if more {
-		answer.NextPageToken = pageToken(last.Sequence, list...)
+		response.NextPageToken = pageToken(last.Sequence, list...)
 	}
-	return answer, nil
+	return response, nil
 }
 
 // auditFrom yields the records that follow a sequence, in ascending or

@@ -61,20 +61,20 @@ func TestAuditInBothDirections(t *testing.T) {
 func TestTheChainIsVerified(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("roads")
-	answer, err := a.audits.VerifyAuditChain(t.Context(), &pb.VerifyAuditChainRequest{})
+	response, err := a.audits.VerifyAuditChain(t.Context(), &pb.VerifyAuditChainRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !answer.GetIntact() || answer.GetRecords() != a.node.Store().State().Meta().AuditSequence || len(answer.GetHeadHash()) != 64 || answer.GetAnchorHash() != "" || answer.GetFirstSequence() != 1 {
-		t.Errorf("%v", answer)
+	if !response.GetIntact() || response.GetRecords() != a.node.Store().State().Meta().AuditSequence || len(response.GetHeadHash()) != 64 || response.GetAnchorHash() != "" || response.GetFirstSequence() != 1 {
+		t.Errorf("%v", response)
 	}
 }
 
-func TestAnExportThatFellBehindIsTold(t *testing.T) {
+func TestAnExportThatFellBehindGetsAnError(t *testing.T) {
 	state := cutState(t)
 	_, err := auditFrom(state, 1, true)
-	var told *problem
-	if !errors.As(err, &told) || failures[told.failure].code != codes.OutOfRange {
+	var failed *problem
+	if !errors.As(err, &failed) || failures[failed.failure].code != codes.OutOfRange {
 		t.Errorf("got %v", err)
 	}
 	if _, err := auditFrom(state, state.FirstAudit()-1, true); err != nil {
@@ -90,7 +90,7 @@ func cutState(t *testing.T) *fsm.State {
 	return n.Store().State()
 }
 
-// fillAudit writes more audit records than are kept, by commands of 100 records each.
+// fillAudit writes more audit records than are retained, by commands of 100 records each.
 func fillAudit(n *oneNode) {
 	denials := make([]*pb.DenialValue, 100)
 	for i := range denials {
@@ -125,7 +125,7 @@ func TestAuditOfAnEnvironmentEndsWithThePage(t *testing.T) {
 	t.Error("the record is missing")
 }
 
-func TestAuditWithoutATokenBeginsAtWhatIsKept(t *testing.T) {
+func TestAuditWithoutATokenBeginsAtTheOldestRetainedRecord(t *testing.T) {
 	state := cutState(t)
 	records := must(auditFrom(state, 0, true))(t)
 	if first := slices.Collect(records)[0]; first.Sequence != state.FirstAudit() {

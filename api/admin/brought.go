@@ -8,19 +8,19 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// broughtBy returns the deployment with which a commit came into the version that an environment serves, or nil if it did
-// not, or if the history does not tell. prefix is the beginning of the commit's id.
+// broughtBy returns the deployment that brought a commit into the version that an environment serves. It returns nil if
+// that version lacks the commit, or if the history does not show it. prefix is a prefix of the commit's id.
 func broughtBy(state *fsm.State, env *fsm.Environment, prefix string) *fsm.Deployment {
 	if env.Active == nil || prefix == "" {
 		return nil
 	}
-	is := func(commit string) bool { return strings.HasPrefix(commit, strings.ToLower(prefix)) }
+	matchesPrefix := func(commit string) bool { return strings.HasPrefix(commit, strings.ToLower(prefix)) }
 	for d := state.Deployment(env.Active.DeploymentID); d != nil; {
 		plan, _ := storedPlan(d) // without it, only the deployment's own commit is known
-		if is(d.Commit) || slices.ContainsFunc(plan.Commits, func(c catalog.PlannedCommit) bool { return is(c.Commit) }) {
+		if matchesPrefix(d.Commit) || slices.ContainsFunc(plan.Commits, func(c catalog.PlannedCommit) bool { return matchesPrefix(c.Commit) }) {
 			return d
 		}
-		if (d.PreviousCommit == "" || len(plan.Commits) == maxCommits) && overtook(state, d, is) {
+		if (d.PreviousCommit == "" || len(plan.Commits) == maxCommits) && overtook(state, d, matchesPrefix) {
 			return d
 		}
 		base := baseOf(state, d)
@@ -28,14 +28,14 @@ func broughtBy(state *fsm.State, env *fsm.Environment, prefix string) *fsm.Deplo
 			return nil
 		}
 		listIncomplete := len(d.RewrittenAway)%maxCommits == 0 // missing, or cut off
-		if d.Rewritten && (listIncomplete || slices.ContainsFunc(d.RewrittenAway, is)) {
+		if d.Rewritten && (listIncomplete || slices.ContainsFunc(d.RewrittenAway, matchesPrefix)) {
 			return nil // the rewrite dropped the commit, or may have
 		}
 		earlier := state.Deployment(base.DeploymentID)
 		switch {
 		case earlier == nil || earlier.Ordinal >= d.Ordinal: // an older commit was retried
 			return nil
-		case is(d.PreviousCommit):
+		case matchesPrefix(d.PreviousCommit):
 			return earlier
 		}
 		d = earlier
@@ -43,13 +43,13 @@ func broughtBy(state *fsm.State, env *fsm.Environment, prefix string) *fsm.Deplo
 	return nil
 }
 
-// overtook reports whether a deployment superseded that of a commit, directly or not. It stands in for a list of commits
-// that is missing or cut.
-func overtook(state *fsm.State, d *fsm.Deployment, is func(commit string) bool) bool {
+// overtook reports whether a deployment superseded that of a commit, directly or not. It stands in for a list of
+// commits that is missing or truncated.
+func overtook(state *fsm.State, d *fsm.Deployment, matchesPrefix func(commit string) bool) bool {
 	successors := []string{d.ID}
 	for older := range state.DeploymentsBefore(d.Environment, d.Ordinal) {
 		if slices.Contains(successors, older.SupersededBy) {
-			if is(older.Commit) {
+			if matchesPrefix(older.Commit) {
 				return true
 			}
 			successors = append(successors, older.ID)

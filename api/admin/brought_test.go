@@ -18,8 +18,8 @@ func TestWhichDeploymentBroughtACommit(t *testing.T) {
 		t.Helper()
 		for word, id := range want {
 			commit := strings.ToUpper(admintest.Commit(word)[:10])
-			answer, err := a.environments.GetEnvironment(t.Context(), &pb.GetEnvironmentRequest{Name: "development", Commit: commit})
-			if got := answer.GetBroughtBy().GetId(); err != nil || got != id {
+			response, err := a.environments.GetEnvironment(t.Context(), &pb.GetEnvironmentRequest{Name: "development", Commit: commit})
+			if got := response.GetBroughtBy().GetId(); err != nil || got != id {
 				t.Errorf("%s, %s was brought by %q, not %q: %v", when, word, got, id, err)
 			}
 		}

@@ -25,7 +25,7 @@ func (s *captures) stateForChange(ctx context.Context, environment string, least
 	return state, err
 }
 
-// TakeCaptures asks the leader to read tables now.
+// TakeCaptures requests that the leader read tables now.
 func (s *captures) TakeCaptures(ctx context.Context, r *pb.TakeCapturesRequest) (*pb.TakeCapturesResponse, error) {
 	var c check
 	c.requestID(r.GetRequestId())
@@ -63,13 +63,13 @@ func (s *captures) TakeCaptures(ctx context.Context, r *pb.TakeCapturesRequest) 
 	if err != nil {
 		return nil, err
 	}
-	answer := &pb.TakeCapturesResponse{Request: result.Value, AppliedIndex: state.Index()}
+	response := &pb.TakeCapturesResponse{Request: result.Value, AppliedIndex: state.Index()}
 	for t := range state.CapturedTables(r.GetEnvironment()) {
 		if t.Requested >= result.Value && (len(command.GetTables()) == 0 || slices.Contains(command.GetTables(), t.Name)) {
-			answer.Tables = append(answer.Tables, t.Name)
+			response.Tables = append(response.Tables, t.Name)
 		}
 	}
-	return answer, nil
+	return response, nil
 }
 
 // decide executes a change about one capture, and returns the capture after it.
@@ -116,7 +116,7 @@ func (s *captures) ApproveCapture(ctx context.Context, r *pb.ApproveCaptureReque
 	return &pb.ApproveCaptureResponse{Capture: m, AppliedIndex: index}, nil
 }
 
-// RejectCapture ends a waiting capture.
+// RejectCapture rejects a waiting capture.
 func (s *captures) RejectCapture(ctx context.Context, r *pb.RejectCaptureRequest) (*pb.RejectCaptureResponse, error) {
 	var c check
 	c.requestID(r.GetRequestId())

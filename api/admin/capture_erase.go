@@ -59,12 +59,12 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 		return nil, err
 	}
 	erasure := subject.Erasure(s.versions, state, r.GetAllTables())
-	answer := describeErasure(state, r, erasure)
-	if err := s.searchTables(ctx, state, subject, r, answer.GetTables()); err != nil {
+	response := describeErasure(state, r, erasure)
+	if err := s.searchTables(ctx, state, subject, r, response.GetTables()); err != nil {
 		return nil, err
 	}
 	if r.GetDryRun() {
-		return answer, nil
+		return response, nil
 	}
 	command := &pb.EraseCapturesCommand{
 		Environment: r.GetEnvironment(), Layer: r.GetLayer(), Reason: r.GetReason(), Origins: erasure.Origins,
@@ -76,13 +76,13 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	if err != nil {
 		return nil, err
 	}
-	answer.Request = result.Value
-	answer.AppliedIndex = state.Index()
-	for _, t := range answer.GetTables() {
+	response.Request = result.Value
+	response.AppliedIndex = state.Index()
+	for _, t := range response.GetTables() {
 		record := state.CapturedTable(t.GetEnvironment(), t.GetName())
 		t.Reading = record != nil && record.Requested >= result.Value
 	}
-	return answer, nil
+	return response, nil
 }
 
 // searchTables tests a filter on those of the tables that are the subject's own, and sets their Search. The filter is personal
@@ -125,13 +125,13 @@ func (s *erasures) searchTables(
 // erased, it also lists what the erasure leaves alone: other tables of the same database, and other environments that
 // have a layer with the requested id.
 func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, erasure capture.Erasure) *pb.EraseCapturesResponse {
-	answer := &pb.EraseCapturesResponse{AppliedIndex: state.Index()}
+	response := &pb.EraseCapturesResponse{AppliedIndex: state.Index()}
 	covered := []string{r.GetEnvironment()}
 	var last *pb.ErasedTable
 	for _, c := range state.CapturesFrom(erasure.Origins) {
 		if last.GetEnvironment() != c.Environment || last.GetName() != c.Table {
 			last = &pb.ErasedTable{Environment: c.Environment, Name: c.Table}
-			answer.Tables = append(answer.Tables, last)
+			response.Tables = append(response.Tables, last)
 			covered = append(covered, c.Environment)
 		}
 		if c.ID == state.CapturedTable(c.Environment, c.Table).Published() {
@@ -142,7 +142,7 @@ func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, erasure captu
 		}
 	}
 	for _, t := range erasure.NotCovered {
-		answer.NotCovered = append(answer.NotCovered, &pb.ErasedTable{Environment: t.Environment, Name: t.Name})
+		response.NotCovered = append(response.NotCovered, &pb.ErasedTable{Environment: t.Environment, Name: t.Name})
 	}
 	for env := range state.Environments() {
 		if slices.Contains(covered, env.Name) {
@@ -150,11 +150,11 @@ func describeErasure(state *fsm.State, r *pb.EraseCapturesRequest, erasure captu
 		}
 		if model := activeModel(state, env); model != nil {
 			if _, found := model.Layer(r.GetLayer()); found {
-				answer.OtherEnvironments = append(answer.OtherEnvironments, env.Name)
+				response.OtherEnvironments = append(response.OtherEnvironments, env.Name)
 			}
 		}
 	}
-	return answer
+	return response
 }
 
 // erasedCaptures returns the captures from before an erasure that are still served.

@@ -137,10 +137,10 @@ func (a erasureAPI) erase(request *pb.EraseCapturesRequest) (*pb.EraseCapturesRe
 	return pb.NewErasureServiceClient(a.conn).EraseCaptures(a.t.Context(), request)
 }
 
-// erasedTables returns "ENVIRONMENT TABLE" for each table in `answer`, followed by " reading" if the table is being
+// erasedTables returns "ENVIRONMENT TABLE" for each table in `response`, followed by " reading" if the table is being
 // captured again.
-func erasedTables(answer *pb.EraseCapturesResponse) (tables []string) {
-	for _, t := range answer.GetTables() {
+func erasedTables(response *pb.EraseCapturesResponse) (tables []string) {
+	for _, t := range response.GetTables() {
 		text := t.GetEnvironment() + " " + t.GetName()
 		if t.GetReading() {
 			text += " reading"
@@ -159,7 +159,7 @@ func TestErasureCoversItsTableInOtherEnvironments(t *testing.T) {
 	for name, test := range map[string]struct {
 		production  databaseLayer
 		wantCovered string
-		// wantNamed means that the answer lists production in OtherEnvironments, because production has its own layer
+		// wantNamed means that the response lists production in OtherEnvironments, because production has its own layer
 		// "owners" whose captures are not erased.
 		wantNamed bool
 	}{
@@ -181,11 +181,11 @@ func TestErasureCoversItsTableInOtherEnvironments(t *testing.T) {
 			if test.wantCovered != "" {
 				want = append(want, "production "+test.wantCovered+" reading")
 			}
-			answer := must(a.erase(eraseRequest("owners")))(t)
-			if got := erasedTables(answer); !slices.Equal(got, want) {
+			response := must(a.erase(eraseRequest("owners")))(t)
+			if got := erasedTables(response); !slices.Equal(got, want) {
 				t.Errorf("the erasure covers %q, want %q", got, want)
 			}
-			if named := strings.Join(answer.GetOtherEnvironments(), " "); (named == "production") != test.wantNamed {
+			if named := strings.Join(response.GetOtherEnvironments(), " "); (named == "production") != test.wantNamed {
 				t.Errorf("the answer names the environments %q", named)
 			}
 			if served := erasedCaptures(a.state()); len(served) != len(want) {
@@ -236,9 +236,9 @@ func TestDryRunOfAnErasureListsEachFileOnceAndErasesNothing(t *testing.T) {
 	index := a.state().Index()
 	request := eraseRequest("owners")
 	request.DryRun = true
-	answer := must(a.erase(request))(t)
+	response := must(a.erase(request))(t)
 	want := []string{bundle.Digest([]byte("rows")), bundle.Digest([]byte("more rows"))}
-	if tables := answer.GetTables(); len(tables) != 1 || !slices.Equal(tables[0].GetFiles(), want) {
+	if tables := response.GetTables(); len(tables) != 1 || !slices.Equal(tables[0].GetFiles(), want) {
 		t.Errorf("the answer lists %v, want the files %q", tables, want)
 	}
 	if a.state().Index() != index || len(erasedCaptures(a.state())) > 0 {
@@ -246,12 +246,12 @@ func TestDryRunOfAnErasureListsEachFileOnceAndErasesNothing(t *testing.T) {
 	}
 }
 
-func TestErasureAnswersWithTheRequestThatItsReadsAnswer(t *testing.T) {
+func TestErasureReturnsTheNumberOfItsReadRequest(t *testing.T) {
 	a := serveErasures(t)
 	a.deployLayer("development", databaseLayer{}, "rows")
-	answer := must(a.erase(eraseRequest("owners")))(t)
-	if want := a.state().Index(); answer.GetRequest() != want || answer.GetAppliedIndex() != want {
-		t.Errorf("the answer has the request %d at index %d, want %d", answer.GetRequest(), answer.GetAppliedIndex(), want)
+	response := must(a.erase(eraseRequest("owners")))(t)
+	if want := a.state().Index(); response.GetRequest() != want || response.GetAppliedIndex() != want {
+		t.Errorf("the answer has the request %d at index %d, want %d", response.GetRequest(), response.GetAppliedIndex(), want)
 	}
 }
 
@@ -287,7 +287,7 @@ func TestErasureRefusesInvalidRequests(t *testing.T) {
 		request := eraseRequest("owners")
 		spoil(request)
 		_, err := a.erase(request)
-		if got := tell(t, err); got.code != codes.InvalidArgument || !slices.Equal(got.fields, []string{field}) {
+		if got := clientErrorOf(t, err); got.code != codes.InvalidArgument || !slices.Equal(got.fields, []string{field}) {
 			t.Errorf("with a wrong %s: %+v", field, got)
 		}
 	}
@@ -337,9 +337,9 @@ func TestErasureCoversSharedBaseTablesAndNamesTheOthers(t *testing.T) {
 			a.deployLayer("production", databaseLayer{id: "map", table: "people_and_roads", connection: "Host=copy;Database=gis"}, "both")
 			request := eraseRequest("owners")
 			request.AllTables = test.allTables
-			answer := must(a.erase(request))(t)
-			others := erasedTables(&pb.EraseCapturesResponse{Tables: answer.GetNotCovered()})
-			if got := erasedTables(answer); !slices.Equal(got, test.covered) || !slices.Equal(others, test.notCovered) {
+			response := must(a.erase(request))(t)
+			others := erasedTables(&pb.EraseCapturesResponse{Tables: response.GetNotCovered()})
+			if got := erasedTables(response); !slices.Equal(got, test.covered) || !slices.Equal(others, test.notCovered) {
 				t.Errorf("the erasure covers %q, and not %q", got, others)
 			}
 		})

@@ -47,16 +47,16 @@ func (s *captures) ListCapturedTables(ctx context.Context, r *pb.ListCapturedTab
 	if r.GetAfterIndex() > 0 {
 		state = s.awaitChange(ctx, state, func(env *fsm.Environment) bool { return listed(env) && env.Changed > r.GetAfterIndex() })
 	}
-	answer := &pb.ListCapturedTablesResponse{AppliedIndex: state.Index()}
+	response := &pb.ListCapturedTablesResponse{AppliedIndex: state.Index()}
 	for env := range state.Environments() {
 		if listed(env) {
-			answer.Tables = append(answer.Tables, s.tableMessages(state, env)...)
+			response.Tables = append(response.Tables, s.tableMessages(state, env)...)
 		}
 	}
-	if r.GetAskNodes() && s.Nodes != nil && len(answer.GetTables()) > 0 {
-		s.addNodeFacts(ctx, state, answer.GetTables())
+	if r.GetAskNodes() && s.Nodes != nil && len(response.GetTables()) > 0 {
+		s.addNodeFacts(ctx, state, response.GetTables())
 	}
-	return answer, nil
+	return response, nil
 }
 
 // readEnvironment returns a state after it has checked that the caller may read an environment, unless the name is empty.
@@ -98,7 +98,7 @@ func (s *captures) tableMessages(state *fsm.State, env *fsm.Environment) (list [
 	active := s.activeTables(state, env)
 	for t := range state.CapturedTables(env.Name) {
 		unused := t.Use == nil && (t.Previous != nil || t.Dormant) && t.Waiting == "" && t.Requested == t.Answered
-		if unused && !isOfInterest(state, t) {
+		if unused && !listsUnusedTable(state, t) {
 			continue
 		}
 		m := capturedTableMessage(state, t)
@@ -115,11 +115,11 @@ func (s *captures) tableMessages(state *fsm.State, env *fsm.Environment) (list [
 	return list
 }
 
-// isOfInterest reports whether to list a table that no layer reads any more. The table is listed if the cluster still
-// keeps the file of its last capture. It is also listed if a capture was rejected or rolled back, so that the next one
-// needs approval. A table is never listed if its former layers read another captured table, for example because their
-// data source was renamed.
-func isOfInterest(state *fsm.State, t *fsm.CapturedTable) bool {
+// listsUnusedTable reports whether to list a table that no layer reads any more. The table is listed if the cluster
+// still retains the file of its last capture. It is also listed if a capture was rejected or rolled back, so that the
+// next one needs approval. A table is never listed if its former layers read another captured table, for example
+// because their data source was renamed.
+func listsUnusedTable(state *fsm.State, t *fsm.CapturedTable) bool {
 	retained := t.Previous != nil && state.Capture(t.Previous.CaptureID) != nil && state.Capture(t.Previous.CaptureID).Retained
 	return len(t.Layers) > 0 && (retained || t.Rejected != "" || t.AfterRollback)
 }
@@ -129,15 +129,15 @@ func (s *captures) addNodeFacts(ctx context.Context, state *fsm.State, tables []
 	ctx, cancel := context.WithTimeout(ctx, captureNodeTimeout)
 	defer cancel()
 	nodes := slices.DeleteFunc(slices.Collect(state.Nodes()), func(n *fsm.Node) bool { return !n.Available })
-	answers := make([]*pb.GetNodeStatusResponse, len(nodes))
-	var asking sync.WaitGroup
+	responses := make([]*pb.GetNodeStatusResponse, len(nodes))
+	var calls sync.WaitGroup
 	for i, n := range nodes {
-		asking.Go(func() { answers[i], _ = s.Nodes.NodeStatus(ctx, n.ID) }) // status reports a node that does not answer
+		calls.Go(func() { responses[i], _ = s.Nodes.NodeStatus(ctx, n.ID) }) // GetStatus reports a node that does not respond
 	}
-	asking.Wait()
-	for i, answer := range answers {
+	calls.Wait()
+	for i, response := range responses {
 		served := map[[2]string]*pb.ServedCapture{}
-		for _, c := range answer.GetCaptures() {
+		for _, c := range response.GetCaptures() {
 			served[[2]string{c.GetEnvironment(), c.GetTable()}] = c
 		}
 		for _, t := range tables {
@@ -145,7 +145,7 @@ func (s *captures) addNodeFacts(ctx context.Context, state *fsm.State, tables []
 			if own.GetLastReadMs() > milliseconds(t.GetLastReadAt()) {
 				t.LastReadAt = timestamp(own.GetLastReadMs())
 			}
-			if answer != nil && own.GetCaptureId() != t.GetPublished().GetId() {
+			if response != nil && own.GetCaptureId() != t.GetPublished().GetId() {
 				t.LaggingNodes = append(t.LaggingNodes, nodes[i].ID)
 			}
 		}
@@ -204,19 +204,19 @@ func (s *captures) ListCaptures(ctx context.Context, r *pb.ListCapturesRequest) 
 	if err != nil {
 		return nil, err
 	}
-	answer := &pb.ListCapturesResponse{AppliedIndex: state.Index()}
+	response := &pb.ListCapturesResponse{AppliedIndex: state.Index()}
 	layers := limitedLayers(subject.Active, r.GetLayer())
 	for _, layer := range layers {
-		answer.Limits = append(answer.Limits, layer.messages()...)
+		response.Limits = append(response.Limits, layer.messages()...)
 	}
 	history := subject.Captures(state)
-	answer.Suggestions = suggestionMessages(state, r.GetEnvironment(), layers, history)
+	response.Suggestions = suggestionMessages(state, r.GetEnvironment(), layers, history)
 	for _, one := range history {
 		m := captureMessage(state, one)
 		m.Changes = changeMessages(one, layers)
-		answer.Captures = append(answer.Captures, m)
+		response.Captures = append(response.Captures, m)
 	}
-	return answer, nil
+	return response, nil
 }
 
 // GetCapture returns a capture with its plan.
@@ -237,16 +237,16 @@ func (s *captures) GetCapture(ctx context.Context, r *pb.GetCaptureRequest) (*pb
 	if _, err := s.mayRead(ctx, found.Environment); err != nil {
 		return nil, err
 	}
-	answer := &pb.GetCaptureResponse{Capture: captureMessage(state, found), AppliedIndex: state.Index()}
+	response := &pb.GetCaptureResponse{Capture: captureMessage(state, found), AppliedIndex: state.Index()}
 	if len(found.Comparison.Plan) > 0 {
 		plan, err := content.DecodePlan(found.Comparison.Plan)
 		if err != nil {
 			return nil, s.readFailed(err)
 		}
-		answer.Plan = planning.Message(plan)
-		s.renewAdvice(state, found, answer.GetPlan())
+		response.Plan = planning.Message(plan)
+		s.renewAdvice(state, found, response.GetPlan())
 	}
-	return answer, nil
+	return response, nil
 }
 
 // renewAdvice recomputes the configuration suggestions in c's plan, such as a new minimum for a layer's feature count, if

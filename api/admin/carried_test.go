@@ -16,7 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/filled"
 )
 
-// noted is a Proposer that keeps the proposal and executes nothing.
+// noted is a Proposer that records the proposal and executes nothing.
 type noted struct {
 	requestID string
 	caller    *pb.Caller

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 )
 
-// How long texts of a request may be, in bytes.
+// The limits of a request's strings, in bytes.
 const (
 	maxName      = 256
 	maxText      = 4096
@@ -29,7 +29,7 @@ func (c *check) add(field, format string, args ...any) {
 	})
 }
 
-// err returns what was found as one error, or nil.
+// err returns all violations as one error, or nil.
 func (c *check) err() error {
 	if len(c.violations) == 0 {
 		return nil
@@ -60,14 +60,14 @@ func (c *check) optionalName(field, value string) {
 	}
 }
 
-// text checks a text that may be empty.
+// text checks a string that may be empty.
 func (c *check) text(field, value string) {
 	if len(value) > maxText {
 		c.add(field, "has %d bytes, at most %d are allowed", len(value), maxText)
 	}
 }
 
-// reason checks a text that must not be empty.
+// reason checks a string that must not be empty.
 func (c *check) reason(value string) {
 	if strings.TrimSpace(value) == "" {
 		c.add("reason", "is required: say why, it goes on record")
@@ -76,7 +76,7 @@ func (c *check) reason(value string) {
 	c.text("reason", value)
 }
 
-// requestID checks the id that makes a change repeatable.
+// requestID checks the id that makes a change idempotent.
 func (c *check) requestID(id string) {
 	unprintable := func(r rune) bool { return r <= ' ' || r > '~' }
 	switch {

@@ -35,8 +35,8 @@ func (c *check) settings(m *pb.Settings) *pb.SettingsValue {
 	c.repository(m.GetRepositoryUrl())
 	v := &pb.SettingsValue{
 		RepositoryUrl: m.GetRepositoryUrl(), DryRun: m.GetDryRun(), Identities: m.GetIdentities(),
-		PollIntervalMs: c.span("settings.poll_interval", m.GetPollInterval(), maxPollInterval),
-		FetchTimeoutMs: c.span("settings.fetch_timeout", m.GetFetchTimeout(), maxFetchTimeout),
+		PollIntervalMs: c.duration("settings.poll_interval", m.GetPollInterval(), maxPollInterval),
+		FetchTimeoutMs: c.duration("settings.fetch_timeout", m.GetFetchTimeout(), maxFetchTimeout),
 		HistoryLimit:   uint32(c.number("settings.history_limit", int64(m.GetHistoryLimit()), 1, maxHistoryLimit)),
 		MaxFiles:       uint32(c.number("settings.max_files", int64(m.GetMaxFiles()), 1, maxSettingsFiles)),
 		MaxFileBytes:   c.number("settings.max_file_bytes", m.GetMaxFileBytes(), 1, maxSettingsBytes),
@@ -94,7 +94,7 @@ func (c *check) repository(address string) {
 	if err != nil || u.User == nil {
 		return
 	}
-	// The user of an SSH address belongs to the address. In other addresses it may be a token.
+	// The user name is a normal part of an SSH URL. In other URLs it may be a token.
 	if _, set := u.User.Password(); set || !strings.Contains(u.Scheme, "ssh") {
 		c.add("settings.repository_url", "holds a login: credentials are each node's own, in GitOps.Credentials")
 	}
@@ -103,7 +103,7 @@ func (c *check) repository(address string) {
 func (c *check) environmentSettings(field string, e *pb.EnvironmentSettings) *pb.EnvironmentValue {
 	c.name(field+".name", e.GetName())
 	return &pb.EnvironmentValue{
-		Name: e.GetName(), Branch: c.followed(field, e), Policy: c.policy(field+".policy_json", e),
+		Name: e.GetName(), Branch: c.branchOrTag(field, e), Policy: c.policy(field+".policy_json", e),
 		Verification: &pb.VerificationValue{Mode: e.GetVerificationMode(), EveryCommit: e.GetVerifyEveryCommit()},
 	}
 }
@@ -138,7 +138,7 @@ func (c *check) policy(field string, e *pb.EnvironmentSettings) *pb.PolicyValue 
 	return value
 }
 
-// number checks a whole number.
+// number checks an integer.
 func (c *check) number(field string, value, least, limit int64) int64 {
 	if value < least || value > limit {
 		c.add(field, "is %d: from %d to %d", value, least, limit)
@@ -146,8 +146,8 @@ func (c *check) number(field string, value, least, limit int64) int64 {
 	return value
 }
 
-// span checks a duration of at least a second, and returns it in milliseconds.
-func (c *check) span(field string, d *durationpb.Duration, limit time.Duration) int64 {
+// duration checks a duration of at least a second, and returns it in milliseconds.
+func (c *check) duration(field string, d *durationpb.Duration, limit time.Duration) int64 {
 	value := d.AsDuration()
 	if d.CheckValid() != nil || value < time.Second || value > limit {
 		c.add(field, "is %s: from %s to %s", value, time.Second, limit)
@@ -155,13 +155,13 @@ func (c *check) span(field string, d *durationpb.Duration, limit time.Duration) 
 	return value.Milliseconds()
 }
 
-// spanMessage returns a number of milliseconds as a duration.
-func spanMessage(ms int64) *durationpb.Duration {
+// durationMessage returns a number of milliseconds as a duration.
+func durationMessage(ms int64) *durationpb.Duration {
 	return durationpb.New(time.Duration(ms) * time.Millisecond)
 }
 
-// followed checks the branch or the tag of an environment, and returns it in its replicated form.
-func (c *check) followed(field string, e *pb.EnvironmentSettings) string {
+// branchOrTag checks the branch or the tag of an environment, and returns it in its replicated form.
+func (c *check) branchOrTag(field string, e *pb.EnvironmentSettings) string {
 	if e.GetTag() == "" {
 		c.name(field+".branch", e.GetBranch())
 		return e.GetBranch()

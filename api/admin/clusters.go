@@ -17,9 +17,8 @@ type clusters struct {
 	*core
 }
 
-// GetStatus returns what this node knows. It needs a quorum only if the request
-// explicitly asks for LINEARIZABLE, because people use it when there is no
-// quorum.
+// GetStatus returns what this node knows. It needs a quorum only if the request explicitly specifies LINEARIZABLE,
+// because people use it when there is no quorum.
 func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.GetStatusResponse, error) {
 	state := s.Store.State()
 	if r.GetConsistency() == pb.Consistency_CONSISTENCY_LINEARIZABLE {
@@ -34,24 +33,24 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 	status := s.Membership.Status()
 	meta := state.Meta()
 	servers, members := s.servers(ctx, state, status)
-	answer := &pb.GetStatusResponse{
+	response := &pb.GetStatusResponse{
 		LeaderId: status.LeaderID, Term: status.Term, Quorum: quorum(status.Servers),
 		ClusterId: cmp.Or(meta.ClusterID, status.ClusterID), Epoch: meta.Epoch, AppliedIndex: state.Index(),
 		NodeId: status.NodeID, HasQuorum: status.HasQuorum, Format: meta.Format, WaitsFor: status.WaitsFor,
 		Servers: servers, ConsoleUrl: s.ConsoleURL,
 	}
-	addReplication(answer, <-replication)
+	addReplication(response, <-replication)
 	if meta.Settings != nil {
-		answer.SettingsDigest = meta.Settings.FileDigest
+		response.SettingsDigest = meta.Settings.FileDigest
 	}
 	histories := [][]*pb.LeaderChange{leaderchange.Messages(status.LeaderChanges)}
 	for _, member := range members {
-		histories = append(histories, member.answer.GetLeaderChanges())
+		histories = append(histories, member.response.GetLeaderChanges())
 	}
-	answer.LeaderChanges = leaderchange.Merge(histories...)
-	answer.FailingLinks = failingLinks(s.PeerReports.Fresh(), members)
-	answer.Attention = s.attention(ctx, state, answer, members)
-	return answer, nil
+	response.LeaderChanges = leaderchange.Merge(histories...)
+	response.FailingLinks = failingLinks(s.PeerReports.Fresh(), members)
+	response.Attention = s.attention(ctx, state, response, members)
+	return response, nil
 }
 
 // callerOf returns the caller, for the node to which the change is forwarded.
@@ -72,18 +71,18 @@ func quorum(servers []RaftServer) uint32 {
 
 // ListMembers returns what gossip sees.
 func (s *clusters) ListMembers(context.Context, *pb.ListMembersRequest) (*pb.ListMembersResponse, error) {
-	answer := &pb.ListMembersResponse{}
+	response := &pb.ListMembersResponse{}
 	for _, m := range s.Membership.Members() {
-		answer.Members = append(answer.Members, &pb.Member{
+		response.Members = append(response.Members, &pb.Member{
 			Id: m.ID, Address: m.Address, Status: m.Status, RaftAddress: m.RaftAddress,
 			GrpcAddress: m.GRPCAddress, HttpAddress: m.HTTPAddress, Voter: m.Voter, Version: m.Version,
 		})
 	}
-	return answer, nil
+	return response, nil
 }
 
-// AddServer admits a node that is running and asks to join. Adding one that is
-// in the configuration already changes nothing.
+// AddServer admits a running node that is trying to join. Adding one that is in the configuration already changes
+// nothing.
 func (s *clusters) AddServer(ctx context.Context, r *pb.AddServerRequest) (*pb.AddServerResponse, error) {
 	var c check
 	c.requestID(r.GetRequestId())
@@ -133,7 +132,7 @@ func (s *clusters) RemoveServer(ctx context.Context, r *pb.RemoveServerRequest) 
 	return &pb.RemoveServerResponse{AppliedIndex: index}, nil
 }
 
-// TransferLeadership hands leadership on and returns once this node sees the new leader.
+// TransferLeadership transfers leadership, and returns once this node sees the new leader.
 func (s *clusters) TransferLeadership(ctx context.Context, r *pb.TransferLeadershipRequest) (*pb.TransferLeadershipResponse, error) {
 	var c check
 	c.optionalName("id", r.GetId())

@@ -17,12 +17,12 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
-// inspected has the answers of other nodes.
+// inspected has the responses of other nodes.
 type inspected map[string]*pb.GetNodeStatusResponse
 
 func (i inspected) NodeStatus(_ context.Context, id string) (*pb.GetNodeStatusResponse, error) {
-	if answer := i[id]; answer != nil {
-		return answer, nil
+	if response := i[id]; response != nil {
+		return response, nil
 	}
 	return nil, errors.New("connection refused")
 }
@@ -46,16 +46,16 @@ func TestStatusOfTheCluster(t *testing.T) {
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n3", Incarnation: "i2"}}})
 	a.node.status.Servers = []RaftServer{{ID: "n1", Voter: true}, {ID: "n2", Voter: true}, {ID: "n3", Voter: true}, {ID: "n4"}}
 	a.node.failWith(errNoLeader) // the call needs no quorum
-	answer, err := a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{})
+	response, err := a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if answer.GetLeaderId() != "n1" || answer.GetNodeId() != "n1" || answer.GetQuorum() != 2 || answer.GetClusterId() != "c1" || answer.GetEpoch() != 1 || answer.GetSettingsDigest() != "d1" {
-		t.Errorf("%v", answer)
+	if response.GetLeaderId() != "n1" || response.GetNodeId() != "n1" || response.GetQuorum() != 2 || response.GetClusterId() != "c1" || response.GetEpoch() != 1 || response.GetSettingsDigest() != "d1" {
+		t.Errorf("%v", response)
 	}
-	servers := answer.GetServers()
+	servers := response.GetServers()
 	one, two, three, four := servers[0], servers[1], servers[2], servers[3]
-	if !one.GetHealthy() || !one.GetLeader() || one.GetAppliedIndex() != answer.GetAppliedIndex() || len(one.GetStateHash()) != 64 || one.GetGrpcAddress() != "127.0.0.1:7700" {
+	if !one.GetHealthy() || !one.GetLeader() || one.GetAppliedIndex() != response.GetAppliedIndex() || len(one.GetStateHash()) != 64 || one.GetGrpcAddress() != "127.0.0.1:7700" {
 		t.Errorf("n1: %v", one)
 	}
 	if len(one.GetServes()) != 1 || one.GetServes()[0].GetActivationIndex() != 1 {
@@ -64,11 +64,11 @@ func TestStatusOfTheCluster(t *testing.T) {
 	if two.GetVersion() != "v2" || two.GetAppliedIndex() != 7 || two.GetStateHash() != "ab" || two.GetHealthy() {
 		t.Errorf("n2: %v", two)
 	}
-	for server, words := range map[*pb.Server]string{
+	for server, message := range map[*pb.Server]string{
 		two: "serves nothing of development", three: "unavailable since", four: "never seen",
 	} {
-		if !strings.Contains(strings.Join(server.GetNotices(), "; "), words) {
-			t.Errorf("%s: notices %v do not say %q", server.GetId(), server.GetNotices(), words)
+		if !strings.Contains(strings.Join(server.GetNotices(), "; "), message) {
+			t.Errorf("%s: notices %v do not say %q", server.GetId(), server.GetNotices(), message)
 		}
 	}
 	if !strings.Contains(three.GetNotices()[0], "did not answer n1") {
@@ -79,15 +79,15 @@ func TestStatusOfTheCluster(t *testing.T) {
 }
 
 // A node that only serves what it has is not reported as gone, and nobody is told to remove it.
-func TestStatusOfANodeThatStandsAside(t *testing.T) {
+func TestStatusOfADegradedNode(t *testing.T) {
 	a := serve(t, func(c *Config) { c.Nodes = full{} })
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n2", Incarnation: "i2", Voter: true}}})
 	a.node.status.Servers = []RaftServer{{ID: "n1", Voter: true}, {ID: "n2", Voter: true}}
-	answer, err := a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{})
+	response, err := a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	two := answer.GetServers()[1]
+	two := response.GetServers()[1]
 	if said := strings.Join(two.GetNotices(), "; "); two.GetHealthy() || !strings.Contains(said, "no space left on device; make room") || strings.Contains(said, "remove") {
 		t.Errorf("n2: %q", said)
 	}
@@ -105,9 +105,9 @@ func TestNoticesOfAMember(t *testing.T) {
 	n.Deploy("roads")
 	state := n.Store().State()
 	tests := []struct {
-		name  string
-		view  serverView
-		words string
+		name    string
+		view    serverView
+		message string
 	}{
 		{"halted", serverView{status: Status{NodeID: "n1", Halted: errors.New("entry 7")}, node: state.Node("n1")}, "entry 7"},
 		{"other settings", serverView{node: &fsm.Node{ID: "n1", Available: true, SettingsDigest: "other"}}, "settings file differs"},
@@ -116,11 +116,11 @@ func TestNoticesOfAMember(t *testing.T) {
 		{"never seen", serverView{status: Status{NodeID: "n2", HasQuorum: true}}, "honua cluster remove n1"},
 		{"this node, its log not read", serverView{status: Status{NodeID: "n1"}}, "runs, and reads its Raft log when there is a leader"},
 		{"another node, the log not read", serverView{status: Status{NodeID: "n2"}}, "is not known to n2, which reads its Raft log"},
-		{"another state", serverView{node: state.Node("n1"), asked: true, answer: &pb.GetNodeStatusResponse{StateHashIndex: state.Index(), StateHash: []byte{1}}}, "its state differs"},
+		{"another state", serverView{node: state.Node("n1"), queried: true, response: &pb.GetNodeStatusResponse{StateHashIndex: state.Index(), StateHash: []byte{1}}}, "its state differs"},
 	}
 	for _, tt := range tests {
 		tt.view.member, tt.view.state = RaftServer{ID: "n1"}, state
-		if got := strings.Join(tt.view.notices(), "; "); !strings.Contains(got, tt.words) {
+		if got := strings.Join(tt.view.notices(), "; "); !strings.Contains(got, tt.message) {
 			t.Errorf("%s: %q", tt.name, got)
 		}
 	}
@@ -153,9 +153,9 @@ func TestTransferLeadership(t *testing.T) {
 	if err != nil || same.GetTerm() != 1 {
 		t.Errorf("it leads already: %v, %v", same, err)
 	}
-	answer, err := a.clusters.TransferLeadership(t.Context(), &pb.TransferLeadershipRequest{Id: "n2"})
-	if err != nil || answer.GetLeaderId() != "n2" || answer.GetTerm() != 2 {
-		t.Errorf("%v, %v", answer, err)
+	response, err := a.clusters.TransferLeadership(t.Context(), &pb.TransferLeadershipRequest{Id: "n2"})
+	if err != nil || response.GetLeaderId() != "n2" || response.GetTerm() != 2 {
+		t.Errorf("%v, %v", response, err)
 	}
 }
 
@@ -166,7 +166,7 @@ func TestDifferencesBetweenNodes(t *testing.T) {
 	own := func(identities string) map[string]string {
 		return map[string]string{"Auth.Identities": identities, "Auth.Oidc": "same", "Auth.Enabled": "yes"}
 	}
-	answers := map[string]*pb.GetNodeStatusResponse{
+	responses := map[string]*pb.GetNodeStatusResponse{
 		"n1": {OwnSettings: own("a"), NowMs: epoch.UnixMilli()},
 		"n2": {OwnSettings: own("a"), NowMs: epoch.Add(time.Hour).UnixMilli()}, // the clocks of the others are compared with this one
 		"n3": {OwnSettings: own("b"), NowMs: epoch.Add(-3 * time.Second).UnixMilli()},
@@ -180,12 +180,12 @@ func TestDifferencesBetweenNodes(t *testing.T) {
 		"n4": "its Auth.Identities and Auth.Oidc is not that of n1, so that they let in different people: make the settings files equal and restart it",
 		"n5": "", "n6": "",
 	} {
-		if got := strings.Join(core.comparison(answers, status).of(id), "; "); got != want {
+		if got := strings.Join(core.comparison(responses, status).differences(id), "; "); got != want {
 			t.Errorf("%s: %q, want %q", id, got, want)
 		}
 	}
-	delete(answers, "n1") // without the leader's answer, nodes are compared with the one that answers
-	if got := core.comparison(answers, status).of("n3"); len(got) != 2 || !strings.Contains(got[0], "not that of n2") {
+	delete(responses, "n1") // without the leader's response, nodes are compared with the one that handles the call
+	if got := core.comparison(responses, status).differences("n3"); len(got) != 2 || !strings.Contains(got[0], "not that of n2") {
 		t.Errorf("without the leader: %q", got)
 	}
 	v := serverView{member: RaftServer{ID: "n3"}, node: &fsm.Node{Available: true}, state: newOneNode(t).Store().State(), differs: []string{"its Auth.Oidc is another"}}
@@ -198,9 +198,9 @@ func TestDifferencesBetweenNodes(t *testing.T) {
 func TestStatusOfAClusterWhoseTimeIsAhead(t *testing.T) {
 	n := newOneNode(t)
 	clocks := func(offsets ...time.Duration) comparison {
-		c := comparison{answers: map[string]*pb.GetNodeStatusResponse{}, now: epoch}
+		c := comparison{responses: map[string]*pb.GetNodeStatusResponse{}, now: epoch}
 		for i, offset := range offsets {
-			c.answers[fmt.Sprint("n", i+1)] = &pb.GetNodeStatusResponse{NowMs: epoch.Add(offset).UnixMilli()}
+			c.responses[fmt.Sprint("n", i+1)] = &pb.GetNodeStatusResponse{NowMs: epoch.Add(offset).UnixMilli()}
 		}
 		return c
 	}
@@ -224,11 +224,11 @@ func TestStatusOfAClusterWhoseTimeIsAhead(t *testing.T) {
 	a.node.Advance(30 * 24 * time.Hour)
 	a.node.Deploy("roads")
 	a.node.status.Servers = []RaftServer{{ID: "n1", Voter: true}, {ID: "n2", Voter: true}}
-	answer, err := a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{})
+	response, err := a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if one, two := answer.GetServers()[0].GetWarnings(), answer.GetServers()[1].GetWarnings(); len(one) != 1 || !strings.Contains(one[0], "the time of the cluster") || len(two) != 0 {
+	if one, two := response.GetServers()[0].GetWarnings(), response.GetServers()[1].GetWarnings(); len(one) != 1 || !strings.Contains(one[0], "the time of the cluster") || len(two) != 0 {
 		t.Errorf("n1, which leads: %q, n2: %q", one, two)
 	}
 }
@@ -250,7 +250,7 @@ func TestMembersThatWillVote(t *testing.T) {
 	}
 }
 
-// keyring has one node, which answers with an error.
+// keyring has one node, which responds with an error.
 type keyring struct{ err error }
 
 func (k keyring) List(context.Context) []NodeKeys { return nil }
@@ -259,7 +259,7 @@ func (k keyring) Change(context.Context, string, []byte, string) ([]NodeKeys, er
 	return []NodeKeys{{NodeID: "n1"}}, k.err
 }
 
-// A step that some nodes made is on record. If it cannot be, the step is not reported as done.
+// A step that some nodes performed is on record. If it cannot be, the step is not reported as done.
 func TestStepsOfGossipKeysAreOnRecord(t *testing.T) {
 	step := &pb.ChangeGossipKeyRequest{Operation: pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE, Fingerprint: "f"}
 	for name, test := range map[string]struct {
@@ -278,7 +278,7 @@ func TestStepsOfGossipKeysAreOnRecord(t *testing.T) {
 		if test.code == codes.OK && err == nil {
 			continue
 		}
-		if got := tell(t, err); got.code != test.code || got.reason != test.reason {
+		if got := clientErrorOf(t, err); got.code != test.code || got.reason != test.reason {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
@@ -289,16 +289,16 @@ func TestUnknownNodesAreExplained(t *testing.T) {
 	a := serve(t)
 	a.node.failWith(errUnheardOf)
 	_, err := a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "n11"})
-	if got := tell(t, err); got.code == codes.NotFound {
+	if got := clientErrorOf(t, err); got.code == codes.NotFound {
 		t.Errorf("another error: %+v", got)
 	}
 	a.node.failWith(errUnknownNode)
 	_, err = a.clusters.TransferLeadership(t.Context(), &pb.TransferLeadershipRequest{})
-	if got := tell(t, err); strings.Contains(got.message, `""`) {
+	if got := clientErrorOf(t, err); strings.Contains(got.message, `""`) {
 		t.Errorf("no node was named: %+v", got)
 	}
 	_, err = a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "something-else"})
-	if got := tell(t, err); got.code != codes.NotFound || strings.Contains(got.message, "nearest") {
+	if got := clientErrorOf(t, err); got.code != codes.NotFound || strings.Contains(got.message, "nearest") {
 		t.Errorf("no name is near: %+v", got)
 	}
 }
@@ -315,7 +315,7 @@ func TestMembersAreListedWhole(t *testing.T) {
 		members { id: "n2" address: "g:2" status: "failed" raft_address: "r:2" grpc_address: "a:2" http_address: "h:2" voter: true version: "v2" }`)
 }
 
-func TestStatusHasWhatTheNodeAndTheStateKnow(t *testing.T) {
+func TestStatusCombinesTheNodeAndTheState(t *testing.T) {
 	a := serve(t, func(c *Config) { c.ConsoleURL = "https://gis.example.org/ui" })
 	a.node.Raise(fsm.ThirdFormat)
 	a.node.status.Term, a.node.status.WaitsFor = 7, "a leader"

@@ -25,8 +25,8 @@ func everyPayload() map[protoreflect.Name]*pb.Payload {
 	return all
 }
 
-// nodesAlone reports whether only nodes may give a command: decisions of the leader half, and what nodes count. Every other
-// command must be in demandOf.
+// nodesAlone reports whether only nodes may submit a command: decisions of the leader's control loop, and what nodes
+// count. Every other command must be in requirementOf.
 func nodesAlone(name protoreflect.Name, payload *pb.Payload) bool {
 	reports := []protoreflect.Name{"record_denials", "record_data", "record_progress", "record_capture_imports"}
 	return fsm.Decision(payload) || slices.Contains(reports, name)
@@ -37,8 +37,8 @@ func TestEveryCommandHasARole(t *testing.T) {
 	admin := Identity{Name: "root", Authentication: "token", Roles: map[string]Role{AllEnvironments: Admin}}
 	viewer := Identity{Name: "val", Authentication: "token", Roles: map[string]Role{AllEnvironments: Viewer}}
 	for name, payload := range everyPayload() {
-		if _, known := demandOf(payload); known == nodesAlone(name, payload) {
-			t.Errorf("%s: say who may give it, in demandOf, or by its entry in fsm/apply_commands.go", name)
+		if _, known := requirementOf(payload); known == nodesAlone(name, payload) {
+			t.Errorf("%s: say who may submit it, in requirementOf, or by its entry in fsm/apply_commands.go", name)
 		}
 		if err := CheckCommand(state, admin, payload); (err == nil) == nodesAlone(name, payload) {
 			t.Errorf("%s by an admin: %v", name, err)

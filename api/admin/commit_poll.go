@@ -18,21 +18,21 @@ const waitPollInterval = 2 * time.Second
 
 // restsOnLastPoll reports whether a result would be wrong if the branch had been reset to the commit since the last poll.
 // That is so if only a later commit vouches for it, or if it is said to have left the branch.
-func restsOnLastPoll(state *fsm.State, env *fsm.Environment, answer *pb.WaitForCommitResponse) bool {
-	id := answer.GetCommit()
+func restsOnLastPoll(state *fsm.State, env *fsm.Environment, response *pb.WaitForCommitResponse) bool {
+	id := response.GetCommit()
 	switch {
 	case env.Retired, id == env.KnownHead():
 		return false
-	case answer.GetState() == pb.CommitState_COMMIT_STATE_SERVED:
+	case response.GetState() == pb.CommitState_COMMIT_STATE_SERVED:
 		return id != env.SyncedCommit && state.DeploymentByContent(env.Name, id, env.Active.Digest) == nil
 	default:
-		return answer.GetState() == pb.CommitState_COMMIT_STATE_FAILED
+		return response.GetState() == pb.CommitState_COMMIT_STATE_FAILED
 	}
 }
 
-// confirmHead changes a result to WAITING until a poll has ended that began after the client's wait. generation is 0
+// confirmHead changes a result to WAITING until a poll has finished that began after the client's wait. generation is 0
 // unless that poll has been requested.
-func (s *commits) confirmHead(ctx context.Context, env *fsm.Environment, generation uint64, answer *pb.WaitForCommitResponse) (_ uint64, err error) {
+func (s *commits) confirmHead(ctx context.Context, env *fsm.Environment, generation uint64, response *pb.WaitForCommitResponse) (_ uint64, err error) {
 	if generation == 0 {
 		generation, err = s.polls.request(ctx, env.Name, s.Proposer)
 		if err != nil {
@@ -40,8 +40,8 @@ func (s *commits) confirmHead(ctx context.Context, env *fsm.Environment, generat
 		}
 	}
 	if env.PollDone < generation {
-		answer.State = pb.CommitState_COMMIT_STATE_WAITING
-		answer.Reasons = commitReason("polling", "", "the leader is checking whether %s has moved", env.Branch)
+		response.State = pb.CommitState_COMMIT_STATE_WAITING
+		response.Reasons = commitReason("polling", "", "the leader is checking whether %s has moved", env.Branch)
 	}
 	return generation, nil
 }

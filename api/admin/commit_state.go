@@ -269,8 +269,8 @@ func (c commitCase) operationWaits() []*pb.CommitReason {
 	if d == nil {
 		return nil
 	}
-	if w := waitOfOperation(c.state, c.env, d); w.words != "" {
-		return commitReason("capture", d.ID, "%s: %s", d.ID, w.words)
+	if w := waitOfOperation(c.state, c.env, d); w.message != "" {
+		return commitReason("capture", d.ID, "%s: %s", d.ID, w.message)
 	}
 	return nil
 }

@@ -16,10 +16,10 @@ const (
 	// of common proxies.
 	defaultCommitWait = 20 * time.Second
 	maxCommitWait     = 30 * time.Second
-	// commitAnswerTime is the time reserved for reading the state and responding. WaitForCommit stops waiting this long
+	// commitResponseTime is the time reserved for reading the state and responding. WaitForCommit stops waiting this long
 	// before the caller's deadline.
-	commitAnswerTime = time.Second
-	// laggingPoll is how often to ask the nodes that do not serve the commit yet for their status. Waiting for their
+	commitResponseTime = time.Second
+	// laggingPoll is how often to query the status of the nodes that do not serve the commit yet. Waiting for their
 	// regular status reports would be slower, because those reach the leader only once a second.
 	laggingPoll = 100 * time.Millisecond
 
@@ -45,7 +45,8 @@ func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest)
 	until := time.Now().Add(commitWait(ctx, r))
 	generation := r.GetPollGeneration()
 	for {
-		// Read the state again for every answer, so that a node that lost its leader while waiting returns an error, not stale state.
+		// Read the state again for every response, so that a node that lost its leader while waiting returns an error, not
+		// stale state.
 		state, err := s.read(ctx, r.GetConsistency())
 		if err != nil {
 			return nil, err
@@ -54,24 +55,24 @@ func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest)
 		if err != nil {
 			return nil, err
 		}
-		answer, err := s.commitAnswer(ctx, state, env, strings.ToLower(r.GetCommit()))
+		response, err := s.commitResponse(ctx, state, env, strings.ToLower(r.GetCommit()))
 		if err != nil {
 			return nil, err
 		}
-		if r.GetConfirmHead() && state.FormatEnabled(format.AutomaticPolls) && restsOnLastPoll(state, env, answer) {
-			generation, err = s.confirmHead(ctx, env, generation, answer)
+		if r.GetConfirmHead() && state.FormatEnabled(format.AutomaticPolls) && restsOnLastPoll(state, env, response) {
+			generation, err = s.confirmHead(ctx, env, generation, response)
 			if err != nil {
 				return nil, err
 			}
 		}
-		answer.PollGeneration = generation
-		settled := answer.GetState() == pb.CommitState_COMMIT_STATE_SERVED || answer.GetState() == pb.CommitState_COMMIT_STATE_FAILED
+		response.PollGeneration = generation
+		settled := response.GetState() == pb.CommitState_COMMIT_STATE_SERVED || response.GetState() == pb.CommitState_COMMIT_STATE_FAILED
 		progressed := r.GetAfterIndex() != 0 && env.Changed > r.GetAfterIndex()
 		wait := time.Until(until)
 		if settled || progressed || wait <= 0 {
-			return answer, nil
+			return response, nil
 		}
-		if len(answer.GetVotersBehind())+len(answer.GetReplicasBehind()) > 0 {
+		if len(response.GetVotersBehind())+len(response.GetReplicasBehind()) > 0 {
 			wait = min(wait, laggingPoll)
 		}
 		if err := s.awaitEnvironment(ctx, env, wait); err != nil {
@@ -101,7 +102,7 @@ func commitWait(ctx context.Context, r *pb.WaitForCommitRequest) time.Duration {
 	}
 	if deadline, ok := ctx.Deadline(); ok {
 		left := time.Until(deadline)
-		wait = min(wait, left-min(left/4, commitAnswerTime))
+		wait = min(wait, left-min(left/4, commitResponseTime))
 	}
 	return wait
 }
@@ -121,17 +122,18 @@ func (s *commits) awaitEnvironment(ctx context.Context, known *fsm.Environment, 
 		case <-timer.C:
 			return nil
 		case <-s.draining:
-			return s.hint(&problem{failure: Draining, message: "this node is stopping: ask another one"})
+			return s.withLeader(&problem{failure: Draining, message: "this node is stopping: ask another one"})
 		case <-ctx.Done():
 			return s.readFailed(ctx.Err())
 		}
 	}
 }
 
-func (s *commits) commitAnswer(ctx context.Context, state *fsm.State, env *fsm.Environment, prefix string) (*pb.WaitForCommitResponse, error) {
-	// The reasons in the answer quote the environment's status, so first remove from it everything that the caller may not see.
+func (s *commits) commitResponse(ctx context.Context, state *fsm.State, env *fsm.Environment, prefix string) (*pb.WaitForCommitResponse, error) {
+	// The reasons in the response quote the environment's status, so first remove from it everything that the caller may
+	// not see.
 	visible := s.withoutOtherEnvironments(identityOf(ctx), environmentStatus(state, env)).(*pb.Environment)
-	answer := &pb.WaitForCommitResponse{Environment: visible, AppliedIndex: state.Index()}
+	response := &pb.WaitForCommitResponse{Environment: visible, AppliedIndex: state.Index()}
 	matches := knownCommits(state, env, prefix)
 	if len(matches) > 1 {
 		var c check
@@ -139,18 +141,18 @@ func (s *commits) commitAnswer(ctx context.Context, state *fsm.State, env *fsm.E
 		return nil, c.err()
 	}
 	if len(matches) == 1 {
-		answer.Commit = matches[0]
+		response.Commit = matches[0]
 	}
-	answer.State, answer.Reasons = judgeCommit(state, env, visible, answer.GetCommit())
-	if answer.GetState() != pb.CommitState_COMMIT_STATE_SERVED {
-		return answer, nil
+	response.State, response.Reasons = judgeCommit(state, env, visible, response.GetCommit())
+	if response.GetState() != pb.CommitState_COMMIT_STATE_SERVED {
+		return response, nil
 	}
 	lagging := s.nodesBehind(ctx, state, env, env.Active.Index)
-	answer.VotersBehind = lagging.voters
-	answer.ReplicasBehind = lagging.replicas
-	if behind := slices.Concat(answer.GetVotersBehind(), answer.GetReplicasBehind()); len(behind) > 0 {
-		answer.State = pb.CommitState_COMMIT_STATE_WAITING
-		answer.Reasons = commitReason("nodes_behind", "", "these nodes do not serve it yet: %s", strings.Join(behind, ", "))
+	response.VotersBehind = lagging.voters
+	response.ReplicasBehind = lagging.replicas
+	if behind := slices.Concat(response.GetVotersBehind(), response.GetReplicasBehind()); len(behind) > 0 {
+		response.State = pb.CommitState_COMMIT_STATE_WAITING
+		response.Reasons = commitReason("nodes_behind", "", "these nodes do not serve it yet: %s", strings.Join(behind, ", "))
 	}
-	return answer, nil
+	return response, nil
 }

@@ -16,10 +16,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// commitSummary formats an answer as its state, followed by the codes of its reasons.
-func commitSummary(answer *pb.WaitForCommitResponse) string {
-	summary := strings.TrimPrefix(answer.GetState().String(), "COMMIT_STATE_")
-	for _, reason := range answer.GetReasons() {
+// commitSummary formats a response as its state, followed by the codes of its reasons.
+func commitSummary(response *pb.WaitForCommitResponse) string {
+	summary := strings.TrimPrefix(response.GetState().String(), "COMMIT_STATE_")
+	for _, reason := range response.GetReasons() {
 		summary += " " + reason.GetCode()
 	}
 	return summary
@@ -28,9 +28,9 @@ func commitSummary(answer *pb.WaitForCommitResponse) string {
 func (a *api) wantCommit(t *testing.T, environment, word, want string) {
 	t.Helper()
 	request := &pb.WaitForCommitRequest{Environment: environment, Commit: admintest.Commit(word), Timeout: durationpb.New(0)}
-	answer := must(pb.NewCommitServiceClient(a.conn).WaitForCommit(t.Context(), request))(t)
-	if got := commitSummary(answer); got != want {
-		t.Errorf("commit %s is %s, want %s: %v", word, got, want, answer.GetReasons())
+	response := must(pb.NewCommitServiceClient(a.conn).WaitForCommit(t.Context(), request))(t)
+	if got := commitSummary(response); got != want {
+		t.Errorf("commit %s is %s, want %s: %v", word, got, want, response.GetReasons())
 	}
 }
 
@@ -73,7 +73,7 @@ func TestCommitIsServedOnlyAfterItsVerification(t *testing.T) {
 		Answers: []*pb.AnswerValue{{NodeId: "n1", Incarnation: "i1", Problems: []string{"the table is gone"}}},
 	}}})
 	request := &pb.WaitForCommitRequest{Environment: env, Commit: admintest.Commit("b1"), Timeout: durationpb.New(0)}
-	if answer := must(pb.NewCommitServiceClient(a.conn).WaitForCommit(t.Context(), request))(t); commitSummary(answer) == "SERVED" {
+	if response := must(pb.NewCommitServiceClient(a.conn).WaitForCommit(t.Context(), request))(t); commitSummary(response) == "SERVED" {
 		t.Error("a commit that failed its verification is served")
 	}
 	a.wantCommit(t, env, "a2", "SERVED")
@@ -158,8 +158,8 @@ func TestWaitForCommitIsALongPoll(t *testing.T) {
 					defer cancel()
 				}
 				start := time.Now()
-				answer := must(pb.NewCommitServiceClient(a.conn).WaitForCommit(ctx, request))(t)
-				if got := fmt.Sprint(time.Since(start), " ", commitSummary(answer)); got != c.want {
+				response := must(pb.NewCommitServiceClient(a.conn).WaitForCommit(ctx, request))(t)
+				if got := fmt.Sprint(time.Since(start), " ", commitSummary(response)); got != c.want {
 					t.Errorf("got %s, want %s", got, c.want)
 				}
 			})
@@ -171,9 +171,9 @@ func TestUnknownCommitNamesAFailedPoll(t *testing.T) {
 	state := admintest.New(t).Store().State()
 	env := *state.Environment("development")
 	env.PollError = "connection refused"
-	answer := &pb.WaitForCommitResponse{}
-	answer.State, answer.Reasons = judgeCommit(state, &env, &pb.Environment{}, "")
-	if got := commitSummary(answer); got != "UNKNOWN unknown_commit poll_failed" {
+	response := &pb.WaitForCommitResponse{}
+	response.State, response.Reasons = judgeCommit(state, &env, &pb.Environment{}, "")
+	if got := commitSummary(response); got != "UNKNOWN unknown_commit poll_failed" {
 		t.Errorf("got %s", got)
 	}
 }

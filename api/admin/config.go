@@ -25,14 +25,13 @@ var ErrConfig = errors.New("invalid admin API configuration")
 type Config struct {
 	// Proposer executes changes. Required.
 	Proposer Proposer
-	// Reader answers linearizable reads. Required.
+	// Reader serves linearizable reads. Required.
 	Reader Reader
 	// Store is the node's own state. Required.
 	Store Store
 	// Membership shows and changes the raft group. Required.
 	Membership Membership
-	// Classify recognises the errors of Proposer, Reader and Membership; an
-	// empty answer is an error it does not know. Required.
+	// Classify recognises the errors of Proposer, Reader and Membership; it returns "" for an unknown error. Required.
 	Classify func(error) Failure
 	// Logger gets the details that clients do not see. Required.
 	Logger *slog.Logger
@@ -45,9 +44,9 @@ type Config struct {
 	// PeerReports is the table that the cluster fills. If it is nil, no failing links and no replication are reported.
 	PeerReports *peerreport.Table
 
-	// Nodes asks other nodes for their status. If it is nil, only the replicated status is shown.
+	// Nodes queries the status of other nodes. If it is nil, only the replicated status is shown.
 	Nodes Inspector
-	// Upgrades puts a later format into force. If it is nil, nobody can ask for that.
+	// Upgrades enables a later format. If it is nil, FinishUpgrade is unavailable.
 	Upgrades Upgrader
 	// GossipKeys changes the keys of gossip. If it is nil, they cannot be changed.
 	GossipKeys GossipKeys
@@ -64,13 +63,13 @@ type Config struct {
 	Options []grpc.ServerOption
 	// Login says where people sign in from a terminal. Everybody may read it. It may be nil.
 	Login *pb.GetLoginConfigResponse
-	// ConsoleURL is the address of this node's console, or "" if it is off.
+	// ConsoleURL is the URL of this node's console, or "" if it is off.
 	ConsoleURL string
 	// Notifier sends test messages. If it is nil, they cannot be sent.
 	Notifier Notifier
 	// Previews shows deployments before they are active. Nil: there are no previews.
 	Previews Previews
-	// Compare says how the features of the layers change that read files of the repository. Nil: only configurations are compared.
+	// Compare compares the features of the layers that read files of the repository. Nil: only configurations are compared.
 	Compare Compare
 	// Data has the data files. Nil: only those in the state can be compared, saved and restored.
 	Data DataStore
@@ -104,7 +103,7 @@ type Limits struct {
 	// Call bounds the time of a call even if its own deadline is later. It does not apply to watches and to calls
 	// between nodes. Default 2 min.
 	Call time.Duration
-	// Idle is how long a connection without calls is kept. Default 1 h.
+	// Idle is how long a connection without calls is kept open. Default 1 h.
 	Idle time.Duration
 	// MaxHeaderBytes bounds the headers of a call. Default 64 KiB: a token can name a thousand groups.
 	MaxHeaderBytes uint32

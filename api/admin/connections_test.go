@@ -50,7 +50,7 @@ func TestDefaultLimits(t *testing.T) {
 }
 
 // A connection on which the client sends nothing is closed after the time for the handshake.
-func TestHandshakesEnd(t *testing.T) {
+func TestHandshakesTimeOut(t *testing.T) {
 	address := onPort(t, func(c *Config) { c.Limits.Handshake = 50 * time.Millisecond })
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 	if err != nil {

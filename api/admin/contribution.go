@@ -7,8 +7,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// addContributions adds who contributed to a deployment. If the policy forbids contributors to approve, it also says
-// whom nobody knows here, because their approval would count.
+// addContributions adds who contributed to a deployment. If the policy forbids contributors to approve, it also marks
+// those who match no known identity, because their approval would count.
 func addContributions(m *pb.Deployment, state *fsm.State, d *fsm.Deployment) {
 	for _, c := range d.Contributors {
 		m.Contributions = append(m.Contributions, &pb.Contribution{Name: c.Name, Email: c.Email, Role: c.Role, Commit: c.Commit})

@@ -26,7 +26,7 @@ func milliseconds(at *timestamppb.Timestamp) int64 {
 	return at.AsTime().UnixMilli()
 }
 
-// hash returns a hash as text, or "" if it is not set.
+// hash returns a hash in hexadecimal, or "" if it is not set.
 func hash(sum [32]byte) string {
 	if sum == [32]byte{} {
 		return ""

@@ -67,7 +67,7 @@ func captureMessage(state *fsm.State, c *fsm.Capture) *pb.Capture {
 	if c.State == fsm.CapturePending {
 		w := captureWait(state, c)
 		m.WaitingCode = w.code
-		m.WaitingFor = w.words
+		m.WaitingFor = w.message
 	}
 	return m
 }
@@ -78,17 +78,17 @@ func captureWait(state *fsm.State, c *fsm.Capture) wait {
 	heldByPause := c.RollbackTo == "" && !c.Overridden
 	switch {
 	case c.DeploymentID != "" && !state.Settings().DryRun:
-		return wait{code: "deployment", words: "deployment " + c.DeploymentID + " publishes it"}
+		return wait{code: "deployment", message: "deployment " + c.DeploymentID + " publishes it"}
 	case env.Pause != nil && heldByPause:
 		return paused(fsm.ReasonPaused, env.Name+" is paused", env.Pause)
 	case state.Meta().Freeze != nil && heldByPause:
 		return paused(fsm.ReasonPaused, "the cluster is frozen", state.Meta().Freeze)
 	case state.Settings().DryRun && c.RollbackTo == "":
-		return wait{code: fsm.ReasonDryRun, words: "GitOps.DryRun is on: nothing is published"}
+		return wait{code: fsm.ReasonDryRun, message: "GitOps.DryRun is on: nothing is published"}
 	case env.Operation != nil && !env.Operation.Gated:
-		return wait{code: "deployment", words: "the nodes import it, or " + env.Operation.DeploymentID + " is changing its layers"}
+		return wait{code: "deployment", message: "the nodes import it, or " + env.Operation.DeploymentID + " is changing its layers"}
 	}
-	return wait{code: fsm.ReasonImporting, words: "the nodes import it"}
+	return wait{code: fsm.ReasonImporting, message: "the nodes import it"}
 }
 
 // describeCaptures says in one line for each table how old the rows of a version would be.

@@ -11,7 +11,7 @@ import (
 )
 
 // configuration returns the settings and data sources of the active bundle, with the place of each. It returns nil if
-// nothing is active or the content is not kept.
+// nothing is active or the bundle is not retained.
 func (c *core) configuration(state *fsm.State, e *fsm.Environment) *pb.Configuration {
 	if e.Active == nil {
 		return nil

@@ -34,7 +34,7 @@ func TestNodesOfADeployment(t *testing.T) {
 	prototest.Equal(t, nodes(next), `nodes { node_id: "n1" }`)
 }
 
-func TestApprovalsOfARollbackAreShownAtWhatItUndoes(t *testing.T) {
+func TestApprovalsOfARollbackAreShownOnTheReplacedDeployment(t *testing.T) {
 	a := serve(t)
 	first, second := a.node.Deploy("first"), a.node.Deploy("second")
 	op := &fsm.Operation{Kind: fsm.Rollback, DeploymentID: second, TargetID: first, Gated: true, Approvals: []fsm.Approval{{Approver: "grace"}}}

@@ -13,14 +13,14 @@ func progressMessage(p fsm.Progress) *pb.DataProgress {
 	return &pb.DataProgress{NodeId: p.NodeID, Step: p.Step, DoneBytes: p.Done, TotalBytes: p.Total}
 }
 
-// stagingProgress returns how far a node has come with the data of a deployment that it stages, or nil.
+// stagingProgress returns a node's progress with the data of a deployment that it stages, or nil.
 func stagingProgress(op *fsm.Operation, deployment, node string) *pb.DataProgress {
 	if op == nil || op.Phase == fsm.Verifying {
 		return nil
 	}
 	forDeployment := op.DeploymentID == deployment || op.TargetID == deployment
-	answered := slices.ContainsFunc(op.Participants, func(p fsm.Participant) bool { return p.NodeID == node && p.Staged != fsm.AnswerNone })
-	if !forDeployment || answered {
+	responded := slices.ContainsFunc(op.Participants, func(p fsm.Participant) bool { return p.NodeID == node && p.Staged != fsm.AnswerNone })
+	if !forDeployment || responded {
 		return nil
 	}
 	for _, p := range op.Progress {

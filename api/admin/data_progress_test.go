@@ -11,7 +11,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A watch shows transfers and imports of its own environment, and only to those who ask for them.
+// A watch shows transfers and imports of its own environment, and only to clients that request them.
 func TestWatchShowsProgressWithData(t *testing.T) {
 	a := serve(t)
 	a.node.Raise(fsm.FourthFormat)

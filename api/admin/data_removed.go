@@ -10,8 +10,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// bundlesWith returns the digests of the contents that have a whole file with a hash. A file in a folder for data is a
-// part of the content like any other if no data source of the environment has a path.
+// bundlesWith returns the digests of the bundles that have a whole file with a hash. A file in a folder for data is a
+// part of the bundle like any other if no data source of the environment has a path.
 func bundlesWith(state *fsm.State, hash string) []string {
 	var digests []string
 	for b := range state.Bundles() {
@@ -27,11 +27,11 @@ func bundlesWith(state *fsm.State, hash string) []string {
 	return digests
 }
 
-// notRemovedYet is what a node still has that does not know of the newest removal.
+// notRemovedYet is the location that is reported for a node that has not applied the newest removal.
 const notRemovedYet = "its data directory: it has not received the removal yet"
 
-// removedDataLocations asks every member where it still has removed data files, and returns those that have some or do not
-// answer.
+// removedDataLocations queries every member for the locations of removed data files, and returns those that have some
+// or do not respond.
 func (c *core) removedDataLocations(ctx context.Context, state *fsm.State) []*pb.RemovedDataPlaces {
 	removed := state.DataRemovedAt()
 	if c.Nodes == nil || removed == 0 {
@@ -40,23 +40,23 @@ func (c *core) removedDataLocations(ctx context.Context, state *fsm.State) []*pb
 	ctx, cancel := context.WithTimeout(ctx, inspectionTime)
 	defer cancel()
 	servers := c.Membership.Status().Servers
-	answers := make([]*pb.RemovedDataPlaces, len(servers))
-	var asking sync.WaitGroup
+	responses := make([]*pb.RemovedDataPlaces, len(servers))
+	var calls sync.WaitGroup
 	for i, server := range servers {
-		asking.Go(func() {
-			answers[i] = &pb.RemovedDataPlaces{NodeId: server.ID}
+		calls.Go(func() {
+			responses[i] = &pb.RemovedDataPlaces{NodeId: server.ID}
 			status, err := c.Nodes.NodeStatus(ctx, server.ID)
 			switch {
 			case err != nil:
 				c.Logger.Debug("node does not say whether it has removed data", "node_id", server.ID, "error", err)
-				answers[i].Error = "it does not answer"
+				responses[i].Error = "it does not answer"
 			case status.GetAppliedIndex() < removed:
-				answers[i].Places = []string{notRemovedYet}
+				responses[i].Places = []string{notRemovedYet}
 			default:
-				answers[i].Places = status.GetRemovedData()
+				responses[i].Places = status.GetRemovedData()
 			}
 		})
 	}
-	asking.Wait()
-	return slices.DeleteFunc(answers, func(a *pb.RemovedDataPlaces) bool { return a.GetError() == "" && len(a.GetPlaces()) == 0 })
+	calls.Wait()
+	return slices.DeleteFunc(responses, func(a *pb.RemovedDataPlaces) bool { return a.GetError() == "" && len(a.GetPlaces()) == 0 })
 }

@@ -10,8 +10,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A file that was committed beside layers without a path is a part of the whole content. Its removal takes the content
-// with it, and the answer names every node that still has the file, does not know of the removal, or does not answer.
+// A file that was committed beside layers without a path is a part of the whole content. Its removal takes the content with
+// it, and the response names every node that still has the file, does not know of the removal, or does not respond.
 func TestRemovalOfAWholeFile(t *testing.T) {
 	nodes := inspected{"n1": {}, "n2": {}, "n3": {AppliedIndex: 1}}
 	a := serve(t, func(c *Config) { c.Nodes = nodes })

@@ -49,14 +49,14 @@ func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
 	a.deploy(a.commitData(t, "development", "the third", "roads"))
 	client := pb.NewDataServiceClient(a.conn)
 	list := func() (*pb.ListDataFilesResponse, map[string]*pb.DataFile) {
-		answer, byPath := must(client.ListDataFiles(t.Context(), &pb.ListDataFilesRequest{}))(t), map[string]*pb.DataFile{}
-		for _, f := range answer.GetFiles() {
+		response, byPath := must(client.ListDataFiles(t.Context(), &pb.ListDataFilesRequest{}))(t), map[string]*pb.DataFile{}
+		for _, f := range response.GetFiles() {
 			byPath[f.GetPath()] = f
 		}
-		return answer, byPath
+		return response, byPath
 	}
-	answer, listed := list()
-	prototest.Has(t, answer, `bytes: 11 max_bytes: %d`, 512<<20)
+	response, listed := list()
+	prototest.Has(t, response, `bytes: 11 max_bytes: %d`, 512<<20)
 	prototest.Has(t, listed["roads.geojson"], `nodes: "n1" contents: 3 commit: %q committed_at_ms: 5 environments: ["development", "production"]`, admintest.Commit("first"))
 	prototest.Has(t, listed["rivers.geojson"], `nodes: "n1" contents: 1 commit: %q committed_at_ms: 6 environments: "development"`, admintest.Commit("second"))
 
@@ -66,8 +66,8 @@ func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
 			t.Errorf("%s: %v", name, removed)
 		}
 	}
-	answer, _ = list()
-	prototest.Has(t, answer, `bytes: 5`)
+	response, _ = list()
+	prototest.Has(t, response, `bytes: 5`)
 	warnings := environmentMessage(a.state(), a.node.Environment("development")).GetDataWarnings()
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "the previous version, "+second+", is not kept") {
 		t.Errorf("%q", warnings)

@@ -31,19 +31,19 @@ func TestApprove(t *testing.T) {
 		t.Errorf("expires after %v", until)
 	}
 	_, err = a.deployments.ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{Id: id, Approver: "grace", ExpectedCommit: admintest.Commit("rivers")})
-	if got := tell(t, err); got.code != codes.FailedPrecondition || got.metadata["outcome"] != "not_executed" {
+	if got := clientErrorOf(t, err); got.code != codes.FailedPrecondition || got.metadata["outcome"] != "not_executed" {
 		t.Errorf("%v", got)
 	}
 	_, err = a.deployments.ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{Id: id, Approver: "ADA"})
 	wantCode(t, err, codes.PermissionDenied, "CONTRIBUTOR")
-	answer, err := a.deployments.ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{
+	response, err := a.deployments.ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{
 		Id: id, Approver: "grace", Comment: "looks good", ExpectedCommit: d.GetCommit(),
 		ExpectedDigest: d.GetDigest(), ExpectedPolicyDigest: d.GetPolicyDigest(),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	approved := answer.GetDeployment()
+	approved := response.GetDeployment()
 	if approved.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_PENDING || approved.GetApprovals()[0].GetApprover() != "grace" {
 		t.Errorf("%v", approved)
 	}
@@ -67,11 +67,11 @@ func TestDecisionsNameTheSuccessor(t *testing.T) {
 func TestRejectCancelRetry(t *testing.T) {
 	a := serve(t)
 	rejected := a.node.Create("production", "roads")
-	answer, err := a.deployments.RejectDeployment(t.Context(), &pb.RejectDeploymentRequest{Id: rejected, Reason: "wrong table", Approver: "grace"})
+	response, err := a.deployments.RejectDeployment(t.Context(), &pb.RejectDeploymentRequest{Id: rejected, Reason: "wrong table", Approver: "grace"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := answer.GetDeployment()
+	d := response.GetDeployment()
 	if d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_FAILED || d.GetReasonCode() != "rejected" || !strings.Contains(d.GetErrorMessage(), "wrong table") {
 		t.Errorf("%v", d)
 	}
@@ -95,12 +95,12 @@ func TestRollback(t *testing.T) {
 	a := serve(t)
 	first := a.node.Deploy("roads")
 	second := a.node.Deploy("rivers")
-	answer, err := a.deployments.RollbackDeployment(t.Context(), &pb.RollbackDeploymentRequest{Environment: "development", Reason: "floods"})
+	response, err := a.deployments.RollbackDeployment(t.Context(), &pb.RollbackDeploymentRequest{Environment: "development", Reason: "floods"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if answer.GetDeployment().GetId() != second || answer.GetTargetId() != first {
-		t.Errorf("%v", answer)
+	if response.GetDeployment().GetId() != second || response.GetTargetId() != first {
+		t.Errorf("%v", response)
 	}
 	_, err = a.deployments.RollbackDeployment(t.Context(), &pb.RollbackDeploymentRequest{Environment: "development", ToId: "nonsense", Reason: "r"})
 	if got := wantCode(t, err, codes.NotFound, "UNKNOWN_DEPLOYMENT"); got.metadata["nearest"] != "" {
@@ -108,17 +108,17 @@ func TestRollback(t *testing.T) {
 	}
 }
 
-// Calls with the same request id are executed once and get the same answer (I3).
+// Calls with the same request id are executed once and get the same response (I3).
 func TestARequestIDIsExecutedOnce(t *testing.T) {
 	a := serve(t)
 	id := uuid.NewV7(epoch)
 	var generations []uint64
 	for range 3 {
-		answer, err := a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{RequestId: id, Environment: "production", Actor: "grace"})
+		response, err := a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{RequestId: id, Environment: "production", Actor: "grace"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		generations = append(generations, answer.GetGeneration())
+		generations = append(generations, response.GetGeneration())
 	}
 	if !slices.Equal(generations, []uint64{1, 1, 1}) {
 		t.Errorf("generations %v", generations)
@@ -129,7 +129,7 @@ func TestARequestIDIsExecutedOnce(t *testing.T) {
 	wantCode(t, err, codes.InvalidArgument, "REQUEST_TOO_OLD")
 }
 
-func TestTheServerMakesARequestID(t *testing.T) {
+func TestTheServerGeneratesARequestID(t *testing.T) {
 	a := serve(t)
 	var header metadata.MD
 	if _, err := a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{Environment: "production"}, grpc.Header(&header)); err != nil {
@@ -145,13 +145,13 @@ func TestTheServerMakesARequestID(t *testing.T) {
 	header = nil
 	a.node.failWith(errMaybe)
 	_, err := a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{Environment: "production"}, grpc.Header(&header))
-	if got := tell(t, err); got.metadata["request_id"] == "" || got.metadata["request_id"] != header.Get(RequestIDHeader)[0] {
+	if got := clientErrorOf(t, err); got.metadata["request_id"] == "" || got.metadata["request_id"] != header.Get(RequestIDHeader)[0] {
 		t.Errorf("metadata %v, header %v", got.metadata, header)
 	}
 }
 
 // The actor is the owner of the credentials or, without credentials, the name that the caller gives.
-func TestWhoActs(t *testing.T) {
+func TestActorOfAChange(t *testing.T) {
 	credential := func(c *Config) {
 		c.Authenticator = identified{identity: Identity{Name: "grace", Authentication: "token", Source: "10.0.0.9:1", Roles: map[string]Role{AllEnvironments: Admin}}}
 	}
@@ -277,8 +277,8 @@ func TestBadInput(t *testing.T) {
 	}
 }
 
-// Nodes of earlier builds would replace what is served, so the API refuses such a rollback before the third format.
-func TestRollbackOfWhatIsNotActive(t *testing.T) {
+// Nodes of earlier builds would replace what is served, so the API refuses such a rollback before format 3.
+func TestRollbackOfAnInactiveDeploymentIsRefused(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("roads")
 	good := a.node.Deploy("rivers")

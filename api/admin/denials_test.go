@@ -188,7 +188,7 @@ func TestDenialsAreOnRecord(t *testing.T) {
 	}
 }
 
-// A node that ends does not go on trying to put something on record.
+// A node that stops does not go on trying to put something on record.
 func TestDenialsAtTheEnd(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -200,7 +200,7 @@ func TestDenialsAtTheEnd(t *testing.T) {
 	}
 }
 
-func TestACallerWhoseGroupsAreUnavailableIsAskedToRetry(t *testing.T) {
+func TestDenialSuggestsARetryWhenGroupsAreUnavailable(t *testing.T) {
 	a := serve(t, as(Identity{Name: "olga", Authentication: "oidc", Roles: map[string]Role{AllEnvironments: Viewer}, RolesIncomplete: true}))
 	_, err := a.environments.PauseEnvironment(t.Context(), &pb.PauseEnvironmentRequest{Environment: "production", Reason: "mine"})
 	if err == nil || !strings.Contains(err.Error(), "try again later") {

@@ -43,11 +43,11 @@ func (s *deployments) ListDeployments(ctx context.Context, r *pb.ListDeployments
 	messages, last, more := page(all, pageSize(r.GetPageSize()), func(d *fsm.Deployment) *pb.Deployment {
 		return deploymentMessage(state, d)
 	})
-	answer := &pb.ListDeploymentsResponse{Deployments: messages, AppliedIndex: state.Index()}
+	response := &pb.ListDeploymentsResponse{Deployments: messages, AppliedIndex: state.Index()}
 	if more {
-		answer.NextPageToken = pageToken(last.Ordinal, "deployments", r.GetEnvironment())
+		response.NextPageToken = pageToken(last.Ordinal, "deployments", r.GetEnvironment())
 	}
-	return answer, nil
+	return response, nil
 }
 
 func deploymentsBefore(state *fsm.State, environment string, ordinal uint64) (iter.Seq[*fsm.Deployment], error) {
@@ -126,17 +126,17 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 	}
 	notices := s.notices(ctx, state).Of(d)
 	plan.Warnings = slices.Concat(planning.NoticeTexts(notices), planWarnings(state, d), plan.Warnings)
-	answer := &pb.PlanDeploymentResponse{
+	response := &pb.PlanDeploymentResponse{
 		Plan: planMessage(d, plan), Deployment: deploymentMessage(state, d), AppliedIndex: state.Index(), Commits: commitMessages(state, d, plan),
 	}
-	answer.Deployment.Notices = noticeMessages(notices)
+	response.Deployment.Notices = noticeMessages(notices)
 	switch {
 	case r.GetConfigurationOf() != "":
 		if _, err := s.mayRead(ctx, r.GetConfigurationOf()); err != nil {
 			return nil, err
 		}
-		answer.Commits = nil
-		answer.Plan, err = promotion(state, d, r.GetConfigurationOf(), s.features(ctx, state))
+		response.Commits = nil
+		response.Plan, err = promotion(state, d, r.GetConfigurationOf(), s.features(ctx, state))
 		if err != nil {
 			return nil, s.readFailed(err)
 		}
@@ -145,14 +145,14 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 		if err != nil {
 			return nil, err
 		}
-		answer.Commits = nil
-		if err := against(answer, state, d, other, s.features(ctx, state)); err != nil {
+		response.Commits = nil
+		if err := planAgainst(response, state, d, other, s.features(ctx, state)); err != nil {
 			return nil, s.readFailed(err)
 		}
 	case r.GetIncludeFiles():
-		if err := compare(answer, state, d, baseOf(state, d), plan); err != nil {
+		if err := compare(response, state, d, baseOf(state, d), plan); err != nil {
 			return nil, s.readFailed(err)
 		}
 	}
-	return answer, nil
+	return response, nil
 }

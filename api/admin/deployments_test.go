@@ -84,11 +84,11 @@ func TestPageTokensBelongToTheirList(t *testing.T) {
 func TestADeploymentThatIsNotThereSuggestsTheNearest(t *testing.T) {
 	a := serve(t)
 	id := a.node.Create("production", "roads")
-	for _, asked := range []string{id[:len(id)-1], strings.Replace(id, "production", "prodction", 1), strings.ToUpper(id)} {
-		_, err := a.deployments.GetDeployment(t.Context(), &pb.GetDeploymentRequest{Id: asked})
+	for _, requested := range []string{id[:len(id)-1], strings.Replace(id, "production", "prodction", 1), strings.ToUpper(id)} {
+		_, err := a.deployments.GetDeployment(t.Context(), &pb.GetDeploymentRequest{Id: requested})
 		got := wantCode(t, err, codes.NotFound, "UNKNOWN_DEPLOYMENT")
 		if got.metadata["nearest"] != id || !strings.Contains(got.message, id) {
-			t.Errorf("%s: %s %v", asked, got.message, got.metadata)
+			t.Errorf("%s: %s %v", requested, got.message, got.metadata)
 		}
 	}
 	_, err := a.deployments.ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{Id: "nonsense"})
@@ -104,11 +104,11 @@ func TestADeploymentThatIsNotThereSuggestsTheNearest(t *testing.T) {
 func TestADeploymentIsShownAsItIs(t *testing.T) {
 	a := serve(t)
 	id := a.node.Deploy("roads")
-	answer, err := a.deployments.GetDeployment(t.Context(), &pb.GetDeploymentRequest{Id: id})
+	response, err := a.deployments.GetDeployment(t.Context(), &pb.GetDeploymentRequest{Id: id})
 	if err != nil {
 		t.Fatal(err)
 	}
-	d := answer.GetDeployment()
+	d := response.GetDeployment()
 	if d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED || d.GetHealth() != pb.Health_HEALTH_HEALTHY ||
 		d.GetSyncStatus() != pb.SyncStatus_SYNC_STATUS_SYNCED || d.GetRisk() != pb.RiskLevel_RISK_LEVEL_LOW {
 		t.Errorf("%v %v %v %v", d.GetState(), d.GetHealth(), d.GetSyncStatus(), d.GetRisk())
@@ -138,15 +138,15 @@ func TestNodesOfADeploymentUnderWay(t *testing.T) {
 	a := serve(t)
 	id := a.node.Create("development", "roads")
 	a.node.Stage("development", id)
-	answer, err := a.deployments.GetDeployment(t.Context(), &pb.GetDeploymentRequest{Id: id})
+	response, err := a.deployments.GetDeployment(t.Context(), &pb.GetDeploymentRequest{Id: id})
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := answer.GetDeployment().GetNodes()[0]
+	n := response.GetDeployment().GetNodes()[0]
 	if !n.GetParticipant() || !n.GetStaged() || n.GetVerified() || n.GetRejected() || n.GetUnavailable() {
 		t.Errorf("%v", n)
 	}
-	if phase := answer.GetDeployment().GetPhase(); phase != pb.DeploymentPhase_DEPLOYMENT_PHASE_ACTIVATING {
+	if phase := response.GetDeployment().GetPhase(); phase != pb.DeploymentPhase_DEPLOYMENT_PHASE_ACTIVATING {
 		t.Errorf("phase %v", phase)
 	}
 }
@@ -157,13 +157,13 @@ func TestPlans(t *testing.T) {
 	wantCode(t, err, codes.NotFound, "NO_DEPLOYMENT")
 	older := a.node.Create("production", "roads")
 	newer := a.node.Create("production", "rivers")
-	answer, err := a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Environment: "production"})
+	response, err := a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Environment: "production"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := answer.GetPlan()
-	if answer.GetDeployment().GetId() != newer || p.GetToCommit() != admintest.Commit("rivers") || p.GetEstimatedDurationSeconds() != 2 {
-		t.Errorf("%v", answer)
+	p := response.GetPlan()
+	if response.GetDeployment().GetId() != newer || p.GetToCommit() != admintest.Commit("rivers") || p.GetEstimatedDurationSeconds() != 2 {
+		t.Errorf("%v", response)
 	}
 	if len(p.GetAdded()) != 1 || p.GetAdded()[0].GetId() != "rivers" || p.GetAdded()[0].GetBreaking() {
 		t.Errorf("added %v", p.GetAdded())
@@ -186,19 +186,19 @@ func TestPlansNeedBothContents(t *testing.T) {
 	a := serve(t)
 	id := a.node.Create("production", "roads")
 	state := a.node.Store().State()
-	kept := state.Deployment(id)
+	retained := state.Deployment(id)
 	gone := &fsm.Deployment{ID: "production-1", Environment: "production", Digest: "gone"}
-	for name, pair := range map[string][2]*fsm.Deployment{"the new one": {gone, kept}, "the old one": {kept, gone}} {
+	for name, pair := range map[string][2]*fsm.Deployment{"the new one": {gone, retained}, "the old one": {retained, gone}} {
 		for range 200 { // they are looked at in no order
 			var p *problem
-			if err := against(&pb.PlanDeploymentResponse{}, state, pair[0], pair[1], nil); !errors.As(err, &p) || p.reason != "no_content" || !strings.Contains(p.message, gone.ID) {
+			if err := planAgainst(&pb.PlanDeploymentResponse{}, state, pair[0], pair[1], nil); !errors.As(err, &p) || p.reason != "no_content" || !strings.Contains(p.message, gone.ID) {
 				t.Fatalf("without %s: %v", name, err)
 			}
 		}
 	}
 }
 
-// What a promotion changes can be said only if both configurations are kept.
+// What a promotion changes can be said only if both configurations are retained.
 func TestPromotionsNeedBothContents(t *testing.T) {
 	a := serve(t)
 	a.node.Create("development", `{"services": []}`)

@@ -40,8 +40,8 @@ func (c *core) probeDisk(ctx context.Context) error {
 	return nil
 }
 
-// recommendLeader tells the client of a follower with a slow disk where to send its next calls. The follower answers a
-// change only once it has stored it, although the cluster does not wait for that.
+// recommendLeader tells the client of a follower with a slow disk where to send its next calls. The follower responds
+// to a change only once it has stored it, although the cluster does not wait for that.
 func (c *core) recommendLeader(ctx context.Context) {
 	if c.DiskGuard == nil || !c.DiskGuard.DiskSlow() {
 		return
@@ -55,7 +55,7 @@ func (c *core) diskRefusal(err error) error {
 	if err == nil {
 		return nil
 	}
-	return c.hint(&problem{failure: NoQuorum, reason: "disk_hangs", message: err.Error() + "; ask another node"})
+	return c.withLeader(&problem{failure: NoQuorum, reason: "disk_hangs", message: err.Error() + "; ask another node"})
 }
 
 // linearize returns a current state (I8). It gives up once another node would serve the caller better.

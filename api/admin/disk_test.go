@@ -53,7 +53,7 @@ func serveHung(t *testing.T) *api {
 
 func wantDiskRefusal(t *testing.T, call string, err error) {
 	t.Helper()
-	if got := tell(t, err); got.code != codes.Unavailable || got.reason != "DISK_HANGS" || got.metadata[metaOutcome] != outcomeNotExecuted {
+	if got := clientErrorOf(t, err); got.code != codes.Unavailable || got.reason != "DISK_HANGS" || got.metadata[metaOutcome] != outcomeNotExecuted {
 		t.Errorf("%s: %+v", call, got)
 	}
 }

@@ -13,8 +13,8 @@ import (
 // driftTime limits the time for which CheckDrift waits for the nodes. The inspection on each node has a shorter limit.
 const driftTime = 15 * time.Second
 
-// CheckDrift asks every member of the cluster to compare what it serves, its files and its live data sources with what
-// is deployed.
+// CheckDrift has every member of the cluster compare what it serves, its files and its live data sources with what is
+// deployed.
 func (s *environments) CheckDrift(ctx context.Context, r *pb.CheckDriftRequest) (*pb.CheckDriftResponse, error) {
 	var c check
 	c.name("environment", r.GetEnvironment())
@@ -49,7 +49,7 @@ func (c *core) catchUpForDrift(ctx context.Context) error {
 	return err
 }
 
-// inspectDrift asks all nodes at once. A node that does not answer is in the answer with the reason. Only the leader
+// inspectDrift queries all nodes concurrently. A node that does not respond is listed with the error. Only the leader
 // reports on rows.
 func (c *core) inspectDrift(ctx context.Context, environment string) ([]*pb.NodeDrift, *pb.RowReport) {
 	if c.Nodes == nil {
@@ -61,23 +61,23 @@ func (c *core) inspectDrift(ctx context.Context, environment string) ([]*pb.Node
 	messages := make([]*pb.NodeDrift, len(servers))
 	files := make([]map[string]string, len(servers))
 	rows := make([]*pb.RowReport, len(servers))
-	var asking sync.WaitGroup
+	var calls sync.WaitGroup
 	for i, server := range servers {
-		asking.Go(func() {
-			answer, err := c.Nodes.InspectDrift(ctx, server.ID, environment)
+		calls.Go(func() {
+			response, err := c.Nodes.InspectDrift(ctx, server.ID, environment)
 			if err != nil {
 				c.Logger.Debug("node did not say whether it drifted", "node_id", server.ID, "environment", environment, "error", err)
 				messages[i] = &pb.NodeDrift{NodeId: server.ID, Error: err.Error()}
 				return
 			}
 			messages[i] = &pb.NodeDrift{
-				NodeId: server.ID, ActivationIndex: answer.GetActivationIndex(), Digest: answer.GetDigest(), Findings: answer.GetFindings(),
+				NodeId: server.ID, ActivationIndex: response.GetActivationIndex(), Digest: response.GetDigest(), Findings: response.GetFindings(),
 			}
-			files[i] = answer.GetDataFiles()
-			rows[i] = answer.GetRows()
+			files[i] = response.GetDataFiles()
+			rows[i] = response.GetRows()
 		})
 	}
-	asking.Wait()
+	calls.Wait()
 	compareFiles(messages, files)
 	slices.SortFunc(messages, func(a, b *pb.NodeDrift) int { return cmp.Compare(a.GetNodeId(), b.GetNodeId()) })
 	return messages, cmp.Or(rows...)

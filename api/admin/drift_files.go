@@ -13,8 +13,8 @@ import (
 // copy is in the majority, the one of the first node counts.
 func compareFiles(nodes []*pb.NodeDrift, files []map[string]string) {
 	names := map[string]bool{}
-	for _, of := range files {
-		for name := range of {
+	for _, hashes := range files {
+		for name := range hashes {
 			names[name] = true
 		}
 	}
@@ -26,8 +26,8 @@ func compareFiles(nodes []*pb.NodeDrift, files []map[string]string) {
 				holders[hash] = append(holders[hash], node.GetNodeId())
 			}
 		}
-		for _, of := range files {
-			if hash := of[name]; hash != "" && (usual == "" || len(holders[hash]) > len(holders[usual])) {
+		for _, hashes := range files {
+			if hash := hashes[name]; hash != "" && (usual == "" || len(holders[hash]) > len(holders[usual])) {
 				usual = hash
 			}
 		}

@@ -22,14 +22,14 @@ func (s *environments) ListEnvironments(ctx context.Context, r *pb.ListEnvironme
 	if err != nil {
 		return nil, err
 	}
-	answer := &pb.ListEnvironmentsResponse{AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze)}
+	response := &pb.ListEnvironmentsResponse{AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze)}
 	for e := range state.Environments() {
 		if !e.Retired && visible(e.Name) {
-			answer.Environments = append(answer.Environments, environmentStatus(state, e))
+			response.Environments = append(response.Environments, environmentStatus(state, e))
 		}
 	}
-	answer.RetiredEnvironments = retiredEnvironments(state, visible)
-	return answer, nil
+	response.RetiredEnvironments = retiredEnvironments(state, visible)
+	return response, nil
 }
 
 // GetEnvironment returns one environment, also one that the settings name no longer.
@@ -51,18 +51,18 @@ func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentR
 	if err != nil {
 		return nil, err
 	}
-	answer := &pb.GetEnvironmentResponse{
+	response := &pb.GetEnvironmentResponse{
 		Environment: environmentStatus(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
 	}
-	answer.BroughtBy = deploymentMessage(state, broughtBy(state, e, r.GetCommit()))
+	response.BroughtBy = deploymentMessage(state, broughtBy(state, e, r.GetCommit()))
 	behind := s.nodesBehind(ctx, state, e, r.GetReplicasBehindActivation())
-	answer.VotersBehind = behind.voters
-	answer.ReplicasBehind = behind.replicas
-	answer.NodesUnconfirmed = behind.all
+	response.VotersBehind = behind.voters
+	response.ReplicasBehind = behind.replicas
+	response.NodesUnconfirmed = behind.all
 	if r.GetIncludeConfiguration() {
-		answer.Configuration = s.configuration(state, e)
+		response.Configuration = s.configuration(state, e)
 	}
-	return answer, nil
+	return response, nil
 }
 
 // ListActivations returns what an environment served, the newest first.
@@ -88,9 +88,9 @@ func (s *environments) ListActivations(ctx context.Context, r *pb.ListActivation
 	}
 	all := state.ActivationsBefore(r.GetEnvironment(), before)
 	messages, last, more := page(all, pageSize(r.GetPageSize()), activationMessage)
-	answer := &pb.ListActivationsResponse{Activations: messages, AppliedIndex: state.Index()}
+	response := &pb.ListActivationsResponse{Activations: messages, AppliedIndex: state.Index()}
 	if more {
-		answer.NextPageToken = pageToken(last.Index, "activations", r.GetEnvironment())
+		response.NextPageToken = pageToken(last.Index, "activations", r.GetEnvironment())
 	}
-	return answer, nil
+	return response, nil
 }

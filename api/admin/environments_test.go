@@ -14,14 +14,14 @@ import (
 func TestEnvironments(t *testing.T) {
 	a := serve(t)
 	id := a.node.Deploy("roads")
-	answer, err := a.environments.ListEnvironments(t.Context(), &pb.ListEnvironmentsRequest{})
+	response, err := a.environments.ListEnvironments(t.Context(), &pb.ListEnvironmentsRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(answer.GetEnvironments()) != 2 || answer.GetFreeze() != nil {
-		t.Fatalf("%v", answer)
+	if len(response.GetEnvironments()) != 2 || response.GetFreeze() != nil {
+		t.Fatalf("%v", response)
 	}
-	e := answer.GetEnvironments()[0]
+	e := response.GetEnvironments()[0]
 	if e.GetName() != "development" || e.GetActiveDeploymentId() != id || e.GetActivationIndex() != 1 || e.GetDeployedCommit() != admintest.Commit("roads") {
 		t.Errorf("%v", e)
 	}
@@ -88,7 +88,7 @@ func TestPauseAndResume(t *testing.T) {
 	}
 }
 
-// The configuration in force is read from the active bundle, and only if the request asks for it.
+// The configuration in effect is read from the active bundle, and only on request.
 func TestConfiguration(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("roads")
@@ -111,23 +111,23 @@ func TestConfiguration(t *testing.T) {
 	}
 }
 
-// All members are asked. A member that does not answer is listed with the reason.
+// All members are queried. A member that does not respond is listed with the reason.
 func TestCheckDrift(t *testing.T) {
 	a := serve(t, func(c *Config) {
 		c.Nodes = inspected{"n1": {NodeId: "n1"}, "n2": {NodeId: "n2"}}
 	})
 	a.node.status.Servers = []RaftServer{{ID: "n3"}, {ID: "n2"}, {ID: "n1"}}
 	a.node.Deploy("roads")
-	answer, err := a.environments.CheckDrift(t.Context(), &pb.CheckDriftRequest{Environment: "development"})
+	response, err := a.environments.CheckDrift(t.Context(), &pb.CheckDriftRequest{Environment: "development"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	nodes := answer.GetNodes()
+	nodes := response.GetNodes()
 	if len(nodes) != 3 || nodes[0].GetNodeId() != "n1" || nodes[0].GetDigest() != "d-development" || nodes[0].GetFindings()[0].GetObject() != "roads" {
 		t.Errorf("%v", nodes)
 	}
-	if nodes[2].GetNodeId() != "n3" || nodes[2].GetError() != "connection refused" || answer.GetEnvironment().GetName() != "development" {
-		t.Errorf("%v", answer)
+	if nodes[2].GetNodeId() != "n3" || nodes[2].GetError() != "connection refused" || response.GetEnvironment().GetName() != "development" {
+		t.Errorf("%v", response)
 	}
 	if _, err := a.environments.CheckDrift(t.Context(), &pb.CheckDriftRequest{Environment: "nowhere"}); err == nil {
 		t.Error("drift of an environment that does not exist")

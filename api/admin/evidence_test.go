@@ -52,20 +52,20 @@ func TestWarningsAfterARollback(t *testing.T) {
 }
 
 // Whoever stops a deployment learns of another one that would bring the same change.
-func TestStoppingNamesWhatBringsTheSameChange(t *testing.T) {
+func TestStoppingNamesDeploymentsWithTheSameChange(t *testing.T) {
 	for roads, same := range map[string]bool{"Wrong": true, "Roads": false} {
 		a := serve(t)
 		a.deploy(a.commit(t, admintest.Commit("1"), titled("Roads", "Cadastre")))
 		first := a.commit(t, admintest.Commit("2"), titled("Wrong", "Cadastre"))
 		a.node.Stage("development", first)
 		second := a.commit(t, admintest.Commit("3"), titled(roads, "Parcels"))
-		answer, err := a.deployments.CancelDeployment(t.Context(), &pb.CancelDeploymentRequest{Id: first, Reason: "wrong"})
+		response, err := a.deployments.CancelDeployment(t.Context(), &pb.CancelDeploymentRequest{Id: first, Reason: "wrong"})
 		var want []string
 		if same {
 			want = []string{second + " waits too, and brings the same change of roads; to stop it: honua deployment cancel " + second + " --reason WHY"}
 		}
-		if err != nil || !slices.Equal(answer.GetWarnings(), want) {
-			t.Errorf("with the title %s: %q, %v", roads, answer.GetWarnings(), err)
+		if err != nil || !slices.Equal(response.GetWarnings(), want) {
+			t.Errorf("with the title %s: %q, %v", roads, response.GetWarnings(), err)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestGateShowsItsEvidence(t *testing.T) {
 	d.Evidence = &fsm.Evidence{Tried: []string{"a"}, Untried: []string{"b"}, Rejected: []string{"c"}, Replaced: []fsm.Replacement{{Name: "d", By: "c1"}, {Name: "e", By: "c1"}, {Name: "f"}, {Name: "g", By: "c2"}}}
 	m := deploymentMessage(a.state(), d)
 	prototest.Has(t, m, `plan_id: %q asked_again: "the plan changed" gate { environment: "development" tried: "a" untried: "b" rejected: "c" replaced: ["d", "e", "f", "g"] replaced_by: ["c1", "c2"] }`, d.PlanID())
-	if words := m.GetGate().GetWaitingFor(); !strings.HasPrefix(words, "waits for development, which refused or rolled back this version of c: commit a correction") {
-		t.Error(words)
+	if message := m.GetGate().GetWaitingFor(); !strings.HasPrefix(message, "waits for development, which refused or rolled back this version of c: commit a correction") {
+		t.Error(message)
 	}
 }

@@ -17,7 +17,7 @@ func (c *core) readFailed(err error) error {
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return c.hint(&problem{failure: Deadline, message: "the read did not finish in time: is there a leader? a read with consistency STALE needs none"})
+		return c.withLeader(&problem{failure: Deadline, message: "the read did not finish in time: is there a leader? a read with consistency STALE needs none"})
 	case errors.Is(err, context.Canceled):
 		return &problem{failure: Cancelled, message: "the call was cancelled"}
 	}
@@ -35,7 +35,7 @@ func (c *core) changeFailed(err error, requestID string) error {
 		if requestID == "" { // a transfer of the leadership has none
 			remedy = "see honua cluster status, and try again if necessary"
 		}
-		p = c.hint(&problem{failure: UnknownOutcome, message: "the outcome is unknown: " + remedy})
+		p = c.withLeader(&problem{failure: UnknownOutcome, message: "the outcome is unknown: " + remedy})
 	}
 	return p.with(metaRequestID, requestID)
 }
@@ -62,11 +62,11 @@ func (c *core) recognise(err error) *problem {
 		// with the same request id was executed (I3).
 		message = "no quorum: " + strings.TrimPrefix(message, "no quorum: ") + "; reads with consistency STALE and serving go on"
 	}
-	return c.hint(&problem{failure: failure, message: message})
+	return c.withLeader(&problem{failure: failure, message: message})
 }
 
-// hint names the leader, if one is known.
-func (c *core) hint(p *problem) *problem {
+// withLeader adds the leader's id and address to a problem, if one is known.
+func (c *core) withLeader(p *problem) *problem {
 	known := c.Membership.Status()
 	return p.with(metaLeaderID, known.LeaderID).with(metaLeaderAddress, known.LeaderAddress)
 }

@@ -44,7 +44,7 @@ const (
 // The failures that the server itself decides.
 const (
 	Unauthenticated Failure = "unauthenticated"
-	// Draining means that this node is stopping. Another node can answer.
+	// Draining means that this node is stopping. Another node can serve the call.
 	Draining  Failure = "draining"
 	Deadline  Failure = "deadline_exceeded"
 	Cancelled Failure = "cancelled"

@@ -28,8 +28,8 @@ const (
 	maxDifferences     = 200
 )
 
-// baseOf returns the activation whose content a deployment replaces: the one that was active when its plan was made, or
-// when it was begun again. It is nil if nothing was active then, or if the history does not go back that far.
+// baseOf returns the activation whose bundle a deployment replaces: the one that was active when its plan was computed,
+// or when it was begun again. It is nil if nothing was active then, or if the history does not go back that far.
 func baseOf(state *fsm.State, d *fsm.Deployment) *fsm.Activation {
 	if d.Base != nil {
 		return state.Activation(d.Environment, d.Base.Activation)
@@ -48,9 +48,9 @@ func baseOf(state *fsm.State, d *fsm.Deployment) *fsm.Activation {
 	return nil
 }
 
-// compare adds to an answer what a deployment replaces, how the files differ, and which values change. It adds nothing
-// if one of the two bundles is not kept any more: files would then look as if they were new.
-func compare(answer *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deployment, base *fsm.Activation, plan catalog.Plan) error {
+// compare adds to a response what a deployment replaces, how the files differ, and which values change. It adds nothing
+// if one of the two bundles is no longer retained: files would then look as if they were new.
+func compare(response *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deployment, base *fsm.Activation, plan catalog.Plan) error {
 	next, err := bundleOf(state, d.Digest)
 	if err != nil || next == nil {
 		return err
@@ -61,27 +61,27 @@ func compare(answer *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deploym
 		if err != nil || before == nil {
 			return err
 		}
-		answer.Replaces = activationMessage(base)
+		response.Replaces = activationMessage(base)
 	} else if d.PreviousCommit != "" {
 		return nil
 	}
 	old, now := before.Parse(d.Environment).Model, next.Parse(d.Environment).Model
 	oldFiles, nowFiles := filesOf(before), filesOf(next)
-	answer.Files = fileDifferences(oldFiles, nowFiles, withheldFiles(old, oldFiles), withheldFiles(now, nowFiles))
+	response.Files = fileDifferences(oldFiles, nowFiles, withheldFiles(old, oldFiles), withheldFiles(now, nowFiles))
 	for _, v := range catalog.Values(plan, old, now) {
 		name := v.Field
 		if v.Kind == catalog.KindSetting {
 			name = v.ID
 		}
-		answer.Values = append(answer.Values, &pb.ChangedValue{
+		response.Values = append(response.Values, &pb.ChangedValue{
 			Kind: string(v.Kind), Id: v.ID, Field: v.Field, Before: publicValue(name, v.Before), After: publicValue(name, v.After), Layers: v.Layers,
 		})
 	}
 	return nil
 }
 
-// against makes the plan that leads from the content of another deployment to that of d.
-func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.Deployment, features features) error {
+// planAgainst computes the plan that leads from the bundle of another deployment to that of d.
+func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.Deployment, features features) error {
 	if other.Environment != d.Environment {
 		return &problem{failure: NotFound, reason: "other_environment", message: "deployment " + other.ID + " is not of environment " + d.Environment}
 	}
@@ -104,22 +104,22 @@ func against(answer *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.
 		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model, Policy: before.Policy, Dialect: before.Dialect},
 		After:  planning.Version{Commit: d.Commit, Model: next.Parse(d.Environment).Model, Policy: next.Policy},
 	}
-	if answer.GetRollback() || isRollingBack(state, other, d) {
+	if response.GetRollback() || isRollingBack(state, other, d) {
 		request.Signs.Undone = undoneSigns(other, d)
 	}
-	if answer.GetRollback() {
+	if response.GetRollback() {
 		keepPolicy(&request, state, d)
 		keepRestrictions(&request, state, d)
 		keepChangeLimits(&request, state)
 		keepCaptures(&request, state, d)
 	}
 	plan, _ := planning.Make(request) // what cannot be served has its reason in the plan
-	answer.Plan = planning.Message(plan)
+	response.Plan = planning.Message(plan)
 	base := &fsm.Activation{Environment: d.Environment, DeploymentID: other.ID, Commit: other.Commit, Digest: other.Digest, At: other.CompletedAt}
-	return compare(answer, state, d, base, plan)
+	return compare(response, state, d, base, plan)
 }
 
-// features says how the features of the layers change that read files of the repository.
+// features compares the features of the layers that read files of the repository.
 type features func(before, after *model.Model) []catalog.LayerData
 
 // features returns a function that compares the data files of a state.
@@ -158,7 +158,7 @@ func (c *core) dataFile(ctx context.Context, state *fsm.State, sha256 string) io
 func fileDifferences(before, next map[string][]byte, withheldBefore, withheldNext map[string]bool) []*pb.FileDifference {
 	paths := slices.Collect(maps.Keys(next))
 	for path := range before {
-		if _, kept := next[path]; !kept {
+		if _, exists := next[path]; !exists {
 			paths = append(paths, path)
 		}
 	}
@@ -178,7 +178,7 @@ func fileDifferences(before, next map[string][]byte, withheldBefore, withheldNex
 	return differences
 }
 
-// bundleOf returns a stored bundle, or nil if it is not kept any more.
+// bundleOf returns a stored bundle, or nil if it is no longer retained.
 func bundleOf(state *fsm.State, digest string) (*content.Bundle, error) {
 	stored := state.Bundle(digest)
 	if stored == nil {

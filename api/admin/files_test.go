@@ -92,11 +92,11 @@ func (a *api) deploy(id string) {
 
 func (a *api) plan(t *testing.T, request *pb.PlanDeploymentRequest) *pb.PlanDeploymentResponse {
 	t.Helper()
-	answer, err := a.deployments.PlanDeployment(t.Context(), request)
+	response, err := a.deployments.PlanDeployment(t.Context(), request)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return answer
+	return response
 }
 
 // A commit that changes only other environments moves the deployed commit forward without a deployment. The next
@@ -104,8 +104,8 @@ func (a *api) plan(t *testing.T, request *pb.PlanDeploymentRequest) *pb.PlanDepl
 func TestOnlyChangedFilesDiffer(t *testing.T) {
 	a := serve(t)
 	first := a.commit(t, strings.Repeat("01", 20), files("Roads", "a.geojson"))
-	if answer := a.plan(t, &pb.PlanDeploymentRequest{Id: first, IncludeFiles: true}); len(answer.GetFiles()) != 2 || answer.GetReplaces() != nil {
-		t.Errorf("the first deployment: %d files, replaces %v", len(answer.GetFiles()), answer.GetReplaces())
+	if response := a.plan(t, &pb.PlanDeploymentRequest{Id: first, IncludeFiles: true}); len(response.GetFiles()) != 2 || response.GetReplaces() != nil {
+		t.Errorf("the first deployment: %d files, replaces %v", len(response.GetFiles()), response.GetReplaces())
 	}
 	a.deploy(first)
 	elsewhere := strings.Repeat("02", 20)
@@ -114,17 +114,17 @@ func TestOnlyChangedFilesDiffer(t *testing.T) {
 	}}})
 	second := a.commit(t, strings.Repeat("03", 20), files("All roads", "a.geojson"))
 	for range 2 { // before and after it is active
-		answer := a.plan(t, &pb.PlanDeploymentRequest{Id: second, IncludeFiles: true})
-		if answer.GetPlan().GetFromCommit() != elsewhere || answer.GetReplaces().GetCommit() != strings.Repeat("01", 20) {
-			t.Errorf("from %s, replaces %s", answer.GetPlan().GetFromCommit(), answer.GetReplaces().GetCommit())
+		response := a.plan(t, &pb.PlanDeploymentRequest{Id: second, IncludeFiles: true})
+		if response.GetPlan().GetFromCommit() != elsewhere || response.GetReplaces().GetCommit() != strings.Repeat("01", 20) {
+			t.Errorf("from %s, replaces %s", response.GetPlan().GetFromCommit(), response.GetReplaces().GetCommit())
 		}
-		if len(answer.GetFiles()) != 1 || strings.Count(answer.GetFiles()[0].GetDifference(), "\n+") != 1 {
-			t.Errorf("the files differ in %v", answer.GetFiles())
+		if len(response.GetFiles()) != 1 || strings.Count(response.GetFiles()[0].GetDifference(), "\n+") != 1 {
+			t.Errorf("the files differ in %v", response.GetFiles())
 		}
-		if v := answer.GetValues(); len(v) != 1 || v[0].GetField() != "title" || v[0].GetBefore() != "Roads" || v[0].GetAfter() != "All roads" {
+		if v := response.GetValues(); len(v) != 1 || v[0].GetField() != "title" || v[0].GetBefore() != "Roads" || v[0].GetAfter() != "All roads" {
 			t.Errorf("the values are %v", v)
 		}
-		if c := answer.GetCommits(); len(c) != 2 || c[1].GetMessage() != "Remove the cadastre" {
+		if c := response.GetCommits(); len(c) != 2 || c[1].GetMessage() != "Remove the cadastre" {
 			t.Errorf("the commits are %v", c)
 		}
 		if a.node.Environment("development").Active.DeploymentID != second {
@@ -140,16 +140,16 @@ func TestCompareTwoContents(t *testing.T) {
 		ids = append(ids, a.commit(t, strings.Repeat(string(rune('a'+i)), 40), files("Roads", connection)))
 		a.deploy(ids[i])
 	}
-	answer := a.plan(t, &pb.PlanDeploymentRequest{Id: ids[0], Against: ids[2]})
-	if len(answer.GetFiles()) != 1 || len(answer.GetPlan().GetModified()) != 1 || len(answer.GetValues()) != 1 {
-		t.Fatalf("got %v", answer)
+	response := a.plan(t, &pb.PlanDeploymentRequest{Id: ids[0], Against: ids[2]})
+	if len(response.GetFiles()) != 1 || len(response.GetPlan().GetModified()) != 1 || len(response.GetValues()) != 1 {
+		t.Fatalf("got %v", response)
 	}
-	v := answer.GetValues()[0]
+	v := response.GetValues()[0]
 	if v.GetBefore() != "Host=other;Database=gis;Username=u;Password=***" || v.GetAfter() != "Host=db;Database=gis;Username=u;Password=***" || !slices.Equal(v.GetLayers(), []string{"roads", "cadastre"}) {
 		t.Errorf("got %v", v)
 	}
-	if strings.Contains(answer.String(), "two") || strings.Contains(answer.String(), "one") {
-		t.Errorf("it shows a password: %v", answer)
+	if strings.Contains(response.String(), "two") || strings.Contains(response.String(), "one") {
+		t.Errorf("it shows a password: %v", response)
 	}
 	a.node.Advance(time.Second)
 	_, err := a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Id: ids[0], Against: a.node.Create("production", "roads")})
@@ -164,8 +164,8 @@ func TestFeaturesOfTwoContents(t *testing.T) {
 		ids = append(ids, a.commit(t, strings.Repeat(string(rune('a'+i)), 40), files(title, "a.geojson")))
 		a.deploy(ids[i])
 	}
-	answer := a.plan(t, &pb.PlanDeploymentRequest{Id: ids[1], Against: ids[0]})
-	if m := answer.GetPlan().GetModified(); len(m) != 1 || m[0].GetData().GetReason() != "Paths to Roads" {
+	response := a.plan(t, &pb.PlanDeploymentRequest{Id: ids[1], Against: ids[0]})
+	if m := response.GetPlan().GetModified(); len(m) != 1 || m[0].GetData().GetReason() != "Paths to Roads" {
 		t.Errorf("got %v", m)
 	}
 }
@@ -189,14 +189,14 @@ func TestCompareTwoEnvironments(t *testing.T) {
 		own[strings.Replace(path, "development", "production", 1)] = text
 	}
 	production := a.commitTo(t, "production", sha, own)
-	answer := a.plan(t, &pb.PlanDeploymentRequest{Id: production, ConfigurationOf: "development"})
-	if m := answer.GetPlan().GetModified(); len(m) != 1 || (m[0].GetKind() != "Layer" && m[0].GetKind() != "Service") || len(answer.GetPlan().GetAdded())+len(answer.GetPlan().GetRemoved()) > 0 {
-		t.Errorf("%v", answer.GetPlan())
+	response := a.plan(t, &pb.PlanDeploymentRequest{Id: production, ConfigurationOf: "development"})
+	if m := response.GetPlan().GetModified(); len(m) != 1 || (m[0].GetKind() != "Layer" && m[0].GetKind() != "Service") || len(response.GetPlan().GetAdded())+len(response.GetPlan().GetRemoved()) > 0 {
+		t.Errorf("%v", response.GetPlan())
 	}
-	if got := answer.GetPlan().GetModified()[0].GetData().GetReason(); got != "Roads to All roads" {
+	if got := response.GetPlan().GetModified()[0].GetData().GetReason(); got != "Roads to All roads" {
 		t.Errorf("the features change from %q", got)
 	}
-	if from, to := answer.GetPlan().GetFromCommit(), answer.GetPlan().GetToCommit(); from != sha || to != sha {
+	if from, to := response.GetPlan().GetFromCommit(), response.GetPlan().GetToCommit(); from != sha || to != sha {
 		t.Errorf("from %s to %s", from, to)
 	}
 	a.node.Advance(time.Second)

@@ -95,7 +95,7 @@ func visibleOnly[T any](list iter.Seq[T], environment func(T) string, visible fu
 	}
 }
 
-func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (answer any, err error) {
+func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (response any, err error) {
 	defer c.recovered(info.FullMethod, &err)
 	admitted, err := c.admit(ctx, info.FullMethod)
 	if err != nil {
@@ -106,11 +106,11 @@ func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInf
 		defer cancel()
 		admitted = bounded
 	}
-	answer, err = handle(admitted, request)
+	response, err = handle(admitted, request)
 	if err != nil {
 		return nil, err
 	}
-	return c.withoutOtherEnvironments(identityOf(admitted), answer), nil
+	return c.withoutOtherEnvironments(identityOf(admitted), response), nil
 }
 
 func (c *core) stream(service any, s grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {

@@ -10,9 +10,9 @@ import (
 
 // GossipKeys changes the keys of gossip on all nodes.
 type GossipKeys interface {
-	// List asks all nodes which keys they have.
+	// List returns the keys of all nodes.
 	List(ctx context.Context) []NodeKeys
-	// Change makes one step on all nodes. It returns an error if not all of them made it.
+	// Change performs one step on all nodes. It returns an error if not all of them completed it.
 	Change(ctx context.Context, operation string, key []byte, fingerprint string) ([]NodeKeys, error)
 }
 
@@ -24,7 +24,7 @@ type NodeKeys struct {
 	Problem string
 }
 
-// ListGossipKeys asks all nodes which keys they have.
+// ListGossipKeys returns the keys of all nodes.
 func (s *clusters) ListGossipKeys(ctx context.Context, _ *pb.ListGossipKeysRequest) (*pb.ListGossipKeysResponse, error) {
 	if err := s.permit(ctx, "", Admin); err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func errNoGossipKeys() error {
 	return &problem{failure: Precondition, reason: "no_keyring", message: "this server cannot change gossip keys"}
 }
 
-// ChangeGossipKey makes one step of a rotation on all nodes, and records it in the audit.
+// ChangeGossipKey performs one step of a rotation on all nodes, and records it in the audit.
 func (s *clusters) ChangeGossipKey(ctx context.Context, r *pb.ChangeGossipKeyRequest) (*pb.ChangeGossipKeyResponse, error) {
 	operation, known := map[pb.GossipKeyOperation]string{
 		pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL: "install",
@@ -81,7 +81,7 @@ func (s *clusters) ChangeGossipKey(ctx context.Context, r *pb.ChangeGossipKeyReq
 	return &pb.ChangeGossipKeyResponse{Fingerprint: fingerprint, Nodes: nodeKeys(nodes)}, nil
 }
 
-// recordKeyChange records a step in the audit as soon as any node may have made it.
+// recordKeyChange records a step in the audit as soon as any node may have performed it.
 func (s *clusters) recordKeyChange(ctx context.Context, operation, fingerprint string, nodes []NodeKeys, failed error) error {
 	if len(nodes) == 0 {
 		return nil

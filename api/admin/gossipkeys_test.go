@@ -44,7 +44,7 @@ func TestWhichKeysAChangeTakes(t *testing.T) {
 		got, err := a.clusters.ChangeGossipKey(t.Context(), &pb.ChangeGossipKeyRequest{Operation: test.operation, Key: make([]byte, test.size), Fingerprint: test.given})
 		if test.want != "" {
 			prototest.Equal(t, must(got, err)(t), `fingerprint: %q `+nodes, test.want)
-		} else if refused := tell(t, err); !slices.Equal(refused.fields, []string{"key"}) {
+		} else if refused := clientErrorOf(t, err); !slices.Equal(refused.fields, []string{"key"}) {
 			t.Errorf("%+v: %+v", test, refused)
 		}
 	}

@@ -36,7 +36,7 @@ func (h handlers) RegisterService(service *grpc.ServiceDesc, implementation any)
 	}
 }
 
-// oneRequest is a stream of a client that sends one message, and leaves after the first answer.
+// oneRequest is a stream of a client that sends one message, and leaves after the first response.
 type oneRequest struct {
 	grpc.ServerStream
 	ctx     context.Context
@@ -92,7 +92,7 @@ func TestMethodsCheckEveryText(t *testing.T) {
 	}
 }
 
-// Whoever misspells an environment is told so, also where a change or a stream of changes was asked for.
+// Whoever misspells an environment is told so, also where a change or a stream of changes was requested.
 func TestMethodsOfUnknownEnvironments(t *testing.T) {
 	a, all := serve(t), handlers{}
 	a.server.core.register(all)

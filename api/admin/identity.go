@@ -52,7 +52,7 @@ type Identity struct {
 	Roles map[string]Role
 	// Node means that the caller is a node of this cluster.
 	Node bool
-	// TokenID is the id of the caller's token, if the cluster made it.
+	// TokenID is the id of the caller's token, if the cluster issued it.
 	TokenID string
 	// Groups are the groups in the credential, which give roles.
 	Groups []string

@@ -6,7 +6,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// maxImported is the greatest number of records in one call.
+// maxImported is the maximum number of records in one call.
 const maxImported = 500
 
 // ImportEnvironment imports the history in a state file. It activates and approves nothing.
@@ -24,7 +24,7 @@ func (s *environments) ImportEnvironment(ctx context.Context, r *pb.ImportEnviro
 	if err := c.err(); err != nil {
 		return nil, err
 	}
-	if err := s.hasEnvironment(ctx, r.GetEnvironment()); err != nil {
+	if err := s.checkEnvironmentExists(ctx, r.GetEnvironment()); err != nil {
 		return nil, err
 	}
 	result, state, err := s.execute(ctx, change{

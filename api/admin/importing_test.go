@@ -19,10 +19,10 @@ func TestImport(t *testing.T) {
 		Environment: "development", Source: "development.json", RequestId: "import-1", Actor: "grace",
 		Deployments: []*pb.Deployment{{Id: "development-20251023-143022", Commit: "abcdef0123", State: pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED}},
 	}
-	for range 2 { // the repeated request gets the answer of the first one (I3)
-		answer, err := a.environments.ImportEnvironment(t.Context(), request)
-		if err != nil || answer.GetImported() != 1 || answer.GetEnvironment().GetName() != "development" {
-			t.Fatalf("%v, %v", answer, err)
+	for range 2 { // the repeated request gets the response of the first one (I3)
+		response, err := a.environments.ImportEnvironment(t.Context(), request)
+		if err != nil || response.GetImported() != 1 || response.GetEnvironment().GetName() != "development" {
+			t.Fatalf("%v, %v", response, err)
 		}
 	}
 	got, err := a.deployments.GetDeployment(t.Context(), &pb.GetDeploymentRequest{Id: "development-20251023-143022"})

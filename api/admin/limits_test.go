@@ -79,7 +79,7 @@ func (u untilTheEnd) Linearize(ctx context.Context) (*fsm.State, error) {
 }
 
 // A call without a deadline, or with a later one, gets the server's.
-func TestCallsEnd(t *testing.T) {
+func TestCallsTimeOut(t *testing.T) {
 	left := make(chan time.Duration, 1)
 	a := serve(t, func(c *Config) {
 		c.Limits.Call = time.Minute

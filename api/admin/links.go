@@ -26,8 +26,8 @@ func (c *core) checkUsable(ctx context.Context) error {
 	return nil
 }
 
-// untilCutOff returns the context for a change. It ends if this node is cut off meanwhile, so that the client can repeat
-// the change on another node (I3).
+// untilCutOff returns the context for a change. It is cancelled if this node is cut off meanwhile, so that the client
+// can repeat the change on another node (I3).
 func (c *core) untilCutOff(ctx context.Context) (context.Context, context.CancelFunc) {
 	if !failsFast(ctx) {
 		return ctx, func() {}
@@ -53,7 +53,7 @@ func failsFast(ctx context.Context) bool {
 }
 
 func (c *core) cutOffRefusal() error {
-	return c.hint(&problem{failure: NoQuorum, message: "this node gets no timely response from a leader; use another node"})
+	return c.withLeader(&problem{failure: NoQuorum, message: "this node gets no timely response from a leader; use another node"})
 }
 
 // failingLinks returns the links that fail between running members. It leaves out those to a node whose disk has taken
@@ -61,15 +61,15 @@ func (c *core) cutOffRefusal() error {
 func failingLinks(reports peerreport.Reports, members []serverView) []*pb.FailingLink {
 	takesPart := map[string]bool{}
 	for _, v := range members {
-		takesPart[v.member.ID] = v.aside == "" && !v.disk().Hangs()
+		takesPart[v.member.ID] = v.degraded == "" && !v.disk().Hangs()
 	}
 	return slices.DeleteFunc(reports.FailingLinks(), func(link *pb.FailingLink) bool {
 		return !takesPart[link.GetFromId()] || !takesPart[link.GetToId()]
 	})
 }
 
-// silence describes a member that has not responded to this node.
-func (v serverView) silence() health.Finding {
+// noResponseFinding describes a member that has not responded to this node.
+func (v serverView) noResponseFinding() health.Finding {
 	self := v.status.NodeID
 	f := health.Finding{
 		Code: health.NodeDown.Code, Message: fmt.Sprintf("did not answer %s within %s", self, inspectionTime),

@@ -40,7 +40,7 @@ func TestCutOffNodeRefusesClientsThatHaveOtherNodes(t *testing.T) {
 	})
 	wantRefusal := func(call string, err error) {
 		t.Helper()
-		if got := tell(t, err); got.code != codes.Unavailable || got.metadata[metaOutcome] != outcomeNotExecuted {
+		if got := clientErrorOf(t, err); got.code != codes.Unavailable || got.metadata[metaOutcome] != outcomeNotExecuted {
 			t.Errorf("%s: %+v", call, got)
 		}
 	}
@@ -79,7 +79,7 @@ func TestChangeInFlightEndsWithAnUnknownOutcomeWhenItsNodeIsCutOff(t *testing.T)
 	})
 	failFast := metadata.AppendToOutgoingContext(t.Context(), connection.FailFastHeader, "true")
 	_, err := a.environments.PauseEnvironment(failFast, &pb.PauseEnvironmentRequest{All: true, Reason: "incident", Actor: "operator"})
-	if got := tell(t, err); got.code != codes.Unknown || got.metadata[metaOutcome] == outcomeNotExecuted {
+	if got := clientErrorOf(t, err); got.code != codes.Unknown || got.metadata[metaOutcome] == outcomeNotExecuted {
 		t.Errorf("got %+v", got)
 	}
 }

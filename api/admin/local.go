@@ -37,7 +37,7 @@ func (c Caller) Context(ctx context.Context) context.Context {
 }
 
 // Local returns a connection to the services for people, inside this process: the same handlers, roles, limits and
-// audit as on the gRPC port. The services between nodes cannot be reached through it. Drain ends it.
+// audit as on the gRPC port. The services between nodes cannot be reached through it. Drain closes it.
 func (s *Server) Local() (*grpc.ClientConn, error) {
 	listener := bufconn.Listen(localBuffer)
 	go func() {
@@ -47,7 +47,7 @@ func (s *Server) Local() (*grpc.ClientConn, error) {
 	conn, err := grpc.NewClient("passthrough:///local",
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return listener.DialContext(ctx) }),
-		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxLocalAnswer)),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxLocalResponse)),
 		grpc.WithDisableServiceConfig(),
 	)
 	if err != nil {
@@ -56,8 +56,8 @@ func (s *Server) Local() (*grpc.ClientConn, error) {
 	return conn, nil
 }
 
-// maxLocalAnswer is the greatest size of an answer inside the process, bytes. A list of all environments may be long.
-const maxLocalAnswer = 64 << 20
+// maxLocalResponse is the maximum size of a response inside the process, bytes. A list of all environments may be long.
+const maxLocalResponse = 64 << 20
 
 // Identify returns the identity of a person, as the gRPC port would.
 func (s *Server) Identify(ctx context.Context, c Caller) (Identity, error) {

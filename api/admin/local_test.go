@@ -11,8 +11,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// echo names a caller after the token that came with the call.
-// It keeps the newest name from each source.
+// echo names a caller after the token that came with the call. It records the newest name from each source.
 type echo struct{ seen *sync.Map }
 
 func (e echo) Identify(ctx context.Context) (Identity, error) {

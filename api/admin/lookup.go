@@ -22,8 +22,8 @@ func (c *core) deployment(ctx context.Context, id string) (*fsm.Deployment, erro
 	return findDeployment(state, id)
 }
 
-// hasEnvironment makes sure, in the same way, that an environment exists.
-func (c *core) hasEnvironment(ctx context.Context, name string) error {
+// checkEnvironmentExists returns an error for an unknown environment. Like deployment, it falls back to a linearizable read.
+func (c *core) checkEnvironmentExists(ctx context.Context, name string) error {
 	if c.Store.State().Environment(name) != nil {
 		return nil
 	}
@@ -65,16 +65,16 @@ func unknown(kind, name string, near []string) error {
 	return p.with(metaNearest, strings.Join(near, ","))
 }
 
-// searched is the number of ids in each environment that are compared with an
+// maxSearchedIDs is the number of ids in each environment that are compared with an
 // unknown one. Operators usually mean a new one.
-const searched = 500
+const maxSearchedIDs = 500
 
 func recentIDs(state *fsm.State) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for e := range state.Environments() {
 			n := 0
 			for d := range state.Deployments(e.Name) {
-				if n == searched {
+				if n == maxSearchedIDs {
 					break
 				}
 				n++

@@ -137,8 +137,8 @@ func (w *whoever) become(i Identity, err error) {
 	w.identity, w.err = i, err
 }
 
-// ask makes one call and returns its code. It ends a stream after the first message.
-func (a *api) ask(t *testing.T, method string, c cell) codes.Code {
+// callMethod makes one call and returns its code. It ends a stream after the first message.
+func (a *api) callMethod(t *testing.T, method string, c cell) codes.Code {
 	t.Helper()
 	if !c.stream {
 		return status.Code(a.conn.Invoke(t.Context(), method, c.request, &emptypb.Empty{}))
@@ -176,7 +176,7 @@ func TestMethodsRolesCredentialsEnvironments(t *testing.T) {
 			continue
 		}
 		caller.become(Identity{}, errors.New("no credentials"))
-		if code := a.ask(t, method, row); code != codes.Unauthenticated {
+		if code := a.callMethod(t, method, row); code != codes.Unauthenticated {
 			t.Errorf("%s without credentials: %s", method, code)
 		}
 		for _, kind := range []string{"token", "certificate", "oidc"} {
@@ -186,7 +186,7 @@ func TestMethodsRolesCredentialsEnvironments(t *testing.T) {
 					caller.become(Identity{Name: fmt.Sprintf("eve%d", calls), Authentication: kind, Roles: map[string]Role{in: role}}, nil)
 					held := in == AllEnvironments || row.scope == anywhere || (row.scope == there && in == "production")
 					want := need.node || role < need.least || !held
-					if denied := a.ask(t, method, row) == codes.PermissionDenied; denied != want {
+					if denied := a.callMethod(t, method, row) == codes.PermissionDenied; denied != want {
 						t.Errorf("%s by %s@%s with a %s: denied %v, want %v", method, role, in, kind, denied, want)
 					}
 				}

@@ -21,9 +21,9 @@ type access struct {
 	everywhere bool
 }
 
-// giving returns who may call a method that gives a command: whoever has the role for the command in some environment.
-func giving(command *pb.Payload) access {
-	need, _ := demandOf(command)
+// accessFor returns who may call a method that submits a command: whoever has the role for the command in some environment.
+func accessFor(command *pb.Payload) access {
+	need, _ := requirementOf(command)
 	return access{least: need.least, everywhere: need.environment == AllEnvironments}
 }
 
@@ -33,31 +33,31 @@ var methods = map[string]access{
 	pb.DeploymentService_GetDeployment_FullMethodName:      {least: Viewer},
 	pb.DeploymentService_WatchDeployments_FullMethodName:   {least: Viewer},
 	pb.DeploymentService_PlanDeployment_FullMethodName:     {least: Viewer},
-	pb.DeploymentService_CancelDeployment_FullMethodName:   giving(&pb.Payload{Command: &pb.Payload_Cancel{}}),
-	pb.DeploymentService_RetryDeployment_FullMethodName:    giving(&pb.Payload{Command: &pb.Payload_Retry{}}),
-	pb.DeploymentService_ApproveDeployment_FullMethodName:  giving(&pb.Payload{Command: &pb.Payload_Approve{}}),
-	pb.DeploymentService_RejectDeployment_FullMethodName:   giving(&pb.Payload{Command: &pb.Payload_Reject{}}),
-	pb.DeploymentService_RollbackDeployment_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_Rollback{}}),
-	pb.DeploymentService_OpenDataSource_FullMethodName:     giving(&pb.Payload{Command: &pb.Payload_RecordAction{RecordAction: &pb.RecordActionCommand{Action: fsm.OpenSource}}}),
+	pb.DeploymentService_CancelDeployment_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_Cancel{}}),
+	pb.DeploymentService_RetryDeployment_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_Retry{}}),
+	pb.DeploymentService_ApproveDeployment_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_Approve{}}),
+	pb.DeploymentService_RejectDeployment_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_Reject{}}),
+	pb.DeploymentService_RollbackDeployment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Rollback{}}),
+	pb.DeploymentService_OpenDataSource_FullMethodName:     accessFor(&pb.Payload{Command: &pb.Payload_RecordAction{RecordAction: &pb.RecordActionCommand{Action: fsm.OpenSource}}}),
 
 	pb.EnvironmentService_ListEnvironments_FullMethodName:  {least: Viewer},
 	pb.EnvironmentService_GetEnvironment_FullMethodName:    {least: Viewer},
 	pb.EnvironmentService_ListActivations_FullMethodName:   {least: Viewer},
 	pb.EnvironmentService_CheckDrift_FullMethodName:        {least: Viewer},
 	pb.EnvironmentService_WatchEnvironments_FullMethodName: {least: Viewer},
-	pb.EnvironmentService_SyncEnvironment_FullMethodName:   giving(&pb.Payload{Command: &pb.Payload_RequestPoll{}}),
-	pb.EnvironmentService_PauseEnvironment_FullMethodName:  giving(&pb.Payload{Command: &pb.Payload_Pause{}}),
-	pb.EnvironmentService_ResumeEnvironment_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_Resume{}}),
-	pb.EnvironmentService_ImportEnvironment_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_ImportHistory{}}),
+	pb.EnvironmentService_SyncEnvironment_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_RequestPoll{}}),
+	pb.EnvironmentService_PauseEnvironment_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_Pause{}}),
+	pb.EnvironmentService_ResumeEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Resume{}}),
+	pb.EnvironmentService_ImportEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_ImportHistory{}}),
 
-	pb.RetirementService_RemoveEnvironment_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_RemoveEnvironment{}}),
+	pb.RetirementService_RemoveEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_RemoveEnvironment{}}),
 
 	pb.ClusterService_GetStatus_FullMethodName:          {least: Viewer},
 	pb.ClusterService_ListMembers_FullMethodName:        {least: Viewer},
 	pb.ClusterService_AddServer_FullMethodName:          {least: Admin, everywhere: true},
 	pb.ClusterService_RemoveServer_FullMethodName:       {least: Admin, everywhere: true},
 	pb.ClusterService_SaveSnapshot_FullMethodName:       {least: Admin, everywhere: true},
-	pb.ClusterService_RestoreSnapshot_FullMethodName:    giving(&pb.Payload{Command: &pb.Payload_RestoreBackup{}}),
+	pb.ClusterService_RestoreSnapshot_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_RestoreBackup{}}),
 	pb.ClusterService_TransferLeadership_FullMethodName: {least: Admin, everywhere: true},
 	pb.ClusterService_FinishUpgrade_FullMethodName:      {least: Admin, everywhere: true},
 	pb.ClusterService_ChangeGossipKey_FullMethodName:    {least: Admin, everywhere: true},
@@ -70,29 +70,29 @@ var methods = map[string]access{
 	pb.CaptureService_ListCapturedTables_FullMethodName: {least: Viewer},
 	pb.CaptureService_ListCaptures_FullMethodName:       {least: Viewer},
 	pb.CaptureService_GetCapture_FullMethodName:         {least: Viewer},
-	pb.CaptureService_TakeCaptures_FullMethodName:       giving(&pb.Payload{Command: &pb.Payload_RequestCapture{}}),
-	pb.CaptureService_ApproveCapture_FullMethodName:     giving(&pb.Payload{Command: &pb.Payload_ApproveCapture{}}),
-	pb.CaptureService_RejectCapture_FullMethodName:      giving(&pb.Payload{Command: &pb.Payload_RejectCapture{}}),
-	pb.CaptureService_RollbackCapture_FullMethodName:    giving(&pb.Payload{Command: &pb.Payload_RollbackCapture{}}),
-	pb.ErasureService_EraseCaptures_FullMethodName:      giving(&pb.Payload{Command: &pb.Payload_EraseCaptures{}}),
+	pb.CaptureService_TakeCaptures_FullMethodName:       accessFor(&pb.Payload{Command: &pb.Payload_RequestCapture{}}),
+	pb.CaptureService_ApproveCapture_FullMethodName:     accessFor(&pb.Payload{Command: &pb.Payload_ApproveCapture{}}),
+	pb.CaptureService_RejectCapture_FullMethodName:      accessFor(&pb.Payload{Command: &pb.Payload_RejectCapture{}}),
+	pb.CaptureService_RollbackCapture_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_RollbackCapture{}}),
+	pb.ErasureService_EraseCaptures_FullMethodName:      accessFor(&pb.Payload{Command: &pb.Payload_EraseCaptures{}}),
 
 	pb.AuditService_ListAuditRecords_FullMethodName: {least: Viewer},
 	pb.AuditService_VerifyAuditChain_FullMethodName: {least: Viewer},
 
 	pb.DataService_ListDataFiles_FullMethodName:  {least: Admin, everywhere: true},
-	pb.DataService_RemoveDataFile_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_RemoveData{}}),
-	pb.TokenService_CreateToken_FullMethodName:   giving(&pb.Payload{Command: &pb.Payload_CreateToken{}}),
+	pb.DataService_RemoveDataFile_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_RemoveData{}}),
+	pb.TokenService_CreateToken_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_CreateToken{}}),
 	pb.TokenService_ListTokens_FullMethodName:    {least: Admin, everywhere: true},
-	pb.TokenService_RevokeToken_FullMethodName:   giving(&pb.Payload{Command: &pb.Payload_RevokeToken{}}),
+	pb.TokenService_RevokeToken_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_RevokeToken{}}),
 
 	pb.SettingsService_GetSettings_FullMethodName:   {least: Viewer, everywhere: true},
-	pb.SettingsService_ApplySettings_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_SetSettings{}}),
+	pb.SettingsService_ApplySettings_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_SetSettings{}}),
 	pb.DebugService_CollectDebug_FullMethodName:     {least: Admin, everywhere: true},
 
 	pb.NotificationService_ListNotifications_FullMethodName: {least: Viewer},
 	pb.NotificationService_TestNotification_FullMethodName:  {least: Admin, everywhere: true},
-	pb.NotificationService_RetryNotification_FullMethodName: giving(&pb.Payload{Command: &pb.Payload_ChangeDelivery{}}),
-	pb.NotificationService_SkipNotification_FullMethodName:  giving(&pb.Payload{Command: &pb.Payload_ChangeDelivery{}}),
+	pb.NotificationService_RetryNotification_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_ChangeDelivery{}}),
+	pb.NotificationService_SkipNotification_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_ChangeDelivery{}}),
 
 	pb.IdentityService_GetLoginConfig_FullMethodName: {public: true},
 	pb.IdentityService_GetIdentity_FullMethodName:    {least: NoRole},

@@ -62,8 +62,7 @@ func as(i Identity) func(*Config) {
 	}
 }
 
-// Each method answers PERMISSION_DENIED to every role below the one of its row,
-// and to nobody else.
+// Each method returns PERMISSION_DENIED to every role below the one of its row, and to nobody else.
 func TestRolesOfEveryMethod(t *testing.T) {
 	for role := NoRole; role <= Admin; role++ {
 		a := serve(t, as(Identity{Name: "eve", Authentication: "token", Roles: map[string]Role{AllEnvironments: role}}))
@@ -72,7 +71,7 @@ func TestRolesOfEveryMethod(t *testing.T) {
 				continue // streams, which the tests below cover
 			}
 			err := a.conn.Invoke(t.Context(), method, &emptypb.Empty{}, &emptypb.Empty{})
-			denied := err != nil && tell(t, err).code == codes.PermissionDenied
+			denied := err != nil && clientErrorOf(t, err).code == codes.PermissionDenied
 			if want := !need.public && (need.node || role < need.least); denied != want {
 				t.Errorf("%s as %s: denied %v, want %v (%v)", method, role, denied, want, err)
 			}
@@ -155,7 +154,7 @@ func TestRolesByEnvironment(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			err := tt.call()
-			if denied := err != nil && tell(t, err).code == codes.PermissionDenied; denied != tt.denied {
+			if denied := err != nil && clientErrorOf(t, err).code == codes.PermissionDenied; denied != tt.denied {
 				t.Errorf("denied %v: %v", denied, err)
 			}
 		})
@@ -194,7 +193,7 @@ func TestAPanicIsAnErrorOfOneCall(t *testing.T) {
 	}
 }
 
-func TestWhoIsAuthenticated(t *testing.T) {
+func TestAuthenticatedIdentities(t *testing.T) {
 	for i, want := range map[*Identity]bool{
 		{Name: "eve", Authentication: "token"}: true, {Authentication: "token"}: false, {Name: "eve"}: false,
 		{Name: "eve", Authentication: authenticationNone}: false,

@@ -30,14 +30,14 @@ func (c *core) nodesBehind(ctx context.Context, state *fsm.State, e *fsm.Environ
 	ctx, cancel := context.WithTimeout(ctx, inspectionTime)
 	defer cancel()
 	var (
-		mu     sync.Mutex
-		asking sync.WaitGroup
+		mu    sync.Mutex
+		calls sync.WaitGroup
 	)
 	for n := range state.Nodes() {
 		if !nodecondition.Recorded(n, e.Name, target).Behind {
 			continue
 		}
-		asking.Go(func() {
+		calls.Go(func() {
 			var status *pb.GetNodeStatusResponse // nil serves nothing, and is ready
 			if n.Available {
 				status, _ = c.Nodes.NodeStatus(ctx, n.ID)
@@ -57,7 +57,7 @@ func (c *core) nodesBehind(ctx context.Context, state *fsm.State, e *fsm.Environ
 			}
 		})
 	}
-	asking.Wait()
+	calls.Wait()
 	slices.Sort(behind.all)
 	slices.Sort(behind.voters)
 	slices.Sort(behind.replicas)

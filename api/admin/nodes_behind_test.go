@@ -29,9 +29,9 @@ func TestReplicasBehindAnActivation(t *testing.T) {
 	}}})
 	for activation, want := range map[uint64][]string{0: nil, active.Index - 1: {"silent"}, active.Index: {"behind", "silent"}} {
 		request := &pb.GetEnvironmentRequest{Name: "development", ReplicasBehindActivation: activation}
-		answer, err := pb.NewEnvironmentServiceClient(a.conn).GetEnvironment(t.Context(), request)
-		if err != nil || !slices.Equal(answer.GetReplicasBehind(), want) {
-			t.Errorf("behind activation %d: %v, %v; want %v", activation, answer.GetReplicasBehind(), err, want)
+		response, err := pb.NewEnvironmentServiceClient(a.conn).GetEnvironment(t.Context(), request)
+		if err != nil || !slices.Equal(response.GetReplicasBehind(), want) {
+			t.Errorf("behind activation %d: %v, %v; want %v", activation, response.GetReplicasBehind(), err, want)
 		}
 	}
 }

@@ -48,8 +48,8 @@ func (v serverView) problems() (found []health.Finding, reachable bool) {
 		return append(found, absence), false
 	}
 	switch {
-	case v.asked && v.answer == nil:
-		report(v.silence())
+	case v.queried && v.response == nil:
+		report(v.noResponseFinding())
 	case v.disk().Hangs():
 		found = append(found, v.disk().Findings()...)
 	case !v.node.Available:
@@ -75,7 +75,7 @@ func (v serverView) problems() (found []health.Finding, reachable bool) {
 	default:
 		report(health.SettingsDiffer.With("one or more keys"))
 	}
-	if a := v.answer; a != nil && a.GetStateHashIndex() == v.state.Index() {
+	if a := v.response; a != nil && a.GetStateHashIndex() == v.state.Index() {
 		if own := v.state.Hash(); !bytes.Equal(a.GetStateHash(), own[:]) {
 			report(health.StateDiffers.With(v.status.NodeID, v.state.Index()))
 		}
@@ -85,10 +85,10 @@ func (v serverView) problems() (found []health.Finding, reachable bool) {
 
 // absence returns why the member takes no part in the cluster, and false if it may.
 func (v serverView) absence() (health.Finding, bool) {
-	incarnation := v.answer.GetIncarnation()
+	incarnation := v.response.GetIncarnation()
 	switch {
-	case v.aside != "":
-		return health.DiskNotWritable.With(string(v.aside)), true
+	case v.degraded != "":
+		return health.DiskNotWritable.With(string(v.degraded)), true
 	case v.node == nil:
 		return v.neverSeen(), true
 	case incarnation != "" && incarnation != v.node.Incarnation:
@@ -96,8 +96,8 @@ func (v serverView) absence() (health.Finding, bool) {
 			Code: health.NodeProblem.Code, Message: "answers with another data directory than the one on record",
 			Remedy: "it has nothing of the cluster until a leader admits it again",
 		}, true
-	case v.asked && v.answer == nil && !v.node.Available:
-		return v.silence(), true
+	case v.queried && v.response == nil && !v.node.Available:
+		return v.noResponseFinding(), true
 	}
 	return health.Finding{}, false
 }
@@ -105,8 +105,8 @@ func (v serverView) absence() (health.Finding, bool) {
 // disk returns what the member reports of its disk.
 func (v serverView) disk() health.Disk {
 	return health.Disk{
-		Fsync:   time.Duration(v.answer.GetFsyncMs()) * time.Millisecond,
-		Writing: time.Duration(v.answer.GetPendingWriteMs()) * time.Millisecond,
+		Fsync:   time.Duration(v.response.GetFsyncMs()) * time.Millisecond,
+		Writing: time.Duration(v.response.GetPendingWriteMs()) * time.Millisecond,
 	}
 }
 
@@ -170,11 +170,11 @@ func (v serverView) behind() []string {
 	return found
 }
 
-// ownFile returns the keys in which the node's settings file differs from what
-// is in force. known is false if the node was not asked.
+// ownFile returns the keys in which the node's settings file differs from the settings in effect. known is false if the
+// node was not queried.
 func (v serverView) ownFile() (keys []string, known bool) {
 	file := &pb.SettingsValue{}
-	if encoded := v.answer.GetSettings(); len(encoded) == 0 || proto.Unmarshal(encoded, file) != nil {
+	if encoded := v.response.GetSettings(); len(encoded) == 0 || proto.Unmarshal(encoded, file) != nil {
 		return nil, false
 	}
 	return DifferingSettings(v.state.Settings(), file), true

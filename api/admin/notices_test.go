@@ -28,12 +28,14 @@ func TestNoticesOfANode(t *testing.T) {
 		"ill":                 {func(_ *serverView, s *fsm.Served) { s.Healthy = false }, "development: the table is gone"},
 		"ill, and hidden": {func(v *serverView, s *fsm.Served) { s.Healthy, v.hidden = false, map[string]bool{"development": true} },
 			"development: people with a role there see what is wrong"},
-		"a slow disk": {func(v *serverView, _ *fsm.Served) { v.answer = &pb.GetNodeStatusResponse{FsyncMs: 120} }, ""},
+		"a slow disk": {func(v *serverView, _ *fsm.Served) { v.response = &pb.GetNodeStatusResponse{FsyncMs: 120} }, ""},
 		"a hung disk": {func(v *serverView, _ *fsm.Served) {
-			v.answer = &pb.GetNodeStatusResponse{PendingWriteMs: 20_000}
+			v.response = &pb.GetNodeStatusResponse{PendingWriteMs: 20_000}
 			v.node.Available = false
 		}, "has taken 20s: its disk hangs"},
-		"lost": {func(v *serverView, _ *fsm.Served) { v.asked, v.node.Available, v.status.HasQuorum = true, false, true }, "if it never comes back: honua cluster remove n2"},
+		"lost": {func(v *serverView, _ *fsm.Served) {
+			v.queried, v.node.Available, v.status.HasQuorum = true, false, true
+		}, "if it never comes back: honua cluster remove n2"},
 	} {
 		node := &fsm.Node{ID: "n2", Available: true, Serves: []fsm.Served{{Environment: "development", Epoch: 1, Index: 2, Digest: active.Digest, Healthy: true, Message: "the table is gone"}}}
 		v := serverView{member: RaftServer{ID: "n2"}, node: node, state: a.state(), status: Status{NodeID: "n1"}}

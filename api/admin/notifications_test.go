@@ -14,14 +14,14 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
-// tester is a Notifier that keeps the requested tests.
+// tester is a Notifier that records the requested tests.
 type tester struct {
-	asked []string
-	err   error
+	requested []string
+	err       error
 }
 
 func (n *tester) Test(_ context.Context, target, actor string) error {
-	n.asked = append(n.asked, target+" by "+actor)
+	n.requested = append(n.requested, target+" by "+actor)
 	return n.err
 }
 
@@ -39,8 +39,8 @@ func TestNotifications(t *testing.T) {
 	if err != nil || len(list.GetNotifications()) != 1 || list.GetNotifications()[0].GetWaiting() != 1 || list.GetNotifications()[0].GetWaitingSince() == nil {
 		t.Fatalf("%v, %v", list, err)
 	}
-	if _, err := client.TestNotification(t.Context(), &pb.TestNotificationRequest{Name: "chat"}); err != nil || len(sender.asked) != 1 {
-		t.Errorf("%v, %q", err, sender.asked)
+	if _, err := client.TestNotification(t.Context(), &pb.TestNotificationRequest{Name: "chat"}); err != nil || len(sender.requested) != 1 {
+		t.Errorf("%v, %q", err, sender.requested)
 	}
 	sender.err = errors.New("it refuses connections")
 	_, err = client.TestNotification(t.Context(), &pb.TestNotificationRequest{Name: "chat"})
@@ -74,7 +74,7 @@ func TestNotificationSettings(t *testing.T) {
 	}
 	wanted.Notifications[0].Url = "${HOOK}"
 	_, err = client.ApplySettings(t.Context(), &pb.ApplySettingsRequest{Settings: wanted})
-	wantCode(t, err, codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE") // the first format has no notifications
+	wantCode(t, err, codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE") // format 1 has no notifications
 	a.node.Notify()
 	if _, err := client.ApplySettings(t.Context(), &pb.ApplySettingsRequest{Settings: wanted}); err != nil {
 		t.Fatal(err)

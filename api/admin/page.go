@@ -10,18 +10,18 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// The limits of a page, in items and in bytes. An answer must fit into the 4 MiB that gRPC clients accept by default.
+// The limits of a page, in items and in bytes. A response must fit into the 4 MiB that gRPC clients accept by default.
 const (
 	defaultPage  = 50
 	maxPage      = 1000
 	maxPageBytes = 3 << 20
 )
 
-func pageSize(asked uint32) int {
-	if asked == 0 {
+func pageSize(requested uint32) int {
+	if requested == 0 {
 		return defaultPage
 	}
-	return int(min(asked, maxPage))
+	return int(min(requested, maxPage))
 }
 
 // tokenFormat is the first byte of a token.
@@ -29,13 +29,13 @@ const tokenFormat = 1
 
 // pageToken returns a token for the next page of a list, which begins after the
 // item at a position. The token only works for the same request.
-func pageToken(position uint64, asked ...string) string {
-	b := append([]byte{tokenFormat}, fingerprint(asked)...)
+func pageToken(position uint64, filters ...string) string {
+	b := append([]byte{tokenFormat}, fingerprint(filters)...)
 	return base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint64(b, position))
 }
 
 // position reads a token. Without a token it returns start.
-func position(token string, start uint64, asked ...string) (uint64, error) {
+func position(token string, start uint64, filters ...string) (uint64, error) {
 	if token == "" {
 		return start, nil
 	}
@@ -43,7 +43,7 @@ func position(token string, start uint64, asked ...string) (uint64, error) {
 	if err != nil || len(b) != 17 || b[0] != tokenFormat {
 		return 0, badToken("is not a token of this server")
 	}
-	if string(b[1:9]) != string(fingerprint(asked)) {
+	if string(b[1:9]) != string(fingerprint(filters)) {
 		return 0, badToken("belongs to another list: ask for each page with the filters of the first one")
 	}
 	return binary.BigEndian.Uint64(b[9:]), nil
@@ -55,9 +55,9 @@ func badToken(why string) error {
 	return c.err()
 }
 
-func fingerprint(asked []string) []byte {
+func fingerprint(filters []string) []byte {
 	h := fnv.New64a()
-	h.Write([]byte(strings.Join(asked, "\x00")))
+	h.Write([]byte(strings.Join(filters, "\x00")))
 	return h.Sum(nil)
 }
 

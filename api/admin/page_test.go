@@ -23,9 +23,9 @@ func TestAPageFitsIntoAMessage(t *testing.T) {
 }
 
 func TestPageSizes(t *testing.T) {
-	for asked, want := range map[uint32]int{0: 50, 1: 1, 1000: 1000, 1001: 1000, ^uint32(0): 1000} {
-		if got := pageSize(asked); got != want {
-			t.Errorf("%d: %d", asked, got)
+	for requested, want := range map[uint32]int{0: 50, 1: 1, 1000: 1000, 1001: 1000, ^uint32(0): 1000} {
+		if got := pageSize(requested); got != want {
+			t.Errorf("%d: %d", requested, got)
 		}
 	}
 }

@@ -23,7 +23,7 @@ func planned(state *fsm.State, id, environment string) (*fsm.Deployment, error) 
 	if err != nil {
 		return nil, err
 	}
-	if d := onItsWay(state, e); d != nil {
+	if d := waitingOrRunning(state, e); d != nil {
 		return d, nil
 	}
 	d := headDeployment(state, e)
@@ -37,9 +37,9 @@ func planned(state *fsm.State, id, environment string) (*fsm.Deployment, error) 
 	return nil, &problem{failure: NotFound, reason: "no_deployment", message: "environment " + environment + " has no deployment yet"}
 }
 
-// onItsWay returns the newest deployment that waits, or else the one under way.
-// It ignores rollbacks, whose contents got their plan when they were deployed.
-func onItsWay(state *fsm.State, e *fsm.Environment) *fsm.Deployment {
+// waitingOrRunning returns the newest deployment that waits, or else the one under way. It ignores rollbacks, whose
+// bundles got their plan when they were deployed.
+func waitingOrRunning(state *fsm.State, e *fsm.Environment) *fsm.Deployment {
 	if n := len(e.Waiting); n > 0 {
 		if d := state.Deployment(e.Waiting[n-1]); d != nil {
 			return d
@@ -51,8 +51,8 @@ func onItsWay(state *fsm.State, e *fsm.Environment) *fsm.Deployment {
 	return nil
 }
 
-// headDeployment returns the record for the newest commit. This is its own
-// record, or that of a held content which it has, or else the newest record.
+// headDeployment returns the record for the newest commit. This is its own record, or that of a held bundle which it
+// has, or else the newest record.
 func headDeployment(state *fsm.State, e *fsm.Environment) *fsm.Deployment {
 	if d := state.DeploymentByContent(e.Name, e.LatestCommit, e.LatestDigest); d != nil {
 		return d

@@ -16,7 +16,7 @@ import (
 const errorDomain = "gitops.honua.io"
 
 // Keys of an ErrorInfo's metadata. decided means that the state machine refused the request, so every call with its
-// request id gets this answer. Without it, only this call was refused, and an earlier one may have been executed.
+// request id gets this response. Without it, only this call was refused, and an earlier one may have been executed.
 const (
 	metaOutcome       = "outcome"
 	metaDecided       = "decided"

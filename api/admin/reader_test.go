@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestWhoReadsAPrivateService(t *testing.T) {
+func TestReadersOfAPrivateService(t *testing.T) {
 	for _, test := range []struct {
 		key    string
 		role   Role

@@ -36,7 +36,7 @@ func TestPasswordsInEveryForm(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoSecretStays(t *testing.T) {
+func TestValuesWithoutSecretsAreNotRedacted(t *testing.T) {
 	for name, text := range map[string]string{
 		"a.json": `{ "a": "Host=db; Password=${DB}", "token": "${file:/run/token}", "b": "https://example.org/a" }`,
 		"a.yaml": "a:    postgres://u:${DB}@db:5432/gis?sslmode=require\n\nb: cities.geojson\n",

@@ -30,12 +30,12 @@ func TestPlanOfARollback(t *testing.T) {
 		"":     {ids[0], "cadastre", ""},
 		ids[2]: {ids[2], "roads", ids[2] + " was rolled back itself: "},
 	} {
-		answer := a.plan(t, &pb.PlanDeploymentRequest{Environment: "development", Id: to, Rollback: true})
-		plan, warnings := answer.GetPlan(), strings.Join(answer.GetPlan().GetWarnings(), "\n")
-		if !answer.GetRollback() || answer.GetDeployment().GetId() != want.target || answer.GetAppliedIndex() != a.node.Store().State().Index() ||
+		response := a.plan(t, &pb.PlanDeploymentRequest{Environment: "development", Id: to, Rollback: true})
+		plan, warnings := response.GetPlan(), strings.Join(response.GetPlan().GetWarnings(), "\n")
+		if !response.GetRollback() || response.GetDeployment().GetId() != want.target || response.GetAppliedIndex() != a.node.Store().State().Index() ||
 			len(plan.GetModified()) != 1 || plan.GetModified()[0].GetId() != want.layer || !slices.Equal(plan.GetModified()[0].GetFields(), []string{"title"}) ||
 			!strings.HasPrefix(warnings, want.warning) || (warnings == "") != (want.warning == "") {
-			t.Errorf("to %q: %v", to, answer)
+			t.Errorf("to %q: %v", to, response)
 		}
 	}
 }

@@ -71,34 +71,34 @@ func serve(t *testing.T, alter ...func(*Config)) *api {
 	}
 }
 
-// checkAppliedIndex fails a test if the index in an answer is lower than the index before the call (I9).
+// checkAppliedIndex fails a test if the index in a response is lower than the index before the call (I9).
 func checkAppliedIndex(t *testing.T, node *oneNode) grpc.UnaryClientInterceptor {
 	return func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
 		before := node.Store().State().Index()
 		err := invoke(ctx, method, request, reply, conn, options...)
-		if answer, ok := reply.(interface{ GetAppliedIndex() uint64 }); ok && err == nil && answer.GetAppliedIndex() < before {
-			t.Errorf("%s answers with index %d after index %d", method, answer.GetAppliedIndex(), before)
+		if response, ok := reply.(interface{ GetAppliedIndex() uint64 }); ok && err == nil && response.GetAppliedIndex() < before {
+			t.Errorf("%s answers with index %d after index %d", method, response.GetAppliedIndex(), before)
 		}
 		return err
 	}
 }
 
-// must returns an answer, and ends the test if there was an error.
-func must[T any](answer T, err error) func(*testing.T) T {
+// must returns a response, and fails the test if there was an error.
+func must[T any](response T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
-		return answer
+		return response
 	}
 }
 
 // state returns the newest state. A test may change its records, to get to a situation without the commands that lead there.
 func (a *api) state() *fsm.State { return a.node.Store().State() }
 
-// told has the contents of an error that a client gets.
-type told struct {
+// clientError has the contents of an error that a client gets.
+type clientError struct {
 	code     codes.Code
 	message  string
 	reason   string
@@ -106,13 +106,13 @@ type told struct {
 	fields   []string
 }
 
-func tell(t *testing.T, err error) told {
+func clientErrorOf(t *testing.T, err error) clientError {
 	t.Helper()
 	s, ok := status.FromError(err)
 	if !ok || err == nil {
 		t.Fatalf("not a status: %v", err)
 	}
-	found := told{code: s.Code(), message: s.Message()}
+	found := clientError{code: s.Code(), message: s.Message()}
 	for _, d := range s.Details() {
 		switch d := d.(type) {
 		case *errdetails.ErrorInfo:
@@ -130,16 +130,16 @@ func tell(t *testing.T, err error) told {
 }
 
 // wantCode checks the code and the reason of an error.
-func wantCode(t *testing.T, err error, code codes.Code, reason string) told {
+func wantCode(t *testing.T, err error, code codes.Code, reason string) clientError {
 	t.Helper()
-	found := tell(t, err)
+	found := clientErrorOf(t, err)
 	if found.code != code || found.reason != reason {
 		t.Errorf("got %v %s (%s), want %v %s", found.code, found.reason, found.message, code, reason)
 	}
 	return found
 }
 
-func TestConfigNamesWhatIsMissing(t *testing.T) {
+func TestConfigNamesAMissingField(t *testing.T) {
 	if _, err := New(Config{}); !errors.Is(err, ErrConfig) {
 		t.Errorf("got %v", err)
 	}
@@ -171,7 +171,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	}
 }
 
-// What this server was made without is refused with its reason, also for admins.
+// What this server was configured without is refused with its reason, also for admins.
 func TestPartsThatAServerLacks(t *testing.T) {
 	a := serve(t)
 	_, err := a.clusters.FinishUpgrade(t.Context(), &pb.FinishUpgradeRequest{})

@@ -15,14 +15,14 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// inspectionTime bounds how long GetStatus waits for the answers of other nodes.
+// inspectionTime bounds how long GetStatus waits for the responses of other nodes.
 const inspectionTime = 500 * time.Millisecond
 
-// servers describes every member of the raft configuration, by its replicated
-// record and by its own answer if it gives one. Each message comes with the view that it was built from.
+// servers describes every member of the raft configuration, by its replicated record and by its own response if it
+// gives one. Each message comes with the view that it was built from.
 func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status) ([]*pb.Server, []serverView) {
-	answers, aside := s.inspect(ctx, status)
-	compared := s.comparison(answers, status)
+	responses, degraded := s.inspect(ctx, status)
+	compared := s.comparison(responses, status)
 	reports := s.PeerReports.Fresh()
 	hidden := map[string]bool{}
 	for e := range state.Environments() {
@@ -31,8 +31,8 @@ func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status)
 	messages := make([]*pb.Server, len(status.Servers))
 	views := make([]serverView, len(status.Servers))
 	for i, member := range status.Servers {
-		v := serverView{member: member, node: state.Node(member.ID), state: state, status: status, differs: compared.of(member.ID), aside: aside[member.ID]}
-		v.asked, v.answer = s.Nodes != nil && member.ID != status.NodeID, answers[member.ID]
+		v := serverView{member: member, node: state.Node(member.ID), state: state, status: status, differs: compared.differences(member.ID), degraded: degraded[member.ID]}
+		v.queried, v.response = s.Nodes != nil && member.ID != status.NodeID, responses[member.ID]
 		v.hidden = hidden
 		v.reports = reports
 		messages[i], views[i] = v.message(), v
@@ -46,40 +46,41 @@ func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status)
 }
 
 // AsideError is the reason, such as a full disk, why a node has stopped taking part in the cluster. Such a node keeps
-// serving its layers, but answers no calls from other nodes.
+// serving its layers, but responds to no calls from other nodes.
 type AsideError string
 
 // Error returns the reason.
 func (e AsideError) Error() string { return string(e) }
 
-// inspect asks all nodes at once, this one too. aside has the reasons of those that only serve what they have.
-func (s *clusters) inspect(ctx context.Context, status Status) (answers map[string]*pb.GetNodeStatusResponse, aside map[string]AsideError) {
+// inspect queries all nodes concurrently, including this one. degraded has the reasons of those that have left Raft and
+// only serve their last version.
+func (s *clusters) inspect(ctx context.Context, status Status) (responses map[string]*pb.GetNodeStatusResponse, degraded map[string]AsideError) {
 	if s.Nodes == nil {
 		return nil, nil
 	}
 	bounded, cancel := context.WithTimeout(ctx, inspectionTime)
 	defer cancel()
 	var mu sync.Mutex
-	var asking sync.WaitGroup
-	answers, aside = make(map[string]*pb.GetNodeStatusResponse, len(status.Servers)), map[string]AsideError{}
+	var calls sync.WaitGroup
+	responses, degraded = make(map[string]*pb.GetNodeStatusResponse, len(status.Servers)), map[string]AsideError{}
 	for _, member := range status.Servers {
-		asking.Go(func() {
-			answer, err := s.Nodes.NodeStatus(bounded, member.ID)
+		calls.Go(func() {
+			response, err := s.Nodes.NodeStatus(bounded, member.ID)
 			mu.Lock()
 			defer mu.Unlock()
 			if reason := AsideError(""); errors.As(err, &reason) {
-				aside[member.ID] = reason
+				degraded[member.ID] = reason
 				return
 			}
 			if err != nil {
 				s.Logger.Debug("node did not answer", "node_id", member.ID, "error", err)
 				return
 			}
-			answers[member.ID] = answer
+			responses[member.ID] = response
 		})
 	}
-	asking.Wait()
-	return answers, aside
+	calls.Wait()
+	return responses, degraded
 }
 
 // serverView has everything that is known of one member.
@@ -89,11 +90,11 @@ type serverView struct {
 	node   *fsm.Node
 	state  *fsm.State
 	status Status
-	// asked means that the node was asked now. answer is nil if it did not answer.
-	asked  bool
-	answer *pb.GetNodeStatusResponse
-	// aside is the reason why it only serves what it has, or "".
-	aside AsideError
+	// queried means that this call queried the node. response is nil if it did not respond.
+	queried  bool
+	response *pb.GetNodeStatusResponse
+	// degraded is why the node has left Raft and only serves its last version, or "".
+	degraded AsideError
 	// differs names the differences between its settings and clock and those of the others.
 	differs []string
 	// hidden has the environments in which the caller has no role.
@@ -120,14 +121,14 @@ func (v serverView) message() *pb.Server {
 			}
 		}
 	}
-	if a := v.answer; a != nil {
+	if a := v.response; a != nil {
 		m.AppliedIndex, m.StateHash = a.GetAppliedIndex(), hex.EncodeToString(a.GetStateHash())
 		m.Version, m.Incarnation, m.Format = a.GetVersion(), a.GetIncarnation(), a.GetFormat()
 	}
 	if v.member.ID == v.status.NodeID {
 		m.AppliedIndex, m.StateHash = v.state.Index(), hash(v.state.Hash())
 	}
-	m.Backup, m.StartedMs, m.Warnings = v.answer.GetBackup(), v.answer.GetStartedMs(), v.answer.GetWarnings()
+	m.Backup, m.StartedMs, m.Warnings = v.response.GetBackup(), v.response.GetStartedMs(), v.response.GetWarnings()
 	if v.learning() {
 		m.Warnings = append(slices.Clone(m.Warnings), "began with an empty data directory and has no vote until it has kept up for ten seconds: stop no other node before; "+
 			"a container needs a volume to keep its data")
@@ -141,7 +142,7 @@ func (v serverView) message() *pb.Server {
 // condition returns the member's condition over all environments.
 func (v serverView) condition() nodecondition.Condition {
 	_, absent := v.absence()
-	silent := v.asked && v.answer == nil
+	silent := v.queried && v.response == nil
 	facts := nodecondition.Facts{
 		Removed: v.status.Removed && v.member.ID == v.status.NodeID,
 		CutOff:  absent || silent || !v.node.Available,
@@ -152,7 +153,7 @@ func (v serverView) condition() nodecondition.Condition {
 	for e, served := range v.served() {
 		if !isActive(served, e) {
 			facts.Behind = true
-			facts.Shortage = cmp.Or(facts.Shortage, nodecondition.Condition(v.answer.GetShortages()[e.Name]))
+			facts.Shortage = cmp.Or(facts.Shortage, nodecondition.Condition(v.response.GetShortages()[e.Name]))
 		}
 	}
 	return facts.Condition()

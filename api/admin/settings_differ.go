@@ -6,20 +6,19 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// DifferingSettings returns the keys in which a node's file differs from the
-// settings in force, sorted and spelled as in the file. It never returns
-// values. If no settings are in force, it returns none.
-func DifferingSettings(inForce *fsm.Settings, file *pb.SettingsValue) []string {
-	if inForce == nil || file == nil {
+// DifferingSettings returns the keys in which a node's file differs from the settings in effect, sorted and spelled as
+// in the file. It never returns values. If no settings are in effect, it returns none.
+func DifferingSettings(effective *fsm.Settings, file *pb.SettingsValue) []string {
+	if effective == nil || file == nil {
 		return nil
 	}
 	wanted := fsm.SettingsOf(file)
-	if inForce.MaxDataBytes == 0 { // the limit of the file counts from the third format on
+	if effective.MaxDataBytes == 0 { // the limit of the file counts from format 3 on
 		wanted.MaxDataBytes = 0
 	} else if wanted.MaxDataBytes == 0 {
 		wanted.MaxDataBytes = fsm.InitialMaxDataBytes
 	}
-	return sharedsettings.Diff(sharedsettings.ValueOf(inForce), sharedsettings.ValueOf(wanted))
+	return sharedsettings.Diff(sharedsettings.ValueOf(effective), sharedsettings.ValueOf(wanted))
 }
 
 // shownKeys is the most keys that a notice names.

@@ -27,19 +27,19 @@ func fileValue() *pb.SettingsValue {
 	}
 }
 
-// inForce puts the settings of a file into force and returns them.
-func inForce(t *testing.T, file *pb.SettingsValue) *fsm.Settings {
+// applySettingsFile puts the settings of a file into effect and returns them.
+func applySettingsFile(t *testing.T, file *pb.SettingsValue) *fsm.Settings {
 	t.Helper()
 	n := admintest.New(t)
 	n.Lead(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: file}}})
 	return n.Store().State().Settings()
 }
 
-// The keys of all settings that differ from those in force are named, but not their values.
+// The keys of all settings that differ from those in effect are named, but not their values.
 func TestDifferingSettings(t *testing.T) {
-	state := inForce(t, fileValue())
+	state := applySettingsFile(t, fileValue())
 	tests := map[string]func(*pb.SettingsValue){
-		"": func(v *pb.SettingsValue) { v.Identities = map[string]string{"ADA": "ada"} }, // the settings in force have the name in lower case
+		"": func(v *pb.SettingsValue) { v.Identities = map[string]string{"ADA": "ada"} }, // the settings in effect have the name in lower case
 		"GitOps.Identities.ada GitOps.Identities.grace": func(v *pb.SettingsValue) { v.Identities = map[string]string{"Grace": "grace"} },
 		"GitOps.RepositoryUrl":                          func(v *pb.SettingsValue) { v.RepositoryUrl = "https://other.example.org" },
 		"GitOps.Environments.production.Branch":         func(v *pb.SettingsValue) { v.Environments[0].Branch = "live" },
@@ -74,7 +74,7 @@ func TestDifferingSettingsLookAtEveryField(t *testing.T) {
 	n.Notify()
 	n.Lead(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: whole()}}})
 	settings := *n.Store().State().Settings()
-	settings.MaxDataBytes = whole().GetMaxDataBytes() // as from the third format on
+	settings.MaxDataBytes = whole().GetMaxDataBytes() // as from format 3 on
 	state := &settings
 	fields := (&pb.SettingsValue{}).ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {
@@ -123,7 +123,7 @@ func TestNoticesOfASettingsFile(t *testing.T) {
 		}
 		v := serverView{
 			member: RaftServer{ID: "n1"}, state: state, node: &fsm.Node{ID: "n1", Available: true, SettingsDigest: tt.digest},
-			asked: true, answer: &pb.GetNodeStatusResponse{SettingsDigest: tt.digest, Settings: encoded},
+			queried: true, response: &pb.GetNodeStatusResponse{SettingsDigest: tt.digest, Settings: encoded},
 		}
 		m := v.message()
 		said := strings.Contains(strings.Join(m.GetNotices(), "; "), "in "+key+"; make the change")
@@ -137,7 +137,7 @@ func TestNoticesOfASettingsFile(t *testing.T) {
 func TestSettingsFilesThatAreNotKnown(t *testing.T) {
 	state := serve(t).node.Store().State()
 	for name, encoded := range map[string][]byte{"nothing": nil, "garbage": {0xff}} {
-		if keys, known := (serverView{state: state, answer: &pb.GetNodeStatusResponse{Settings: encoded}}).ownFile(); known {
+		if keys, known := (serverView{state: state, response: &pb.GetNodeStatusResponse{Settings: encoded}}).ownFile(); known {
 			t.Errorf("%s differs in %q", name, keys)
 		}
 	}

@@ -43,10 +43,11 @@ func (s *clusters) writeBackup(ctx context.Context, w io.Writer, state *fsm.Stat
 	return nil
 }
 
-// releaseTimeout bounds the attempt to end the reservation of a restore. It ends with the leader's term anyway.
+// releaseTimeout bounds the attempt to release the reservation of a restore. It is released at the end of the leader's
+// term anyway.
 const releaseTimeout = 5 * time.Second
 
-// restoreWithData brings the data files of a backup to a majority of the voters (I20), and only the rest into the log.
+// restoreWithData copies the data files of a backup to a majority of the voters (I20), and only the rest into the log.
 // It completes the command, and then calls restore.
 func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHeader, file io.Reader, command *pb.RestoreBackup, restore func(saved *fsm.State) error) error {
 	lease := s.Data.Blobs().Lease()
@@ -73,8 +74,8 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 	switch {
 	case len(files) == 0:
 	case !s.Store.State().Replaceable(saved, command.GetForce()):
-		// The files stay here. The answer is left to the log, which may know the request already. With voters and no
-		// reservation it restores nothing, even if this node's state is stale.
+		// The files stay here. The result is left to the state machine, which may know the request already. With voters and
+		// no reservation it restores nothing, even if this node's state is stale.
 		command.Voters = []string{s.Membership.Status().NodeID}
 	default:
 		defer s.releaseBackup(ctx, command.GetDigest())
@@ -83,7 +84,7 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 			return err
 		}
 	}
-	if err := s.bring(ctx, command.GetUploadId(), &pb.RestoreSnapshotHeader{Digest: command.GetDigest(), Size: uint64(snapshot.Len())}, &snapshot); err != nil {
+	if err := s.uploadBackup(ctx, command.GetUploadId(), &pb.RestoreSnapshotHeader{Digest: command.GetDigest(), Size: uint64(snapshot.Len())}, &snapshot); err != nil {
 		return err
 	}
 	command.Captures, err = restoredCaptures(s.Store.State(), saved) // last, because each publication outdates it

@@ -112,7 +112,7 @@ func TestFilesOfAForeignBackupAreSpreadOnlyByForce(t *testing.T) {
 			return err
 		}
 		header := &pb.RestoreSnapshotHeader{Digest: bundle.Digest(file), Size: uint64(len(file)), Reason: "a test", Force: force}
-		_ = stream.Send(&pb.RestoreSnapshotRequest{Header: header, Data: file}) // the answer says what is wrong
+		_ = stream.Send(&pb.RestoreSnapshotRequest{Header: header, Data: file}) // the response says what is wrong
 		_, err = stream.CloseAndRecv()
 		return err
 	}
@@ -157,7 +157,7 @@ func (a *api) restore(t *testing.T, file []byte) (*pb.RestoreSnapshotResponse, e
 	t.Helper()
 	stream := must(a.clusters.RestoreSnapshot(t.Context()))(t)
 	header := &pb.RestoreSnapshotHeader{Digest: bundle.Digest(file), Size: uint64(len(file)), Reason: "a test", Actor: "grace", Force: true}
-	_ = stream.Send(&pb.RestoreSnapshotRequest{Header: header, Data: file[:9]}) // the answer says what is wrong
+	_ = stream.Send(&pb.RestoreSnapshotRequest{Header: header, Data: file[:9]}) // the response says what is wrong
 	_ = stream.Send(&pb.RestoreSnapshotRequest{Data: file[9:]})
 	return stream.CloseAndRecv()
 }
@@ -206,15 +206,15 @@ func TestBackupWithDataIsRestored(t *testing.T) {
 				a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: report}})
 			}}
 		})
-		answer, err := a.restore(t, file)
+		response, err := a.restore(t, file)
 		if refusal != "" {
-			if got := tell(t, err); got.reason != refusal || got.message == "" || a.node.Environment("development").Active != nil {
+			if got := clientErrorOf(t, err); got.reason != refusal || got.message == "" || a.node.Environment("development").Active != nil {
 				t.Errorf("%+v, want %s", got, refusal)
 			}
 			continue
 		}
-		prototest.Has(t, must(answer, err)(t), `applied_index: %d epoch: %d environments: 1`, a.state().Index(), from.state().Meta().Epoch+1)
-		if missing := answer.GetMissingData(); len(missing) != 0 || a.lastAudited().Actor != "grace" {
+		prototest.Has(t, must(response, err)(t), `applied_index: %d epoch: %d environments: 1`, a.state().Index(), from.state().Meta().Epoch+1)
+		if missing := response.GetMissingData(); len(missing) != 0 || a.lastAudited().Actor != "grace" {
 			t.Errorf("missing: %q, audited: %+v", missing, a.lastAudited())
 		}
 		if f := a.state().DataFile(dataReference("roads").SHA256); f.Path != "roads.geojson" || f.Size != 5 || len(f.Copies) != 1 {

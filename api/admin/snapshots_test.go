@@ -34,7 +34,7 @@ func TestBackupsThatAreCutOff(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = stream.Send(&pb.RestoreSnapshotRequest{Data: file}) // the answer says what is wrong
+	_ = stream.Send(&pb.RestoreSnapshotRequest{Data: file}) // the response says what is wrong
 	_, err = stream.CloseAndRecv()
 	if got := wantCode(t, err, codes.InvalidArgument, "INVALID_REQUEST"); !slices.Contains(got.fields, "size") {
 		t.Errorf("wrong are %q", got.fields)

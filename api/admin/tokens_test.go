@@ -35,7 +35,7 @@ func TestTokensOfReaders(t *testing.T) {
 		{Role: pb.Role_ROLE_VIEWER, Environment: "production", Service: "roads"}, {Role: reader, Service: "roads"}, {Role: reader, Environment: "production", Service: "a/b"},
 		{}, {Role: 99},
 	} {
-		if _, err := create(wrong); len(tell(t, err).fields) != 1 {
+		if _, err := create(wrong); len(clientErrorOf(t, err).fields) != 1 {
 			t.Errorf("%v: %v", wrong, err)
 		}
 	}

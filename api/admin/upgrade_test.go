@@ -23,9 +23,9 @@ func TestFinishUpgrade(t *testing.T) {
 		c.Upgrades = upgrader(func() (fsm.Result, error) { return fsm.Result{Index: 2, Refusal: refusal}, nil })
 	})
 	for _, refusal = range []*fsm.Refusal{nil, {Class: fsm.ClassExists, Reason: "format_in_force"}} {
-		answer, err := a.clusters.FinishUpgrade(t.Context(), &pb.FinishUpgradeRequest{})
-		if err != nil || answer.GetFormat() != a.node.Store().State().Meta().Format {
-			t.Errorf("%v: %v, %v", refusal, answer, err)
+		response, err := a.clusters.FinishUpgrade(t.Context(), &pb.FinishUpgradeRequest{})
+		if err != nil || response.GetFormat() != a.node.Store().State().Meta().Format {
+			t.Errorf("%v: %v, %v", refusal, response, err)
 		}
 	}
 	refusal = &fsm.Refusal{Class: fsm.ClassPrecondition, Reason: "old_node", Message: "node n2 knows formats up to 1"}

@@ -17,12 +17,12 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// withoutOtherEnvironments returns an answer without what it quotes of environments in which the caller has no role. Every
-// answer passes here, so that no method can forget it.
-func (c *core) withoutOtherEnvironments(caller Identity, answer any) any {
-	message, ok := answer.(proto.Message)
+// withoutOtherEnvironments returns a response without what it quotes of environments in which the caller has no role.
+// Every response passes here, so that no method can forget it.
+func (c *core) withoutOtherEnvironments(caller Identity, response any) any {
+	message, ok := response.(proto.Message)
 	if !ok || caller.RoleIn("") == NoRole || caller.RoleIn(AllEnvironments) >= Viewer {
-		return answer // without a role, it is a node or a public method
+		return response // without a role, it is a node or a public method
 	}
 	state := c.Store.State()
 	hidden := func(environment string) bool { return environment == "" || caller.RoleIn(environment) < Viewer }
@@ -47,11 +47,11 @@ func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool
 	if !hidden(other) {
 		return
 	}
-	words := "waits for " + other + "; people with a role there see why"
+	message := "waits for " + other + "; people with a role there see why"
 	shareable := false
 	if d := state.Deployment(m.GetId()); d != nil && d.State.Waiting() && !state.Passage(d, state.Now()).Open {
 		if w := gateOf(state, d); w.shareable {
-			words = w.words
+			message = w.message
 			shareable = true
 		}
 	}
@@ -59,10 +59,10 @@ func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool
 		m.Gate.TrialEndsAt = nil // it tells whether the other environment is healthy
 	}
 	if reason := m.GetGate().GetWaitingFor(); reason != "" { // it may be any one of the deployment's reasons
-		m.WaitingFor = strings.Replace(m.GetWaitingFor(), reason, words, 1)
-		m.Gate.WaitingFor = words
-	} else if m.GetWaitingCode() == fsm.ReasonGate || m.GetWaitingCode() == closed {
-		m.WaitingFor = words
+		m.WaitingFor = strings.Replace(m.GetWaitingFor(), reason, message, 1)
+		m.Gate.WaitingFor = message
+	} else if m.GetWaitingCode() == fsm.ReasonGate || m.GetWaitingCode() == waitGateClosed {
+		m.WaitingFor = message
 	}
 }
 

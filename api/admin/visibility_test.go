@@ -18,9 +18,9 @@ func TestFilesWithFeaturesAreNotShown(t *testing.T) {
 	}
 	all["environments/development/a.json"], all["environments/development/README.md"] = `{"type":"Feature","id":"withheld"}`, "shown"
 	all["environments/development/esri.json"] = `{"features":[{"attributes":{"owner":"withheld"}}]}`
-	answer := a.plan(t, &pb.PlanDeploymentRequest{Id: a.commit(t, strings.Repeat("01", 20), all), IncludeFiles: true}).String()
-	if strings.Contains(answer, "withheld") || !strings.Contains(answer, "shown") {
-		t.Error(answer)
+	response := a.plan(t, &pb.PlanDeploymentRequest{Id: a.commit(t, strings.Repeat("01", 20), all), IncludeFiles: true}).String()
+	if strings.Contains(response, "withheld") || !strings.Contains(response, "shown") {
+		t.Error(response)
 	}
 }
 

@@ -47,7 +47,7 @@ func waitOfOperation(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) 
 		choice, _ := capture.ForOperation(nil, state, env)
 		return choice.Missing()
 	})
-	return wait{words: joinWaits(waitsOfTables(state, state.Deployment(op.TargetID), missing)).words}
+	return wait{message: joinWaits(waitsOfTables(state, state.Deployment(op.TargetID), missing)).message}
 }
 
 func waitsOfTables(state *fsm.State, d *fsm.Deployment, missing func() []*capture.Table) (waits []wait) {
@@ -55,7 +55,7 @@ func waitsOfTables(state *fsm.State, d *fsm.Deployment, missing func() []*captur
 	for t := range state.CapturedTables(d.Environment) {
 		w := waitOfTable(state, d, t)
 		switch {
-		case w.words == "" || capture.Named(missing(), t.Name) == nil:
+		case w.message == "" || capture.Named(missing(), t.Name) == nil:
 		case len(waits) < namedTables:
 			waits = append(waits, w)
 		default:
@@ -63,8 +63,8 @@ func waitsOfTables(state *fsm.State, d *fsm.Deployment, missing func() []*captur
 		}
 	}
 	if more > 0 {
-		words := fmt.Sprintf("%s: honua capture list -e %s", quantity.Count(more, "more table", "more tables"), d.Environment)
-		waits = append(waits, wait{code: waitCapture, words: words})
+		message := fmt.Sprintf("%s: honua capture list -e %s", quantity.Count(more, "more table", "more tables"), d.Environment)
+		waits = append(waits, wait{code: waitCapture, message: message})
 	}
 	return waits
 }
@@ -73,7 +73,7 @@ func waitsOfTables(state *fsm.State, d *fsm.Deployment, missing func() []*captur
 // empty if nothing is in the way.
 func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait {
 	held := func(template string, args ...any) wait {
-		return wait{code: waitCapture, words: fmt.Sprintf(template, args...)}
+		return wait{code: waitCapture, message: fmt.Sprintf(template, args...)}
 	}
 	take := fmt.Sprintf("honua capture take %s -e %s", t.Name, d.Environment)
 	waiting := state.Capture(t.Waiting)
@@ -90,7 +90,7 @@ func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait
 	case t.LockedSince != 0:
 		return held("table %s is locked in the database", t.Name)
 	case t.Failure != "":
-		return wait{code: fsm.ReasonCaptureFailed, words: fmt.Sprintf("table %s cannot be captured: %s", t.Name, t.Failure)}
+		return wait{code: fsm.ReasonCaptureFailed, message: fmt.Sprintf("table %s cannot be captured: %s", t.Name, t.Failure)}
 	case t.Requested > t.Answered: // the table is being read again
 	case wasRejected && newest.DeploymentID == d.ID:
 		return held("its capture of table %s was rejected: correct the table, and run %s", t.Name, take)
@@ -99,7 +99,7 @@ func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait
 	case wasRejected && !state.FormatEnabled(format.TableIdentities):
 		// The newest capture was rejected. Until the cluster enables format.TableIdentities (0.9.0), the state does not
 		// record whether the table has been corrected since.
-		return wait{words: fmt.Sprintf("it needs a capture of table %s, whose last one was rejected: if the table still has "+
+		return wait{message: fmt.Sprintf("it needs a capture of table %s, whose last one was rejected: if the table still has "+
 			"those rows, correct it, and run %s", t.Name, take)}
 	}
 	return wait{}
@@ -115,5 +115,5 @@ func readsOf(tables []*capture.Table) []wait {
 	for _, t := range tables {
 		names = append(names, t.Name)
 	}
-	return []wait{{words: "it starts when these tables have been captured: " + quantity.List(names, namedTables)}}
+	return []wait{{message: "it starts when these tables have been captured: " + quantity.List(names, namedTables)}}
 }

@@ -51,7 +51,7 @@ func TestUnidentifiedContributors(t *testing.T) {
 }
 
 // What waits is listed, the oldest first, not only the newest.
-func TestEnvironmentListsWhatWaits(t *testing.T) {
+func TestEnvironmentListsWaitingDeployments(t *testing.T) {
 	a := serve(t)
 	faulty := a.node.Create("production", "faulty")
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: "production", Reason: "weekend"}}})
@@ -85,13 +85,13 @@ func TestRollbackBeforeActivation(t *testing.T) {
 	}
 }
 
-// A gate that opens by itself says when. One that does not says what keeps the other environment, and its code tells the
-// command line and the console that somebody has to act.
+// A gate that opens automatically says when. One that does not says what keeps the other environment, and its code
+// tells the command line and the console that somebody has to act.
 func TestClosedGates(t *testing.T) {
 	for _, test := range []struct {
-		name        string
-		change      func(gated)
-		code, words string
+		name          string
+		change        func(gated)
+		code, message string
 	}{
 		{"on its way", func(gated) {}, "gate", "waits for development to serve commit 6e65770"},
 		{"paused", func(g gated) { g.pause(0) }, "gate_closed", "waits for development to serve commit 6e65770, and development is paused by grace: holidays"},
@@ -111,15 +111,15 @@ func TestClosedGates(t *testing.T) {
 			g.Push("new")
 			test.change(g)
 			state := g.Store().State()
-			if code, words := WaitsFor(state, state.Deployment(g.waiting("production"))); code != test.code || !strings.Contains(words, test.words) {
-				t.Errorf("%s: %s", code, words)
+			if code, message := WaitsFor(state, state.Deployment(g.waiting("production"))); code != test.code || !strings.Contains(message, test.message) {
+				t.Errorf("%s: %s", code, message)
 			}
 		})
 	}
 }
 
 // What keeps an environment from serving a commit is the first deployment that waits for somebody.
-func TestWhatKeepsAnEnvironment(t *testing.T) {
+func TestBlockerOfAnEnvironment(t *testing.T) {
 	n := admintest.New(t)
 	approval, window := n.Create("production", "new"), n.Create("development", "new")
 	for _, test := range []struct {
@@ -137,8 +137,8 @@ func TestWhatKeepsAnEnvironment(t *testing.T) {
 		state := n.Store().State()
 		env := *state.Environment("development")
 		env.Waiting, env.Operation = test.waiting, test.op
-		if got, stands := standing(state, &env); !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") || stands {
-			t.Errorf("%s: %q, %t", test.name, got, stands)
+		if got, blocked := blockerOf(state, &env); !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") || blocked {
+			t.Errorf("%s: %q, %t", test.name, got, blocked)
 		}
 	}
 }
@@ -165,7 +165,7 @@ func TestPauseHidesNoFailure(t *testing.T) {
 		env.Pause = &fsm.Pause{Actor: "grace", Reason: "holidays", Until: test.until}
 		env.Waiting = test.waiting
 		const want = ", which is Unhealthy: the table is gone, and development is paused by grace"
-		if got, needsAction := standing(state, &env); !strings.HasPrefix(got, want) || needsAction != test.needsAction {
+		if got, needsAction := blockerOf(state, &env); !strings.HasPrefix(got, want) || needsAction != test.needsAction {
 			t.Errorf("%s: %q, %t", test.name, got, needsAction)
 		}
 	}
@@ -201,15 +201,15 @@ func (g gated) health(good bool) {
 
 func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
 	for _, test := range []struct {
-		name        string
-		change      func(d *fsm.Deployment, development, production *fsm.Environment)
-		code, words string
+		name          string
+		change        func(d *fsm.Deployment, development, production *fsm.Environment)
+		code, message string
 	}{
 		{"time is left", func(*fsm.Deployment, *fsm.Environment, *fsm.Environment) {}, "gate", "waits for development: healthy for 0 of 2 hours"},
 		{"replaced", func(d *fsm.Deployment, _, _ *fsm.Environment) {
 			d.Evidence.Replaced = []fsm.Replacement{{Name: "roads"}}
-		}, closed, "where roads changed again during the trial"},
-		{"rejected", func(d *fsm.Deployment, _, _ *fsm.Environment) { d.Evidence.Rejected = []string{"roads"} }, closed, "which refused or rolled back this version of roads"},
+		}, waitGateClosed, "where roads changed again during the trial"},
+		{"rejected", func(d *fsm.Deployment, _, _ *fsm.Environment) { d.Evidence.Rejected = []string{"roads"} }, waitGateClosed, "which refused or rolled back this version of roads"},
 	} {
 		g := gated{admintest.New(t)}
 		g.Raise(fsm.FourthFormat)
@@ -220,13 +220,13 @@ func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
 		d := state.Deployment(id)
 		d.Evidence = &fsm.Evidence{Since: state.Now()}
 		test.change(d, state.Environment("development"), state.Environment("production"))
-		if w := gateOf(state, d); w.code != test.code || !strings.Contains(w.words, test.words) || (test.code == "gate" && w.until != state.Now()+2*time.Hour.Milliseconds()) {
+		if w := gateOf(state, d); w.code != test.code || !strings.Contains(w.message, test.message) || (test.code == "gate" && w.until != state.Now()+2*time.Hour.Milliseconds()) {
 			t.Errorf("%s: %+v", test.name, w)
 		}
 	}
 }
 
-// The end of a trial is shown to those without a role in the other environment only where the words say as much.
+// The end of a trial is shown to those without a role in the other environment only where the message says as much.
 func TestGateStatusHasTheTrial(t *testing.T) {
 	g := gated{admintest.New(t)}
 	g.Raise(fsm.FourthFormat)

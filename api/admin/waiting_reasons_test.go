@@ -32,8 +32,8 @@ func TestDeploymentNamesAllThatItWaitsFor(t *testing.T) {
 	}
 
 	hideGateReason(m, state, func(environment string) bool { return environment == "development" })
-	if words := m.GetWaitingFor(); strings.Contains(words, "holidays") || !strings.Contains(words, "census") {
-		t.Errorf("without a role in development: %s", words)
+	if message := m.GetWaitingFor(); strings.Contains(message, "holidays") || !strings.Contains(message, "census") {
+		t.Errorf("without a role in development: %s", message)
 	}
 }
 
@@ -45,10 +45,10 @@ func TestHoldComesBeforeAPauseAndAGate(t *testing.T) {
 	d := *state.Deployment(id)
 	// Cancelling puts the version on hold.
 	g.Call(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: id, Reason: "no"}}})
-	code, words := WaitsFor(g.Store().State(), &d)
+	code, message := WaitsFor(g.Store().State(), &d)
 	for _, want := range []string{"--lift-hold", "production is paused", "waits for development"} {
-		if code != "" || !strings.Contains(words, want) {
-			t.Errorf("it waits for %q: %s; want %q", code, words, want)
+		if code != "" || !strings.Contains(message, want) {
+			t.Errorf("it waits for %q: %s; want %q", code, message, want)
 		}
 	}
 }
@@ -66,8 +66,8 @@ func TestGateNamesTheInvalidHeadOfItsSource(t *testing.T) {
 	}
 	env := *state.Environment("development")
 	env.LatestCommit = head
-	reason, stands := standing(state, &env)
-	if !stands || !strings.Contains(reason, head[:7]+" failed (honua deployment show "+failed) {
-		t.Errorf("%q, %t", reason, stands)
+	reason, needsAction := blockerOf(state, &env)
+	if !needsAction || !strings.Contains(reason, head[:7]+" failed (honua deployment show "+failed) {
+		t.Errorf("%q, %t", reason, needsAction)
 	}
 }

@@ -21,11 +21,11 @@ func TestWaitingForAWindow(t *testing.T) {
 	}}
 	sunday := time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
 	for _, test := range []struct {
-		name   string
-		window policy.Window
-		at     time.Time
-		words  string
-		closed bool
+		name    string
+		window  policy.Window
+		at      time.Time
+		message string
+		closed  bool
 	}{
 		{"no window", policy.Window{}, sunday, "", false},
 		{"open", hours, sunday.Add(24 * time.Hour), "", false},
@@ -40,8 +40,8 @@ func TestWaitingForAWindow(t *testing.T) {
 				t.Fatal(err)
 			}
 			w, closed := windowOf(&fsm.Policy{Canonical: canonical}, test.at.UnixMilli())
-			if closed != test.closed || w.words != test.words {
-				t.Errorf("closed %v: %q", closed, w.words)
+			if closed != test.closed || w.message != test.message {
+				t.Errorf("closed %v: %q", closed, w.message)
 			}
 			if closed && (w.code != "window" || w.until == 0) {
 				t.Errorf("%+v", w)
@@ -58,11 +58,11 @@ func TestWaitingForResumption(t *testing.T) {
 	id := a.node.Create("development", "roads")
 	until := epoch.Add(time.Hour)
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "audit"}}})
-	want := func(code, words string) {
+	want := func(code, message string) {
 		t.Helper()
 		d := a.node.Store().State().Deployment(id)
 		m := deploymentMessage(a.node.Store().State(), d)
-		if m.GetWaitingCode() != code || !strings.HasPrefix(m.GetWaitingFor(), words) { // the policy of the test has no valid window
+		if m.GetWaitingCode() != code || !strings.HasPrefix(m.GetWaitingFor(), message) { // the policy of the test has no valid window
 			t.Errorf("waits for %s: %q", m.GetWaitingCode(), m.GetWaitingFor())
 		}
 	}
@@ -74,22 +74,22 @@ func TestWaitingForResumption(t *testing.T) {
 func TestPlanOfTheHead(t *testing.T) {
 	a := serve(t)
 	id := a.node.Deploy("roads")
-	answer, err := a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Environment: "development"})
+	response, err := a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Environment: "development"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := answer.GetPlan()
-	if answer.GetDeployment() != nil || len(p.GetAdded())+len(p.GetModified())+len(p.GetRemoved()) > 0 || p.GetFromCommit() != p.GetToCommit() {
-		t.Errorf("the head is deployed, and the plan is %v", answer)
+	p := response.GetPlan()
+	if response.GetDeployment() != nil || len(p.GetAdded())+len(p.GetModified())+len(p.GetRemoved()) > 0 || p.GetFromCommit() != p.GetToCommit() {
+		t.Errorf("the head is deployed, and the plan is %v", response)
 	}
 	next := a.node.Create("development", "rivers")
-	answer, err = a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Environment: "development"})
-	if err != nil || answer.GetDeployment().GetId() != next {
-		t.Errorf("the plan of what waits: %v, %v", answer, err)
+	response, err = a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Environment: "development"})
+	if err != nil || response.GetDeployment().GetId() != next {
+		t.Errorf("the plan of what waits: %v, %v", response, err)
 	}
-	answer, err = a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Id: id})
-	if err != nil || answer.GetDeployment().GetId() != id {
-		t.Errorf("the plan of a deployment: %v, %v", answer, err)
+	response, err = a.deployments.PlanDeployment(t.Context(), &pb.PlanDeploymentRequest{Id: id})
+	if err != nil || response.GetDeployment().GetId() != id {
+		t.Errorf("the plan of a deployment: %v, %v", response, err)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestPlanSaysThatItsCommitFailedTheChecks(t *testing.T) {
 func TestPoliciesWithoutAWindow(t *testing.T) {
 	for _, p := range []*fsm.Policy{nil, {}} {
 		if w, closed := windowOf(p, epoch.UnixMilli()); closed {
-			t.Errorf("%+v waits: %s", p, w.words)
+			t.Errorf("%+v waits: %s", p, w.message)
 		}
 	}
 }
@@ -138,10 +138,10 @@ func TestWaitingWithFilesOnHold(t *testing.T) {
 	}
 
 	state := a.node.Store().State()
-	code, words := WaitsFor(state, state.Deployment(reverted))
+	code, message := WaitsFor(state, state.Deployment(reverted))
 	want := "it has the files of " + faulty + ", which are on hold (rolled_back): " +
 		"fix them with a new commit, or run honua environment sync development --lift-hold"
-	if code != "" || !strings.HasPrefix(words, want) {
-		t.Errorf("%q: %q", code, words)
+	if code != "" || !strings.HasPrefix(message, want) {
+		t.Errorf("%q: %q", code, message)
 	}
 }

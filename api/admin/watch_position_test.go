@@ -47,7 +47,7 @@ func TestWatchRefusesTheTokenOfAnotherHistory(t *testing.T) {
 		if err == nil {
 			_, err = environments.Recv()
 		}
-		if got := tell(t, err).code; got != want {
+		if got := clientErrorOf(t, err).code; got != want {
 			t.Errorf("token %q: %v", token, err)
 		}
 	}
