@@ -165,7 +165,7 @@ func TestAttentionQuotesOnlyVisibleEnvironments(t *testing.T) {
 		d.Problem = "secret target"
 	}
 	state.Node("n1").Serves[0].Healthy, state.Node("n1").Serves[0].Message = false, "layer a: secret fault"
-	service := &clusters{core: &core{Config: Config{Store: a.node.Store(), Now: time.Now}}}
+	service := &clusters{core: &core{Config: Config{Store: a.node.Store()}.withDefaults()}}
 	for environment, secrets := range map[string]int{"production": 0, "development": 4, AllEnvironments: 4} {
 		ctx := withIdentity(t.Context(), Identity{Roles: map[string]Role{environment: Viewer}})
 		servers, members := service.servers(ctx, state, Status{Servers: []RaftServer{{ID: "n1"}}})

@@ -74,7 +74,7 @@ func TestReasonsOfAnotherEnvironmentAreHidden(t *testing.T) {
 		g.Gate("main", 2*time.Hour)
 		g.Push("new")
 		test.change(g)
-		c, state := &core{Config: Config{Store: g.Store(), Now: time.Now}}, g.Store().State()
+		c, state := &core{Config: Config{Store: g.Store()}.withDefaults()}, g.Store().State()
 		d := state.Deployment(g.waiting("production"))
 		m := &pb.Deployment{Id: d.ID}
 		addWaiting(m, state, d)
