@@ -17,7 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )
 
-// leaderTask runs the leader half while this node leads.
+// leaderTask runs the leader's control loop while this node leads.
 type leaderTask struct{ server *Server }
 
 func (t *leaderTask) Lead(ctx context.Context, term cluster.Term) error {
@@ -29,7 +29,7 @@ func (t *leaderTask) Lead(ctx context.Context, term cluster.Term) error {
 	return t.server.leader.Lead(ctx, term.Number)
 }
 
-// inspectRows lets the node half call the leader half, which is created after it.
+// inspectRows lets the node's control loop call the leader's control loop, which is created after it.
 func (srv *Server) inspectRows(ctx context.Context, environment string) *pb.RowReport {
 	return srv.leader.InspectRows(ctx, environment)
 }
@@ -39,7 +39,7 @@ func (srv *Server) lastCaptureRead(environment, table string) time.Time {
 	return srv.leader.LastCaptureRead(environment, table)
 }
 
-// proposer gives the leader half access to the cluster.
+// proposer gives the leader's control loop access to the cluster.
 type proposer struct{ cluster *cluster.Node }
 
 func (p proposer) Propose(ctx context.Context, term uint64, payload *pb.Payload) (fsm.Result, error) {
@@ -56,7 +56,7 @@ func (c callers) Propose(ctx context.Context, requestID string, issuedAt int64, 
 	return c.cluster.Propose(ctx, cluster.Command{RequestID: requestID, IssuedAt: issuedAt, Caller: caller, Payload: payload})
 }
 
-// group tells the leader half which nodes belong to the cluster.
+// group tells the leader's control loop which nodes belong to the cluster.
 type group struct {
 	mu      sync.Mutex
 	cluster *cluster.Node
@@ -114,7 +114,7 @@ type nodes struct {
 	local   *node.Node
 }
 
-// Node returns a client of a member's node half.
+// Node returns a client of a member's control loop.
 func (n *nodes) Node(id string) (pb.NodeServiceClient, error) {
 	if id == n.self {
 		return localNode{n.local}, nil
@@ -151,7 +151,7 @@ func (n *nodes) InspectDrift(ctx context.Context, id, environment string) (*pb.I
 	return client.InspectDrift(ctx, &pb.InspectDriftRequest{Environment: environment})
 }
 
-// localNode calls the node half of this process as if it were a remote one.
+// localNode calls this node's control loop as if it were a remote one.
 type localNode struct{ node *node.Node }
 
 func (l localNode) Stage(ctx context.Context, in *pb.StageRequest, _ ...grpc.CallOption) (*pb.StageResponse, error) {
