@@ -79,7 +79,7 @@ func parsed() map[string][]string {
 		},
 		"it takes minutes to hours on a machine of its own": {
 			"make mutants PACKAGES='./fsm ./reconciler/policy'", "make mutants PACKAGES=./fsm CHECKS=approval.go", "make mutants",
-			"make bench", "make bench BENCH_FLAGS='-run failover -n 20'",
+			"make bench", "make bench BENCH_FLAGS='-run gooddisks -n 20'",
 			"make bench-compare BASE=/tmp/before/results.txt",
 			"make chaos", "make chaos CHAOS_FLAGS='--minutes 2 --seed 7 --nodes 5 --faults kill,partition,power'", "make soak SOAK_MINUTES=180", "make chaos-planted",
 		},
