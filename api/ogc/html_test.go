@@ -298,12 +298,16 @@ func TestColumnsOfAFeature(t *testing.T) {
 func TestTextsForTheirPlaces(t *testing.T) {
 	for want, got := range map[string]string{
 		"1,234,567": groupDigits("1234567"), "/ogc?f=json": localPath("https://ada@gis.example.org/ogc?f=json"), "a b c": headerText("a\nbéc"), "a-b-c": fileName("a\nb/c"),
-		`"a\n"`: string(appendText(nil, "a\n")), `"a\""`: string(appendText(nil, `a"`)), `"a\\"`: string(appendText(nil, `a\`)), `"a\ufffd"`: string(appendText(nil, "a\xff")),
+		`"a\n"`: string(appendText(nil, "a\n")), `"a\""`: string(appendText(nil, `a"`)), `"a\\"`: string(appendText(nil, `a\`)),
 		"CC0": creditOf(model.Terms{License: model.License{Name: "CC0"}}), "the town": creditOf(model.Terms{Attribution: "the town"}),
 	} {
 		if got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+	// Whether the replacement character is escaped depends on the version of Go.
+	if got := string(appendText(nil, "a\xff")); got != `"a\ufffd"` && got != "\"a\ufffd\"" {
+		t.Errorf("invalid UTF-8 becomes %q", got)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"reflect"
 	"slices"
@@ -131,6 +132,14 @@ func appendQuoted(text []byte, s string) []byte {
 func formatValue(v reflect.Value) string {
 	if v.Kind() == reflect.String && v.Type() == reflect.TypeFor[string]() {
 		return v.String()
+	}
+	// Stored digests have raw JSON as a list of bytes. With encoding/json/v2, RawMessage has a String method that fmt would use.
+	if v.Kind() == reflect.Map && v.Type().Elem() == reflect.TypeFor[json.RawMessage]() {
+		plain := make(map[string][]byte, v.Len())
+		for name, value := range v.Seq2() {
+			plain[name.String()] = value.Bytes()
+		}
+		return fmt.Sprint(plain)
 	}
 	return fmt.Sprint(v)
 }

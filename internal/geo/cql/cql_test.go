@@ -85,6 +85,15 @@ func TestUnknownValues(t *testing.T) {
 	}
 }
 
+func TestEveryTruncatedJSONFilterEndsTooEarly(t *testing.T) {
+	const filter = `{"op":"in", "args":[{"property":"name"}, ["a",1.5,true]]}`
+	for length := 1; length < len(filter); length++ {
+		if _, err := ParseJSON(filter[:length], schema()); err == nil || !strings.Contains(err.Error(), "ends too early") {
+			t.Errorf("%s: %v", filter[:length], err)
+		}
+	}
+}
+
 func TestErrorsSayWhere(t *testing.T) {
 	for text, want := range map[string]string{
 		"größe = 'x'":                           `at character 9: "größe" is compared with a number, without quotes`,

@@ -3,6 +3,7 @@ package cql
 import (
 	"encoding/json"
 	"errors"
+	"io"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
@@ -102,7 +103,9 @@ func (p *jsonParser) next() int {
 }
 
 func (p *jsonParser) malformed(err error) error {
-	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) {
+	// How Token reports a truncated text depends on the version of Go. Decode always returns io.ErrUnexpectedEOF.
+	truncated := errors.Is(json.NewDecoder(strings.NewReader(p.text)).Decode(new(json.RawMessage)), io.ErrUnexpectedEOF)
+	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) && !truncated {
 		return p.errorf(p.next(), "this is no JSON: %s", syntax.Error())
 	}
 	return p.errorf(len(p.text), "the JSON ends too early")
