@@ -40,7 +40,7 @@ type Block struct {
 func Reserve() (*Block, error) {
 	// Try the blocks in random order, so that a block is rarely reused right after its release. Clients from the previous
 	// test may still be trying to reconnect to its ports.
-	for _, i := range rand.Perm(blocks) { //nolint:gosec // not a secret
+	for _, i := range rand.Perm(blocks) {
 		first := firstPort + i*stride
 		lock, err := listen(loopback(first + Size))
 		if err != nil {
@@ -107,7 +107,7 @@ func (b *Block) unused() bool {
 			return false
 		}
 		_ = tcp.Close()
-		udp, err := net.ListenPacket("udp", b.Address(i)) //nolint:noctx // binding a port does not wait
+		udp, err := net.ListenPacket("udp", b.Address(i))
 		if err != nil {
 			return false
 		}
@@ -117,7 +117,7 @@ func (b *Block) unused() bool {
 }
 
 func listen(address string) (net.Listener, error) {
-	return net.Listen("tcp", address) //nolint:noctx // binding a port does not wait
+	return net.Listen("tcp", address)
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
