@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
 )
 
 func validConfig() Config {
@@ -87,5 +89,17 @@ func TestRaftGetsTheSettings(t *testing.T) {
 	n.cfg.SnapshotThreshold, n.cfg.SnapshotInterval, n.cfg.TrailingLogs = 1, 2, 3
 	if c := n.raftConfig(); c.SnapshotThreshold != 1 || c.SnapshotInterval != 2 || c.TrailingLogs != 3 || !c.NoLegacyTelemetry || c.Logger == nil || recoveryConfig("a", n.log).Logger == nil {
 		t.Errorf("%+v", c)
+	}
+}
+
+// A program written against 0.11.0 sets only TLS, and its connections must still close when a CA is withdrawn.
+func TestTrustWatcherDefaultsToTLS(t *testing.T) {
+	type watchingTLS struct {
+		TLS
+		peerconn.TrustWatcher
+	}
+	certificates := &watchingTLS{}
+	if got := (Config{TLS: certificates}).withDefaults().TrustWatcher; got != certificates {
+		t.Errorf("TrustWatcher is %v, want the value of TLS", got)
 	}
 }
