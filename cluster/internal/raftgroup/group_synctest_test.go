@@ -1,6 +1,7 @@
 package raftgroup
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 )
 
 func newGroup(disk *storage.Disk) *Group {
@@ -50,6 +52,25 @@ func TestLeaderCountsRecentResponsesOfVoters(t *testing.T) {
 			if g.VotersInContact() != step.inContact || g.OthersFormQuorum() != step.othersFormQuorum {
 				t.Errorf("%+v: %d voters in contact, quorum of the others: %t", step, g.VotersInContact(), g.OthersFormQuorum())
 			}
+		}
+	})
+}
+
+// A machine is replaced while the leader waits for it. The new one is a learner, and must not count with the old vote.
+func TestReplicationFollowsAChangeOfMembers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		g := newGroup(storage.None())
+		g.SetRaft(clustertest.StartRaft(t, "a", "b", "c"))
+		g.Contacts().Update("c", func(c *transport.Contact) { c.At = time.Now() })
+		time.AfterFunc(stragglerTimeout/2, func() {
+			if err := g.Raft().DemoteVoter("c", 0, 0).Error(); err != nil {
+				t.Error(err)
+			}
+			g.Contacts().Update("c", func(c *transport.Contact) { c.Matched.Term = g.Raft().CurrentTerm() })
+		})
+		members := g.Replication(t.Context(), 0, time.Now())
+		if want := (stopcheck.Member{ID: "c", Replication: stopcheck.Current}); !slices.Contains(members, want) {
+			t.Errorf("got %+v, want it to contain %+v", members, want)
 		}
 	})
 }

@@ -2,6 +2,7 @@ package raftgroup
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -21,15 +22,18 @@ const (
 func (g *Group) Replication(ctx context.Context, index uint64, since time.Time) []stopcheck.Member {
 	ctx, cancel := context.WithTimeout(ctx, stragglerTimeout)
 	defer cancel()
-	var members []stopcheck.Member
-	for _, s := range g.Servers() {
-		replication := g.replicationOf(s.ID, index, since)
-		for replication == stopcheck.Behind && clock.Sleep(ctx, stragglerPoll) {
-			replication = g.replicationOf(s.ID, index, since)
+	behind := func(m stopcheck.Member) bool { return m.Replication == stopcheck.Behind }
+	for {
+		// The members are read again each time, because a voter may be replaced by a learner during the wait.
+		var members []stopcheck.Member
+		for _, s := range g.Servers() {
+			replication := g.replicationOf(s.ID, index, since)
+			members = append(members, stopcheck.Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter, Replication: replication})
 		}
-		members = append(members, stopcheck.Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter, Replication: replication})
+		if !slices.ContainsFunc(members, behind) || !clock.Sleep(ctx, stragglerPoll) {
+			return members
+		}
 	}
-	return members
 }
 
 func (g *Group) replicationOf(id raft.ServerID, index uint64, since time.Time) stopcheck.Replication {
