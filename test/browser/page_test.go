@@ -5,6 +5,7 @@ package browser
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -101,17 +103,18 @@ func (p *page) open(address string) {
 	p.do(chromedp.Navigate(address))
 }
 
-// await waits until a JavaScript expression is true, on this page or on the next one.
+// await waits until a JavaScript expression is true, on this page or on the next one. An exception means "not yet".
+// It does not use chromedp.Poll, which never returns if the expression throws after its first try.
 func (p *page) await(what, expression string) {
 	p.t.Helper()
-	var err error
-	for until := time.Now().Add(patience); time.Until(until) > 0; {
-		_, err = chromedp.Run(p.ctx, chromedp.Poll[bool]("Boolean("+expression+")",
-			chromedp.WithPollingInterval(50*time.Millisecond), chromedp.WithPollingTimeout(time.Until(until))))
-		if err == nil || p.ctx.Err() != nil {
-			break
+	asUser := func(params *runtime.EvaluateParams) { params.UserGesture = new(true) }
+	err := harness.Await(p.ctx, patience, func() error {
+		holds, err := chromedp.Run(p.ctx, chromedp.Evaluate[bool]("Boolean("+expression+")", asUser))
+		if err == nil && !holds {
+			return errors.New("the expression is false")
 		}
-	}
+		return err
+	})
 	if err == nil {
 		return
 	}
