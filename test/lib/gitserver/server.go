@@ -41,7 +41,6 @@ type Server struct {
 	password   string
 	version0   bool
 	requests   map[Phase]int
-	authorized []string
 }
 
 // New starts a server for all repositories below root, on loopback. It ends with the test.
@@ -125,14 +124,6 @@ func (s *Server) Requests(phase Phase) int {
 	return s.requests[phase]
 }
 
-// Authorizations returns the Authorization headers that were received, in order, without the
-// empty ones.
-func (s *Server) Authorizations() []string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return append([]string(nil), s.authorized...)
-}
-
 // ServeHTTP implements http.Handler.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	phase, err := phaseOf(r)
@@ -166,9 +157,6 @@ func (s *Server) admit(phase Phase, r *http.Request) (behaviour Behaviour, allow
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.requests[phase]++
-	if header := r.Header.Get("Authorization"); header != "" {
-		s.authorized = append(s.authorized, header)
-	}
 	username, password, _ := r.BasicAuth()
 	anonymous := s.username == "" && s.password == ""
 	allowed = anonymous || (username == s.username && password == s.password)

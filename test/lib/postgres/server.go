@@ -204,9 +204,6 @@ func (s *Server) Kill() error { return s.end(syscall.SIGQUIT) }
 // Freeze suspends the server's first process. The system still accepts connections, but nothing answers.
 func (s *Server) Freeze() error { return s.process.Process.Signal(syscall.SIGSTOP) }
 
-// Thaw continues a frozen server.
-func (s *Server) Thaw() error { return s.process.Process.Signal(syscall.SIGCONT) }
-
 func (s *Server) end(signal syscall.Signal) error {
 	if s.process == nil {
 		return nil
