@@ -92,7 +92,7 @@ func TestRaftGetsTheSettings(t *testing.T) {
 	}
 }
 
-// A program written against 0.11.0 sets only TLS, and its connections must still close when a CA is withdrawn.
+// Connections must close when their CA is no longer trusted, even if the caller sets only Config.TLS.
 func TestTrustWatcherDefaultsToTLS(t *testing.T) {
 	type watchingTLS struct {
 		TLS

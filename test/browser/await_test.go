@@ -4,7 +4,7 @@ package browser
 
 import "testing"
 
-// An expression often throws while the page is half drawn, also after it was false once.
+// An expression can throw while the page is still rendering. This one returns false, then throws, then returns true.
 func TestAwaitOutlastsAnException(t *testing.T) {
 	openBrowser(t).await("a third try", `(window.tries = (window.tries ?? 0) + 1) === 2 ? null.text : window.tries > 2`)
 }

@@ -103,8 +103,8 @@ func (p *page) open(address string) {
 	p.do(chromedp.Navigate(address))
 }
 
-// await waits until a JavaScript expression is true, on this page or on the next one. An exception means "not yet".
-// It does not use chromedp.Poll, which never returns if the expression throws after its first try.
+// await waits until a JavaScript expression is true, and retries after an exception or a navigation.
+// It polls from Go, because chromedp.Poll hangs if any evaluation but the first throws.
 func (p *page) await(what, expression string) {
 	p.t.Helper()
 	asUser := func(params *runtime.EvaluateParams) { params.UserGesture = new(true) }

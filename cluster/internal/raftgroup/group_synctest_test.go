@@ -56,7 +56,7 @@ func TestLeaderCountsRecentResponsesOfVoters(t *testing.T) {
 	})
 }
 
-// A machine is replaced while the leader waits for it. The new one is a learner, and must not count with the old vote.
+// A voter that becomes a learner while the leader waits for it to catch up must be reported as a learner.
 func TestReplicationFollowsAChangeOfMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(storage.None())

@@ -24,7 +24,7 @@ func (g *Group) Replication(ctx context.Context, index uint64, since time.Time) 
 	defer cancel()
 	behind := func(m stopcheck.Member) bool { return m.Replication == stopcheck.Behind }
 	for {
-		// The members are read again each time, because a voter may be replaced by a learner during the wait.
+		// Read the Raft configuration on every poll, because a learner may replace a voter during the wait.
 		var members []stopcheck.Member
 		for _, s := range g.Servers() {
 			replication := g.replicationOf(s.ID, index, since)
