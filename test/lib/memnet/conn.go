@@ -1,54 +1,41 @@
 package memnet
 
 import (
-	"context"
+	"errors"
+	"io"
 	"net"
-	"sync"
 	"time"
-
-	"google.golang.org/grpc/test/bufconn"
 )
-
-const bufferSize = 64 << 10
 
 // conn is one end of a connection. What is written while its hosts are cut off from each other is lost. The
 // connection is then closed when the cut is healed.
 type conn struct {
-	net.Conn
 	net      *Network
+	in, out  *stream
 	from, to string
-	lossy    bool // guarded by net.mu
+	// port is the one that was dialed, and accepted is set at the listener's end.
+	port     string
+	accepted bool
+
+	// The following fields are guarded by net.mu.
+	lossy bool
+	// orphaned means that the other end has vanished.
+	orphaned bool
 }
 
-func (n *Network) connect(from, to string) (*conn, *conn) {
-	left, right := pipe()
-	mine, theirs := &conn{Conn: left, net: n, from: from, to: to}, &conn{Conn: right, net: n, from: to, to: from}
+func (n *Network) connect(from, to, port string) (dialed, accepted *conn) {
+	there, back := newStream(), newStream()
+	dialed = &conn{net: n, in: back, out: there, from: from, to: to, port: port}
+	accepted = &conn{net: n, in: there, out: back, from: to, to: from, port: port, accepted: true}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.conns[mine], n.conns[theirs] = struct{}{}, struct{}{}
-	return mine, theirs
+	n.conns[dialed] = struct{}{}
+	n.conns[accepted] = struct{}{}
+	return dialed, accepted
 }
 
-// opening is held while a pipe is made. Each pipe begins with timers without a delay. In a bubble such a timer runs
-// at once, on the goroutine that makes it. Two that run at the same time share one context of the race detector,
-// which ends the process with a segmentation violation (Go 1.26, runtime.timer.unlockAndRun: one raceCtx for each
-// bubble).
-var opening sync.Mutex
-
-// pipe returns the two ends of a buffered connection with deadlines.
-func pipe() (net.Conn, net.Conn) {
-	opening.Lock()
-	defer opening.Unlock()
-	l := bufconn.Listen(bufferSize)
-	defer l.Close()
-	dialed := make(chan net.Conn)
-	go func() {
-		c, _ := l.DialContext(context.Background()) // the listener is open until both ends are there
-		dialed <- c
-	}()
-	accepted, _ := l.Accept()
-	return <-dialed, accepted
-}
+// Read returns the bytes that have arrived.
+func (c *conn) Read(p []byte) (int, error) { return c.in.read(p) }
 
 // Write sends p, or loses it without an error if the hosts are cut off from each other.
 func (c *conn) Write(p []byte) (int, error) {
@@ -60,6 +47,13 @@ func (c *conn) Write(p []byte) (int, error) {
 		c.lossy = true
 	}
 	lag, reset := c.net.weather.stream()
+	if c.orphaned && !c.net.vanished[c.to] { // the host is back, and does not know the connection
+		reset = true
+	}
+	var delay time.Duration
+	if c.net.delay != nil && !cut && !reset {
+		delay = c.net.delay(Write{From: c.from, To: c.to, Port: c.port, Response: c.accepted, Data: p})
+	}
 	c.net.mu.Unlock()
 	if lag > 0 {
 		<-time.NewTimer(lag).C
@@ -71,15 +65,39 @@ func (c *conn) Write(p []byte) (int, error) {
 	if cut {
 		return len(p), nil
 	}
-	return c.Conn.Write(p)
+	n, err := c.out.write(p, delay)
+	if errors.Is(err, io.ErrClosedPipe) { // the other end is closed, and its reset overtakes whatever is still late
+		c.in.dropLate()
+	}
+	return n, err
 }
 
-// Close ends the connection.
+// Close ends the connection. The other end still gets what was written.
 func (c *conn) Close() error {
 	c.net.mu.Lock()
 	delete(c.net.conns, c)
 	c.net.mu.Unlock()
-	return c.Conn.Close()
+	c.in.update(func() { c.in.readerClosed = true })
+	c.out.update(func() { c.out.writerClosed = true })
+	return nil
+}
+
+// SetDeadline sets both deadlines.
+func (c *conn) SetDeadline(t time.Time) error {
+	_ = c.SetReadDeadline(t)
+	return c.SetWriteDeadline(t)
+}
+
+// SetReadDeadline also applies to a Read in progress.
+func (c *conn) SetReadDeadline(t time.Time) error {
+	c.in.update(func() { c.in.readDeadline = t })
+	return nil
+}
+
+// SetWriteDeadline also applies to a Write in progress.
+func (c *conn) SetWriteDeadline(t time.Time) error {
+	c.out.update(func() { c.out.writeDeadline = t })
+	return nil
 }
 
 // LocalAddr returns the host of this end.

@@ -11,6 +11,7 @@ import (
 	"net"
 	"sync"
 	"syscall"
+	"time"
 )
 
 const backlog = 64
@@ -31,15 +32,17 @@ type Network struct {
 	conns     map[*conn]struct{}
 	cuts      map[[2]string]bool
 	down      map[string]bool
+	vanished  map[string]bool
 	stalls    map[string]chan struct{}
 	weather   Weather
+	delay     func(Write) time.Duration
 }
 
 // New returns an empty network.
 func New() *Network {
 	return &Network{
 		listeners: map[string]*listener{}, gossips: map[string]*Gossip{}, stalls: map[string]chan struct{}{},
-		conns: map[*conn]struct{}{}, cuts: map[[2]string]bool{}, down: map[string]bool{},
+		conns: map[*conn]struct{}{}, cuts: map[[2]string]bool{}, down: map[string]bool{}, vanished: map[string]bool{},
 	}
 }
 
@@ -128,7 +131,7 @@ func (n *Network) Down(ip string) {
 		}
 	}
 	for c := range n.conns {
-		if c.from == ip || c.to == ip {
+		if c.from == ip || (c.to == ip && !c.orphaned) {
 			ended = append(ended, c)
 		}
 	}
@@ -138,11 +141,28 @@ func (n *Network) Down(ip string) {
 	}
 }
 
+// Vanish is like Down, but nothing tells the other hosts, as after a power cut: their connections stay open and silent,
+// and their dials hang. After Up, their next write finds the connection reset.
+func (n *Network) Vanish(ip string) {
+	n.mu.Lock()
+	n.vanished[ip] = true
+	for c := range n.conns {
+		if c.to == ip {
+			c.orphaned = true
+			c.in.sever()
+			c.out.sever()
+		}
+	}
+	n.mu.Unlock()
+	n.Down(ip)
+}
+
 // Up switches a host on.
 func (n *Network) Up(ip string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.down, ip)
+	delete(n.vanished, ip)
 }
 
 func (n *Network) isCut(from, to string) bool { return n.cuts[[2]string{from, to}] }
@@ -185,12 +205,14 @@ func (h *Host) Dial(ctx context.Context, address string) (net.Conn, error) {
 }
 
 func (h *Host) dial(ctx context.Context, space, address string) (net.Conn, error) {
-	ip, _, err := net.SplitHostPort(address)
+	ip, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
 	h.net.mu.Lock()
-	down, cut, l := h.net.down[h.ip], h.net.isCut(h.ip, ip) || h.net.isCut(ip, h.ip), h.net.listeners[space+address]
+	down := h.net.down[h.ip]
+	cut := h.net.isCut(h.ip, ip) || h.net.isCut(ip, h.ip) || h.net.vanished[ip]
+	l := h.net.listeners[space+address]
 	h.net.mu.Unlock()
 	switch {
 	case down:
@@ -201,7 +223,7 @@ func (h *Host) dial(ctx context.Context, space, address string) (net.Conn, error
 	case l == nil:
 		return nil, fmt.Errorf("%w: %s", ErrRefused, address)
 	}
-	mine, theirs := h.net.connect(h.ip, ip)
+	mine, theirs := h.net.connect(h.ip, ip, port)
 	select {
 	case l.waiting <- theirs:
 		return mine, nil

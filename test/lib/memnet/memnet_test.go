@@ -5,8 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
-	"sync"
-	"sync/atomic"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -46,25 +45,69 @@ func TestBytesArrive(t *testing.T) {
 	}
 }
 
-// Many goroutines may open connections in a bubble at once. This must not end the process when the race detector is
-// on.
-func TestConnectionsOpenedAtOnce(t *testing.T) {
+func TestLateBytesArriveInOrderAfterTheSenderClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var opened atomic.Int64
-		var group sync.WaitGroup
-		for range 8 {
-			group.Go(func() {
-				for range 250 {
-					left, right := pipe()
-					if left.Close() == nil && right.Close() == nil {
-						opened.Add(1)
-					}
-				}
-			})
+		n := New()
+		client, server := dialed(t, n)
+		n.SetDelay(func(w Write) time.Duration {
+			if string(w.Data) == "late " && w.Port == "80" && !w.Response {
+				return time.Minute
+			}
+			return 0
+		})
+		begun := time.Now()
+		for _, part := range []string{"late ", "bytes"} {
+			if _, err := client.Write([]byte(part)); err != nil {
+				t.Fatal(err)
+			}
 		}
-		wait.Done(t, group.Wait)
-		if opened.Load() != 2000 {
-			t.Errorf("%d of 2000 were opened", opened.Load())
+		if err := client.Close(); err != nil || time.Since(begun) > 0 {
+			t.Errorf("the sender waited for %v: %v", time.Since(begun), err)
+		}
+		got, err := io.ReadAll(server)
+		if err != nil || string(got) != "late bytes" || time.Since(begun) != time.Minute {
+			t.Errorf("%q after %v: %v", got, time.Since(begun), err)
+		}
+	})
+}
+
+func TestWriterBlocksWhileTheBufferIsFull(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		client, _ := dialed(t, New())
+		if err := client.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+			t.Fatal(err)
+		}
+		if n, err := client.Write(make([]byte, 2*bufferSize)); n != bufferSize || !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("%d bytes were written: %v", n, err)
+		}
+	})
+}
+
+func TestVanishedHostClosesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := New()
+		client, server := dialed(t, n)
+		n.Vanish("10.0.0.2")
+		if _, err := server.Read(make([]byte, 1)); err == nil {
+			t.Error("the vanished host still reads")
+		}
+		if _, err := client.Write([]byte("lost")); err != nil {
+			t.Errorf("the sender noticed: %v", err)
+		}
+		if err := client.SetDeadline(time.Now().Add(time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := client.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Errorf("a read from the vanished host: %v", err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if _, err := n.Host("10.0.0.1").Dial(ctx, "10.0.0.2:80"); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("a dial of the vanished host: %v", err)
+		}
+		n.Up("10.0.0.2")
+		if _, err := client.Write([]byte("unknown")); !errors.Is(err, ErrReset) {
+			t.Errorf("a write after the host is back: %v", err)
 		}
 	})
 }

@@ -30,6 +30,24 @@ func (n *Network) SetWeather(w Weather) {
 	n.weather = w
 }
 
+// Write is one write to a connection.
+type Write struct {
+	// From and To are IP addresses, and Port is the port that was dialed.
+	From, To, Port string
+	// Response is set if the writer accepted the connection.
+	Response bool
+	Data     []byte
+}
+
+// SetDelay sets the function that decides how late each write arrives, or removes it if that is nil. The writer does
+// not wait, and later writes to the same connection queue up behind a late one, as after lost TCP segments. The function
+// runs under the network's lock.
+func (n *Network) SetDelay(delay func(Write) time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.delay = delay
+}
+
 // stream draws what happens to a write; the network's lock is held.
 func (w *Weather) stream() (lag time.Duration, reset bool) {
 	if w.Random == nil {
