@@ -2,12 +2,12 @@ package cluster
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,8 +30,11 @@ type frailDisk struct {
 	life   int
 	fails  bool
 	slow   time.Duration
-	// gaveUp means that the current process ends itself because the disk failed.
-	gaveUp atomic.Bool
+	// hung, if set, blocks writes until it is closed.
+	hung chan struct{}
+	// gaveUp means that the current process has called Config.Exit, with exitReason.
+	gaveUp     atomic.Bool
+	exitReason atomic.Pointer[error]
 	// ended is closed when the current process is gone.
 	ended chan struct{}
 	now   kept
@@ -74,17 +77,47 @@ func (d *frailDisk) copied(random *rand.Rand) *frailDisk {
 	return &frailDisk{random: random, now: d.now.clone(), safe: d.now.clone(), ended: make(chan struct{})}
 }
 
-// compare compares two disks by the term and index of their last entries, as raft does.
-func (d *frailDisk) compare(o *frailDisk) int {
-	mine, others := d.newest(), o.newest()
-	return cmp.Or(cmp.Compare(mine.Term, others.Term), cmp.Compare(mine.Index, others.Index))
+// emptied returns a new disk in place of this one.
+func (d *frailDisk) emptied() *frailDisk {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return newFrailDisk(rand.New(rand.NewPCG(d.random.Uint64(), 1)))
 }
 
-func (d *frailDisk) newest() (entry raft.Log) {
-	store := frailStore{disk: d}
-	_, last := store.bounds()
-	_ = store.GetLog(last, &entry) // an empty log has no last entry
-	return entry
+// contains reports whether an entry has some bytes.
+func (d *frailDisk) contains(part []byte) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, entry := range d.now.entries {
+		if bytes.Contains(entry.Data, part) {
+			return true
+		}
+	}
+	return false
+}
+
+// onFiles runs an offline command, for which a frail disk is written to raft.db, and read back afterwards.
+func (m *machine) onFiles(command func() error) error {
+	if m.disk == nil {
+		return command()
+	}
+	if err := m.withLogFile(m.disk.writeTo); err != nil {
+		return err
+	}
+	err := command()
+	if _, missing := os.Stat(m.logFile()); missing != nil { // the command has archived the log
+		m.disk = m.disk.emptied()
+		return err
+	}
+	return errors.Join(err, m.withLogFile(m.disk.readFrom), os.Remove(m.logFile()))
+}
+
+func (m *machine) withLogFile(work func(*raftboltdb.BoltStore) error) error {
+	file, err := raftboltdb.New(raftboltdb.Options{Path: m.logFile(), NoSync: true, MsgpackUseNewTimeFormat: true})
+	if err != nil {
+		return err
+	}
+	return errors.Join(work(file), file.Close())
 }
 
 // writeTo writes the content of the disk to a file.
@@ -117,7 +150,11 @@ func (d *frailDisk) readFrom(file *raftboltdb.BoltStore) error {
 	clear(d.now.entries)
 	for index := max(first, 1); index <= last; index++ {
 		var entry raft.Log
-		if err := file.GetLog(index, &entry); err != nil {
+		err := file.GetLog(index, &entry)
+		if errors.Is(err, raft.ErrLogNotFound) {
+			continue
+		}
+		if err != nil {
 			return err
 		}
 		d.now.entries[index] = entry
@@ -141,11 +178,26 @@ func (d *frailDisk) fail() {
 	d.fails = true
 }
 
+func (d *frailDisk) willFail() bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.fails
+}
+
 // delay sets the time that every write takes from now on.
 func (d *frailDisk) delay(slow time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.slow = slow
+}
+
+// hang blocks all writes until resume is called.
+func (d *frailDisk) hang() (resume func()) {
+	hung := make(chan struct{})
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.hung = hung
+	return func() { close(hung) }
 }
 
 var errBroken = errors.New("input/output error")
@@ -172,7 +224,11 @@ func (s frailStore) write(change func(kept)) error {
 	if early && d.life == s.life {
 		change(d.now)
 	}
+	hung := d.hung
 	d.mu.Unlock()
+	if hung != nil {
+		<-hung
+	}
 	time.Sleep(slow)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -283,16 +339,23 @@ func (m *machine) open() (*Node, error) {
 	if err := os.MkdirAll(cfg.DataDirectory, 0o700); err != nil {
 		return nil, err
 	}
-	if reason, err := identity.Rejoin.Apply(cfg.DataDirectory); err != nil {
-		return nil, err
-	} else if reason != "" { // the node joins again, so the old log is not used any more
-		m.disk = newFrailDisk(rand.New(rand.NewPCG(1, 1)))
+	for _, mark := range []identity.Mark{identity.Quarantine, identity.Rejoin} {
+		if _, missing := os.Stat(filepath.Join(cfg.DataDirectory, string(mark))); missing != nil {
+			continue
+		}
+		if err := m.onFiles(func() error { return second(mark.Apply(cfg.DataDirectory)) }); err != nil {
+			return nil, err
+		}
 	}
 	m.disk.mu.Lock()
 	store, ended := frailStore{m.disk, m.disk.life}, m.disk.ended
 	m.disk.mu.Unlock()
-	cfg.Exit = func(error) {
-		m.disk.gaveUp.Store(true)
+	frail := m.disk
+	cfg.Exit = func(err error) {
+		if !store.outlived() {
+			frail.exitReason.Store(&err)
+			frail.gaveUp.Store(true)
+		}
 		<-ended // here the real program would exit
 	}
 	failed := make(chan error, 1)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/keepalive"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
@@ -48,6 +49,8 @@ type machine struct {
 	node *Node
 	// disk, if set, is used instead of a file for the log and the votes.
 	disk *frailDisk
+	// snapshots, if set, makes the writing of snapshots slow or fail.
+	snapshots *snapshotFaults
 	// wrapLog, if set, sits between raft and its log.
 	wrapLog func(raft.LogStore) raft.LogStore
 	// editResponse, if set, may change the node's responses to its peers.
@@ -62,6 +65,11 @@ type machine struct {
 func bubble(t *testing.T, test func(l *lab)) {
 	t.Helper()
 	t.Parallel()
+	runLab(t, test)
+}
+
+func runLab(t *testing.T, test func(l *lab)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		l := &lab{
 			t: t, net: memnet.New(), dir: t.TempDir(), all: map[string]*machine{},
@@ -129,9 +137,20 @@ func (l *lab) logger() *slog.Logger {
 // start opens and runs the node.
 func (m *machine) start() *machine {
 	m.lab.t.Helper()
+	if err := m.tryStart(); err != nil {
+		m.lab.t.Fatalf("%s: %v", m.cfg.NodeID, err)
+	}
+	return m
+}
+
+func (m *machine) tryStart() error {
 	node, err := m.open()
 	if err != nil {
-		m.lab.t.Fatalf("%s: %v", m.cfg.NodeID, err)
+		return err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	if m.snapshots != nil {
+		node.disk.Snapshots = m.snapshots.wrap(node, ctx.Done())
 	}
 	if m.wrapLog != nil {
 		node.disk.Log = m.wrapLog(node.disk.Log)
@@ -139,14 +158,21 @@ func (m *machine) start() *machine {
 	m.node = node
 	listener, err := m.cfg.Network.Listen(memnet.Addr(m.ip, 7700))
 	if err != nil {
-		m.lab.t.Fatal(err)
+		cancel()
+		return errors.Join(err, node.Close())
 	}
-	m.server = grpc.NewServer(grpc.UnaryInterceptor(m.intercept), grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}))
+	options := []grpc.ServerOption{
+		grpc.UnaryInterceptor(m.intercept),
+		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
+	}
+	if m.cfg.TLS != nil {
+		options = append(options, grpc.Creds(credentials.NewTLS(m.cfg.TLS.ServerConfig())))
+	}
+	m.server = grpc.NewServer(options...)
 	node.RegisterPeerService(m.server)
 	served := make(chan struct{})
 	server := m.server
 	go func() { defer close(served); _ = server.Serve(listener) }()
-	ctx, cancel := context.WithCancel(context.Background())
 	m.cancel, m.done = cancel, make(chan error, 1)
 	done := m.done
 	go func() {
@@ -155,7 +181,7 @@ func (m *machine) start() *machine {
 		<-served
 		done <- err
 	}()
-	return m
+	return nil
 }
 
 func (m *machine) intercept(ctx context.Context, request any, _ *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
@@ -190,6 +216,9 @@ func (m *machine) wipe() {
 	m.lab.t.Helper()
 	if err := os.RemoveAll(m.cfg.DataDirectory); err != nil {
 		m.lab.t.Fatal(err)
+	}
+	if m.disk != nil {
+		m.disk = m.disk.emptied()
 	}
 }
 
@@ -312,8 +341,14 @@ func (m *machine) suffrage(id string) string {
 type taskLog struct {
 	mu      sync.Mutex
 	running map[string]int
-	terms   []uint64
+	terms   []timelineTerm
 	overlap atomic.Bool
+}
+
+// timelineTerm identifies a term. After a recovery, the numbers of the lost nodes' terms can be used again.
+type timelineTerm struct {
+	recovery string
+	number   uint64
 }
 
 type recordedTask struct {
@@ -328,10 +363,11 @@ func (r *recordedTask) Lead(ctx context.Context, term Term) error {
 		r.log.running = map[string]int{}
 	}
 	r.log.running[r.id]++
-	if r.log.running[r.id] > 1 || slices.Contains(r.log.terms, term.Number) {
+	current := timelineTerm{term.Node.Recovery(), term.Number}
+	if r.log.running[r.id] > 1 || slices.Contains(r.log.terms, current) {
 		r.log.overlap.Store(true) // I15: one leader per term, one task per node
 	}
-	r.log.terms = append(r.log.terms, term.Number)
+	r.log.terms = append(r.log.terms, current)
 	r.log.mu.Unlock()
 	<-ctx.Done()
 	time.Sleep(50 * time.Millisecond)

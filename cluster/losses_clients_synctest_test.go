@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -25,9 +27,17 @@ type clients struct {
 	acknowledged map[string]fsm.Result
 	newest       uint64
 	doubtful     int
+	// unacknowledged counts the other writes that took effect in a recovery.
+	unacknowledged uint64
+	// sessions has the last index that each reader saw.
+	sessions   [readers]uint64
+	recoveries int
 	// broken describes the first broken promise, or is "".
 	broken string
 
+	// paused keeps the writers from beginning new requests, and writing counts those in progress.
+	paused  atomic.Bool
+	writing atomic.Int32
 	stop    context.CancelFunc
 	running sync.WaitGroup
 }
@@ -37,7 +47,7 @@ const (
 	writers = 3
 	readers = 2
 	// retryTimeout is how long a client repeats a request before it reports a failure.
-	retryTimeout = 60 * time.Second
+	retryTimeout = 2 * time.Minute
 	// repeatedWrites is the number of newest entries whose writes are repeated at the end.
 	repeatedWrites = 60
 )
@@ -109,7 +119,11 @@ func (c *clients) rest() {
 func (c *clients) write(ctx context.Context, number int) {
 	random := rand.New(rand.NewPCG(c.seed, uint64(100+number)))
 	for k := 0; ctx.Err() == nil; k++ {
-		c.insist(random, fmt.Sprintf("%d-%d-%d", c.seed, number, k))
+		c.writing.Add(1)
+		if !c.paused.Load() {
+			c.insist(random, fmt.Sprintf("%d-%d-%d", c.seed, number, k))
+		}
+		c.writing.Add(-1)
 		time.Sleep(time.Duration(random.IntN(400)) * time.Millisecond)
 	}
 }
@@ -161,7 +175,6 @@ func (c *clients) acknowledge(id string, result fsm.Result, unknownOutcome bool)
 // (I8), so that a session never goes back (I9).
 func (c *clients) read(ctx context.Context, number int) {
 	random := rand.New(rand.NewPCG(c.seed, uint64(200+number)))
-	last := uint64(0)
 	for ctx.Err() == nil {
 		time.Sleep(time.Duration(random.IntN(500)) * time.Millisecond)
 		n := c.any(random)
@@ -169,7 +182,7 @@ func (c *clients) read(ctx context.Context, number int) {
 			continue
 		}
 		c.mu.Lock()
-		newest := c.newest
+		newest, recoveries := c.newest, c.recoveries
 		c.mu.Unlock()
 		limited, cancel := context.WithTimeout(context.Background(), time.Second)
 		state, err := n.Linearize(limited)
@@ -177,72 +190,46 @@ func (c *clients) read(ctx context.Context, number int) {
 		if err != nil || !c.uses(n) {
 			continue
 		}
-		if state.Index() < newest {
+		c.mu.Lock()
+		spansRecovery := c.recoveries != recoveries
+		last := c.sessions[number]
+		c.sessions[number] = state.Index()
+		c.mu.Unlock()
+		if state.Index() < newest && !spansRecovery {
 			c.report("I8: a read shows index %d when %d was acknowledged", state.Index(), newest)
 		}
 		if state.Index() < last {
 			c.report("I9: a session read index %d after %d", state.Index(), last)
 		}
-		last = state.Index()
 	}
 }
 
-// verify checks the state of the cluster after all faults have ended.
-func (r *lossRun) verify() {
-	r.t.Helper()
-	if r.tasks.overlap.Load() {
-		r.report("I15: two leader tasks in one term, or two at once on a node")
-	}
-	if !r.failed() {
-		r.once()
-	}
-	if !r.failed() {
-		r.agree()
-	}
-	if r.failed() && !r.planted {
-		r.t.Error(r.broken)
+// drain pauses the writers, and reports whether all their requests have an outcome.
+func (c *clients) drain() bool {
+	c.paused.Store(true)
+	return c.writing.Load() == 0
+}
+
+// continueFrom checks that a recovered state has every write up to an index (I3), and begins new sessions. The later writes
+// may be lost, or have taken effect at other indexes.
+func (c *clients) continueFrom(recovered *fsm.State, index uint64) {
+	c.mu.Lock()
+	maps.DeleteFunc(c.acknowledged, func(_ string, result fsm.Result) bool { return result.Index > index })
+	kept := maps.Clone(c.acknowledged)
+	c.unacknowledged = recovered.Meta().PollGeneration - uint64(len(kept))
+	c.newest = min(c.newest, index)
+	clear(c.sessions[:])
+	c.recoveries++
+	c.mu.Unlock()
+	for id, result := range kept {
+		if result.Index+repeatedWrites >= index && recovered.Request(id) == nil {
+			c.report("I3: the recovery has lost request %s, which a survivor had applied at index %d", id, result.Index)
+		}
 	}
 }
 
-// once checks that every acknowledged write was executed exactly once (I3). Each write raises a counter and returns its
-// value, so no value may occur twice. The newest writes are repeated and must return their first result.
-func (r *lossRun) once() {
-	values := map[uint64]string{}
-	for id, first := range r.acknowledged {
-		if other, twice := values[first.Value]; twice {
-			r.report("I3: requests %s and %s were given the same value %d", id, other, first.Value)
-		}
-		values[first.Value] = id
-		if first.Index+repeatedWrites < r.newest {
-			continue
-		}
-		again, err := r.machines[0].propose(10*time.Second, poll(id))
-		if err != nil || !again.Replayed || again.Index != first.Index || again.Value != first.Value {
-			r.report("I3: request %s was acknowledged at %d with %d, and now %d with %d, replayed %t: %v",
-				id, first.Index, first.Value, again.Index, again.Value, again.Replayed, err)
-			return
-		}
-	}
-	state, err := r.machines[0].linear(10 * time.Second)
-	if err != nil {
-		r.report("I14: a read at rest: %v", err)
-		return
-	}
-	if got := state.Meta().PollGeneration; got != uint64(len(r.acknowledged)) {
-		r.report("I3: %d writes were acknowledged, and the state counts %d", len(r.acknowledged), got)
-	}
-}
-
-// agree checks that nodes with equal indexes have equal state hashes (I11).
-func (r *lossRun) agree() {
-	r.await(30*time.Second, "I11: all have the same index", func() bool {
-		first := r.machines[0].node.Store().State().Index()
-		return !slices.ContainsFunc(r.machines, func(m *machine) bool { return m.node.Store().State().Index() != first })
-	})
-	first := r.machines[0].node.Store().State()
-	for _, m := range r.machines {
-		if s := m.node.Store().State(); s.Index() == first.Index() && s.Hash() != first.Hash() {
-			r.report("I11: %s and %s differ at index %d", m.cfg.NodeID, r.machines[0].cfg.NodeID, first.Index())
-		}
-	}
+func (c *clients) acknowledgedCount() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.acknowledged)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
@@ -18,8 +19,11 @@ func TestLeaderLossesFindALyingDisk(t *testing.T) {
 	t.Run("runs", func(t *testing.T) {
 		for seed := uint64(1); seed <= 4; seed++ {
 			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+				faults := newFaultLog(t)
 				bubble(t, func(l *lab) {
-					r := newLossRun(l, seed)
+					p := profile{seed: seed, voters: 3, snapshotThreshold: 40, trailingLogs: 10, snapshotInterval: time.Second}
+					p.leaderFaults = []fault[machineFault]{{"crash", 1, (*lossRun).crashLeader}, {"power cut", 1, (*lossRun).cutAllPower}}
+					r := newLossRun(l, p, faults)
 					r.planted = true
 					for _, m := range r.machines {
 						m.disk.lies = true

@@ -4,13 +4,17 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"slices"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/lib/memnet"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 var (
@@ -19,84 +23,142 @@ var (
 )
 
 // lossesPerRun is the number of leaders that one cluster loses.
-const lossesPerRun = 50
+const lossesPerRun = 25
 
-// firstRoundStream is the PCG stream number of the random generator for the first round of faults. Later rounds count
-// up from it, and the simulated disks and clients use lower stream numbers.
-const firstRoundStream = 1000
+// The PCG stream numbers of a seed's random generators. Later rounds count up from firstRoundStream, and the simulated
+// disks and clients use lower numbers.
+const (
+	profileStream    = 999
+	firstRoundStream = 1000
+)
 
-// Clusters of three and five nodes lose one leader after the other: by crashes, freezes, network cuts, power cuts, failing or slow
-// disks and orderly stops, on good and bad networks, and with nodes that are mistaken for others. Every acknowledged command
-// is there exactly once (I3), reads see it (I8) and never go back (I9), commands commit while there is a majority (I14), each
-// term has one leader (I15), and equal indexes have equal hashes (I11). The seed decides on the faults, but not on the order
-// in which goroutines run.
+// Clusters lose one leader after the other, while their networks deliver late, their disks fail, and their members change.
+// Each seed chooses which faults are on: see losses_profile_synctest_test.go. The judges of losses_judges_synctest_test.go
+// check I3, I8, I9, I11, I14, I15 and I36. The seed decides on the faults, but not on the order in which goroutines run.
 func TestLeaderLosses(t *testing.T) {
-	var acknowledged, doubtful, lost, fast atomic.Int64
+	var acknowledged, doubtful, lost, fast, installed atomic.Int64
 	t.Run("runs", func(t *testing.T) {
 		for i := range uint64((*losses + lossesPerRun - 1) / lossesPerRun) {
 			runSeed := *lossesFrom + i
 			t.Run(fmt.Sprint("seed=", runSeed), func(t *testing.T) {
-				t.Log("the seed fixes only the faults, not the goroutines' order or raft's timers, so a failure may not recur")
+				t.Parallel()
 				seed.LogCommand(t, "-count=20", "-failfast")
-				bubble(t, func(l *lab) {
-					r := newLossRun(l, runSeed)
+				faults := newFaultLog(t)
+				defer faults.watchForHang()()
+				runLab(t, func(l *lab) {
+					r := newLossRun(l, newProfile(runSeed), faults)
 					r.play(min(lossesPerRun, *losses-int(i)*lossesPerRun))
 					acknowledged.Add(int64(len(r.acknowledged)))
 					doubtful.Add(int64(r.doubtful))
 					lost.Add(int64(r.lost))
 					fast.Add(int64(r.fast))
+					for _, m := range l.all {
+						installed.Add(int64(m.snapshots.installed.Load()))
+					}
 				})
 			})
 		}
 	})
-	t.Logf("leaders lost: %d, replaced by the fast path: %d, writes acknowledged: %d, with an attempt of unknown outcome: %d, none lost, none twice",
-		lost.Load(), fast.Load(), acknowledged.Load(), doubtful.Load())
-	if lost.Load() >= lossesPerRun && fast.Load() == 0 {
-		t.Error("no failover took the fast path, so the checks do not cover it")
+	t.Logf("leaders lost: %d, replaced by the fast path: %d, snapshots installed: %d, writes acknowledged: %d, with an attempt of unknown outcome: %d",
+		lost.Load(), fast.Load(), installed.Load(), acknowledged.Load(), doubtful.Load())
+	if lost.Load() >= 2*lossesPerRun && (fast.Load() == 0 || installed.Load() == 0) {
+		t.Error("no failover took the fast path, or no snapshot was installed, so the checks do not cover that")
 	}
+}
+
+// faultLog lists the faults of a run, and prints them if the run fails. It is a file, so that it also outlives a panic.
+type faultLog struct {
+	t    *testing.T
+	path string
+}
+
+func newFaultLog(t *testing.T) faultLog {
+	f := faultLog{t, filepath.Join(t.TempDir(), "faults.log")}
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("the seed fixes the faults, but not the timing, so a failure may not recur. The faults were:\n%s", f.read())
+		}
+	})
+	return f
+}
+
+func (f faultLog) add(line string) {
+	file, err := os.OpenFile(f.path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		f.t.Error(err)
+		return
+	}
+	defer file.Close()
+	fmt.Fprintln(file, line)
+}
+
+func (f faultLog) read() []byte {
+	content, _ := os.ReadFile(f.path) // it is missing before the first fault
+	return content
+}
+
+// watchForHang ends the process if the run does not finish. A busy loop stops the clock of a bubble, so no deadline inside
+// it would notice one. Call it outside the bubble.
+func (f faultLog) watchForHang() (stop func() bool) {
+	return time.AfterFunc(2*wait.Limit, func() {
+		debug.SetTraceback("all")
+		panic(fmt.Sprintf("I14: %s hangs after these faults:\n%s", f.t.Name(), f.read()))
+	}).Stop
 }
 
 // lossRun is one cluster that loses leaders, with its clients and their records.
 type lossRun struct {
 	*lab
-	// random decides the faults of the current round.
-	random   *rand.Rand
-	machines []*machine
 	clients
+	profile profile
+	faults  faultLog
+	began   time.Time
+	// random decides the faults of the current round.
+	random *rand.Rand
+	// machines are those that should be members.
+	machines []*machine
+	// processes are those that the judges watch. None of them may exit.
+	processes map[*machine]*process
+	// impaired are the machines that cannot help to elect a leader in this round.
+	impaired map[*machine]bool
+	members  memberHistory
+	late     lateBytes
+	// secret is a data file that the cluster has stored, and that a later round erases.
+	secret []byte
+	// background has the operators' calls and the judges' goroutines.
+	background sync.WaitGroup
+
 	lost int
 	// fast counts the lost leaders whose successor took the fast path.
-	fast    int
+	fast int
+	// planted means that the run is expected to break a promise.
 	planted bool
 }
 
-func newLossRun(l *lab, seed uint64) *lossRun {
-	r := &lossRun{lab: l}
-	count := 3
-	if seed%4 == 0 {
-		count = 5
+func newLossRun(l *lab, p profile, faults faultLog) *lossRun {
+	r := &lossRun{
+		lab: l, profile: p, faults: faults, began: time.Now(), random: rand.New(rand.NewPCG(p.seed, profileStream)),
+		processes: map[*machine]*process{}, impaired: map[*machine]bool{}, members: memberHistory{},
 	}
-	r.clients.begin(l, seed)
-	var join []string
-	for i := range count {
-		join = append(join, memnet.Addr(fmt.Sprintf("10.0.0.%d", len(l.all)+i+1), 7702))
-	}
-	for i := range count {
-		m := l.machine(fmt.Sprintf("s%d-%d", seed, i), func(c *Config) {
-			c.BootstrapExpect, c.Join, c.ClusterName = count, join, fmt.Sprint("seed-", seed)
-			c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 40, 10, 2*time.Second
-			c.PromotionDelay = time.Second
-		})
-		m.disk = newFrailDisk(rand.New(rand.NewPCG(seed, uint64(i))))
+	r.clients.begin(l, p.seed)
+	r.profile.issueKeys(l.t)
+	for range p.voters {
+		m := r.newMachine("")
+		m.cfg.BootstrapExpect = p.voters
 		r.machines = append(r.machines, m)
 	}
 	return r
 }
 
 func (r *lossRun) play(count int) {
+	r.note("%s", r.profile)
 	for _, m := range r.machines {
 		r.begin(m)
 	}
 	r.ready()
+	for _, m := range r.machines {
+		m.cfg.BootstrapExpect = 0 // as the installer does, so that emptied nodes create no second cluster
+	}
 	r.work()
 	for round := range uint64(count) {
 		if r.failed() {
@@ -105,161 +167,114 @@ func (r *lossRun) play(count int) {
 		// Each round gets its own generator. How many numbers a round draws depends on timing, so a shared generator would make
 		// the faults of later rounds irreproducible.
 		r.random = rand.New(rand.NewPCG(r.seed, firstRoundStream+round))
-		r.changeWeather()
-		time.Sleep(time.Duration(50+r.random.IntN(300)) * time.Millisecond)
-		r.loseLeader()
+		r.note("--- round %d", round+1)
+		r.playRound()
 	}
-	r.net.SetWeather(memnet.Weather{})
-	r.net.Heal()
-	r.ready()
-	r.rest()
 	r.verify()
+	r.powerOff(r.running()...)
+	wait.Done(r.t, r.background.Wait)
 }
+
+// playRound loses one leader. Before that, it may begin an operator's change and a fault of one node, in either order, so
+// that both are still in progress when the leader is lost.
+func (r *lossRun) playRound() {
+	r.lost++
+	if scenario := pick(r, r.profile.scenarios, 1.0/6); scenario != nil {
+		r.calm() // on a bad network, a running process may look as if it had exited
+		r.awaitLateBytes()
+		scenario(r, r.someLeader())
+		r.paused.Store(false)
+		r.ready()
+		return
+	}
+	r.changeWeather()
+	if r.profile.idles && r.chance(0.25) {
+		r.note("the writers pause")
+		r.paused.Store(true)
+	}
+	r.sleep(r.between(50*time.Millisecond, 350*time.Millisecond))
+
+	changeFirst := r.chance(0.5)
+	finish := func() {}
+	if changeFirst {
+		finish = r.beginChange()
+	}
+	if fault := pick(r, r.profile.nodeFaults, 0.6); fault != nil {
+		fault(r, r.someFollower())
+	}
+	if !changeFirst {
+		finish = r.beginChange()
+	}
+	r.loseLeader()
+
+	r.net.SetDelay(nil)   // the bytes that are late already still arrive, in this round or a later one
+	if !r.paused.Load() { // a node that takes seconds for a snapshot catches up only with an idle cluster
+		r.healSnapshots()
+	}
+	finish()
+	r.ready()
+	r.healSnapshots()
+	clear(r.impaired)
+	r.paused.Store(false)
+}
+
+func (r *lossRun) healSnapshots() {
+	for _, m := range r.machines {
+		m.snapshots.heal()
+	}
+}
+
+// beginChange may begin an operator's change, and returns the function that waits for its end.
+func (r *lossRun) beginChange() (finish func()) {
+	if change := pick(r, r.profile.changes, 0.35); change != nil {
+		if finish := change(r); finish != nil {
+			return finish
+		}
+	}
+	return func() {}
+}
+
+// note adds a line to the list of faults.
+func (r *lossRun) note(format string, args ...any) {
+	if !r.failed() {
+		r.faults.add(fmt.Sprintf("%8.3fs ", time.Since(r.began).Seconds()) + fmt.Sprintf(format, args...))
+	}
+}
+
+func (r *lossRun) chance(probability float64) bool { return r.random.Float64() < probability }
+
+func (r *lossRun) between(least, most time.Duration) time.Duration {
+	return least + time.Duration(r.random.Int64N(int64(most-least)))
+}
+
+// stepTime is the simulated time between two runs of the judges.
+const stepTime = 10 * time.Millisecond
+
+// within runs the judges after every step, until a condition holds or the time is up. It reports whether it holds.
+func (r *lossRun) within(limit time.Duration, holds func() bool) bool {
+	for start := time.Now(); !r.failed(); time.Sleep(stepTime) {
+		r.judge()
+		if holds() {
+			return true
+		}
+		if time.Since(start) >= limit {
+			break
+		}
+	}
+	return false
+}
+
+func (r *lossRun) sleep(d time.Duration) { r.within(d, func() bool { return false }) }
 
 // await waits until a condition holds. If that takes too long, a promise is broken.
 func (r *lossRun) await(limit time.Duration, what string, holds func() bool) {
-	for start := time.Now(); !holds() && !r.failed(); time.Sleep(10 * time.Millisecond) {
-		if time.Since(start) > limit {
-			r.report("not within %s: %s", limit, what)
-		}
+	if !r.within(limit, holds) && !r.failed() {
+		r.report("not within %s: %s\n%s", limit, what, r.describe())
 	}
 }
 
-// ready waits until all nodes have caught up with a leader.
-func (r *lossRun) ready() {
-	r.await(30*time.Second, "I14: all are back", func() bool {
-		for _, m := range r.machines {
-			record := m.node.Store().State().Node(m.cfg.NodeID)
-			if !m.node.Status().CaughtUp || record == nil || record.Incarnation != m.node.Incarnation() {
-				return false
-			}
-		}
-		return r.leader() != nil
-	})
-}
-
-// begin starts a machine and lets the clients use it.
-func (r *lossRun) begin(m *machine) {
-	m.start()
-	r.use(m.node)
-}
-
-// end stops a machine, with an orderly shutdown or a crash.
-func (r *lossRun) end(m *machine, orderly bool) {
-	if orderly {
-		_ = m.stop()
-		r.drop(m.node)
-		return
-	}
-	r.silence(m)
-	m.disk.crash()
-	m.kill()
-}
-
-// silence cuts a machine off from the clients and the network.
-func (r *lossRun) silence(m *machine) {
-	r.drop(m.node)
-	r.net.Down(m.ip)
-}
-
-func (r *lossRun) changeWeather() {
-	if r.random.IntN(3) > 0 {
-		r.net.SetWeather(memnet.Weather{})
-		return
-	}
-	r.net.SetWeather(memnet.Weather{
-		Random: rand.New(rand.NewPCG(r.random.Uint64(), 1)), Lag: time.Duration(1+r.random.IntN(8)) * time.Millisecond,
-		Reset: 0.002, Loss: 0.05, Repeat: 0.05,
-	})
-}
-
-// loseLeader removes the leader by one of the faults, and waits until another one commits commands.
-func (r *lossRun) loseLeader() {
-	leader := r.leader()
-	if leader == nil {
-		return // bad weather on the network has ended its leadership already
-	}
-	r.lost++
-	if r.lost%confusedEvery == 0 && !r.planted {
-		r.confuse(leader)
-		return
-	}
-	switch r.random.IntN(12) {
-	case 0, 1, 2:
-		r.end(leader, false)
-		r.others(leader)
-		r.begin(leader)
-	case 3:
-		r.end(leader, true)
-		r.others(leader)
-		r.begin(leader)
-	case 4:
-		leader.disk.fail()
-		r.await(20*time.Second, "I14: the disk fails the leader", leader.disk.gaveUp.Load)
-		r.end(leader, false)
-		r.others(leader)
-		r.begin(leader)
-	case 5, 6:
-		r.cutOff(leader)
-		r.others(leader)
-		r.net.Heal()
-	case 7:
-		leader.disk.delay(time.Duration(20+r.random.IntN(80)) * time.Millisecond)
-		before := leader.node.leading.Load()
-		if err := leader.node.Transfer(r.t.Context(), nil, ""); err == nil && before != nil {
-			// The chosen successor may lose the election, and then the same node leads again.
-			r.await(10*time.Second, "I14: somebody leads a later term", func() bool {
-				return slices.ContainsFunc(r.machines, func(m *machine) bool {
-					now := m.node.leading.Load()
-					return now != nil && now.Number > before.Number
-				})
-			})
-		}
-		leader.disk.delay(0)
-	case 8:
-		r.powerOff(r.machines...)
-		for _, m := range r.machines {
-			r.begin(m)
-		}
-	case 9: // the old leader's messages arrive after the election
-		resume := r.net.Stall(leader.ip)
-		r.others(leader)
-		resume()
-	case 10: // they arrive during the election, or just before it
-		resume := r.net.Stall(leader.ip)
-		time.Sleep(time.Duration(900+r.random.IntN(150)) * time.Millisecond)
-		resume()
-		time.Sleep(100 * time.Millisecond)
-	case 11:
-		for _, m := range r.apart(leader) {
-			r.net.CutOneWay(m.ip, leader.ip)
-		}
-		r.others(leader)
-		r.net.Heal()
-	}
-	r.ready()
-}
-
-// cutOff separates the leader from the others. In a cluster of five, one other node may stay with it.
-func (r *lossRun) cutOff(leader *machine) {
-	company := leader
-	if len(r.machines) == 5 && r.random.IntN(2) == 0 {
-		company = r.machines[r.random.IntN(len(r.machines))]
-	}
-	for _, m := range r.machines {
-		if m != leader && m != company {
-			r.net.Cut(leader.ip, m.ip)
-			r.net.Cut(company.ip, m.ip)
-		}
-	}
-}
-
-// others waits until the rest of the cluster commits without the lost leader (I14).
-func (r *lossRun) others(lost *machine) {
-	r.await(10*time.Second, "I14: the others have a leader of their own", func() bool {
-		return slices.ContainsFunc(r.apart(lost), func(m *machine) bool { return m.node.leading.Load() != nil })
-	})
-	if slices.ContainsFunc(r.apart(lost), func(m *machine) bool { return m.node.Exited(lost.cfg.NodeID) }) {
-		r.fast++
-	}
+// calm ends the network's random faults.
+func (r *lossRun) calm() {
+	r.net.SetWeather(memnet.Weather{})
+	r.net.SetDelay(nil)
 }

@@ -56,7 +56,8 @@ func (n *Node) assemble() {
 	})
 	n.applier = applier.New(n.store)
 	n.checker = &applier.Checker{
-		Applier: n.applier, Group: n.group, Self: n.self, Dial: n.dial, DataDirectory: n.cfg.DataDirectory, Logger: n.log,
+		Applier: n.applier, Group: n.group, Disk: n.disk, Self: n.self, Dial: n.dial,
+		DataDirectory: n.cfg.DataDirectory, Logger: n.log,
 	}
 	n.reads = readindex.New(readindex.Config{
 		Group: n.group, Disk: n.disk, Store: n.store, Tasks: &n.tasks, Leading: n.leading.Load, Fetch: n.fetchReadIndex,

@@ -96,6 +96,17 @@ func (n *Node) fetchPeerStatesExcept(ctx context.Context, skip func(Member) bool
 	return n.stateFetcher().all(ctx, peers)
 }
 
+// aliveAddresses returns the gRPC addresses of the nodes that are alive in gossip, by id.
+func (n *Node) aliveAddresses() map[string]string {
+	addresses := map[string]string{}
+	for _, m := range n.gossip.All() {
+		if m.Status == MemberAlive {
+			addresses[m.ID] = m.GRPC
+		}
+	}
+	return addresses
+}
+
 func (n *Node) stateFetcher() stateFetcher {
 	return stateFetcher{pool: n.peers, request: n.peerStateRequest(), timeout: peerconn.CallTimeout, log: n.log}
 }
@@ -159,8 +170,9 @@ func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
 		Format: n.store.State().Meta().Format, Identity: n.self().Message(),
 		NewestFormat: fsm.FormatVersion, FirstFormat: n.identity.Lineage().FirstFormat, WaitsFor: n.waitReason.get(),
 		VotersInContact: uint32(n.group.VotersInContact()), TakesPart: n.group.Enabled(), LostLog: n.lostLog && !stored.Started,
+		Ephemeral: n.cfg.Ephemeral, Copied: n.copied.Load(),
 	}
-	response.LastLogTerm, response.LastLogIndex = n.group.LastEntry()
+	response.LastLogTerm, response.LastLogIndex = n.disk.LastEntry()
 	disk := n.progress.Of(caller, incarnation)
 	response.CallerTerm, response.CallerIndex = disk.Term, disk.Index
 	server, known := n.group.Server(caller)

@@ -224,9 +224,11 @@ func TestALearnerDoesNotStandInTheWayOfARecovery(t *testing.T) {
 		learner := l.machine("d", joiner, func(c *Config) { c.Voter = false }).start()
 		l.settle(ms[0], ms[1], ms[2], learner)
 		l.eventually(10*time.Second, "a knows the learner", func() bool { return ms[0].suffrage("d") == "nonvoter" })
-		for _, m := range ms {
-			m.kill()
+		time.Sleep(time.Second)
+		for _, m := range ms { // at once, or an election would give the learner a newer log
+			l.net.Down(m.ip)
 		}
+		l.halt(ms[:]...)
 		time.Sleep(5 * time.Second)
 		if err := CheckRecovery(l.t.Context(), ms[0].cfg); err != nil {
 			l.t.Error(err)

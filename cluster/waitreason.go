@@ -126,7 +126,7 @@ func explainNoBootstrap(self string, expect int, replies peerStates) string {
 // explainNoLeader says why a cluster has no leader, which node has its state, and what to do. It is empty if a majority
 // of the voters responds and has its state.
 func (n *Node) explainNoLeader(replies peerStates) string {
-	var holders, intact, emptied, silent []string // intact nodes have the state, with or without a vote
+	var holders, emptied, silent []string
 	for _, id := range slices.Sorted(maps.Keys(replies)) {
 		if other := replies[id].GetClusterId(); other != "" && other != n.expectedClusterID() {
 			return fmt.Sprintf("%s belongs to cluster %s, and this data directory to cluster %s: correct Cluster.Join, or start this node on the data directory that it had",
@@ -140,9 +140,6 @@ func (n *Node) explainNoLeader(replies peerStates) string {
 	for _, s := range n.group.Servers() {
 		id, reply := string(s.ID), replies[string(s.ID)]
 		has := id == n.cfg.NodeID || (reply.GetHasState() && reply.GetClusterId() == n.expectedClusterID())
-		if has {
-			intact = append(intact, id)
-		}
 		switch {
 		case s.Suffrage != raft.Voter:
 		case has, reply == nil && n.reports.Fresh().Unreachable(id): // the status then names the failing link
@@ -153,7 +150,7 @@ func (n *Node) explainNoLeader(replies peerStates) string {
 			emptied = append(emptied, id)
 		}
 	}
-	for _, ids := range [][]string{intact, emptied, silent} {
+	for _, ids := range [][]string{emptied, silent} {
 		slices.Sort(ids) // the configuration has them in the order in which they came
 	}
 	needed := (len(holders)+len(emptied)+len(silent))/2 + 1
@@ -167,25 +164,34 @@ func (n *Node) explainNoLeader(replies peerStates) string {
 			reason += fmt.Sprintf(" (%s: running with an empty data directory)", strings.Join(emptied, ", "))
 		}
 		return reason
-	case len(intact) == 0:
-		return "there is no leader, and no reachable node has the state of the cluster: start those that do, or create a new cluster and restore a backup"
-	default:
-		return explainRecovery(emptied, intact)
 	}
+	states := append(slices.Collect(maps.Values(replies)), n.peerState("", ""))
+	return explainRecovery(emptied, silent, rankLogs(n.expectedClusterID(), states...))
 }
 
 // explainRecovery returns the recovery instructions for a cluster that lost quorum because voters lost their data
-// directories. emptied lists those voters, and intact lists the nodes whose data is intact.
-func explainRecovery(emptied, intact []string) string {
+// directories. emptied lists those voters, and silent the voters that do not respond.
+func explainRecovery(emptied, silent []string, survivors logRanking) string {
+	best, ok := survivors.best()
+	if !ok {
+		return "there is no leader, and no reachable node has the state of the cluster: start those that do, or create a new cluster and restore a backup"
+	}
 	lost := fmt.Sprintf("the data directories of %s were lost", strings.Join(emptied, ", "))
 	if len(emptied) == 1 {
 		lost = fmt.Sprintf("the data directory of %s was lost", emptied[0])
 	}
-	verb := "have"
-	if len(intact) == 1 {
-		verb = "has"
+	kept := best.node + " has the state of the cluster. To continue with it"
+	if len(survivors) > 1 {
+		kept = strings.Join(survivors.nodes(), ", ") + " have the state of the cluster. To continue with the newest log"
 	}
-	return fmt.Sprintf("there is no leader: %s, and %s %s the state of the cluster. "+
-		"To continue with it, stop %s, run there: %s, and start it; the others join it",
-		lost, strings.Join(intact, ", "), verb, intact[0], recoverCommand)
+	reason := fmt.Sprintf("there is no leader: %s, and %s, stop %s, run there: %s, and start it; the others join it",
+		lost, kept, best.node, recoverCommand)
+	if newer := survivors.newerThan(best); len(newer) > 0 {
+		reason += fmt.Sprintf(". This loses changes that only ephemeral replicas have (%s), because those cannot be recovered",
+			strings.Join(newer.nodes(), ", "))
+	}
+	if len(silent) > 0 {
+		reason += fmt.Sprintf(". First start %s if possible, whose log may be newer", strings.Join(silent, ", "))
+	}
+	return reason
 }

@@ -169,8 +169,12 @@ func TestRecoveryAdviceForOneAndSeveralNodes(t *testing.T) {
 		"the data directory of a was lost, and b, c have the state":       {[]string{"a"}, []string{"b", "c"}},
 		"the data directories of a, d were lost, and b, c have the state": {[]string{"a", "d"}, []string{"b", "c"}},
 	} {
-		got := explainRecovery(test.emptied, test.keepers)
-		if !strings.Contains(got, want) || !strings.Contains(got, "stop b, run there") {
+		var survivors logRanking
+		for _, id := range test.keepers {
+			survivors = append(survivors, logEnd{node: id})
+		}
+		got := explainRecovery(test.emptied, []string{"e"}, survivors)
+		if !strings.Contains(got, want) || !strings.Contains(got, "stop b, run there") || !strings.Contains(got, "First start e") {
 			t.Errorf("got %q, want %q and the advice to stop b", got, want)
 		}
 	}

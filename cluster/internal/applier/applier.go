@@ -1,4 +1,5 @@
-// Package applier applies committed entries to the state machine, and checks that all nodes reach the same state (I11).
+// Package applier applies committed entries to the state machine, and checks that all nodes reach the same state (I11) and
+// the same members (I36).
 //
 // An [Applier] owns the reason for a halt, the entries to skip and the recent state hashes. It needs only the store. A
 // [Checker] compares those hashes with the other voters', and needs the Raft group and connections to them.
@@ -10,6 +11,7 @@ import (
 	"io"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -33,6 +35,8 @@ type Applier struct {
 	// skips is set before raft is started.
 	skips  skips
 	hashes stateHashes
+	// configurationIndex is the index of the last applied change of Raft's configuration.
+	configurationIndex atomic.Uint64
 
 	mu     sync.Mutex
 	fatal  error
@@ -53,14 +57,17 @@ func (a *Applier) Apply(log *raft.Log) any { return a.ApplyBatch([]*raft.Log{log
 var _ raft.BatchingFSM = (*Applier)(nil)
 
 // ApplyBatch executes committed entries one after the other, and publishes only
-// the last state, so that watchers wake up once. It ignores changes of raft's
-// configuration.
+// the last state, so that watchers wake up once. Of a change of raft's
+// configuration, it records only the index.
 func (a *Applier) ApplyBatch(logs []*raft.Log) []any {
 	before := a.store.State()
 	state, responses := before, make([]any, len(logs))
 	for i, log := range logs {
-		if log.Type == raft.LogCommand {
+		switch log.Type {
+		case raft.LogCommand:
 			state, responses[i] = a.next(state, log)
+		case raft.LogConfiguration:
+			a.configurationIndex.Store(log.Index)
 		}
 	}
 	if state != before {
@@ -131,6 +138,10 @@ func (a *Applier) Restore(source io.ReadCloser) error {
 			return a.Halt(err) // another attempt would bring the same one
 		}
 		return err
+	}
+	// The transport passes no such snapshot to Raft. If one gets here, readers must still never see an earlier state (I36).
+	if applied := a.store.State().Index(); state.Index() < applied {
+		return a.Halt(fmt.Errorf("a snapshot would take the state back from index %d to %d: restart the node", applied, state.Index()))
 	}
 	a.store.Replace(state)
 	a.hashes.reset(state)

@@ -177,6 +177,20 @@ func TestLaterSnapshotHalts(t *testing.T) {
 }
 
 // After overlapping restores, the garbage collector has the setting from before the first one.
+// I36: the last guard.
+func TestOlderSnapshotHalts(t *testing.T) {
+	a := initialised(t)
+	var older bytes.Buffer
+	if err := fsm.WriteSnapshot(&older, a.State()); err != nil {
+		t.Fatal(err)
+	}
+	index := a.State().Index() + 1
+	a.Apply(clustertest.Entry(t, index, clustertest.Poll()))
+	if err := a.Restore(io.NopCloser(&older)); !errors.Is(err, failure.ErrHalted) || a.State().Index() != index {
+		t.Errorf("the state is at index %d, want %d: %v", a.State().Index(), index, err)
+	}
+}
+
 func TestGarbageCollectionResumesAfterTheLastPause(t *testing.T) {
 	const before = 77
 	defer debug.SetGCPercent(debug.SetGCPercent(before))

@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
+	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -23,16 +24,19 @@ import (
 // CompareInterval is the time between two comparisons with the peers.
 const CompareInterval = 5 * time.Second
 
-// Checker detects that this node's state has diverged from the cluster's.
+// Checker detects that this node's state or its members have diverged from the cluster's.
 type Checker struct {
 	Applier *Applier
 	Group   *raftgroup.Group
+	Disk    *storage.Disk
 	// Self returns the identity of this process.
 	Self func() peerconn.Identity
 	// Dial returns the gRPC connection to a node.
 	Dial          func(nodeID string) (*grpc.ClientConn, error)
 	DataDirectory string
 	Logger        *slog.Logger
+
+	members memberCheck
 }
 
 // Run compares the state of this node with those of the others (I11). They can differ because of a wrong bit in memory,
@@ -59,17 +63,22 @@ func (c *Checker) Run(ctx context.Context) error {
 	return nil
 }
 
-// Compare compares a hash with the other voters' state hashes at the same index. See compareHashes for the errors.
+// Compare compares a hash with the other voters' state hashes at the same index. See compareHashes for the errors. It
+// also compares the members.
 func (c *Checker) Compare(ctx context.Context, index uint64, own [32]byte) error {
-	voters, others := c.Group.Voters(), map[string]int{}
+	voters := c.Group.Voters()
+	responses := map[string]*pb.GetStateHashResponse{}
+	others := map[string]int{}
 	for _, id := range voters {
 		if id == c.Group.Self() {
 			continue
 		}
-		if hash := c.fetchHash(ctx, id, index); hash != "" && hash != string(own[:]) {
+		responses[id] = c.fetchHash(ctx, id, index)
+		if hash := string(responses[id].GetHash()); hash != "" && hash != string(own[:]) {
 			others[hash]++
 		}
 	}
+	c.compareMembers(responses)
 	return compareHashes(index, own, len(voters), others)
 }
 
@@ -88,10 +97,11 @@ func compareHashes(index uint64, own [32]byte, voters int, others map[string]int
 	return nil
 }
 
-func (c *Checker) fetchHash(ctx context.Context, id string, index uint64) string {
+// fetchHash returns nil if the peer does not respond.
+func (c *Checker) fetchHash(ctx context.Context, id string, index uint64) *pb.GetStateHashResponse {
 	conn, err := c.Dial(id)
 	if err != nil {
-		return ""
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, peerconn.CallTimeout)
 	defer cancel()
@@ -100,9 +110,9 @@ func (c *Checker) fetchHash(ctx context.Context, id string, index uint64) string
 		RecoveryId: c.Self().RecoveryID,
 	})
 	if err != nil {
-		return ""
+		return nil
 	}
-	return string(response.GetHash())
+	return response
 }
 
 // retainedStates is the number of recent states that a node keeps for

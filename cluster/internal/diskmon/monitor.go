@@ -1,5 +1,5 @@
-// Package diskmon detects a slow or hung disk, and recreates a Raft log that was deleted while it was open. It owns
-// the time of that repair, and needs the disk, the Raft group and a task group.
+// Package diskmon detects a slow or hung disk, and recreates a Raft log or snapshot that was deleted while the node runs. It
+// owns the time of that repair, and needs the disk, the Raft group and a task group.
 package diskmon
 
 import (
@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
@@ -154,23 +156,43 @@ func needsProbe(l storage.Latency) bool {
 // logRewriteNotice is how long Warnings keeps reporting that a deleted Raft log was recreated.
 const logRewriteNotice = 24 * time.Hour
 
-// WatchLogFile periodically checks whether the open Raft log file was deleted, and recreates it if possible. Writes to
-// a deleted file still succeed, but are lost at the next restart.
-func (m *Monitor) WatchLogFile(ctx context.Context) error {
+// WatchFiles periodically checks whether the open Raft log file or the newest snapshot was deleted, and recreates it if
+// possible. Writes to a deleted file still succeed, but are lost at the next restart.
+func (m *Monitor) WatchFiles(ctx context.Context) error {
 	for clock.Tick(ctx, CheckInterval) {
-		rewritten, err := m.cfg.Disk.KeepLogFile(func() bool {
-			_, err := identity.Read(m.cfg.DataDirectory)
-			return err == nil
-		})
-		switch {
-		case err != nil:
-			m.cfg.Logger.Error("the Raft log was deleted or replaced", "error", err)
-		case rewritten:
-			m.logRewritten.Store(time.Now().UnixNano())
-			m.cfg.Logger.Error("the Raft log was deleted, and has been written again", "directory", m.cfg.DataDirectory)
-		}
+		m.keepLogFile()
+		m.keepSnapshot(ctx)
 	}
 	return nil
+}
+
+// directoryIntact reports whether the data directory is still this node's. If all of it is gone, no file is recreated.
+func (m *Monitor) directoryIntact() bool {
+	_, err := identity.Read(m.cfg.DataDirectory)
+	return err == nil
+}
+
+func (m *Monitor) keepLogFile() {
+	rewritten, err := m.cfg.Disk.KeepLogFile(m.directoryIntact)
+	switch {
+	case err != nil:
+		m.cfg.Logger.Error("the Raft log was deleted or replaced", "error", err)
+	case rewritten:
+		m.logRewritten.Store(time.Now().UnixNano())
+		m.cfg.Logger.Error("the Raft log was deleted, and has been written again", "directory", m.cfg.DataDirectory)
+	}
+}
+
+func (m *Monitor) keepSnapshot(ctx context.Context) {
+	if !m.cfg.Disk.SnapshotDeleted() || m.cfg.Disk.Failure() != nil || !m.directoryIntact() {
+		return
+	}
+	// Raft refuses for a while after a start, and during a change of the members. The next check tries again.
+	if err := m.cfg.Group.Await(ctx, func() raft.Future { return m.cfg.Group.Raft().Snapshot() }); err != nil {
+		m.cfg.Logger.Debug("the deleted Raft snapshot is not replaced yet", "error", err)
+		return
+	}
+	m.cfg.Logger.Error("the newest Raft snapshot was deleted, and has been written again", "directory", m.cfg.DataDirectory)
 }
 
 // Warnings returns a message for the operator if the Raft log was recently deleted.

@@ -1,7 +1,9 @@
 package failover
 
 import (
+	"cmp"
 	"context"
+	"io"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -13,6 +15,10 @@ import (
 // therefore checks its condition and delivers the request in one step, during which raft's term cannot change: no other
 // request gets in, and no pre-vote gets out.
 type Inbox struct {
+	// Prepare, if set, returns the command that Raft gets in place of another node's. It runs while no other request can
+	// get in, and must not change its argument. Set it before the first request.
+	Prepare func(command any) any
+
 	requests chan raft.RPC
 	// turn is held during a delivery. It is a channel, so that waiting for it can be cancelled.
 	turn   chan struct{}
@@ -37,7 +43,7 @@ func (i *Inbox) Offer(request raft.RPC, limit time.Duration) (busy bool) {
 	defer timer.Stop()
 	if i.acquire(expired) {
 		defer i.release()
-		if i.send(expired, request) {
+		if i.send(expired, i.prepared(request)) {
 			return false
 		}
 	}
@@ -58,14 +64,41 @@ func (i *Inbox) TryDeliver(request raft.RPC) bool {
 		return false
 	}
 	select {
-	case i.requests <- request:
+	case i.requests <- i.prepared(request):
 		return true
 	default:
 		return false
 	}
 }
 
-// AwaitTurn blocks while a TimeoutNow request is being delivered. Call it before sending a pre-vote.
+func (i *Inbox) prepared(request raft.RPC) raft.RPC {
+	if i.Prepare != nil {
+		request.Command = i.Prepare(request.Command)
+	}
+	return request
+}
+
+// Hold keeps all other requests from raft until release is called. ok is false if the context ends first.
+func (i *Inbox) Hold(ctx context.Context) (release func(), ok bool) {
+	return i.release, i.acquire(ctx.Done())
+}
+
+// Call hands raft a request, and waits for the response. The context limits only the wait until raft takes the request.
+// The caller holds the inbox.
+func (i *Inbox) Call(ctx context.Context, command any, content io.Reader) (any, error) {
+	responses := make(chan raft.RPCResponse, 1)
+	if !i.send(ctx.Done(), raft.RPC{Command: command, Reader: content, RespChan: responses}) {
+		return nil, cmp.Or(ctx.Err(), raft.ErrTransportShutdown)
+	}
+	select {
+	case response := <-responses:
+		return response.Response, response.Error
+	case <-i.closed:
+		return nil, raft.ErrTransportShutdown
+	}
+}
+
+// AwaitTurn blocks while a TimeoutNow request is being delivered, or the inbox is held. Call it before sending a pre-vote.
 func (i *Inbox) AwaitTurn() {
 	if i.acquire(nil) {
 		i.release()

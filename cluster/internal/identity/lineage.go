@@ -72,6 +72,14 @@ func (i *Identity) UpdateLineage(change func(*Lineage)) error {
 	})
 }
 
+// BeginTimeline records a recovery. From then on, the nodes of the earlier timeline are rejected.
+func (i *Identity) BeginTimeline() error {
+	return i.UpdateLineage(func(l *Lineage) {
+		l.Recovery++
+		l.RecoveryID = uuid.NewV4()
+	})
+}
+
 // Begin stores the number and id of a new process, before another node hears of it.
 func (i *Identity) Begin(nodeID string) error {
 	return i.UpdateLineage(func(l *Lineage) { l.NodeID, l.Start, l.StartID = nodeID, l.Start+1, uuid.NewV4() })

@@ -43,6 +43,7 @@ func (m *Manager) Join(ctx context.Context, r *pb.JoinRequest) error {
 	address := raft.ServerAddress(r.GetRaftAddress())
 	switch {
 	case !known:
+		m.cfg.Group.Contacts().ForgetLog(raft.ServerID(r.GetNodeId()))
 		return m.configureServer(ctx, lead, raft.Server{ID: raft.ServerID(r.GetNodeId()), Address: address, Suffrage: raft.Nonvoter})
 	case server.Address != address:
 		return m.changeAddress(ctx, lead, server, address)

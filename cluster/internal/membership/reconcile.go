@@ -79,8 +79,10 @@ func (m *Manager) reconcileNonvoter(ctx context.Context, lead *raftgroup.Term, s
 		return err
 	}
 	record := m.cfg.Store.State().Node(string(s.ID))
-	contact := m.cfg.Group.Contacts().Get(s.ID)
-	if record == nil || !record.Voter || !m.cfg.Group.InContact(string(s.ID)) || contact.LastLog+maxPromotionLag < lead.Raft.LastIndex() {
+	// The length of the learner's log proves nothing: it may be short of a snapshot, or end with another leader's entries.
+	last := lead.Raft.LastIndex()
+	keepsUp := m.cfg.Group.HasEntry(s.ID, last-min(last, maxPromotionLag))
+	if record == nil || !record.Voter || !keepsUp {
 		delete(since, s.ID)
 		return nil
 	}

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 
@@ -106,20 +105,6 @@ func (g *Group) IsMember(id raft.ServerID) bool {
 // HasOtherVoters reports whether another voter could lead.
 func (g *Group) HasOtherVoters() bool {
 	return slices.ContainsFunc(g.Voters(), func(id string) bool { return id != g.cfg.Self })
-}
-
-// LastEntry returns the end of this node's log without reading the disk, or zeros before raft has started.
-func (g *Group) LastEntry() (term, index uint64) {
-	r := g.raft.Load()
-	if r == nil {
-		return 0, 0
-	}
-	stats := r.Stats()
-	for _, key := range []string{"last_log_term", "last_snapshot_term"} {
-		value, _ := strconv.ParseUint(stats[key], 10, 64) // raft writes numbers
-		term = max(term, value)
-	}
-	return term, r.LastIndex()
 }
 
 // Reload changes some of raft's settings. Raft only replaces all of them at once.

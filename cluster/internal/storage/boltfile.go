@@ -70,7 +70,7 @@ func checkLogFile(path string) error {
 type boltWalk struct {
 	file     io.ReaderAt
 	pageSize int64
-	pages    uint64 // in the file, and below the high-water mark
+	pages    uint64 // below the high-water mark
 	seen     map[uint64]bool
 }
 
@@ -84,10 +84,11 @@ func walkBolt(file io.ReaderAt, size int64) error {
 	if err != nil {
 		return err
 	}
-	w := &boltWalk{
-		file: file, pageSize: int64(newest.pageSize), seen: map[uint64]bool{0: true, 1: true},
-		pages: min(newest.end, uint64(size)/uint64(newest.pageSize)),
+	// Even if only free pages are missing, bbolt would use them later, and read beyond its memory map.
+	if newest.end > uint64(size)/uint64(newest.pageSize) {
+		return errors.New("it is truncated")
 	}
+	w := &boltWalk{file: file, pageSize: int64(newest.pageSize), pages: newest.end, seen: map[uint64]bool{0: true, 1: true}}
 	var found []string
 	err = w.page(newest.root, func(flags uint32, key, value []byte) error {
 		found = append(found, string(key))
@@ -139,7 +140,11 @@ func readMeta(file io.ReaderAt, offset int64) (boltMeta, error) {
 
 func (w *boltWalk) bucket(name string, value []byte) error {
 	check := func(flags uint32, key, _ []byte) error {
-		if flags != 0 || (name == buckets[0] && !slices.Contains(votes[:], string(key))) {
+		belongs := len(key) == numberSize // the index of an entry
+		if name == buckets[0] {
+			belongs = slices.Contains(votes[:], string(key))
+		}
+		if flags != 0 || !belongs {
 			return fmt.Errorf("%q does not belong into the bucket %q", key, name)
 		}
 		return nil

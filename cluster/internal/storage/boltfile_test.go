@@ -68,6 +68,7 @@ func usedLog(t *testing.T, dir string) string {
 		}
 		must(s.Log.StoreLog(log))
 	}
+	takeSnapshot(t, s, 3, 2)
 	must(s.Log.DeleteRange(1, 3))
 	must(s.Votes.SetUint64([]byte("CurrentTerm"), 8))
 	want, err := contents(s)

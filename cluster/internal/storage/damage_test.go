@@ -76,7 +76,7 @@ func (s *smallLog) bytes() []byte {
 func TestDamagedPages(t *testing.T) {
 	votes := element{bucketElement, "conf", bucketOf(0, leafOf(0, element{0, currentTermKey, "7"}))}
 	logs := element{bucketElement, "logs", bucketOf(3, nil)}
-	entry := element{0, "1", "an entry"}
+	entry := element{0, "8 bytes.", "an entry"}
 	number := func(page []byte, at int, value uint32) []byte {
 		binary.NativeEndian.PutUint32(page[at:], value)
 		return page
@@ -93,9 +93,11 @@ func TestDamagedPages(t *testing.T) {
 		"large pages":         {func(s *smallLog) { s.pageSize, s.second = 2*maxPage, 2*maxPage }, "page size"},
 		"two sizes of pages":  {func(s *smallLog) { s.second *= 2 }, "page size"},
 		"half a page":         {func(s *smallLog) { s.size = minPage*2 - 1 }, "page size"},
+		"a lost page":         {func(s *smallLog) { s.size = 3 * minPage }, "is truncated"},
 		"no bucket":           {func(s *smallLog) { s.buckets = leafOf(2, votes, element{0, "logs", logs.value}) }, "is no bucket"},
 		"half a bucket":       {func(s *smallLog) { s.buckets = leafOf(2, votes, element{bucketElement, "logs", "short"}) }, "is no bucket"},
-		"a bucket in another": {func(s *smallLog) { s.entries = leafOf(3, element{bucketElement, "1", "an entry"}) }, "does not belong"},
+		"a bucket in another": {func(s *smallLog) { s.entries = leafOf(3, element{bucketElement, entry.key, "an entry"}) }, "does not belong"},
+		"a short index":       {func(s *smallLog) { s.entries = leafOf(3, element{0, "1", "an entry"}) }, "does not belong"},
 		"an unknown vote": {func(s *smallLog) {
 			s.buckets = leafOf(2, element{bucketElement, "conf", bucketOf(0, leafOf(0, element{0, "Term", "7"}))}, logs)
 		}, "does not belong"},

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 )
@@ -21,7 +23,7 @@ func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 		return false, nil //nolint:nilerr // the failure is known already
 	}
 	err = d.file.inPlace()
-	if errors.Is(err, fs.ErrNotExist) && intact() && d.hasNewestSnapshot() {
+	if errors.Is(err, fs.ErrNotExist) && intact() && !d.SnapshotDeleted() {
 		err = d.Rewrite()
 		if err == nil {
 			return true, nil
@@ -32,15 +34,17 @@ func (d *Disk) KeepLogFile(intact func() bool) (rewritten bool, err error) {
 	return false, d.checked.failStop.fail(fmt.Errorf("%w: %s was deleted or replaced: %w", failure.ErrDiskFailed, LogFile, err))
 }
 
-// hasNewestSnapshot reports whether the newest snapshot, which a restart needs along with the log, is still on disk. It
-// also returns true if the node has never had a snapshot.
-func (d *Disk) hasNewestSnapshot() bool {
-	index, _ := d.SnapshotEnd()
-	if index == 0 {
-		return true
+// SnapshotDeleted reports whether a file of the newest snapshot is gone. A restart needs that snapshot along with the log,
+// and so does a follower that has fallen behind.
+func (d *Disk) SnapshotDeleted() bool {
+	newest := d.snapshots.newest.Load()
+	if newest == nil {
+		return false
 	}
-	snapshots, err := d.Snapshots.List() // the newest first
-	return err == nil && len(snapshots) > 0 && snapshots[0].Index >= index
+	return slices.ContainsFunc([]string{metaFile, contentFile}, func(name string) bool {
+		_, err := os.Stat(filepath.Join(d.snapshots.directory, SnapshotFolder, newest.ID, name))
+		return errors.Is(err, fs.ErrNotExist)
+	})
 }
 
 // inPlace returns an error unless f.path still refers to the open file.

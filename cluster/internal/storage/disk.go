@@ -72,15 +72,18 @@ func OpenWith(entries raft.LogStore, votes raft.StableStore, directory string, l
 	stop := &failStop{}
 	d := &Disk{checked: &checkedLog{LogStore: entries, failStop: stop, sizes: sizes{grown: make(chan struct{}, 1)}}}
 	checked := &checkedVotes{StableStore: votes, failStop: stop, timer: &d.checked.timer}
-	if err := errors.Join(checked.verify(), d.checked.verify()); err != nil {
+	logStart, err := d.checked.verify()
+	if err = errors.Join(checked.verify(), err); err != nil {
 		return nil, err
 	}
 	d.background = &backgroundLog{LogStore: d.checked, allowed: d.replicates}
 	d.Votes = withVoteFailpoints(&anonymousVotes{StableStore: flushedVotes{StableStore: checked, log: d.background}})
-	if err := d.openSnapshots(directory, log, stop); err != nil {
+	if err := d.openSnapshots(directory, logStart, log); err != nil {
 		return nil, err
 	}
-	var err error
+	if err := d.discardStaleEntries(); err != nil {
+		return nil, err
+	}
 	d.HasState, err = raft.HasExistingState(d.Log, d.Votes, d.Snapshots)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
@@ -90,11 +93,7 @@ func OpenWith(entries raft.LogStore, votes raft.StableStore, directory string, l
 }
 
 // openSnapshots reads the snapshots, and finds where the newest one ends.
-func (d *Disk) openSnapshots(directory string, log *slog.Logger, stop *failStop) error {
-	first, err := d.checked.FirstIndex()
-	if err != nil {
-		return fmt.Errorf("%w: %w", failure.ErrDamagedLog, err)
-	}
+func (d *Disk) openSnapshots(directory string, logStart uint64, log *slog.Logger) error {
 	cache, err := raft.NewLogCache(cachedEntries, d.background)
 	if err != nil {
 		return err
@@ -103,16 +102,19 @@ func (d *Disk) openSnapshots(directory string, log *slog.Logger, stop *failStop)
 	if err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
-	snapshots := &checkedSnapshots{FileSnapshotStore: files, directory: directory, failStop: stop, afterStore: d.DiscardStaleEntries}
+	snapshots := &checkedSnapshots{
+		FileSnapshotStore: files, directory: directory, failStop: d.checked.failStop,
+		turn: make(chan struct{}, 1), afterNewer: d.supersedeLog,
+	}
 	d.Snapshots, d.snapshots = snapshots, snapshots
 	d.Log = cache
 	if err := os.Chmod(filepath.Join(directory, SnapshotFolder), 0o700); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
-	if err := snapshots.verify(first, log); err != nil {
-		return err
+	if err := removeSpools(directory); err != nil {
+		log.Warn("a partly received snapshot cannot be deleted", "error", err)
 	}
-	return snapshots.findEnd()
+	return snapshots.verify(logStart, log)
 }
 
 // Leave makes a failed write stop only Raft, which must be running. Until it is called, a failed write exits the process
@@ -123,7 +125,9 @@ func (d *Disk) Leave() { d.checked.failStop.left.Store(true) }
 func (d *Disk) Failure() error { return d.checked.failStop.failure() }
 
 // None returns the disk of a serve-only node. It can be neither read nor written.
-func None() *Disk { return &Disk{HasState: true, checked: &checkedLog{failStop: &failStop{}}} }
+func None() *Disk {
+	return &Disk{HasState: true, checked: &checkedLog{failStop: &failStop{}}, snapshots: &checkedSnapshots{}}
+}
 
 func (d *Disk) replicates() bool { return d.Replicates != nil && d.Replicates() }
 
@@ -136,17 +140,7 @@ func (d *Disk) Position() (term, index uint64, err error) {
 	if err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return 0, 0, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
-	index, err = d.Log.LastIndex()
-	if err != nil {
-		return 0, 0, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
-	}
-	snapshots, err := d.Snapshots.List()
-	if err != nil {
-		return 0, 0, fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
-	}
-	for _, snapshot := range snapshots {
-		index = max(index, snapshot.Index)
-	}
+	_, index = d.LastEntry()
 	return term, index, nil
 }
 

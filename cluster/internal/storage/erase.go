@@ -16,8 +16,8 @@ var errNotCovered = errors.New("the log still has older entries")
 // Covers reports whether the newest snapshot has everything up to an index, and the log nothing of it.
 func (d *Disk) Covers(index uint64) (bool, error) {
 	first, err := d.Log.FirstIndex()
-	end := d.snapshots.ended.Load()
-	inSnapshot := end != nil && end.index >= index
+	newest := d.snapshots.newest.Load()
+	inSnapshot := newest != nil && newest.Index >= index
 	goneFromLog := first == 0 || first > index
 	return err == nil && inSnapshot && goneFromLog, err
 }
@@ -53,14 +53,14 @@ func (d *Disk) Rewrite() error {
 
 // drop deletes snapshots, also unfinished ones of a process that died.
 func (s *checkedSnapshots) drop(unwanted func(name string, end uint64) bool) error {
+	defer s.takeTurn()() // or a snapshot could lose its files while it is completed
 	folder := filepath.Join(s.directory, SnapshotFolder)
 	entries, err := os.ReadDir(folder)
 	if err != nil {
 		return err
 	}
 	for _, entry := range entries {
-		var term, end uint64
-		if _, err := fmt.Sscanf(entry.Name(), "%d-%d-", &term, &end); err != nil || !unwanted(entry.Name(), end) {
+		if end, ok := parseSnapshotID(entry.Name()); !ok || !unwanted(entry.Name(), end.index) {
 			continue
 		}
 		if err := os.RemoveAll(filepath.Join(folder, entry.Name())); err != nil {

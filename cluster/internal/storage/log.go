@@ -23,9 +23,11 @@ type checkedLog struct {
 	raft.LogStore
 	failStop *failStop
 	sizes    sizes
-	writes   atomic.Uint64
-	written  atomic.Int64 // nanoseconds, of all writes
-	timer    writeTimer
+	// last is the last entry, or nil after it was deleted.
+	last    atomic.Pointer[position]
+	writes  atomic.Uint64
+	written atomic.Int64 // nanoseconds, of all writes
+	timer   writeTimer
 }
 
 // Seal returns the log entry of a command with its checksum, which travels and is
@@ -123,10 +125,13 @@ func (l *checkedLog) StoreLogs(logs []*raft.Log) error {
 	err := l.write(func() error { return l.LogStore.StoreLogs(stored) })
 	l.writes.Add(1)
 	l.written.Add(int64(time.Since(start)))
-	if err == nil {
-		l.sizes.add(logs...)
+	if err != nil || len(logs) == 0 {
+		return err
 	}
-	return err
+	l.sizes.add(logs...)
+	last := logs[len(logs)-1]
+	l.last.Store(&position{last.Index, last.Term})
+	return nil
 }
 
 func (l *checkedLog) write(do func() error) error {
@@ -139,33 +144,53 @@ func (l *checkedLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.
 // DeleteRange deletes entries that a snapshot covers, or that the leader does not have.
 func (l *checkedLog) DeleteRange(first, last uint64) error {
 	err := l.write(func() error { return l.LogStore.DeleteRange(first, last) })
-	if err == nil {
-		l.sizes.remove(first, last)
+	if err != nil {
+		return err
 	}
-	return err
+	l.sizes.remove(first, last)
+	if end := l.last.Load(); end != nil && first <= end.index && end.index <= last {
+		l.last.CompareAndSwap(end, nil) // a compaction runs beside the writes of new entries
+	}
+	return nil
 }
 
-// verify reads the whole log before raft does. Raft would panic at damage, and
-// verify can tell the operator what to do.
-func (l *checkedLog) verify() error {
+// verify reads the whole log before raft does. Raft would panic at damage, and verify can tell the operator what to do. It
+// returns the index from which the log has no gap, or 0 if it is empty.
+func (l *checkedLog) verify() (start uint64, err error) {
 	first, err := l.FirstIndex()
 	if err != nil {
-		return fmt.Errorf("%w: %w", failure.ErrDamagedLog, err)
+		return 0, fmt.Errorf("%w: %w", failure.ErrDamagedLog, err)
 	}
 	last, err := l.LastIndex()
 	if err != nil {
-		return fmt.Errorf("%w: %w", failure.ErrDamagedLog, err)
+		return 0, fmt.Errorf("%w: %w", failure.ErrDamagedLog, err)
 	}
-	for index := first; index != 0 && index <= last; index++ {
-		var log raft.Log
-		if err := l.read(index, &log); errors.Is(err, raft.ErrLogNotFound) {
-			continue // an older build left a gap when it installed a snapshot
-		} else if err != nil {
-			return err
+	if first == 0 && last == 0 {
+		return 0, nil
+	}
+	// The two indexes are keys of the file, which have no checksum. A flipped bit could make the loop below endless.
+	var entry raft.Log
+	for _, index := range []uint64{first, last} {
+		if err := l.read(index, &entry); err != nil {
+			return 0, corruptEntryError(index)
 		}
-		l.sizes.add(&log)
 	}
-	return nil
+	l.last.Store(&position{entry.Index, entry.Term})
+
+	start = first
+	for index := first; index <= last; index++ {
+		var entry raft.Log
+		err := l.read(index, &entry)
+		if errors.Is(err, raft.ErrLogNotFound) { // an older build left a gap when it installed a snapshot
+			start = index + 1
+			continue
+		}
+		if err != nil {
+			return 0, err
+		}
+		l.sizes.add(&entry)
+	}
+	return start, nil
 }
 
 func corruptEntryError(index uint64) error {

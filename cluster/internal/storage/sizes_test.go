@@ -28,6 +28,7 @@ func TestSizesOfTheLog(t *testing.T) {
 		}
 	}
 	check(10)
+	takeSnapshot(t, d, 4, 1)
 	for _, gone := range [][2]uint64{{1, 4}, {9, 10}} {
 		if err := d.Log.DeleteRange(gone[0], gone[1]); err != nil {
 			t.Fatal(err)

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"errors"
 	"io"
 	"log/slog"
 	"testing"
@@ -111,11 +112,11 @@ func TestEntriesAfterASnapshotAreTakenAgain(t *testing.T) {
 			t.Fatal("the follower does not take what follows its snapshot")
 		}
 	}
-	if f.send(100, 1, 5, 2) {
-		t.Error("entries were taken that follow another entry than the snapshot's last")
+	if !f.send(90, 2, 15, 2) {
+		t.Error("entries that begin inside the snapshot were refused")
 	}
-	if f.send(99, 2, 6, 2) {
-		t.Error("entries were taken that follow one that is not known")
+	if f.send(104, 1, 5, 2) {
+		t.Error("entries were taken that follow another entry than the log's")
 	}
 	if !f.send(105, 2, 1, 2) {
 		t.Error("it does not go on")
@@ -183,5 +184,67 @@ func TestStaleEntriesAfterASnapshotAreNotCommitted(t *testing.T) {
 	}
 	if got := f.raft.CommitIndex(); got != 5 {
 		t.Errorf("the follower committed up to %d, want 5", got)
+	}
+}
+
+// I36: Raft would store the entries again, and return to the members that they name.
+func TestLateEntriesInsideASnapshotAreNotStored(t *testing.T) {
+	f := newFollower(t)
+	f.install(100, 2)
+	if !f.send(0, 0, 64, 2) {
+		t.Error("the late request was refused")
+	}
+	if last, err := f.disk.Log.LastIndex(); err != nil || last != 0 {
+		t.Errorf("the log ends at %d: %v", last, err)
+	}
+}
+
+// I36: a snapshot that ends within the log is not needed, even if its entries are not applied yet.
+func TestHasCommittedLooksInTheLogAndTheSnapshot(t *testing.T) {
+	f := newFollower(t)
+	f.install(100, 2)
+	if !f.send(100, 2, 10, 2) {
+		t.Fatal("the entries were refused")
+	}
+	for entry, want := range map[position]bool{{50, 1}: true, {100, 2}: true, {110, 2}: true, {110, 3}: false, {111, 2}: false} {
+		if got, err := f.disk.HasCommitted(entry.index, entry.term); got != want || err != nil {
+			t.Errorf("%+v: got %t, %v", entry, got, err)
+		}
+	}
+}
+
+// The entries of a deposed leader count for nothing after a snapshot, whether their term is lower or higher than its.
+func TestSupersededEntriesAreNotTheEndOfTheLog(t *testing.T) {
+	for _, staleTerm := range []uint64{1, 3} {
+		f := newFollower(t)
+		f.term = 4
+		if !f.send(0, 0, 10, staleTerm) {
+			t.Fatal("the first entries were refused")
+		}
+		for _, index := range []uint64{5, 7} {
+			f.install(index, 2)
+			if gotTerm, gotIndex := f.disk.LastEntry(); gotTerm != 2 || gotIndex != index {
+				t.Errorf("after entries of term %d and a snapshot at %d, the log ends at %d in term %d", staleTerm, index, gotIndex, gotTerm)
+			}
+		}
+		if !f.send(7, 2, 1, 4) {
+			t.Error("the entry after the second snapshot was refused")
+		}
+	}
+}
+
+func TestOwnSnapshotAfterANewerOneIsDropped(t *testing.T) {
+	f := newFollower(t)
+	_, transport := raft.NewInmemTransport("")
+	own, err := f.disk.Snapshots.Create(raft.SnapshotVersionMax, 50, 2, f.group, 1, transport)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.install(100, 2)
+	if err := own.Close(); !errors.Is(err, errSuperseded) || f.disk.Failure() != nil {
+		t.Errorf("closing the older snapshot: %v; the disk: %v", err, f.disk.Failure())
+	}
+	if index, _ := f.disk.SnapshotEnd(); index != 100 {
+		t.Errorf("the newest snapshot ends at %d", index)
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -23,6 +22,7 @@ const (
 	// SnapshotFolder holds a folder for each snapshot.
 	SnapshotFolder = "snapshots"
 	metaFile       = "meta.json"
+	contentFile    = "state.bin"
 	// sealFile has the SHA-256 of metaFile. Raft checks the content of a
 	// snapshot, but not its index and configuration, which are in metaFile.
 	sealFile = "meta.sha256"
@@ -34,12 +34,20 @@ type checkedSnapshots struct {
 	*raft.FileSnapshotStore
 	directory string
 	failStop  *failStop
-	// ended is the last entry of the newest snapshot.
-	ended atomic.Pointer[boundary]
-	// afterStore is called once a new snapshot is durable.
-	afterStore func() error
+	// newest describes the newest snapshot, or is nil.
+	newest atomic.Pointer[raft.SnapshotMeta]
+	// turn is held while a snapshot is completed or deleted: the node can write its own and install the leader's at the same
+	// time. It is a channel, because a wait for a mutex would stop the simulated clock of the tests.
+	turn chan struct{}
+	// afterNewer is called once a snapshot with a higher index is durable.
+	afterNewer func(end position) error
 	// bad has the snapshots that verify found damaged.
 	bad map[string]bool
+}
+
+func (s *checkedSnapshots) takeTurn() (release func()) {
+	s.turn <- struct{}{}
+	return func() { <-s.turn }
 }
 
 // Create begins a snapshot.
@@ -54,7 +62,8 @@ func (s *checkedSnapshots) Create(version raft.SnapshotVersion, index, term uint
 	if err != nil {
 		return nil, err
 	}
-	return &checkedSink{SnapshotSink: sink, store: s, end: boundary{index, term}}, nil
+	meta := &raft.SnapshotMeta{ID: sink.ID(), Index: index, Term: term, ConfigurationIndex: configurationIndex}
+	return &checkedSink{SnapshotSink: sink, store: s, meta: meta}, nil
 }
 
 // List returns the undamaged snapshots, the newest first.
@@ -141,73 +150,11 @@ func (s *checkedSnapshots) snapshotError(id string, cause error) error {
 	return fmt.Errorf("%w: %s: %w: %s", failure.ErrDamagedSnapshot, filepath.Join(s.directory, SnapshotFolder, id), cause, JoinAnew)
 }
 
-// verify reads all snapshots before raft does. The node can start in spite of a
-// damaged one if the log continues from an older snapshot, or from the
-// beginning. It logs that.
-func (s *checkedSnapshots) verify(firstEntry uint64, log *slog.Logger) error {
-	entries, err := os.ReadDir(filepath.Join(s.directory, SnapshotFolder))
-	if err != nil {
-		return err
-	}
-	newest, problems := uint64(0), []error(nil)
-	s.bad = map[string]bool{}
-	for _, entry := range entries {
-		if !entry.IsDir() {
-			continue
-		}
-		if filepath.Ext(entry.Name()) == ".tmp" { // the process died while it wrote this one
-			if err := os.RemoveAll(filepath.Join(s.directory, SnapshotFolder, entry.Name())); err != nil {
-				log.Warn("an unfinished snapshot cannot be deleted", "error", err)
-			}
-			continue
-		}
-		meta, content, err := s.open(entry.Name())
-		if errors.Is(err, failure.ErrDataDirectory) {
-			return err
-		}
-		if err != nil {
-			problems = append(problems, s.damagedOnly(entry.Name(), err))
-			s.bad[entry.Name()] = true
-			continue
-		}
-		newest = max(newest, meta.Index)
-		if err := content.Close(); err != nil {
-			return err
-		}
-	}
-	if len(problems) == 0 {
-		return nil
-	}
-	if firstEntry == 0 || firstEntry > newest+1 {
-		return errors.Join(problems...)
-	}
-	for _, problem := range problems {
-		log.Error("a snapshot is damaged and not used; this node continues from an older one and its log", "error", problem)
-	}
-	return nil
-}
-
-// findEnd finds the last entry of the newest undamaged snapshot, with which raft begins.
-func (s *checkedSnapshots) findEnd() error {
-	all, err := s.List()
-	if err == nil && len(all) > 0 {
-		s.ended.Store(&boundary{all[0].Index, all[0].Term})
-	}
-	return err
-}
-
-func (s *checkedSnapshots) damagedOnly(id string, err error) error {
-	if errors.Is(err, failure.ErrDamagedSnapshot) {
-		return err
-	}
-	return s.snapshotError(id, err)
-}
-
 // checkedSink is a snapshot that is being written.
 type checkedSink struct {
 	raft.SnapshotSink
 	store *checkedSnapshots
-	end   boundary
+	meta  *raft.SnapshotMeta
 }
 
 // Write writes a part.
@@ -219,8 +166,20 @@ func (s *checkedSink) Write(p []byte) (n int, err error) {
 	return n, err
 }
 
-// Close writes the snapshot and its checksum to disk.
+// errSuperseded fails a node's own snapshot that took so long that the leader's newer one was installed meanwhile. Raft would
+// take it for the newest.
+var errSuperseded = errors.New("a newer snapshot exists already")
+
+// Close writes the snapshot and its checksum to disk. The state machine and Raft both call it.
 func (s *checkedSink) Close() error {
+	defer s.store.takeTurn()()
+	before := s.store.newest.Load()
+	if before != nil && before.Index > s.meta.Index {
+		return errors.Join(errSuperseded, s.Cancel())
+	}
+	if before == s.meta {
+		return nil
+	}
 	return s.store.failStop.write(SnapshotFolder, func() error {
 		if err := s.SnapshotSink.Close(); err != nil {
 			return err
@@ -228,7 +187,10 @@ func (s *checkedSink) Close() error {
 		if err := s.store.seal(s.ID()); err != nil {
 			return err
 		}
-		s.store.ended.Store(&s.end)
-		return s.store.afterStore()
+		s.store.newest.Store(s.meta)
+		if before != nil && before.Index == s.meta.Index {
+			return nil
+		}
+		return s.store.afterNewer(position{s.meta.Index, s.meta.Term})
 	})
 }

@@ -1,5 +1,5 @@
 // Package transport carries Raft's RPCs. It owns the raft port, the handshake and what the leader knows about its
-// followers. It needs a network, a policy that authorizes peers, and the [Hooks] of its node.
+// followers. It needs a network, a policy that authorizes peers, a store for snapshots, and the [Hooks] of its node.
 package transport
 
 import (
@@ -38,8 +38,9 @@ type Config struct {
 	RaftLogger hclog.Logger
 	Policy     peerconn.Policy
 	// Contacts is passed in, because the node reads it before the port opens.
-	Contacts *Contacts
-	Hooks    Hooks
+	Contacts  *Contacts
+	Snapshots SnapshotStore
+	Hooks     Hooks
 }
 
 // Hooks are the calls from the transport to its node, apart from those of Config.Policy.
@@ -67,8 +68,10 @@ type Hooks struct {
 	LeaderHeard func(term uint64)
 	// RefusesEntries reports whether to keep a leader's entries from Raft. It can be nil.
 	RefusesEntries func(term uint64) bool
-	// PrepareAppend can modify each incoming AppendEntries request before Raft handles it. The hook is optional.
-	PrepareAppend func(*raft.AppendEntriesRequest)
+	// Prepare returns the command that Raft gets in place of an incoming one, which it must not change. It can be nil.
+	Prepare func(command any) any
+	// RestoreFailed is called if a snapshot was stored, but cannot be restored. The node has to stop.
+	RestoreFailed func(error)
 }
 
 // Listen opens the raft port. No traffic passes before Enable.

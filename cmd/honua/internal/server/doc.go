@@ -44,6 +44,8 @@
 //   - peers.json, starts.json: what this node last saw of every other node: its Raft term, its log index and the start
 //     of its process. Nodes use these files to detect a data directory that was restored from an old copy. The files
 //     are recreated if lost.
+//   - origin: its own inode number and creation time, by which a node notices that its files were copied. It is
+//     recreated at each start.
 //   - new-cluster: an empty marker from honua node install --new-cluster. The node deletes it when it creates or joins
 //     a cluster.
 //   - lost-log: a marker that the Raft log was lost, with the incarnation id that the directory had then. The node

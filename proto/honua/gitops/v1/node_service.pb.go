@@ -239,7 +239,9 @@ type GetPeerStateRequest struct {
 	Caller            *PeerIdentity `protobuf:"bytes,4,opt,name=caller,proto3" json:"caller,omitempty"`
 	CallerGrpcAddress string        `protobuf:"bytes,5,opt,name=caller_grpc_address,json=callerGrpcAddress,proto3" json:"caller_grpc_address,omitempty"`
 	// Set by a leader that looks for a successor. The peer then answers once it knows how fast its disk is now.
-	DiskSurvey    *DiskSurvey `protobuf:"bytes,6,opt,name=disk_survey,json=diskSurvey,proto3" json:"disk_survey,omitempty"`
+	DiskSurvey *DiskSurvey `protobuf:"bytes,6,opt,name=disk_survey,json=diskSurvey,proto3" json:"disk_survey,omitempty"`
+	// Also return peer_grpc_addresses.
+	WithPeers     bool `protobuf:"varint,7,opt,name=with_peers,json=withPeers,proto3" json:"with_peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -314,6 +316,13 @@ func (x *GetPeerStateRequest) GetDiskSurvey() *DiskSurvey {
 		return x.DiskSurvey
 	}
 	return nil
+}
+
+func (x *GetPeerStateRequest) GetWithPeers() bool {
+	if x != nil {
+		return x.WithPeers
+	}
+	return false
 }
 
 // DiskSurvey asks a voter to measure its disk.
@@ -680,9 +689,15 @@ type GetPeerStateResponse struct {
 	// Only on request. Nodes before 0.8.0 never set it.
 	Disk *DiskReport `protobuf:"bytes,34,opt,name=disk,proto3" json:"disk,omitempty"`
 	// The peer has had a log, and found none when it started.
-	LostLog       bool `protobuf:"varint,35,opt,name=lost_log,json=lostLog,proto3" json:"lost_log,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	LostLog bool `protobuf:"varint,35,opt,name=lost_log,json=lostLog,proto3" json:"lost_log,omitempty"`
+	// The peer is an ephemeral read replica, on which no cluster can be recovered. Nodes before 0.12.0 set none of the following.
+	Ephemeral bool `protobuf:"varint,36,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`
+	// The peer's data directory was copied, and its peers have not confirmed it yet.
+	Copied bool `protobuf:"varint,37,opt,name=copied,proto3" json:"copied,omitempty"`
+	// On request: the nodes that are alive in the peer's gossip, by id.
+	PeerGrpcAddresses map[string]string `protobuf:"bytes,38,rep,name=peer_grpc_addresses,json=peerGrpcAddresses,proto3" json:"peer_grpc_addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *GetPeerStateResponse) Reset() {
@@ -909,6 +924,27 @@ func (x *GetPeerStateResponse) GetLostLog() bool {
 		return x.LostLog
 	}
 	return false
+}
+
+func (x *GetPeerStateResponse) GetEphemeral() bool {
+	if x != nil {
+		return x.Ephemeral
+	}
+	return false
+}
+
+func (x *GetPeerStateResponse) GetCopied() bool {
+	if x != nil {
+		return x.Copied
+	}
+	return false
+}
+
+func (x *GetPeerStateResponse) GetPeerGrpcAddresses() map[string]string {
+	if x != nil {
+		return x.PeerGrpcAddresses
+	}
+	return nil
 }
 
 type RaiseFormatRequest struct {
@@ -2660,9 +2696,13 @@ func (x *GetStateHashRequest) GetRecoveryId() string {
 type GetStateHashResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty if the node has not come so far, or no longer knows.
-	Hash          []byte `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Hash []byte `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
+	// The members of the node's Raft configuration, and the index of the entry that committed them. Both are empty while the
+	// node has entries that it has not applied, and before 0.12.0.
+	Members            string `protobuf:"bytes,2,opt,name=members,proto3" json:"members,omitempty"`
+	ConfigurationIndex uint64 `protobuf:"varint,3,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *GetStateHashResponse) Reset() {
@@ -2702,6 +2742,20 @@ func (x *GetStateHashResponse) GetHash() []byte {
 	return nil
 }
 
+func (x *GetStateHashResponse) GetMembers() string {
+	if x != nil {
+		return x.Members
+	}
+	return ""
+}
+
+func (x *GetStateHashResponse) GetConfigurationIndex() uint64 {
+	if x != nil {
+		return x.ConfigurationIndex
+	}
+	return 0
+}
+
 var File_honua_gitops_v1_node_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
@@ -2729,7 +2783,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\fJoinResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
-	"\tleader_id\x18\x02 \x01(\tR\bleaderId\"\x98\x02\n" +
+	"\tleader_id\x18\x02 \x01(\tR\bleaderId\"\xb7\x02\n" +
 	"\x13GetPeerStateRequest\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12!\n" +
 	"\fcluster_name\x18\x02 \x01(\tR\vclusterName\x12 \n" +
@@ -2737,7 +2791,9 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x06caller\x18\x04 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x06caller\x12.\n" +
 	"\x13caller_grpc_address\x18\x05 \x01(\tR\x11callerGrpcAddress\x12<\n" +
 	"\vdisk_survey\x18\x06 \x01(\v2\x1b.honua.gitops.v1.DiskSurveyR\n" +
-	"diskSurvey\"2\n" +
+	"diskSurvey\x12\x1d\n" +
+	"\n" +
+	"with_peers\x18\a \x01(\bR\twithPeers\"2\n" +
 	"\n" +
 	"DiskSurvey\x12$\n" +
 	"\x0evoter_write_us\x18\x01 \x01(\x03R\fvoterWriteUs\"n\n" +
@@ -2761,7 +2817,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\"Z\n" +
 	"\vRaftWelcome\x121\n" +
 	"\x04from\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\x12\x18\n" +
-	"\arefusal\x18\x02 \x01(\tR\arefusal\"\x9f\b\n" +
+	"\arefusal\x18\x02 \x01(\tR\arefusal\"\x89\n" +
+	"\n" +
 	"\x14GetPeerStateResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1b\n" +
@@ -2794,7 +2851,13 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x0ecaller_removed\x18  \x01(\bR\rcallerRemoved\x12%\n" +
 	"\x0ecaller_expired\x18! \x01(\bR\rcallerExpired\x12/\n" +
 	"\x04disk\x18\" \x01(\v2\x1b.honua.gitops.v1.DiskReportR\x04disk\x12\x19\n" +
-	"\blost_log\x18# \x01(\bR\alostLog\"E\n" +
+	"\blost_log\x18# \x01(\bR\alostLog\x12\x1c\n" +
+	"\tephemeral\x18$ \x01(\bR\tephemeral\x12\x16\n" +
+	"\x06copied\x18% \x01(\bR\x06copied\x12l\n" +
+	"\x13peer_grpc_addresses\x18& \x03(\v2<.honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntryR\x11peerGrpcAddresses\x1aD\n" +
+	"\x16PeerGrpcAddressesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +
 	"\x12RaiseFormatRequest\x12/\n" +
 	"\x06caller\x18\x01 \x01(\v2\x17.honua.gitops.v1.CallerR\x06caller\"-\n" +
 	"\x13RaiseFormatResponse\x12\x16\n" +
@@ -2947,9 +3010,11 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\vincarnation\x18\x03 \x01(\tR\vincarnation\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x1f\n" +
 	"\vrecovery_id\x18\x05 \x01(\tR\n" +
-	"recoveryId\"*\n" +
+	"recoveryId\"u\n" +
 	"\x14GetStateHashResponse\x12\x12\n" +
-	"\x04hash\x18\x01 \x01(\fR\x04hash2\x8d\x06\n" +
+	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x18\n" +
+	"\amembers\x18\x02 \x01(\tR\amembers\x12/\n" +
+	"\x13configuration_index\x18\x03 \x01(\x04R\x12configurationIndex2\x8d\x06\n" +
 	"\vPeerService\x12C\n" +
 	"\x04Join\x12\x1c.honua.gitops.v1.JoinRequest\x1a\x1d.honua.gitops.v1.JoinResponse\x12[\n" +
 	"\fGetPeerState\x12$.honua.gitops.v1.GetPeerStateRequest\x1a%.honua.gitops.v1.GetPeerStateResponse\x12L\n" +
@@ -2978,7 +3043,7 @@ func file_honua_gitops_v1_node_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_node_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*JoinRequest)(nil),           // 0: honua.gitops.v1.JoinRequest
 	(*JoinResponse)(nil),          // 1: honua.gitops.v1.JoinResponse
@@ -3014,16 +3079,17 @@ var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*InspectDriftResponse)(nil),  // 31: honua.gitops.v1.InspectDriftResponse
 	(*GetStateHashRequest)(nil),   // 32: honua.gitops.v1.GetStateHashRequest
 	(*GetStateHashResponse)(nil),  // 33: honua.gitops.v1.GetStateHashResponse
-	nil,                           // 34: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	nil,                           // 35: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	nil,                           // 36: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	nil,                           // 37: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	(*Caller)(nil),                // 38: honua.gitops.v1.Caller
-	(*ServingFaultValue)(nil),     // 39: honua.gitops.v1.ServingFaultValue
-	(*BackupStatus)(nil),          // 40: honua.gitops.v1.BackupStatus
-	(*LeaderChange)(nil),          // 41: honua.gitops.v1.LeaderChange
-	(*DriftFinding)(nil),          // 42: honua.gitops.v1.DriftFinding
-	(*RowReport)(nil),             // 43: honua.gitops.v1.RowReport
+	nil,                           // 34: honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntry
+	nil,                           // 35: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	nil,                           // 36: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	nil,                           // 37: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	nil,                           // 38: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	(*Caller)(nil),                // 39: honua.gitops.v1.Caller
+	(*ServingFaultValue)(nil),     // 40: honua.gitops.v1.ServingFaultValue
+	(*BackupStatus)(nil),          // 41: honua.gitops.v1.BackupStatus
+	(*LeaderChange)(nil),          // 42: honua.gitops.v1.LeaderChange
+	(*DriftFinding)(nil),          // 43: honua.gitops.v1.DriftFinding
+	(*RowReport)(nil),             // 44: honua.gitops.v1.RowReport
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	5,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
@@ -3034,52 +3100,53 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	5,  // 5: honua.gitops.v1.GetPeerStateResponse.identity:type_name -> honua.gitops.v1.PeerIdentity
 	5,  // 6: honua.gitops.v1.GetPeerStateResponse.rival:type_name -> honua.gitops.v1.PeerIdentity
 	4,  // 7: honua.gitops.v1.GetPeerStateResponse.disk:type_name -> honua.gitops.v1.DiskReport
-	38, // 8: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
-	15, // 9: honua.gitops.v1.GetReadIndexResponse.members:type_name -> honua.gitops.v1.MemberReplication
-	38, // 10: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
-	38, // 11: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
-	39, // 12: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	25, // 13: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
-	40, // 14: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
-	34, // 15: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	35, // 16: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	36, // 17: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	27, // 18: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
-	41, // 19: honua.gitops.v1.GetNodeStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
-	42, // 20: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	37, // 21: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	43, // 22: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	0,  // 23: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 24: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	11, // 25: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	13, // 26: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	16, // 27: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	18, // 28: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	9,  // 29: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	28, // 30: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	32, // 31: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	20, // 32: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	22, // 33: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	24, // 34: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	30, // 35: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 36: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	8,  // 37: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	12, // 38: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	14, // 39: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	17, // 40: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	19, // 41: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	10, // 42: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	29, // 43: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	33, // 44: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	21, // 45: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	23, // 46: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	26, // 47: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	31, // 48: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	36, // [36:49] is the sub-list for method output_type
-	23, // [23:36] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	34, // 8: honua.gitops.v1.GetPeerStateResponse.peer_grpc_addresses:type_name -> honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntry
+	39, // 9: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
+	15, // 10: honua.gitops.v1.GetReadIndexResponse.members:type_name -> honua.gitops.v1.MemberReplication
+	39, // 11: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
+	39, // 12: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
+	40, // 13: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	25, // 14: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
+	41, // 15: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
+	35, // 16: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	36, // 17: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	37, // 18: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	27, // 19: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
+	42, // 20: honua.gitops.v1.GetNodeStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
+	43, // 21: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	38, // 22: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	44, // 23: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 24: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 25: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	11, // 26: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	13, // 27: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	16, // 28: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	18, // 29: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	9,  // 30: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	28, // 31: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	32, // 32: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	20, // 33: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	22, // 34: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	24, // 35: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	30, // 36: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 37: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	8,  // 38: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	12, // 39: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	14, // 40: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	17, // 41: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	19, // 42: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	10, // 43: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	29, // 44: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	33, // 45: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	21, // 46: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	23, // 47: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	26, // 48: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	31, // 49: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	37, // [37:50] is the sub-list for method output_type
+	24, // [24:37] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }
@@ -3096,7 +3163,7 @@ func file_honua_gitops_v1_node_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_node_service_proto_rawDesc), len(file_honua_gitops_v1_node_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

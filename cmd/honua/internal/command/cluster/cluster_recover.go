@@ -44,11 +44,13 @@ func newClusterRecoverCommand(s *cli.Session) *cobra.Command {
 its cluster, with everything in its Raft log. Changes that only the lost nodes had are lost, and changes that were
 still in progress may take effect.
 
-Choose the node with the highest last index: run the command on each node without --yes, and compare. Then start that
-node first, and the others after it. They join it, and discard the changes that only they had.
+Recover on the node with the newest log, which may be a read replica. While the surviving nodes run, honua status names
+it. The newest log has the highest timeline, then the highest term, and then the highest index; the plan shows all
+three. Start that node first, and the others after it. They join it, and discard the changes that only they had.
 
-The command refuses to run if a leader responds, or if starting this node would be enough. --force overrides that. If
-you run it as root, it writes its files as the node's user.
+The command refuses to run if a leader responds, if starting this node would be enough, or if a node with a newer log
+responds. --force overrides that. An interrupted recovery can be repeated. If you run the command as root, it writes its
+files as the node's user.
 
 --skip INDEX:SHA256 is a separate mode: it makes the node skip a log entry that halts every node. A halted node logs
 the value to pass. Run it on every node, then start them.`,
@@ -88,7 +90,7 @@ the value to pass. Run it on every node, then start them.`,
 	command.Flags().StringVar(&file, "config", "", "the node's appsettings.json (required)")
 	command.Flags().StringVar(&skip, "skip", "", "skip this entry of the Raft log instead: INDEX:SHA256")
 	command.Flags().BoolVar(&yes, "yes", false, "do not ask")
-	command.Flags().BoolVar(&force, "force", false, "continue although the cluster needs no recovery")
+	command.Flags().BoolVar(&force, "force", false, "continue although the cluster needs no recovery, or another node has a newer log")
 	cli.RequireFlag(command, "config")
 	return command
 }
@@ -103,7 +105,7 @@ func offlineLogger(s *cli.Session, settings *config.Config) (*slog.Logger, error
 	return logging.New(logging.Config{Output: s.Err, Format: settings.Logging.Format, Levels: levels})
 }
 
-// checkRecovery asks the other nodes whether the cluster can continue without a recovery.
+// checkRecovery asks the other nodes whether the cluster can continue without a recovery, and whether one has a newer log.
 func checkRecovery(ctx context.Context, settings *config.Config, logger *slog.Logger) error {
 	asks := cluster.Config{
 		NodeID: settings.Cluster.NodeID, ClusterName: settings.Cluster.Name, DataDirectory: settings.Cluster.DataDirectory, Logger: logger,
@@ -153,14 +155,17 @@ func recoverCluster(s *cli.Session, settings *config.Config, logger *slog.Logger
 	}
 	fmt.Fprintf(s.Err, `Plan: %[1]s becomes the only member of cluster %[2]s.
   Data directory  %[3]s
-  Last entry      index %[4]d, term %[5]d
+  Last entry      index %[4]d, term %[5]d, timeline %[8]d
   Members now     %[6]d
   Taken out       %[7]s
 Changes that only the removed nodes have are lost. Unacknowledged changes in the log of %[1]s take effect.
 If a removed node starts with its old data directory, it sets its log aside and joins %[1]s.
-`, id, plan.ClusterID, directory, plan.LastIndex, plan.LastTerm, len(plan.Before), strings.Join(lost, ", "))
+`, id, plan.ClusterID, directory, plan.LastIndex, plan.LastTerm, len(plan.Before), strings.Join(lost, ", "), plan.Timeline)
+	if !settings.Cluster.Voter {
+		fmt.Fprintf(s.Err, "%s is a read replica, and becomes a voter. Once three other nodes vote, restart it to undo that.\n", id)
+	}
 	if !yes {
-		if err := s.Confirm("Is a majority of the voters lost for good, and is this the node with the highest last index?"); err != nil {
+		if err := s.Confirm("Is a majority of the voters lost for good, and is this the node with the newest log?"); err != nil {
 			return err
 		}
 	}
