@@ -158,14 +158,15 @@ func (r *round) rested(ctx context.Context, newest string) error {
 	}
 	data, err := r.cluster.Client().DataFiles().ListDataFiles(ctx, &pb.ListDataFilesRequest{})
 	for _, f := range data.GetFiles() {
-		if slices.ContainsFunc(r.cluster.Nodes, func(n *harness.Node) bool { return !slices.Contains(f.GetNodes(), n.ID) }) {
+		lacks := func(n *harness.Node) bool { return !slices.Contains(f.GetNodes(), n.ID) }
+		if f.GetRemovedAtMs() == 0 && slices.ContainsFunc(r.cluster.Nodes, lacks) {
 			return fmt.Errorf("I20: only %v have %s (%.8s)", f.GetNodes(), f.GetPath(), f.GetSha256())
 		}
 	}
 	return errors.Join(err, r.ready(ctx))
 }
 
-// ends waits until all nodes are at the same index, and returns the hash of each node's state there.
+// ends waits until all nodes are at the same index, and returns the hash of each node's state there, and its voters.
 func (r *round) ends(ctx context.Context) (ends []history.End, err error) {
 	return ends, harness.Await(ctx, settleWithin, func() error {
 		ends = nil
@@ -174,13 +175,29 @@ func (r *round) ends(ctx context.Context) (ends []history.End, err error) {
 			if err != nil {
 				return err
 			}
-			ends = append(ends, history.End{Node: n.ID, Index: index, Hash: hash})
+			voters, err := votersOf(ctx, n)
+			if err != nil {
+				return err
+			}
+			ends = append(ends, history.End{Node: n.ID, Index: index, Hash: hash, Voters: voters})
 			if ends[0].Index != index {
 				return fmt.Errorf("the nodes are at different indexes: %v", ends)
 			}
 		}
 		return nil
 	})
+}
+
+// votersOf returns the voters in a node's own Raft configuration, sorted.
+func votersOf(ctx context.Context, n *harness.Node) (ids []string, err error) {
+	status, err := n.Status(ctx)
+	for _, server := range status.GetServers() {
+		if server.GetVoter() {
+			ids = append(ids, server.GetId())
+		}
+	}
+	slices.Sort(ids)
+	return ids, err
 }
 
 // stop ends all nodes with SIGTERM, and reports those that fail to end by it.

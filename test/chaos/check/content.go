@@ -16,8 +16,10 @@ func journals(v *Verdict, e *Evidence) {
 	for _, environment := range e.Round.Environments {
 		committed := messages(activations(state, environment.Name))
 		for _, n := range e.everyNode() {
-			for _, err := range compareJournal(n.Journal, environment.Name, committed) {
-				v.fail(err.Promise, "%s, %s: %s", n.ID, environment.Name, err.Text)
+			for _, journal := range append(slices.Clip(n.EarlierJournals), n.Journal) {
+				for _, err := range compareJournal(journal, environment.Name, committed) {
+					v.fail(err.Promise, "%s, %s: %s", n.ID, environment.Name, err.Text)
+				}
 			}
 		}
 		for _, n := range e.Nodes {

@@ -28,6 +28,8 @@ import (
 type Node struct {
 	ID      string
 	Journal []node.Entry
+	// EarlierJournals are those of its disks that were emptied.
+	EarlierJournals [][]node.Entry
 	// Log holds the entries of its log by index; Last is the newest index.
 	Log  map[uint64]LogEntry
 	Last uint64
@@ -126,9 +128,17 @@ func (e *Evidence) end() uint64 {
 func loadNode(dir string) (*Node, error) {
 	n := &Node{ID: filepath.Base(dir), LogFile: filepath.Join(dir, "honua.log"), Log: map[uint64]LogEntry{}}
 	var err error
-	n.Journal, err = readJournal(filepath.Join(dir, "cluster", "journal.jsonl"))
+	n.Journal, err = readJournal(filepath.Join(dir, "cluster", history.JournalFile))
 	if err != nil {
 		return nil, err
+	}
+	earlier, _ := filepath.Glob(filepath.Join(dir, fmt.Sprintf(history.EmptiedJournal, "*"))) // the pattern is valid
+	for _, path := range earlier {
+		journal, err := readJournal(path)
+		if err != nil {
+			return nil, err
+		}
+		n.EarlierJournals = append(n.EarlierJournals, journal)
 	}
 	store, err := raftboltdb.New(raftboltdb.Options{
 		Path: filepath.Join(dir, "cluster", "raft.db"), BoltOptions: &bbolt.Options{ReadOnly: true, Timeout: time.Second},
@@ -160,7 +170,7 @@ func loadNode(dir string) (*Node, error) {
 
 // loadReplica reads what a read replica left. It may have been killed before it had a journal.
 func loadReplica(dir string) (*Node, error) {
-	journal, err := readJournal(filepath.Join(dir, "cluster", "journal.jsonl"))
+	journal, err := readJournal(filepath.Join(dir, "cluster", history.JournalFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

@@ -43,7 +43,7 @@ func causesOf(code string) []plan.Kind {
 	case "staging_timeout", "no_majority": // voters were silent, or their clocks jumped past the deadline
 		return []plan.Kind{
 			plan.Kill, plan.Leader, plan.Pause, plan.Restart, plan.Partition, plan.Loss, plan.Delay, plan.Disk, plan.Power,
-			plan.Firewall, plan.Clock, plan.Window, plan.Transfer,
+			plan.Firewall, plan.Clock, plan.Window, plan.Transfer, plan.Wipe, plan.Snapshot,
 		}
 	case "approval_timeout":
 		return []plan.Kind{plan.Clock}

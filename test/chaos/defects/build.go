@@ -38,7 +38,7 @@ func Build(ctx context.Context, program, defect string) error {
 	return nil
 }
 
-// InLosses runs the leader losses with the defect, as many as a run of CI does. It returns the line that reports the
+// InLosses runs the leader losses with the defect, at most as many as `make losses` does. It returns the line that reports the
 // broken promise; empty if they did not find the defect.
 func (d Defect) InLosses(ctx context.Context) (string, error) {
 	scratch, err := os.MkdirTemp("", "honua-defect")
@@ -50,8 +50,8 @@ func (d Defect) InLosses(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	output, err := exec.CommandContext(ctx, "go", "test", "-count=1", "-vet=off", "-v", "-failfast", "-timeout=3m", "-overlay", overlay,
-		"-run", "^TestLeaderLosses$", "github.com/honua-io/honua-gitops/cluster", "-losses=1000").CombinedOutput()
+	output, err := exec.CommandContext(ctx, "go", "test", "-count=1", "-vet=off", "-v", "-failfast", "-timeout=0", "-overlay", overlay,
+		"-run", "^TestLeaderLosses$", "github.com/honua-io/honua-gitops/cluster", "-losses=5000").CombinedOutput()
 	for line := range strings.Lines(string(output)) {
 		for _, promise := range d.Breaks {
 			if strings.Contains(line, promise+": ") {

@@ -59,6 +59,8 @@ type Config struct {
 type Doer struct {
 	Config
 	wires *wires
+	// wiping is held while a voter has an emptied disk, and no vote yet.
+	wiping sync.Mutex
 
 	mu sync.Mutex
 	// held are the nodes to whose process a fault is being done.
@@ -139,6 +141,14 @@ func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 		return d.mislead(ctx, a)
 	case plan.Replica:
 		return d.churn(ctx, a)
+	case plan.Wipe:
+		return d.wipe(ctx, a)
+	case plan.Voter:
+		return d.addVoter(ctx, a)
+	case plan.Erase:
+		return d.erase(ctx, a)
+	case plan.Snapshot:
+		return d.forceSnapshot(ctx, a)
 	case plan.Child:
 		return d.killChild(ctx, a)
 	case plan.Throttle:

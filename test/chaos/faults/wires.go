@@ -73,9 +73,11 @@ func (d *Doer) disturb(ctx context.Context, a *history.Applied) error {
 	}
 	a.Hit, a.Done = []string{d.Cluster.Nodes[target].ID}, true
 	if a.Kind == plan.Delay {
-		d.wires.hold(a.Number, map[int]relay.Latency{target: latency(a.Variant)})
-		defer d.wires.hold(a.Number, nil)
+		delay := latency(a.Variant)
+		d.wires.hold(a.Number, map[int]relay.Latency{target: delay})
 		lasting(ctx, a)
+		d.wires.hold(a.Number, nil)
+		harness.Pause(ctx, delay.Base) // later packets queue up behind the delayed ones
 		return nil
 	}
 	if err := d.wires.lose(ctx, a.Number, d.lost(a, target)); err != nil {

@@ -174,7 +174,16 @@ type End struct {
 	Node  string `json:"node"`
 	Index uint64 `json:"index"`
 	Hash  string `json:"hash"`
+	// Voters are those of the node's own Raft configuration, sorted.
+	Voters []string `json:"voters"`
 }
+
+const (
+	// JournalFile is a node's journal, in its data directory.
+	JournalFile = "journal.jsonl"
+	// EmptiedJournal names the journal of a disk that was emptied, in the node's folder. It has the number of the fault.
+	EmptiedJournal = "journal-before-fault-%v.jsonl"
+)
 
 // Leader is the node that led from a time on.
 type Leader struct {

@@ -49,7 +49,7 @@ func TestLinesAreReadAsTheyWereWritten(t *testing.T) {
 
 func TestRound(t *testing.T) {
 	dir := t.TempDir()
-	want := Round{Seed: 7, Nodes: []string{"node1"}, Environments: []Environment{{"a", 2}}, Ends: []End{{"node1", 5, "h"}}}
+	want := Round{Seed: 7, Nodes: []string{"node1"}, Environments: []Environment{{"a", 2}}, Ends: []End{{"node1", 5, "h", []string{"node1"}}}}
 	if err := WriteRound(dir, want); err != nil {
 		t.Fatal(err)
 	}

@@ -47,6 +47,14 @@ const (
 	Transfer Kind = "transfer"
 	// Replica adds a read replica, and then kills it, stops it, or does both with a restart in between.
 	Replica Kind = "replica"
+	// Wipe empties the disk of a voter, which then rejoins.
+	Wipe Kind = "wipe"
+	// Voter adds a voter, and removes it again.
+	Voter Kind = "voter"
+	// Erase removes a data file of an earlier version.
+	Erase Kind = "erase"
+	// Snapshot makes a node need the leader's snapshot, and may disturb its transfer.
+	Snapshot Kind = "snapshot"
 	// Child kills a child process of a node with SIGKILL, as the OOM killer does.
 	Child Kind = "child"
 	// Throttle lets a node, or only its child processes, run for a small part of the time.
@@ -85,7 +93,8 @@ func (k Kind) ChecksProgress() bool {
 func Kinds() []Kind {
 	return []Kind{
 		Kill, Leader, Pause, Partition, Firewall, Loss, Delay, Disk, Power, Clock, Git, Restart, Webhook, Window, Transfer, Replica, Child,
-		Throttle, Readers, Steady, Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage,
+		Wipe, Voter, Erase, Snapshot, Throttle, Readers,
+		Steady, Lag, Remove, BlockedLog, ClosedLog, HungDisk, NoGit, SlowDisks, Degrade, Outage,
 	}
 }
 
@@ -264,6 +273,8 @@ func variants(kind Kind) []string {
 		return []string{"kill", "power"}
 	case Replica:
 		return []string{"kill", "stop", "restart"}
+	case Snapshot:
+		return []string{"plain", "late", "silent leader"}
 	case Child:
 		return []string{"import-worker", "data-worker", "git-worker"}
 	case Throttle:
@@ -277,7 +288,7 @@ func variants(kind Kind) []string {
 	case Loss:
 		return []string{"5", "20", "50"}
 	case Delay:
-		return []string{"20ms", "100ms", "400ms", "jitter"}
+		return []string{"20ms", "100ms", "400ms", "6s", "jitter"}
 	case Disk:
 		return []string{"slow", "full", "error"}
 	case Clock:

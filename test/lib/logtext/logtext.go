@@ -12,6 +12,7 @@ const (
 	Halted               = "this node has halted"
 	ImportProcessStarted = "starting an import process"
 	LeadershipWon        = "leadership won"
+	MembersDiffer        = "this node's Raft members differ from those of another node"
 	NodeSkipped          = "skipping a node"
 	NotResumed           = "the configuration activated last cannot be served from disk; it is rebuilt from the cluster's state"
 	ProcessExits         = "this node ends its process; the others go on"
