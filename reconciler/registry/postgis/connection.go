@@ -1,6 +1,7 @@
 package postgis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -153,8 +154,9 @@ func shown(part, template string) string {
 // between this node and the server. A pooler refuses or ignores settings, and can give a session to another client after
 // each transaction.
 func open(ctx context.Context, config *pgxpool.Config) (pool *pgxpool.Pool, shared bool, err error) {
-	pool, readOnly, err := try(ctx, config)
-	if refusesSettings(err) {
+	pool, applied, err := try(ctx, config)
+	refused := refusesSettings(err)
+	if refused {
 		for name := range config.ConnConfig.RuntimeParams {
 			if !slices.Contains(passedOn(), name) {
 				delete(config.ConnConfig.RuntimeParams, name)
@@ -163,9 +165,9 @@ func open(ctx context.Context, config *pgxpool.Config) (pool *pgxpool.Pool, shar
 		if config.MaxConnIdleTime == unsetIdleTime {
 			config.MaxConnIdleTime, config.HealthCheckPeriod = pooledIdleTime, pooledIdleTime
 		}
-		pool, readOnly, err = try(ctx, config)
+		pool, applied, err = try(ctx, config)
 	}
-	return pool, !readOnly, err
+	return pool, refused || !applied, err
 }
 
 // passedOn returns the settings that PgBouncer keeps for each client (its manual, under ignore_startup_parameters).
@@ -186,13 +188,26 @@ func refusesSettings(err error) bool {
 	return errors.As(err, &answer) && strings.Contains(strings.ToLower(answer.Message), "unsupported startup parameter")
 }
 
-func try(ctx context.Context, config *pgxpool.Config) (pool *pgxpool.Pool, readOnly bool, err error) {
+// settingsApplied selects "on" if the session has the settings that setLocal would repeat; $1 and $2 are the timeouts. No
+// single setting proves that, because the role may have it too. set_config returns a timeout in the unit in which
+// current_setting shows it, and its effect ends with this statement.
+const settingsApplied = `
+SELECT CASE WHEN pg_catalog.current_setting('statement_timeout') = pg_catalog.set_config('statement_timeout', $1, true)
+	AND pg_catalog.current_setting('lock_timeout') = pg_catalog.set_config('lock_timeout', $2, true)
+	AND pg_catalog.current_setting('intervalstyle') = 'iso_8601'
+THEN pg_catalog.current_setting('default_transaction_read_only') ELSE 'off' END`
+
+// try opens a pool, and reports whether the settings of its connections reach the server.
+func try(ctx context.Context, config *pgxpool.Config) (pool *pgxpool.Pool, applied bool, err error) {
 	pool, err = pgxpool.NewWithConfig(ctx, config.Copy())
 	if err != nil {
 		return nil, false, err
 	}
+	params := config.ConnConfig.RuntimeParams
+	statement := cmp.Or(params["statement_timeout"], "0") // both are missing after a pooler has refused them
+	lock := cmp.Or(params["lock_timeout"], "0")
 	var value string
-	if err = pool.QueryRow(ctx, "SELECT pg_catalog.current_setting('default_transaction_read_only')").Scan(&value); err != nil {
+	if err = pool.QueryRow(ctx, settingsApplied, statement, lock).Scan(&value); err != nil {
 		pool.Close()
 		return nil, false, err
 	}

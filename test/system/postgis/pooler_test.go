@@ -128,6 +128,37 @@ WHERE (current_setting('transaction_read_only'), current_setting('statement_time
 	})
 }
 
+func TestPoolerIsRecognisedBehindAReadOnlyRole(t *testing.T) {
+	d := newDatabase(t, postgres.ForTest(t), "readonly", townsSchema("towns", 1)+`CREATE VIEW settings AS SELECT * FROM towns
+WHERE (current_setting('statement_timeout'), current_setting('lock_timeout'), current_setting('intervalstyle')) = ('30s', '5s', 'iso_8601')`)
+	d.run("ALTER ROLE " + reader + " IN DATABASE readonly SET default_transaction_read_only = on")
+	const all = "extra_float_digits, default_transaction_read_only, statement_timeout, lock_timeout, intervalstyle, bytea_output"
+	for name, setting := range map[string]string{"settings refused": "", "settings ignored": "ignore_startup_parameters = " + all} {
+		t.Run(name, func(t *testing.T) {
+			source, err := openSource(t, startPooler(t, d, "session", setting))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if page, _ := ask(t, source, pointsOf("settings"), geo.Query{}); len(page) != 1 {
+				t.Error("the statement ran without its settings")
+			}
+		})
+	}
+}
+
+// A direct connection is not taken for a pooler, in whichever unit its timeouts are written. A pooler would get a warning
+// about the other settings.
+func TestDirectConnectionIsNoPooler(t *testing.T) {
+	d := newDatabase(t, postgres.ForTest(t), "direct", townsSchema("towns", 1))
+	source, err := openSource(t, d.connection()+";Command Timeout=120;Options=-c work_mem=8MB")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if findings, err := source.Check(t.Context(), pointsOf("towns")); err != nil || strings.Contains(fmt.Sprint(findings), "pooler") {
+		t.Errorf("%v, %v", findings, err)
+	}
+}
+
 // Layers are served through PgBouncer in both modes of pooling. Its other clients are not affected.
 func TestPgBouncer(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "pooled", citiesSchema)
