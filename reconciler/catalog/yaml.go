@@ -15,6 +15,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/yamlerror"
 )
 
 // Bounds of YAML files. Their parser needs some hundred bytes of memory for each value, and an alias of a few bytes can
@@ -96,13 +97,10 @@ func parseYAML(content []byte) (*yaml.Node, error) {
 	}
 }
 
-// syntaxOf reads the line from an error of the YAML parser, whose text begins with it.
+// syntaxOf locates an error of the YAML parser.
 func syntaxOf(err error, content []byte) error {
-	message, line := strings.TrimPrefix(err.Error(), "yaml: "), 1
-	if _, scanErr := fmt.Sscanf(message, "line %d:", &line); scanErr == nil {
-		_, message, _ = strings.Cut(message, ": ")
-	}
-	return &yamlError{max(line, 1), 1, message + pasteHint(content)}
+	line, message := yamlerror.Locate(content, err)
+	return &yamlError{line, 1, message + pasteHint(content)}
 }
 
 const noBreakSpace = "\u00a0"

@@ -114,3 +114,28 @@ error duplicate_id environments/production/metadata.yaml: says the same as envir
 		t.Errorf("%s", got)
 	}
 }
+
+// Stored versions may have these spellings, and so may the commits that nodes of an earlier release have to read. Version 4
+// of the YAML library treats each of them differently.
+func TestYAMLGrammarIsThatOfEarlierReleases(t *testing.T) {
+	for text, want := range map[string]string{
+		`a: "b"#comment`: `{"a":"b"}`,
+		`a: "it\'s"`:     `{"a":"it's"}`,
+		"a: [-]":         `{"a":["-"]}`,
+		"a: [b:]":        `{"a":["b:"]}`,
+		"a: ! 1":         `{"a":1}`,
+		`a: "\/"`:        "",
+		"a: {b: c?}":     "",
+	} {
+		if got, _, err := convertYAML([]byte(text)); string(got) != want {
+			t.Errorf("%s: got %s, %v; want %s", text, got, err, want)
+		}
+	}
+}
+
+func TestYAMLErrorNamesTheLineOfTheMistake(t *testing.T) {
+	_, _, err := convertYAML([]byte(strings.Replace(metadataYAML, " table:", "table:", 1)))
+	if err == nil || err.line != 14 {
+		t.Errorf("got %+v, want line 14", err)
+	}
+}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/yamlerror"
 )
 
 // maxFile is the size in bytes beyond which a policy file is refused unread.
@@ -123,14 +124,14 @@ func (r *reader) root(content []byte) (field, bool) {
 		r.add(1, 1, "", model.CodeEncoding, "it is not UTF-8 but in another encoding, such as a Windows code page; save it as UTF-8")
 		return field{}, false
 	case err != nil:
-		r.syntax(err)
+		r.syntax(err, content)
 		return field{}, false
 	}
 	err = decoder.Decode(&second)
 	switch {
 	case errors.Is(err, io.EOF):
 	case err != nil:
-		r.syntax(err)
+		r.syntax(err, content)
 		return field{}, false
 	default:
 		r.add(second.Line, second.Column, "", model.CodeSyntax, "only one document is allowed")
@@ -142,13 +143,9 @@ func (r *reader) root(content []byte) (field, bool) {
 	return field{reader: r, node: document.Content[0]}, true
 }
 
-// syntax reports an error of the YAML parser, whose text begins with the line where it knows one.
-func (r *reader) syntax(err error) {
-	message := strings.TrimPrefix(err.Error(), "yaml: ")
-	line := 1
-	if _, scanErr := fmt.Sscanf(message, "line %d:", &line); scanErr == nil {
-		_, message, _ = strings.Cut(message, ": ")
-	}
+// syntax reports an error of the YAML parser.
+func (r *reader) syntax(err error, content []byte) {
+	line, message := yamlerror.Locate(content, err)
 	r.add(line, 1, "", model.CodeSyntax, "Invalid YAML in policy file: "+message)
 }
 
