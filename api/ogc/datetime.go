@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
@@ -43,20 +44,15 @@ func parseInterval(text string) (cql.During, error) {
 
 func isOpen(text string) bool { return text == "" || text == ".." }
 
-// parseInstant returns the first and last instant of a date or date-time. RFC 3339 also allows lower case, and second
-// 60 for a leap second, which time.Parse refuses; here it counts as the second after it.
+// parseInstant returns the first and last instant of a date or date-time. RFC 3339 also allows second 60 for a leap
+// second, which instant.Parse refuses; here it counts as the second after it.
 func parseInstant(text string) (from, to time.Time, ok bool) {
-	if day, err := time.Parse(time.DateOnly, text); err == nil {
-		return day, day.Add(24*time.Hour - time.Nanosecond), true
-	}
-	text = strings.ToUpper(text)
 	leap := time.Duration(0)
 	if before, after, found := strings.Cut(text, ":59:60"); found {
 		text, leap = before+":59:59"+after, time.Second
 	}
-	at, err := time.Parse(time.RFC3339, text)
-	at = at.Add(leap)
-	return at, at, err == nil
+	from, to, ok = instant.Parse(text)
+	return from.Add(leap), to.Add(leap), ok
 }
 
 // during returns the conditions under which the time of a feature intersects an interval.

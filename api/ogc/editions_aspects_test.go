@@ -66,6 +66,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.Private":        {keepsEdition, func(l *layer, _ *source) { l.Private = true }},
 		"Layer.AccessFile":     {keepsEdition, func(l *layer, _ *source) { l.AccessFile = "other.json" }},
 		"Layer.BarePhones":     {keepsEdition, func(l *layer, _ *source) { l.BarePhones = true }},
+		"Layer.SignDialect":    {keepsEdition, func(l *layer, _ *source) { l.SignDialect = model.NewestDialect }},
 		"Layer.RefinedSigns":   {keepsEdition, func(l *layer, _ *source) { l.RefinedSigns = true }},
 		"Layer.MinZoom":        {keepsEdition, func(l *layer, _ *source) { l.MinZoom = 3 }},
 		"Layer.MaxZoom":        {keepsEdition, func(l *layer, _ *source) { l.MaxZoom = new(9) }},

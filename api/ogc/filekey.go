@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"net/http"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/download/export"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -19,9 +20,14 @@ import (
 // keyPrefix tells a key from a checksum.
 const keyPrefix = "key-"
 
-// exactParameter marks a link that redirects only browsers once its key is outdated. Download managers such as aria2c ask
-// without a range first, and would resume at the target of a redirect.
-const exactParameter = "exact"
+// An exact link redirects only browsers once its key is outdated. Download managers such as aria2c ask without a range
+// first, and would resume at the target of a redirect.
+const (
+	// exactPrefix replaces keyPrefix in an exact link.
+	exactPrefix = "exact-"
+	// exactParameter makes a link with keyPrefix exact. wget includes it in the name of the saved file.
+	exactParameter = "exact"
+)
 
 // legacyFiles reports whether files must have the bytes and URLs of 0.9.0, because a node may still run that release.
 func (h *Handler) legacyFiles() bool { return h.config.Files != nil && h.config.Files.Legacy() }
@@ -54,7 +60,11 @@ func (x *exchange) resumableURL(layer *registry.Layer, chosen *downloadFormat, e
 	if x.h.config.Files == nil || x.h.legacyFiles() {
 		return fileURL(x.base, id, "", chosen.extension)
 	}
-	url := fileURL(x.base, id, fileKey(layer, chosen, false), chosen.extension)
+	key := fileKey(layer, chosen, false)
+	if exact && x.h.config.Files.ExactPaths() {
+		return fileURL(x.base, id, exactPrefix+strings.TrimPrefix(key, keyPrefix), chosen.extension)
+	}
+	url := fileURL(x.base, id, key, chosen.extension)
 	if exact && x.h.config.Files.ExactLinks() {
 		url += "?" + exactParameter
 	}
@@ -69,7 +79,8 @@ func (x *exchange) otherKey(ctx context.Context, layer *registry.Layer, chosen *
 	changed := x.awaitLayer(ctx, layer, lagging, func(now *registry.Layer) bool {
 		return fileKey(now, chosen, x.h.legacyFiles()) != own
 	})
-	_, exact := x.params.lookup(exactParameter)
+	_, hasParameter := x.params.lookup(exactParameter)
+	exact := x.at.exact || hasParameter
 	current := x.resumableURL(layer, chosen, exact)
 	switch {
 	case changed:

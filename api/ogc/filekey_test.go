@@ -30,6 +30,9 @@ func (b *bench) buttons() (paths []string) {
 	return paths
 }
 
+// withKey turns an exact link into one that redirects every client.
+func withKey(path string) string { return strings.Replace(path, "/exact-", "/key-", 1) }
+
 func changeTowns(change func(*model.Layer)) func(*model.Model) {
 	return func(m *model.Model) { change(&m.Services[0].Layers[0]) }
 }
@@ -51,9 +54,11 @@ func TestPortalDownloadsResumeOnlyTheSameFile(t *testing.T) {
 		b.get(old[i], "Range", "bytes=10-").expect(t, http.StatusGone, "no-store").shows(t, current)
 		b.get(old[i], "Range", "bytes=10-", "Accept", "text/html").expect(t, http.StatusGone, "no-store")
 		b.get(old[i], "Accept", "*/*").expect(t, http.StatusGone, "no-store").shows(t, current)
+		b.get(withKey(old[i])+"?exact", "Accept", "*/*").expect(t, http.StatusGone, "no-store").shows(t, current)
+		b.get(withKey(current)+"?exact", "Range", "bytes=10-").expect(t, http.StatusPartialContent, cacheable)
 		for want, redirected := range map[string]response{
-			current:                               b.get(old[i], "Accept", "text/html,*/*"),
-			strings.TrimSuffix(current, "?exact"): b.get(strings.TrimSuffix(old[i], "?exact")),
+			current:          b.get(old[i], "Accept", "text/html,*/*"),
+			withKey(current): b.get(withKey(old[i])),
 		} {
 			last := redirected.expect(t, http.StatusOK, cacheable).Request
 			if last.URL.RequestURI() != want {
@@ -65,15 +70,20 @@ func TestPortalDownloadsResumeOnlyTheSameFile(t *testing.T) {
 }
 
 func TestExactLinksWaitForTheUpgrade(t *testing.T) {
-	var upgraded atomic.Bool
+	var parameters, paths atomic.Bool
 	b := fileBench(t, func(c *Config) {
-		c.Files = filecache.New(filecache.Config{Directory: t.TempDir(), ExactLinks: upgraded.Load})
+		c.Files = filecache.New(filecache.Config{Directory: t.TempDir(), ExactLinks: parameters.Load, ExactPaths: paths.Load})
 	})
 	b.publish(towns(3, "a"))
 	before := b.buttons()[0]
-	upgraded.Store(true)
+	parameters.Store(true)
 	if after := b.buttons()[0]; after != before+"?exact" {
-		t.Errorf("%s became %s", before, after)
+		t.Errorf("in format 11, %s became %s", before, after)
+	}
+	paths.Store(true)
+	// wget names the saved file after the end of the URL.
+	if after := b.buttons()[0]; after == before || withKey(after) != before || !strings.HasSuffix(after, "/towns.gpkg") {
+		t.Errorf("in format 12, %s became %s", before, after)
 	}
 }
 

@@ -58,11 +58,12 @@ func newFileJob(
 	content := export.Layer{
 		Name: definition.ID, Title: titleOf(definition), Description: definition.Description, Terms: definition.Terms,
 		Properties:   withTexts(description.Properties, definition),
-		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Updated: lastChange(layer),
+		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Updated: lastChange(layer), NarrowExtent: true,
 	}
 	if index, _ := geojson.IndexOf(ctx, layer); index != nil { // the query will report an error
 		content.Compact = true // the import has validated the features
 		content.LocalTimes = index.HasLocalTimes()
+		content.NarrowExtent = index.HasNarrowExtent() || !layer.Committed() // the files of an edition keep their bytes
 		index.Close()
 	}
 	if columns != nil {

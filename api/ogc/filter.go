@@ -36,6 +36,7 @@ func where(p params, layer *model.Layer, q *geo.Query) error {
 	}
 	schema := cql.Schema{
 		Properties: layer.Properties, Geometry: geometryName(layer), EPSG: in.crs.EPSG(), Degrees: isGeographic(in.crs.EPSG()), NorthFirst: in.crs.NorthFirst,
+		LooseTimes: true,
 	}
 	parse := cql.ParseText
 	if language == langJSON {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
@@ -198,8 +199,8 @@ func filterValue(propertyType, text string) (value any, must string) {
 		day, err := time.Parse(time.DateOnly, text)
 		value, valid, must = day, err == nil, "a date like 2026-01-31"
 	case "datetime":
-		at, err := time.Parse(time.RFC3339, text)
-		value, valid, must = at.UTC(), err == nil, "a date and time like 2026-01-31T12:00:00Z"
+		at, _, ok := instant.Parse(text)
+		value, valid, must = at.UTC(), ok, "a date and time like 2026-01-31T12:00:00Z"
 	case "time":
 		_, err := time.Parse(time.TimeOnly, text)
 		value, valid, must = text, err == nil, "a time like 12:00:00"

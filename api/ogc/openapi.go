@@ -234,7 +234,7 @@ func filePaths() object {
 		"description": "The id of the collection, followed by " + enumerate(editionFileNames(""), "or") + ".",
 	}
 	checksum := object{
-		"name": "sha256", "in": "path", "required": true, "schema": object{"type": "string", "pattern": "^([0-9a-f]{64}|key-[0-9a-f]+)$"},
+		"name": "sha256", "in": "path", "required": true, "schema": object{"type": "string", "pattern": "^([0-9a-f]{64}|(key|exact)-[0-9a-f]+)$"},
 		"description": "The SHA-256 of the file, or the key in the portal's link to it. Only the current file is served.",
 	}
 	exact := operation("file-by-checksum", "The file with a checksum or a key",

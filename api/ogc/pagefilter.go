@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -105,7 +106,7 @@ func literal(propertyType, value string) (string, error) {
 		if _, err := time.Parse(time.DateOnly, value); err == nil {
 			value += "T00:00:00Z"
 		}
-		if _, err := time.Parse(time.RFC3339, value); err != nil {
+		if _, _, ok := instant.Parse(value); !ok {
 			return "", fmt.Errorf("%w: write a day or a time, such as 2026-01-31T12:00:00Z", errCondition)
 		}
 		return "TIMESTAMP('" + value + "')", nil

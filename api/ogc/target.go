@@ -48,6 +48,7 @@ type target struct {
 	file        string
 	checksum    string    // of the file, if the path names one
 	key         string    // likewise; see fileKey
+	exact       bool      // the path has exactPrefix
 	tile        [3]string // matrix, row and column
 }
 
@@ -133,6 +134,11 @@ func (at target) within(rest string) (target, bool) {
 	case len(parts) == 4 && parts[1] == "files" && strings.HasPrefix(parts[2], keyPrefix):
 		at.route = routeFile
 		at.key = parts[2]
+		at.file = parts[3]
+	case len(parts) == 4 && parts[1] == "files" && strings.HasPrefix(parts[2], exactPrefix):
+		at.route = routeFile
+		at.key = keyPrefix + strings.TrimPrefix(parts[2], exactPrefix)
+		at.exact = true
 		at.file = parts[3]
 	case len(parts) == 4 && parts[1] == "files":
 		at.route = routeFile

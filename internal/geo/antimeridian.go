@@ -52,17 +52,26 @@ func Around(boxes []BBox, wraps int) []BBox {
 	return all
 }
 
-// OnMap returns a box in degrees with longitudes from -180 to 180. A box across the antimeridian becomes one around the
-// whole earth, because most programs cannot read any other.
+// OnMap returns a box in degrees with longitudes from -180 to 180. If it crosses the antimeridian, its MinX is greater
+// than its MaxX, as in RFC 7946. A crossing box that is wider than a hemisphere becomes one around the whole earth,
+// which more clients can read.
 func OnMap(b *BBox) *BBox {
 	if b == nil || !b.IsBeyond() {
 		return b
 	}
 	shifted := *b
-	shift := 360 * math.Ceil((b.MinX-180)/360)
-	shifted.MinX, shifted.MaxX = b.MinX-shift, b.MaxX-shift
-	if shifted.MaxX > 180 {
-		shifted.MinX, shifted.MaxX = -180, 180
+	shift := 360 * math.Floor((b.MinX+180)/360)
+	shifted.MinX -= shift
+	shifted.MaxX -= shift
+	switch {
+	case shifted.MaxX <= 180:
+	case b.MaxX-b.MinX > 180:
+		shifted.MinX = -180
+		shifted.MaxX = 180
+	default:
+		// Adding and subtracting 360 leaves noise in the last digits, so round up to nine decimals.
+		const decimals, noise = 1e9, 1e-13
+		shifted.MaxX = math.Ceil((shifted.MaxX-360-noise)*decimals) / decimals
 	}
 	return &shifted
 }

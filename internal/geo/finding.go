@@ -87,3 +87,12 @@ func ProblemAt(f Finding, definition *model.Layer, service, layer int) model.Pro
 		Message: fmt.Sprintf("layer %q, data source %q: %s", definition.ID, definition.DataSource, ForLayer(f.Message, definition.ID)),
 	}
 }
+
+// CodeAssumedUTC is the code of the Finding that AssumedUTC returns.
+const CodeAssumedUTC = "assumed_utc"
+
+// AssumedUTC returns the warning about a column whose times have no zone. Its Topic is the name of the column.
+func AssumedUTC(column string) Finding {
+	const message = "%q has times without a zone, which are published as UTC; if they are local times, set its type to string"
+	return Finding{Field: "properties", Code: CodeAssumedUTC, Topic: column, Warning: true, Message: fmt.Sprintf(message, column)}
+}

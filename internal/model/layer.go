@@ -51,6 +51,8 @@ type Layer struct {
 	RefinedSigns bool `json:",omitempty"`
 	// BarePhones likewise applies format.DialectBarePhones.
 	BarePhones bool `json:",omitempty"`
+	// SignDialect replaces those two from format.DialectPhoneLists on: it is the dialect of a captured layer's signs.
+	SignDialect Dialect `json:",omitempty"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

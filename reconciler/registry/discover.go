@@ -30,7 +30,7 @@ type Discovery struct {
 	Table Table
 	// Comments are those of a database on the columns, by name, and on the table, under "".
 	Comments map[string]string
-	// Findings are those of Check for the completed layer.
+	// Findings are those of Check for the completed layer, and a warning for each column whose times have no zone.
 	Findings []geo.Finding
 }
 

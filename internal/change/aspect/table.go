@@ -64,6 +64,7 @@ var tables = map[string][]field{
 		{name: "VisibleIDs", aspect: Import},
 		{name: "RefinedSigns", aspect: None},
 		{name: "BarePhones", aspect: None},
+		{name: "SignDialect", aspect: None},
 	},
 	"DataSource": {
 		{name: "ID", aspect: SourceName},

@@ -91,7 +91,12 @@ func (c Summary) leavesExtent() bool {
 	if c.Columns == nil || len(was) != 4 || c.After == nil || *c.After == 0 { // plans of earlier releases have no columns
 		return false
 	}
-	return len(is) != 4 || is[0] > was[2] || is[2] < was[0] || is[1] > was[3] || is[3] < was[1]
+	if len(is) != 4 || is[1] > was[3] || is[3] < was[1] {
+		return true
+	}
+	// An extent across the antimeridian continues beyond 180, so the other one may meet it a turn further east.
+	meets := func(shift float64) bool { return is[0]+shift <= was[2] && is[2]+shift >= was[0] }
+	return !meets(0) && !meets(360) && !meets(-360)
 }
 
 // ColumnsEmptied returns the sign column-emptied for ColumnChanges.Emptied.

@@ -14,7 +14,7 @@ import (
 // checkAdditionalCRS returns a warning for each CRS in layer.CRS that cannot represent all features. A client that
 // requests such a CRS gets the affected features without a geometry.
 func (x *Index) checkAdditionalCRS(layer *model.Layer) (findings []geo.Finding) {
-	extent := x.Extent()
+	extent := x.meta.Extent
 	for _, code := range layer.CRS {
 		transform, known := x.servingRules().Between(geo.WGS84, code)
 		if !known || extent == nil || x.isStorageCRS(code) {

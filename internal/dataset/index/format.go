@@ -23,6 +23,7 @@ import (
 //	trailer    the size of the metadata, the Version, and a CRC-32C of all that is before it
 //
 // The index of a capture can also have each geometry as its table stores it, and a second R-tree for those; see storage.go.
+// A geometry that was cut at the antimeridian is also stored whole; see uncut.go.
 //
 // Arrays are used where they lie, so they are aligned and in the byte order of the machine. On a machine with another
 // order the trailer does not fit, and the index is built again.
@@ -65,7 +66,7 @@ type metadata struct {
 	// SystemName names the first of the Systems that has no code.
 	SystemName string `json:",omitempty"`
 	Detected   map[string]string
-	AssumedUTC []string `json:",omitempty"` // see reader.Schema
+	AssumedUTC []string `json:",omitempty"` // see reader.Feature
 	// GeometryDialect is as in Options.
 	GeometryDialect model.Dialect `json:",omitempty"`
 
@@ -84,6 +85,9 @@ type metadata struct {
 	// These are set from format.DialectDefects on.
 	Defects    *defectTable `json:",omitempty"`
 	Schemaless bool         `json:",omitempty"`
+
+	// Uncut is the array of uncutEntry, in the order of the features.
+	Uncut span `json:",omitzero"`
 
 	Blocks, Levels        []span
 	IDs, Placeless, Items span
@@ -129,7 +133,7 @@ func (n notes) String() string {
 
 // element is what arrays consist of. None has a pointer or padding.
 type element interface {
-	entry | box32 | uint32 | uint64
+	entry | uncutEntry | box32 | uint32 | uint64
 }
 
 // arrayAt returns an array of an index without a copy. It sets damaged if the span is not that of an array.

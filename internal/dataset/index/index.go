@@ -34,13 +34,14 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/model"
-
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
 )
 
@@ -55,6 +56,7 @@ type Index struct {
 	idKeys          []uint64
 	withoutGeometry []uint32 // the features without a geometry
 	defective       map[reader.Defect][]uint32
+	uncut           []uncutEntry
 	tree            tree
 	beyond          bool // there are longitudes beyond the antimeridian
 	wraps           int  // how many world widths they can be away
@@ -68,6 +70,7 @@ type Index struct {
 	visible visible
 	indexed columnSet
 	locator func() *locator
+	extent  func() *geo.BBox
 	counts  *lru.Cache[countKey, int]
 	sets    sync.Pool // of *featureSet
 
@@ -115,6 +118,7 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 	x.openStorageTree(&damaged)
 	x.idKeys = arrayAt[uint64](content, meta.IDs, &damaged)
 	x.withoutGeometry = arrayAt[uint32](content, meta.Placeless, &damaged)
+	x.uncut = arrayAt[uncutEntry](content, meta.Uncut, &damaged)
 	if meta.Defects != nil {
 		x.defective = map[reader.Defect][]uint32{}
 		for kind, features := range meta.Defects.Features {
@@ -129,6 +133,7 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 	}
 	x.visible.byFilter = map[string]func() *summary{}
 	x.locator = sync.OnceValue(func() *locator { return newLocator(&x.tree, x.Len()) })
+	x.extent = sync.OnceValue(x.findExtent)
 	x.counts = lru.New[countKey, int](keptCounts, keptCounts)
 	return x, nil
 }
@@ -217,12 +222,37 @@ func isPoint(geometry []byte) bool { return bytes.HasPrefix(geometry, []byte(`{"
 // Columns returns the properties of all features, with their types. Do not change them.
 func (x *Index) Columns() []model.Property { return x.columns }
 
-// Extent returns the box around all features, or nil if none has a position.
+// Extent returns the box around all features, or nil if none has a position. Across the antimeridian it continues
+// beyond 180; see package envelope.
 func (x *Index) Extent() *geo.BBox {
 	if x.meta.Extent == nil {
 		return nil
 	}
-	return new(*x.meta.Extent)
+	return new(*x.extent())
+}
+
+// HasNarrowExtent reports whether the files were read in a dialect in which a download's extent may cross the antimeridian.
+func (x *Index) HasNarrowExtent() bool { return x.meta.Dialect >= format.DialectNarrowExtents }
+
+// findExtent reads the boxes of the features only if the stored extent is wider than a hemisphere.
+func (x *Index) findExtent() *geo.BBox {
+	usual := x.meta.Extent
+	if !envelope.IsWide(box{usual.MinX, usual.MinY, usual.MaxX, usual.MaxY}.bound()) {
+		return usual
+	}
+	var extent envelope.Builder
+	for feature := range x.Len() {
+		if bound := x.Bound(feature); envelope.IsWide(bound) {
+			extent.AddGeometry(x.Shape(feature))
+		} else {
+			extent.AddBox(bound)
+		}
+		if extent.IsWide() {
+			return usual
+		}
+	}
+	narrow, _ := extent.Bound()
+	return &geo.BBox{MinX: narrow.Left(), MinY: usual.MinY, MaxX: narrow.Right(), MaxY: usual.MaxY, SRID: geo.WGS84}
 }
 
 // GeometryType returns the most specific type in model.GeometryTypes that covers all geometries in the index. For

@@ -7,6 +7,8 @@ import (
 	"math"
 	"strings"
 
+	"github.com/paulmach/orb"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
@@ -186,13 +188,13 @@ func (s *system) noteSample(b box) {
 	}
 }
 
-// notePlaced counts a geometry whose box is in WGS 84, and records how accurate its change of datum is.
-func (s *system) notePlaced(b box) {
+// notePlaced counts a geometry at a position in WGS 84, and records how accurate its change of datum is.
+func (s *system) notePlaced(at orb.Point) {
 	s.placed++
 	if s.audit == nil || s.transform == nil {
 		return
 	}
-	accuracy, covered := s.known.Accuracy((b.minX+b.maxX)/2, (b.minY+b.maxY)/2)
+	accuracy, covered := s.known.Accuracy(at.Lon(), at.Lat())
 	s.audit.accuracy = max(s.audit.accuracy, accuracy)
 	if !covered {
 		s.audit.bordering++

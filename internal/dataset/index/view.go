@@ -5,6 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
+	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -16,6 +17,8 @@ type view struct {
 	whole bool            // the properties are copied from the file without changes
 	row   *row            // otherwise, it keeps the properties in the layer's order
 	crs   geojson.Rewrite // nil: the coordinates are copied from the file
+	// fromWGS84 is the conversion that crs applies. It is set only if the index has uncut geometries.
+	fromWGS84 projection.Function
 	// storage is the CRS of the storage geometries if those are shown, and otherwise nil.
 	storage *geo.CRS
 }
@@ -33,6 +36,9 @@ func (x *Index) view(layer *model.Layer, crs geo.CRS) (view, error) {
 	if x.isStorageCRS(crs.EPSG()) {
 		v.storage = new(crs)
 		return v, nil
+	}
+	if len(x.uncut) > 0 {
+		v.fromWGS84, _ = x.servingRules().Between(geo.WGS84, crs.EPSG()) // RewriteTo reports an unknown CRS
 	}
 	var err error
 	v.crs, err = geojson.RewriteTo(crs, x.servingRules())
@@ -74,6 +80,9 @@ func (v *view) appendGeometry(out []byte, feature int, geometry []byte) []byte {
 	}
 	if v.crs == nil || rawjson.IsNull(geometry) {
 		return rawjson.AppendOrNull(out, geometry)
+	}
+	if uncut := v.data.uncutGeometry(feature, v.fromWGS84); uncut != nil {
+		geometry = uncut
 	}
 	return v.crs.Append(out, geometry)
 }

@@ -60,6 +60,7 @@ type Writer struct {
 	block           []entry
 	boxes           [][]box32 // by block
 	storageBoxes    [][]box32 // likewise, if there are storage geometries
+	uncutEntries    []uncutEntry
 	ids             idTable
 	withoutGeometry []uint32
 	defective       map[reader.Defect][]uint32
@@ -70,6 +71,7 @@ type Writer struct {
 	path       string
 	fileMember []byte // the FileColumn with its value
 	line       int
+	uncut      []byte  // of the present feature; see noteUncut
 	system     *system // of the present file
 	systems    map[reader.System]*system
 	used       []*system // the same, in the order of the files
@@ -108,7 +110,6 @@ func (w *Writer) SetKeyColumn(name string) { w.meta.KeyColumn = name }
 // Begin implements reader.Sink.
 func (w *Writer) Begin(schema reader.Schema) error {
 	w.meta.Summary.declare(w.withEpochTypes(schema.Columns))
-	w.meta.AssumedUTC = append(w.meta.AssumedUTC, schema.AssumedUTC...)
 	w.keepsEmptyMembers = schema.Traits == nil
 	if schema.Traits != nil {
 		w.meta.Traits = *schema.Traits
@@ -181,6 +182,11 @@ func (w *Writer) Add(f *reader.Feature) error {
 	for _, flaw := range f.Flaws {
 		w.note(&w.meta.Flaws, flaw)
 	}
+	for _, column := range f.AssumedUTC {
+		if !slices.Contains(w.meta.AssumedUTC, column) { // each file of a pattern reports it
+			w.meta.AssumedUTC = append(w.meta.AssumedUTC, column)
+		}
+	}
 	repairs := w.meta.Repairs.Count
 	geometry, bounds, err := w.geometry(f)
 	w.recordLeftovers(f, err != nil || w.meta.Repairs.Count > repairs)
@@ -249,6 +255,7 @@ func (w *Writer) store(f *reader.Feature, geometry, properties []byte, bounds bo
 	if w.meta.Traits.StorageSRID != 0 {
 		w.addStorageGeometry(f.StorageWKB, len(geometry) > 0)
 	}
+	w.storeUncut()
 	if w.options.IDColumn != "" {
 		id = idIn(properties, w.options.IDColumn)
 	}
@@ -307,6 +314,9 @@ func (w *Writer) Close() error {
 	slices.Sort(w.ids.keys)
 	m.IDs, m.TextIDs = writeArray(&w.out, w.ids.keys), w.ids.texts
 	m.Placeless = writeArray(&w.out, w.withoutGeometry)
+	if len(w.uncutEntries) > 0 {
+		m.Uncut = writeArray(&w.out, w.uncutEntries)
+	}
 	w.writeDefects()
 	w.writeTree(w.ids.keys[:0])
 	return w.out.finish(m)

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/trace"
@@ -25,6 +26,7 @@ var (
 // geometry returns a feature's geometry as it is stored, and its box. A faulty one counts as missing.
 func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error) {
 	var shape orb.Geometry
+	w.uncut = nil
 	switch {
 	case len(f.WKB) > 0:
 		text, shape, err = w.fromWKB(f.WKB)
@@ -50,7 +52,7 @@ func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error
 			w.system.noteSample(bounds)
 		}
 		if bounds.mayBeDegrees() {
-			w.system.notePlaced(bounds)
+			w.system.notePlaced(w.placeOf(shape, bound))
 		} else {
 			w.misplace()
 			if w.repairs {
@@ -62,6 +64,14 @@ func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error
 		w.meta.Types[shape.GeoJSONType()] = w.meta.Count
 	}
 	return text, bounds, nil
+}
+
+// placeOf returns the position at which a geometry's change of datum is judged. `bound` is its usual box.
+func (w *Writer) placeOf(shape orb.Geometry, bound orb.Bound) orb.Point {
+	if envelope.IsWide(bound) && w.meta.Dialect >= format.DialectNarrowExtents {
+		bound = envelope.Of(shape)
+	}
+	return bound.Center()
 }
 
 // parse reads a geometry, and repairs it if that is needed and allowed.
@@ -111,6 +121,7 @@ func (w *Writer) parseConverted(original func() []byte) ([]byte, orb.Geometry, e
 	}
 	if traced := trace.Geometry(projected, w.system.transform, w.meta.geometryDialect()); traced != nil {
 		if tracedShape, err := geojson.Parse(traced); err == nil {
+			w.noteUncut(text, shape, tracedShape)
 			return traced, tracedShape, nil
 		}
 	}

@@ -7,7 +7,9 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // columnCount counts the pairs by what happens to their value in one column.
@@ -183,7 +185,7 @@ func (r *Result) countDisplaced(ways []float32) {
 	if len(ways) == 0 {
 		return
 	}
-	extent, _ := Extent(r.matcher.old.Side)
+	extent, _ := Extent(r.matcher.old.Side, r.matcher.next.SignDialect)
 	far := diagonal(extent) / 10
 	ways = slices.DeleteFunc(ways, func(way float32) bool { return float64(way) < far })
 	slices.Sort(ways)
@@ -192,8 +194,32 @@ func (r *Result) countDisplaced(ways []float32) {
 	}
 }
 
-// Extent returns the box around the features of a side. ok is false if none has a geometry.
-func Extent(s Side) (extent orb.Bound, ok bool) {
+// Extent returns the box around the features of a side, by the rules of a Side.SignDialect. From
+// format.DialectNarrowExtents on, it continues beyond 180 if it crosses the antimeridian. ok is false if no feature has a
+// geometry.
+func Extent(s Side, dialect model.Dialect) (extent orb.Bound, ok bool) {
+	s.SignDialect = dialect
+	extent, ok = usualExtent(s)
+	if !ok || !envelope.IsWide(extent) || !s.hasNarrowExtents() {
+		return extent, ok
+	}
+	var narrow envelope.Builder
+	var g shape
+	for _, row := range s.Rows {
+		if box, stored := s.storedBound(row); stored && !envelope.IsWide(box) {
+			narrow.AddBox(box)
+		} else {
+			g.read(s.Table.Geometry(int(row)))
+			g.addTo(&narrow)
+		}
+		if narrow.IsWide() {
+			return extent, true
+		}
+	}
+	return narrow.Bound()
+}
+
+func usualExtent(s Side) (extent orb.Bound, ok bool) {
 	var g shape
 	for _, row := range s.Rows {
 		if box, stored := s.storedBound(row); stored && ok && encloses(extent, box) {

@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/paulmach/orb"
+
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 )
 
 // A position is mirrored if it is more than minMirrorDistance metres from a footprint, and mirrorFactor times nearer with
@@ -27,6 +29,8 @@ type footprint struct {
 	// features is the number of features that have a geometry.
 	features int
 	boxes    []orb.Bound
+	// narrow is the extent of the features, which may cross the antimeridian.
+	narrow envelope.Builder
 	// occupied has the index of each cell's box. nearest caches that of the box which is closest to a cell.
 	occupied, nearest map[gridCell]int
 }
@@ -45,6 +49,7 @@ func footprintOf(s *side) *footprint {
 			continue
 		}
 		f.features++
+		g.addTo(&f.narrow)
 		for _, p := range g.positions {
 			if last == none || !f.boxes[last].Contains(p.point()) {
 				last = f.add(p.point())
@@ -71,6 +76,7 @@ func (f *footprint) add(p orb.Point) int {
 	return at
 }
 
+// extent returns the usual box around the features, which never crosses the antimeridian.
 func (f *footprint) extent() (extent orb.Bound, ok bool) {
 	if len(f.boxes) == 0 {
 		return extent, false

@@ -32,7 +32,12 @@ func (r *Result) outliers(t *tally) Evidence {
 	}
 	old := footprintOf(m.old)
 	extent, known := old.extent()
-	mirrors := mirrorsOf(extent)
+	mirrors := mirrorsOf(extent) // on both sides of the antimeridian, a flipped longitude is no evidence
+	boundOf := (*shape).bound
+	if m.next.hasNarrowExtents() {
+		extent, _ = old.narrow.Bound()
+		boundOf = (*shape).narrowBound
+	}
 	limit := max(outlierDiagonals*diagonal(extent), oneDegree)
 	if m.quietSigns && old.features < minExtentFeatures {
 		limit = math.Inf(1)
@@ -48,7 +53,7 @@ func (r *Result) outliers(t *tally) Evidence {
 		}
 		away := 0.0
 		if known {
-			away = distanceBeyond(extent, g.bound())
+			away = distanceBeyond(extent, boundOf(g))
 		}
 		i := m.next.partner[j]
 		switch {

@@ -84,6 +84,8 @@ func (s Side) signDialect() model.Dialect { return cmp.Or(s.SignDialect, model.N
 
 func (s Side) hasRefinedSigns() bool { return s.signDialect() >= format.DialectRefinedSigns }
 
+func (s Side) hasNarrowExtents() bool { return s.signDialect() >= format.DialectNarrowExtents }
+
 func encloses(outer, inner orb.Bound) bool {
 	return outer.Contains(inner.Min) && outer.Contains(inner.Max)
 }

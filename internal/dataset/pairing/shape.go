@@ -9,6 +9,7 @@ import (
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/geo"
 
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
@@ -222,6 +223,23 @@ func (s *shape) centre() orb.Point {
 		}
 	}
 	return box.Center()
+}
+
+// addTo adds a shape to an extent, part by part.
+func (s *shape) addTo(extent *envelope.Builder) {
+	for _, p := range s.parts {
+		if one := (shape{positions: s.positions[p.start:p.end]}); len(one.positions) > 0 {
+			extent.AddBox(one.bound())
+		}
+	}
+}
+
+// narrowBound is like bound, but continues beyond 180 if the shape has parts on both sides of the antimeridian.
+func (s *shape) narrowBound() orb.Bound {
+	var extent envelope.Builder
+	s.addTo(&extent)
+	box, _ := extent.Bound()
+	return box
 }
 
 func spansMap(box orb.Bound) bool { return box.Left() == -180 && box.Right() == 180 }

@@ -16,6 +16,8 @@ type Detector struct {
 	idColumn bool
 	// legacy and ignoresBare select the rules before format.DialectRefinedSigns and before format.DialectBarePhones.
 	legacy, ignoresBare bool
+	// ignoresLists selects those before format.DialectPhoneLists.
+	ignoresLists bool
 }
 
 // DetectorFor returns the detector for a column.
@@ -26,10 +28,11 @@ func DetectorFor(column string) Detector {
 // DetectorIn returns the detector for a column of a version that was deployed in a dialect.
 func DetectorIn(dialect model.Dialect, column string) Detector {
 	if dialect < format.DialectRefinedSigns {
-		return Detector{legacy: true} // it ignores the names of columns, and takes some ids and dates for phone numbers
+		return Detector{legacy: true, ignoresLists: true} // it ignores the names of columns, and takes some ids and dates for phone numbers
 	}
 	d := DetectorFor(column)
 	d.ignoresBare = dialect < format.DialectBarePhones
+	d.ignoresLists = dialect < format.DialectPhoneLists
 	return d
 }
 

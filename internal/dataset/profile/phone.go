@@ -69,7 +69,7 @@ func (d Detector) indexNarrowPhone(text string) int {
 	for at := 0; at+minPhoneDigits <= len(text); at++ {
 		c := text[at]
 		mayStart := isDigit(c) || c == '+' || c == '('
-		if mayStart && !continuesToken(text[:at]) && d.startsWithPhone(text[at:], text[:at]) {
+		if mayStart && !continuesToken(text[:at]) && d.startsWithPhone(text[at:], text[:at], false) {
 			return at
 		}
 	}
@@ -102,7 +102,8 @@ type candidate struct {
 }
 
 // startsWithPhone tries each prefix of the groups that text begins with, because another number may follow.
-func (d Detector) startsWithPhone(text, before string) bool {
+// isSecond means that the text follows a phone number and a slash.
+func (d Detector) startsWithPhone(text, before string, isSecond bool) bool {
 	var c candidate
 	text, c.areaCode = strings.CutPrefix(text, "(")
 	text, c.plus = strings.CutPrefix(text, "+")
@@ -121,12 +122,22 @@ func (d Detector) startsWithPhone(text, before string) bool {
 		if c.count == 1 {
 			c.areaCode = c.areaCode && byteAt(text, 0) == ')'
 		}
-		if c.digits >= minPhoneDigits && endsToken(text) && d.isPhone(&c, before) {
+		if c.digits >= minPhoneDigits && d.endsNumber(&c, text, before, isSecond) {
 			return true
 		}
 		text = c.skipGap(text)
 	}
 	return false
+}
+
+// endsNumber reports whether a candidate is a phone number that is complete before the text `after`. A slash before more
+// digits continues a path or an id, unless a second phone number follows it. What follows that one does not matter.
+func (d Detector) endsNumber(c *candidate, after, before string, isSecond bool) bool {
+	if endsToken(after) {
+		return d.isPhone(c, before)
+	}
+	next, hasSlash := strings.CutPrefix(after, "/")
+	return hasSlash && !d.ignoresLists && d.isPhone(c, before) && (isSecond || d.startsWithPhone(next, before, true))
 }
 
 // endsToken reports whether a number before this text is complete.
@@ -184,7 +195,7 @@ func (d Detector) isPhone(c *candidate, before string) bool {
 	case strings.HasPrefix(first, "00"):
 		return c.count > 1 && len(first) > 2 && first[2] != '0' && c.digits >= 12
 	case first[0] == '0':
-		return c.isNational()
+		return c.isNational() || (!d.ignoresLists && c.isLongMobile())
 	case c.areaCode:
 		return (len(first) == 2 || len(first) == 3) && c.digits >= 9 && c.digits <= 11
 	}
@@ -207,6 +218,21 @@ func (c *candidate) isNational() bool {
 	isPostcode := c.hyphens == 1 && c.hasLengths(5, 4) // ZIP+4
 	isParcel := c.hasLengths(3, 3, 3) || (len(c.groups[1]) > 2 && strings.HasPrefix(c.groups[1], "00"))
 	return c.digits >= 9 && c.digits <= 13 && len(c.groups[0]) <= 6 && !isPostcode && !isParcel
+}
+
+// isLongMobile recognizes ungrouped mobile numbers of more than eleven digits. It needs their prefixes, because product
+// codes and census tracts are as long.
+func (c *candidate) isLongMobile() bool {
+	if c.count > 1 || c.digits < 12 {
+		return false
+	}
+	switch c.groups[0][:3] {
+	case "015", "016", "017": // Germany
+		return c.digits == 12
+	case "081", "082", "083", "085", "087", "088", "089": // Indonesia
+		return c.digits <= 13
+	}
+	return false
 }
 
 func (c *candidate) hasKnownGrouping() bool {

@@ -48,6 +48,8 @@ func TestPhoneNumbersAreFoundAloneAndInRemarks(t *testing.T) {
 		"+41 44 668 18 00", "+41446681800", "+49 (0)30 1234567", "(+34) 912 345 678", "0041 44 668 18 00",
 		"Tel. 668 18 00", `{"phone":"5551234567"}`, `["a\n030 1234567"]`, "電話073-441-2000",
 		"030 1234567 / 030 7654321", "since 2019 030 1234567", "０７３－４４１－２０００", "07357-2-0000",
+		"07700900007/07700900008", "202-555-0100/202-555-0101", "07700900007/07700900008/07700900009", "Tel. 6681800/6681801",
+		"015112345678", "081234567890", "0812345678901",
 	} {
 		for _, text := range []string{number, "Key with Ms Example, " + number + ". Ring twice"} {
 			encoded, _ := json.Marshal(text) // a string always has JSON
@@ -75,6 +77,16 @@ func TestBareNumbersArePhoneNumbersExceptAsIDs(t *testing.T) {
 				if got := DetectorIn(dialect, column).HasContactDetails(sentence); got != want {
 					t.Errorf("a sentence in %s, in dialect %d: got %t", column, dialect, got)
 				}
+			}
+		}
+	}
+}
+
+func TestListsAndLongMobileNumbersCountFromDialect12(t *testing.T) {
+	for value, column := range map[string]string{`"07700900007/07700900008"`: "phone", `"015112345678"`: "remarks"} {
+		for dialect, want := range map[model.Dialect]bool{9: false, 11: false, 12: true} {
+			if got := DetectorIn(dialect, column).HasContactDetails([]byte(value)); got != want {
+				t.Errorf("%s in dialect %d: got %t", value, dialect, got)
 			}
 		}
 	}
@@ -120,6 +132,7 @@ func TestOtherNumbersAreNoPhoneNumbers(t *testing.T) {
 		"5551234567", "008400319", "000012345678", "BE0123456789", "ID-0123456789", "https://example.org/0123456789",
 		"192.168.100.200", "1 234 567 890", "978-3-16-148410-0", "Hotel 1234567",
 		"0607203019", "0131203007", "06./07.07.2030 Sa 12:00 - 19:00", "01.04. 02.05. 03.06.", "06-07-07-2030", "0900 1230 1500",
+		"0123456789/12", "0123456789/2030/06", "files/0123456789/0123456780", "1234567/7654321", "060750101001", "012345678905",
 		int64(41446681800), 301234567.0, json.Number("5551234567"),
 	} {
 		if summarize(value).Phones.Count != 0 {

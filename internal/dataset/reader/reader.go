@@ -138,8 +138,6 @@ type Schema struct {
 	System System
 	// Detected has the options that the reader found out, by their names in the configuration, such as "delimiter".
 	Detected map[string]string
-	// AssumedUTC names the columns in which times without a zone are read as UTC.
-	AssumedUTC []string
 	// GDALArguments are Source.Arguments for the file.
 	GDALArguments []string
 	// Traits is nil unless the file is a capture of version 2.
@@ -178,6 +176,8 @@ type Feature struct {
 	Line int
 	// Flaws say which parts the reader left out, and why. They hold no value of the feature.
 	Flaws []string
+	// AssumedUTC names the columns in which this is the file's first time without a zone that is read as UTC.
+	AssumedUTC []string
 	// Defects are those that the reader found.
 	Defects Defect
 	// Leftovers are the values of this feature that the file's parser left out. They are ignored unless Input.Remainder is set.

@@ -37,6 +37,8 @@ type Layer struct {
 	Compact bool
 	// LocalTimes means that times without a zone are not in UTC. They need a string column, because timestamps are.
 	LocalTimes bool
+	// NarrowExtent lets the extent of a GeoParquet file cross the antimeridian. That of a GeoPackage cannot.
+	NarrowExtent bool
 	// TextIDs means that some ids are not integers.
 	TextIDs bool
 	// Updated is when the features last changed. If it is zero, a GeoPackage records the time at which it was written instead.

@@ -14,7 +14,10 @@ import (
 	"github.com/parquet-go/parquet-go/compress/zstd"
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
 const (
@@ -44,8 +47,9 @@ type Parquet struct {
 	// groupRows and groupBytes measure the current row group.
 	groupRows, groupBytes int
 
-	bound orb.Bound
-	types map[uint32]bool // the codes of the geometry types in the file
+	bound  orb.Bound
+	narrow envelope.Builder // empty unless the layer has NarrowExtent
+	types  map[uint32]bool  // the codes of the geometry types in the file
 
 	// These buffers are reused for each feature.
 	row    *row
@@ -239,7 +243,7 @@ func (p *Parquet) addGeometry() error {
 		}
 		p.addValue(parquet.DoubleValue(side))
 	}
-	p.bound = extended(p.bound, shape.bound)
+	p.extend(shape)
 	code := shape.kind
 	if shape.high {
 		code += withHeights
@@ -309,7 +313,30 @@ func (p *Parquet) metadata() map[string]any {
 	}
 	column := map[string]any{"encoding": "WKB", "geometry_types": types, "covering": map[string]any{"bbox": covering}}
 	if !p.bound.IsEmpty() {
-		column["bbox"] = sidesOf(p.bound)
+		column["bbox"] = sidesOf(p.bbox())
 	}
 	return map[string]any{"version": "1.1.0", "primary_column": p.geometry, "columns": map[string]any{p.geometry: column}}
+}
+
+// extend adds a geometry to the file's extent.
+func (p *Parquet) extend(s *shape) {
+	p.bound = extended(p.bound, s.bound)
+	switch {
+	case !p.layer.NarrowExtent || p.narrow.IsWide():
+	case envelope.IsWide(s.bound):
+		geometry, _ := wkb.Decode(s.wkb) // it has just been encoded
+		p.narrow.AddGeometry(geometry)
+	default:
+		p.narrow.AddBox(s.bound)
+	}
+}
+
+// bbox returns the file's extent. As in RFC 7946, its west is greater than its east if it crosses the antimeridian.
+func (p *Parquet) bbox() orb.Bound {
+	narrow, found := p.narrow.Bound()
+	if !found || p.narrow.IsWide() || narrow == p.bound {
+		return p.bound
+	}
+	box := geo.OnMap(&geo.BBox{MinX: narrow.Left(), MaxX: narrow.Right()})
+	return orb.Bound{Min: orb.Point{box.MinX, narrow.Bottom()}, Max: orb.Point{box.MaxX, narrow.Top()}}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -27,6 +28,9 @@ type Schema struct {
 	EPSG       int    // code of the system of the filter's areas
 	Degrees    bool   // the system is in degrees, so a box whose first longitude is greater than its second crosses the antimeridian
 	NorthFirst bool   // northing or latitude comes first
+	// LooseTimes accepts every form of a time that a layer can serve, such as one without a zone; see instant.Parse.
+	// It is for requests. A filter in the configuration needs RFC 3339, so that every release reads it.
+	LooseTimes bool
 }
 
 // Error says what is wrong with a filter, and where.
@@ -273,7 +277,7 @@ func (b *builder) valueFor(subject, literal operand) (any, error) {
 	if text, isText := literal.value.(string); isText && strings.ContainsRune(text, 0) {
 		return nil, b.errorf(literal.at, "a text has no character NUL")
 	}
-	value, must := typed(subject.property.Type, literal.value)
+	value, must := b.typed(subject.property.Type, literal.value)
 	if must != "" {
 		return nil, b.errorf(literal.at, "%q is compared with %s", subject.property.Name, must)
 	}
@@ -282,7 +286,7 @@ func (b *builder) valueFor(subject, literal operand) (any, error) {
 
 // typed converts a literal to a property's type. If that is not possible, must says which kind of
 // value is expected.
-func typed(propertyType string, literal any) (value any, must string) {
+func (b *builder) typed(propertyType string, literal any) (value any, must string) {
 	text, isText := literal.(string)
 	switch propertyType {
 	case "integer", "number":
@@ -312,8 +316,8 @@ func typed(propertyType string, literal any) (value any, must string) {
 		if at, isInstant := literal.(instantLiteral); isInstant {
 			text, isText = string(at), true
 		}
-		at, err := time.Parse(time.RFC3339, text)
-		if !isText || err != nil {
+		at, ok := b.parseTime(text)
+		if !isText || !ok {
 			return nil, "a time like TIMESTAMP('2026-01-31T12:00:00Z')"
 		}
 		return time.UnixMicro(at.UnixMicro()).UTC(), ""
@@ -324,6 +328,15 @@ func typed(propertyType string, literal any) (value any, must string) {
 		return nil, "a text in single quotes"
 	}
 	return text, ""
+}
+
+func (b *builder) parseTime(text string) (at time.Time, ok bool) {
+	if b.schema.LooseTimes {
+		at, _, ok = instant.Parse(text)
+		return at, ok
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	return at, err == nil
 }
 
 // number reads a number of JSON or CQL2. No digit is lost.

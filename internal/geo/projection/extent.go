@@ -6,10 +6,13 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 )
 
 // Extent converts a box to longitude and latitude. The result contains everything in the box, and is slightly larger if
-// the sides are curved. It is nil if a part of the box cannot be converted. convert converts points from the box's system
+// the sides are curved. Across the antimeridian it continues beyond 180.
+//
+// The result is nil if a part of the box cannot be converted. convert converts points from the box's system
 // to longitudes and latitudes, in place. It is not called for WGS 84 and Web Mercator.
 func Extent(b geo.BBox, convert func([]orb.Point) bool) *geo.BBox {
 	if parts, direct := Boxes(b, geo.WGS84); direct && len(parts) == 1 {
@@ -23,9 +26,14 @@ func Extent(b geo.BBox, convert func([]orb.Point) bool) *geo.BBox {
 	if !ok {
 		return nil
 	}
+	var narrow envelope.Builder
+	narrow.AddGeometry(orb.MultiPoint(points))
+	if box, _ := narrow.Bound(); box.Right()-box.Left() < 180-1e-6 {
+		tight.MinX = box.Left()
+		tight.MaxX = box.Right()
+	}
 	whole := enlarged(tight)
-	// If the box contains a pole or crosses the antimeridian, the grid of points misses the extreme longitudes and
-	// latitudes.
+	// If the box contains a pole, the grid of points misses the extreme longitudes and latitudes.
 	if tight.MaxX-tight.MinX >= 180-1e-6 {
 		whole.MinX, whole.MaxX = min(whole.MinX, -180), max(whole.MaxX, 180)
 		if tight.MinY < -45 {

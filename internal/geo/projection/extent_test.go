@@ -39,14 +39,20 @@ func TestExtentHoldsAll(t *testing.T) {
 				}
 				return true
 			})
-			if extent == nil || extent.MinX < -180 || extent.MaxX > 180 || extent.MinY < -90 || extent.MaxY > 90 {
+			if extent == nil || extent.MinX < -180 || extent.MaxX > 190 || extent.MinY < -90 || extent.MaxY > 90 {
 				t.Fatalf("extent %v", extent)
+			}
+			if c.box.SRID == 32660 && extent.MaxX-extent.MinX > 15 {
+				t.Errorf("600 km have the extent %v", extent)
 			}
 			random := rand.New(rand.NewPCG(1, 2))
 			for range 20000 {
 				x := c.box.MinX + random.Float64()*(c.box.MaxX-c.box.MinX)
 				y := c.box.MinY + random.Float64()*(c.box.MaxY-c.box.MinY)
 				lon, lat := transform(x, y)
+				if lon < extent.MinX {
+					lon += 360
+				}
 				if lon < extent.MinX || lon > extent.MaxX || lat < extent.MinY || lat > extent.MaxY {
 					t.Fatalf("%v %v is at %v %v, outside of %v", x, y, lon, lat, *extent)
 				}

@@ -161,7 +161,7 @@ func TestCapturedLayerHasTheSignsOfItsVersion(t *testing.T) {
 	const metadata = `{datasources: [{id: db, type: PostgreSQL, connectionString: "${DB}", capture: {every: 1h}}],
   services: [{id: s, title: S, layers: [{id: a, title: A, datasource: db, table: a, geometryColumn: g, geometryType: Point, srid: 4326}]}]}`
 	files := []catalog.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}}
-	for _, dialect := range []model.Dialect{10, 11} {
+	for _, dialect := range []model.Dialect{10, 11, 12} {
 		parsed := catalog.ParseIn(dialect, "production", files)
 		if parsed.Model == nil {
 			t.Fatal(parsed.Problems)

@@ -8,6 +8,7 @@ import (
 	"github.com/paulmach/orb/planar"
 	"github.com/paulmach/orb/quadtree"
 
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
@@ -34,6 +35,9 @@ func (r *Review) Surroundings(differences []Difference, limit int) (geometries [
 		box := r.next.index.Bound(int(row))
 		if box.IsEmpty() {
 			continue
+		}
+		if envelope.IsWide(box) {
+			box = firstPart(r.next.index.Shape(int(row))).Bound() // it may be cut at the antimeridian
 		}
 		one := neighbour{row: row}
 		if nearest := places.Find(box.Center()); nearest != nil && n%stride != 0 {

@@ -69,6 +69,9 @@ func displacement(old, next registry.Profile) string {
 	case was == nil || is == nil:
 		return ""
 	}
+	// Near the antimeridian, one extent may continue beyond 180 while the other has negative longitudes.
+	turns := math.Round((was.MinX + was.MaxX - is.MinX - is.MaxX) / 2 / 360)
+	is = &geo.BBox{MinX: is.MinX + 360*turns, MinY: is.MinY, MaxX: is.MaxX + 360*turns, MaxY: is.MaxY}
 	diagonal := length(was, was.MaxX-was.MinX, was.MaxY-was.MinY)
 	shift := length(was, commonMove(is.MinX-was.MinX, is.MaxX-was.MaxX), commonMove(is.MinY-was.MinY, is.MaxY-was.MaxY))
 	growth := length(was, max(0, was.MinX-is.MinX, is.MaxX-was.MaxX), max(0, was.MinY-is.MinY, is.MaxY-was.MaxY))

@@ -85,6 +85,8 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 // signDialect returns the value of pairing.Side.SignDialect for a layer whose data are read in a dialect.
 func signDialect(layer *model.Layer, dialect model.Dialect) model.Dialect {
 	switch {
+	case layer.SignDialect != 0:
+		return layer.SignDialect
 	case layer.BarePhones:
 		return format.DialectBarePhones
 	case layer.RefinedSigns:
@@ -179,10 +181,10 @@ func (v *view) dateKey() string {
 // they exceed the default limits.
 func (v *view) isCounted() bool { return v.limited || v.kind == captureView }
 
-// extent returns the box around the features, or nil if it is not known.
-func (v *view) extent() (box []float64) {
+// extent returns the box around the features, or nil if it is not known. `dialect` is as for pairing.Extent.
+func (v *view) extent(dialect model.Dialect) (box []float64) {
 	_ = v.guard(func() error {
-		if b, ok := pairing.Extent(v.side); ok {
+		if b, ok := pairing.Extent(v.side, dialect); ok {
 			box = []float64{b.Min[0], b.Min[1], b.Max[0], b.Max[1]}
 		}
 		return nil

@@ -216,7 +216,7 @@ func TestExtentAndWidths(t *testing.T) {
 		return *box, description
 	}
 	box, description := look()
-	if want := (geo.BBox{MinX: -179.5, MinY: -17, MaxX: 179, MaxY: 48.86, SRID: 4326}); box != want || description.Bits["population"] != 32 {
+	if want := (geo.BBox{MinX: 2.35, MinY: -17, MaxX: 180.5, MaxY: 48.86, SRID: 4326}); box != want || description.Bits["population"] != 32 {
 		t.Errorf("%v, %v bits", box, description.Bits)
 	}
 	for number, want := range map[string]int{"2147483647": 32, "-2147483649": 53, "5000000000": 53, "9007199254740993": 64, "99999999999999999999": 64} {
@@ -225,7 +225,7 @@ func TestExtentAndWidths(t *testing.T) {
 			t.Fatal(err)
 		}
 		box, description = look()
-		if box.MinX != -190 || description.Bits["population"] != want {
+		if box.MinX != 170 || description.Bits["population"] != want {
 			t.Errorf("%s: %v, %v bits", number, box, description.Bits)
 		}
 	}

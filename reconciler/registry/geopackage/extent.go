@@ -1,6 +1,7 @@
 package geopackage
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"math"
@@ -9,6 +10,7 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
@@ -24,8 +26,8 @@ type bounded struct {
 // passLimit is how long reading all geometries of a table for its extent may take.
 const passLimit = 5 * time.Second
 
-// Extent reads the box of the R-tree's root. If a table has no R-tree, it reads all geometries, once for each state of
-// the file.
+// Extent reads the box of the R-tree's root. If a table has no R-tree, or may lie on both sides of the antimeridian, it
+// reads the geometries, once for each state of the file.
 func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, error) {
 	var extent *geo.BBox
 	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
@@ -55,19 +57,23 @@ func (f *file) extent(ctx context.Context, t *table) (*geo.BBox, error) {
 	if err != nil {
 		return nil, nil //nolint:nilerr // its geometries cannot be shown in degrees either
 	}
+	var indexed *geo.BBox
 	if t.tree.name != "" {
 		root, err := f.root(ctx, t)
 		if err != nil || root == nil {
 			return nil, err
 		}
-		if extent := t.inDegrees(*root); extent != nil {
-			return extent, nil
+		indexed = t.inDegrees(*root)
+		if indexed != nil && indexed.MaxX-indexed.MinX <= 180 {
+			return indexed, nil
 		}
 	}
 	if t.srid == geo.WGS84 {
 		to = nil
 	}
-	return f.pass(ctx, t, to)
+	// The R-tree cannot tell a worldwide table from one on both sides of the antimeridian.
+	extent, err := f.pass(ctx, t, to, indexed != nil)
+	return cmp.Or(extent, indexed), err
 }
 
 // root reads the box of a table's R-tree from its first node. The node has two bytes for the depth, two for the number of
@@ -93,18 +99,22 @@ func (f *file) root(ctx context.Context, t *table) (*geo.BBox, error) {
 }
 
 // pass reads every geometry. It returns nil if there is none, or if that takes too long. If `to` is nil, the
-// geometries are in WGS 84.
-func (f *file) pass(ctx context.Context, t *table, to *converter) (*geo.BBox, error) {
+// geometries are in WGS 84. With narrowOnly, it gives up once the extent is wider than a hemisphere.
+func (f *file) pass(ctx context.Context, t *table, to *converter, narrowOnly bool) (*geo.BBox, error) {
 	bounded, cancel := context.WithTimeout(ctx, passLimit)
 	defer cancel()
-	whole := emptyBox(geo.WGS84)
+	var extent envelope.Builder
 	err := eachValue(bounded, f, "SELECT "+stored.Quote(t.geometry)+" FROM "+stored.Quote(t.name)+" WHERE "+stored.Quote(t.geometry)+" IS NOT NULL", func(value any) {
 		geometry, err := stored.GeometryIn(t.srid, value)
 		if err != nil || geometry.Empty {
 			return // shown without it
 		}
-		if geometry.Bounded && to == nil {
-			add(&whole, geometry.Envelope)
+		if narrowOnly && extent.IsWide() {
+			cancel()
+			return
+		}
+		if geometry.Bounded && to == nil && isFinite(geometry.Envelope) && !envelope.IsWide(geometry.Envelope) {
+			extent.AddBox(geometry.Envelope)
 			return
 		}
 		decoded, err := wkb.Decode(geometry.WKB)
@@ -114,14 +124,18 @@ func (f *file) pass(ctx context.Context, t *table, to *converter) (*geo.BBox, er
 		if to != nil {
 			decoded = to.convert(value, decoded)
 		}
-		add(&whole, decoded.Bound())
+		if isFinite(decoded.Bound()) {
+			extent.AddGeometry(decoded)
+		}
 	})
+	box, found := extent.Bound()
 	switch {
-	case ctx.Err() == nil && bounded.Err() != nil:
+	case ctx.Err() == nil && bounded.Err() != nil, narrowOnly && extent.IsWide():
 		return nil, nil
-	case err != nil, whole.MinX > whole.MaxX:
+	case err != nil, !found:
 		return nil, err
 	}
+	whole := geo.BBox{MinX: box.Left(), MinY: box.Bottom(), MaxX: box.Right(), MaxY: box.Top(), SRID: geo.WGS84}
 	return projection.Extent(whole, nil), nil
 }
 
@@ -148,9 +162,14 @@ func emptyBox(srid int) geo.BBox {
 
 // add enlarges a box to contain another one. Boxes that are empty or not finite are ignored.
 func add(whole *geo.BBox, b orb.Bound) {
-	if !(b.Min[0] <= b.Max[0] && b.Min[1] <= b.Max[1]) || math.IsInf(b.Max[0]-b.Min[0]+b.Max[1]-b.Min[1], 0) {
+	if !isFinite(b) {
 		return
 	}
 	whole.MinX, whole.MaxX = min(whole.MinX, b.Min[0]), max(whole.MaxX, b.Max[0])
 	whole.MinY, whole.MaxY = min(whole.MinY, b.Min[1]), max(whole.MaxY, b.Max[1])
+}
+
+// isFinite reports whether a box is not empty, and has finite sides.
+func isFinite(b orb.Bound) bool {
+	return b.Min[0] <= b.Max[0] && b.Min[1] <= b.Max[1] && !math.IsInf(b.Max[0]-b.Min[0]+b.Max[1]-b.Min[1], 0)
 }

@@ -1,6 +1,7 @@
 package postgis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
@@ -18,6 +19,9 @@ import (
 
 // passLimit is how long reading all geometries of a table for its extent may take.
 const passLimit = 5 * time.Second
+
+// pacificLimit is how long narrowing a known extent may take.
+const pacificLimit = 2 * time.Second
 
 // indexHoldsAll is true if the index that _postgis_index_extent reads contains every geometry that the layer shows. That
 // function takes the first GiST index with an attribute that has the column's name (gserialized_estimate.c,
@@ -52,16 +56,19 @@ func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, err
 		}
 		if box != nil {
 			extent = p.boxInDegrees(ctx, conn, *box)
-			if extent != nil {
+		}
+		if extent == nil {
+			box, err = p.passExtent(ctx, conn)
+			if err != nil {
+				return s.classify(ctx, err)
+			}
+			if box == nil {
 				return nil
 			}
-		}
-		box, err = p.passExtent(ctx, conn)
-		if err != nil {
-			return s.classify(ctx, err)
-		}
-		if box != nil {
 			extent = projection.Extent(*box, nil)
+		}
+		if extent != nil && isWide(extent) {
+			extent = cmp.Or(p.pacificExtent(ctx, conn), extent)
 		}
 		return nil
 	})
@@ -86,13 +93,7 @@ func (p *plan) indexExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error)
 func (p *plan) passExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) {
 	bounded, cancel := context.WithTimeout(ctx, passLimit)
 	defer cancel()
-	shape := p.searched()
-	if p.goesOn() {
-		shape = p.inDegreesWhole()
-	} else if p.srid != geo.WGS84 {
-		shape = p.function("ST_Transform") + "(" + shape + ", " + strconv.Itoa(geo.WGS84) + ")"
-	}
-	box, err := p.box(bounded, q, p.function("ST_Extent")+"("+shape+")", " FROM "+p.table.quoted+" AS t")
+	box, err := p.box(bounded, q, p.function("ST_Extent")+"("+p.measured()+")", " FROM "+p.table.quoted+" AS t")
 	if isRefused(err) || (ctx.Err() == nil && bounded.Err() != nil) {
 		return nil, nil
 	}
@@ -100,6 +101,44 @@ func (p *plan) passExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) 
 		box.SRID = geo.WGS84
 	}
 	return box, err
+}
+
+// measured returns SQL for a row's geometry in degrees, for finding an extent.
+func (p *plan) measured() string {
+	switch {
+	case p.goesOn():
+		return p.inDegreesWhole()
+	case p.srid != geo.WGS84:
+		return p.function("ST_Transform") + "(" + p.searched() + ", " + strconv.Itoa(geo.WGS84) + ")"
+	}
+	return p.searched()
+}
+
+func isWide(box *geo.BBox) bool { return box.MaxX-box.MinX > 180 }
+
+// pacificExtent returns the extent of a table that lies on both sides of the antimeridian, by the rule of package
+// envelope. It returns nil for a worldwide table, and if the search fails or takes too long: the usual box is right too.
+func (p *plan) pacificExtent(ctx context.Context, q rowQuerier) *geo.BBox {
+	ctx, cancel := context.WithTimeout(ctx, pacificLimit)
+	defer cancel()
+	part := "d.geom"
+	turns := "pg_catalog.floor(" + p.function("ST_XMin") + "(" + part + ") / 360)"
+	shifted := p.function("ST_Translate") + "(" + p.function("ST_Envelope") + "(" + part + "), -360 * " + turns + ", 0)"
+	var box *geo.BBox
+	for _, limit := range []string{"1000", "ALL"} { // the first rows of most worldwide tables spare the scan
+		from := " FROM (SELECT " + p.measured() + " FROM " + p.table.quoted + " AS t LIMIT " + limit + ") r(g), " +
+			p.function("ST_Dump") + "(r.g) d"
+		var err error
+		box, err = p.box(ctx, q, p.function("ST_Extent")+"("+shifted+")", from)
+		if err != nil || (box != nil && isWide(box)) {
+			return nil
+		}
+	}
+	if box == nil {
+		return nil
+	}
+	box.SRID = geo.WGS84
+	return projection.Extent(*box, nil)
 }
 
 // box reads the corners of the box that an SQL expression returns. It returns nil for null and for a box that is not

@@ -137,3 +137,22 @@ func CheckAround(t *testing.T, name string, source registry.Source, layer *model
 		}
 	}
 }
+
+// Fiji returns features on both sides of the antimeridian, from 177 eastwards to -178.
+func Fiji() []Row {
+	return []Row{
+		{ID: 1, Name: "west", Shape: "POINT(177 -18)"},
+		{ID: 2, Name: "east", Shape: "POINT(-178 -19)"},
+		{ID: 3, Name: "cut", Shape: "MULTILINESTRING((179 -17,180 -17),(-180 -17,-179 -16))"},
+	}
+}
+
+// CheckExtent checks the longitudes of a layer's extent as the API shows it, to a tenth of a degree.
+func CheckExtent(t *testing.T, name string, source registry.Source, layer *model.Layer, west, east float64) {
+	t.Helper()
+	found, err := source.(registry.Bounded).Extent(t.Context(), layer)
+	box := geo.OnMap(found)
+	if err != nil || box == nil || math.Abs(box.MinX-west) > 0.1 || math.Abs(box.MaxX-east) > 0.1 {
+		t.Errorf("%s: the extent is %v, %v; want %v to %v", name, box, err, west, east)
+	}
+}

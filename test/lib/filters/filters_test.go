@@ -202,3 +202,13 @@ func TestFilesOnTheNodesReachWesternAlaska(t *testing.T) {
 		}
 	}
 }
+
+func TestEverySourceHasANarrowExtentInThePacific(t *testing.T) {
+	for name, source := range filters.Sources(t, filters.Fiji()) {
+		filters.CheckExtent(t, name, source, filters.Layer(), 177, -178)
+	}
+	worldwide := append(filters.Fiji(), filters.Row{ID: 4, Shape: "LINESTRING(-100 0,100 0)"})
+	for name, source := range filters.Sources(t, worldwide) {
+		filters.CheckExtent(t, name, source, filters.Layer(), -180, 180)
+	}
+}

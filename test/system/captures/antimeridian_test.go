@@ -183,7 +183,14 @@ func (c *placeCheck) checkExtents(lat float64) {
 	for _, layer := range c.layers() {
 		extent := c.answer(layer[0], layer[1], "").(map[string]any)["extent"].(map[string]any)
 		box := extent["spatial"].(map[string]any)["bbox"].([]any)[0].([]any)
-		for i, least := range []float64{180, -lat, 180, lat} {
+		west, east := 180.0, 180.0 // around a pole
+		if math.Abs(lat) < 90 {
+			west, east = -175, -175
+			if box[0].(float64) < 160 || box[2].(float64) > -160 {
+				c.T.Errorf("the extent of %s is %v, want a narrow one across the antimeridian", layer, box)
+			}
+		}
+		for i, least := range []float64{west, -lat, east, lat} {
 			if outwards := box[i].(float64) * float64(i/2*2-1); outwards < least-0.001 {
 				c.T.Errorf("the extent of %s is %v", layer, box)
 			}

@@ -46,3 +46,28 @@ CREATE TABLE indexed AS SELECT * FROM places; ALTER TABLE indexed ADD PRIMARY KE
 		filters.CheckZealand(t, table, source, layer, [2]float64{178, 182})
 	}
 }
+
+func TestPacificTablesHaveANarrowExtent(t *testing.T) {
+	d := newDatabase(t, postgres.ForTest(t), "narrow", filteredTable("places", 4326, filters.Fiji())+`
+CREATE TABLE indexed AS SELECT * FROM places; CREATE INDEX ON indexed USING gist (geom);
+CREATE TABLE round (LIKE places); ALTER TABLE round ALTER geom TYPE geography(Geometry, 4326); INSERT INTO round SELECT * FROM places;
+CREATE TABLE grid AS SELECT * FROM places; ALTER TABLE grid ALTER geom TYPE geometry(Geometry, 3832) USING ST_Transform(geom, 3832);
+CREATE TABLE indexed_grid AS SELECT * FROM grid; CREATE INDEX ON indexed_grid USING gist (geom);
+CREATE TABLE late AS SELECT places.* FROM places, generate_series(1, 500);
+INSERT INTO late (id, geom) VALUES (4, 'SRID=4326;LINESTRING(-100 0,100 0)')`)
+	source := d.open()
+	for table, want := range map[string]struct {
+		srid       int
+		west, east float64
+	}{
+		"places": {4326, 177, -178}, "indexed": {4326, 177, -178}, "round": {4326, 177, -178}, "grid": {3832, 177, -178},
+		"indexed_grid": {3832, 176.95, -177.95}, // the box of an index is converted with a margin
+		"late":         {4326, -180, 180},       // only its last row passes Greenwich
+	} {
+		layer := filters.Layer()
+		layer.Table = table
+		layer.SRID = want.srid
+		layer.IDColumn = "id"
+		filters.CheckExtent(t, table, source, layer, want.west, want.east)
+	}
+}

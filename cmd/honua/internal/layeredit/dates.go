@@ -40,16 +40,27 @@ func doubtfulDates(x *index.Index) (names []string) {
 	return names
 }
 
+// deferZoneWarnings moves a database's warnings about times without a zone to assumedUTC. As for files, forListing then
+// warns only about the columns that become published.
+func (i *inspection) deferZoneWarnings() {
+	var others []geo.Finding
+	for _, f := range i.Findings {
+		if f.Code == geo.CodeAssumedUTC {
+			i.assumedUTC = append(i.assumedUTC, f.Topic)
+		} else {
+			others = append(others, f)
+		}
+	}
+	i.Findings = others
+}
+
 // forListing returns a column with the type to list, which every later export has to fit.
 func (i *inspection) forListing(column model.Property) model.Property {
 	if slices.Contains(i.doubtfulDates, column.Name) {
 		column.Type = "string"
 	}
 	if column.Type == "datetime" && slices.Contains(i.assumedUTC, column.Name) {
-		i.Findings = append(i.Findings, geo.Finding{
-			Field: "properties", Warning: true,
-			Message: fmt.Sprintf("%q has times without a zone, which are published as UTC; if they are local times, set its type to string", column.Name),
-		})
+		i.Findings = append(i.Findings, geo.AssumedUTC(column.Name))
 	}
 	if epoch := i.epochs[column.Name]; epoch.Named {
 		column.Type = epoch.Type

@@ -27,7 +27,7 @@ type inspection struct {
 	geometryType string
 	// doubtfulDates are the columns that look like dates on too little evidence.
 	doubtfulDates []string
-	assumedUTC    []string // see index.Index.AssumedUTC
+	assumedUTC    []string // the columns whose times have no zone, and are read as UTC
 	// uniqueColumns could have the ids, although their names do not say so.
 	uniqueColumns []string
 	// epochs is keyed by the columns whose values look like Unix times, and gives the unit: seconds or milliseconds.
@@ -46,6 +46,7 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		}
 		var found inspection
 		found.Discovery, err = bound.Discover(ctx)
+		found.deferZoneWarnings()
 		choosesID := layer.IDColumn == "" && len(layer.Properties) == 0 && found.Layer.IDColumn != ""
 		if err == nil && choosesID && found.refusal() == nil {
 			found.keys, err = findTableKeys(ctx, bound, &found.Discovery)
@@ -201,7 +202,7 @@ func (i *inspection) result(file string) Result {
 			r.Listable = append(r.Listable, name)
 		}
 	}
-	if box := i.Extent; box != nil {
+	if box := geo.OnMap(i.Extent); box != nil {
 		r.Extent = []float64{box.MinX, box.MinY, box.MaxX, box.MaxY}
 	}
 	for _, f := range i.Findings {

@@ -27,13 +27,15 @@ const (
 func (srv *Server) newEditionFiles() *filecache.Cache {
 	var wasEnabled bool
 	_ = srv.files().ReadRecord(srv.fileFormatPath(), &wasEnabled) // it is missing until the upgrade is finished
+	enabled := func(feature uint32) bool {
+		state := srv.cluster.Store().State()
+		return state.Settings() == nil || state.FormatEnabled(feature) // as in beforeEditions
+	}
 	return filecache.New(filecache.Config{
-		Directory: filepath.Join(srv.config.Cluster.DataDirectory, editionFolder),
-		Available: func() int64 { return srv.freeBytes() - editionReserve },
-		ExactLinks: func() bool {
-			state := srv.cluster.Store().State()
-			return state.Settings() == nil || state.FormatEnabled(format.ExactLinks) // as in beforeEditions
-		},
+		Directory:  filepath.Join(srv.config.Cluster.DataDirectory, editionFolder),
+		Available:  func() int64 { return srv.freeBytes() - editionReserve },
+		ExactLinks: func() bool { return enabled(format.ExactLinks) },
+		ExactPaths: func() bool { return enabled(format.ExactPaths) },
 		Legacy: func() bool {
 			if hasStandaloneFiles(srv.cluster.Store().State()) {
 				return false

@@ -6,7 +6,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
-	"github.com/honua-io/honua-gitops/internal/geo/instant"
 )
 
 // column is a column of the file, and what its values rule out.
@@ -20,7 +19,7 @@ type column struct {
 	declared  string // the type in the .csvt, or empty
 	fractions fractions
 
-	filled, hasInteger, lacksZone    bool
+	filled, hasInteger               bool
 	notBoolean, notDate, notDateTime bool
 	point, comma                     reading
 	ambiguousLine                    int // the first line with a value like 1,234, which each mark reads differently
@@ -76,9 +75,6 @@ func (c *column) observe(text []byte, line int) {
 		if c.ambiguousLine == 0 && withPoint != 0 && withComma != 0 && withPoint != withComma {
 			c.ambiguousLine = line
 		}
-	}
-	if c.kind == "datetime" || (c.kind == "" && !c.notDateTime) {
-		c.lacksZone = c.lacksZone || instant.LacksZone(text)
 	}
 	if c.kind != "" {
 		return

@@ -12,7 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -27,6 +26,7 @@ type table struct {
 	out       reader.Sink
 	projected bool // the layer's system is not in degrees
 	detected  map[string]string
+	zones     cell.Zones
 
 	charset charset.Charset
 	offset  int64 // of the text, after a byte order mark
@@ -128,9 +128,6 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 	}
 	for _, c := range properties {
 		schema.Columns = append(schema.Columns, model.Property{Name: c.name, Type: c.kind})
-		if c.kind == "datetime" && c.lacksZone && t.in.Dialect >= format.DialectLocalTimes {
-			schema.AssumedUTC = append(schema.AssumedUTC, c.name)
-		}
 	}
 	return properties, t.out.Begin(schema)
 }
@@ -222,6 +219,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			if !fits {
 				return c.misfit(r.line)
 			}
+			t.zones.Note(&f, c.name, c.kind, text)
 		}
 		f.Properties = append(f.Properties, '}')
 		return t.out.Add(&f)

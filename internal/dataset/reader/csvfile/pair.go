@@ -2,15 +2,11 @@ package csvfile
 
 import (
 	"bytes"
-	"fmt"
-	"path"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
 // isPair reports whether the geometry column of a row has two coordinates.
@@ -78,14 +74,12 @@ func (t *table) explainPair(name string) {
 
 // statedPair returns the column whose two coordinates the options x and y name, as geo.0 and geo.1 do, or -1.
 func (t *table) statedPair(names []string) (column int, eastFirst bool) {
-	xPart, yPart := path.Ext(t.in.X), path.Ext(t.in.Y)
-	name := strings.TrimSuffix(t.in.X, xPart)
-	namesBoth := (xPart+yPart == ".0.1" || xPart+yPart == ".1.0") && strings.EqualFold(name+yPart, t.in.Y)
+	name, eastFirst, namesBoth := locate.StatedPair(t.in.X, t.in.Y)
 	isColumn := find(names, t.in.X) >= 0 // as in flattened JSON
 	if !namesBoth || isColumn || t.in.Dialect < format.DialectPairOrder {
 		return -1, false
 	}
-	return find(names, name), xPart == ".0"
+	return find(names, name), eastFirst
 }
 
 // swapAdvice says how to read a column of pairs in the other order. Earlier dialects can only rename the column.
@@ -93,9 +87,5 @@ func (t *table) swapAdvice(name, rename string) string {
 	if t.in.Dialect < format.DialectPairOrder {
 		return rename
 	}
-	x, y := name+".0", name+".1"
-	if t.eastFirst {
-		x, y = y, x
-	}
-	return fmt.Sprintf("set x and y (--x %s --y %s)", shell.QuoteIfNeeded(x), shell.QuoteIfNeeded(y))
+	return locate.SwapAdvice(name, t.eastFirst)
 }

@@ -158,6 +158,9 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 			out = cell.AppendString(out, text)
 			continue
 		}
+		if isText {
+			t.zones.Note(f, c.name, c.kind, []byte(text))
+		}
 		begin, kind := len(out), c.stored
 		if !isText && strings.HasPrefix(c.kind, "date") { // SQLite also stores times as numbers
 			kind = c.kind

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
@@ -71,5 +72,26 @@ func TestRead(t *testing.T) {
 				t.Errorf("files beside it: %v", entries)
 			}
 		})
+	}
+}
+
+func TestTimesWithoutAZoneAreReportedOnce(t *testing.T) {
+	file := reader.File{DiskPath: filepath.Join(t.TempDir(), "a.gpkg"), Size: 1 << 14}
+	db, err := sql.Open("sqlite", file.DiskPath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = db.Exec(wells + `
+ALTER TABLE "we""lls" ADD local DATETIME DEFAULT '2030-06-01T19:00:00.000';
+ALTER TABLE "we""lls" ADD zoned DATETIME DEFAULT '2030-06-01T19:00:00.000Z';
+ALTER TABLE "we""lls" ADD kept DATETIME DEFAULT '2030-06-01T19:00:00.000';
+ALTER TABLE "we""lls" ADD listed TEXT DEFAULT '2030-06-01 19:00'`)
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+	options := reader.Options{Types: map[string]string{"kept": "string", "listed": "datetime", "seen": "datetime"}}
+	got := readertest.Read(t, Read, reader.Input{File: file, Options: options})
+	if !slices.Equal(got.AssumedUTC, []string{"local", "listed"}) {
+		t.Errorf("got %q, %v", got.AssumedUTC, got.Err)
 	}
 }

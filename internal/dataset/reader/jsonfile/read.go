@@ -221,7 +221,11 @@ func (d *document) finish(h header) error {
 	case `"Point"`, `"LineString"`, `"Polygon"`, `"MultiPoint"`, `"MultiLineString"`, `"MultiPolygon"`, `"GeometryCollection"`:
 		d.emit(fmt.Appendf(nil, `{"type":"Feature","geometry":%s}`, d.root))
 	default:
-		return fmt.Errorf("%w: its type is %s", ErrFormat, geojson.DescribeType(h.kind))
+		err := fmt.Errorf("%w: its type is %s", ErrFormat, geojson.DescribeType(h.kind))
+		if d.dialect >= format.DialectJSONRecords {
+			return fmt.Errorf("%w; if it has features or records at another place, %s", err, recordsAdvice)
+		}
+		return err
 	}
 	d.skipped = false
 	return d.err

@@ -268,9 +268,7 @@ func (r *recordReader) fill(record []byte) {
 			r.leaveOutGeometry(record, first)
 		}
 	} else {
-		first = memberAt(record, r.at.x)
-		second = memberAt(record, r.at.y)
-		r.readPoint(rawjson.Plain(first), rawjson.Plain(second))
+		first, second = r.readAxes(record)
 	}
 	if first != nil && (second != nil || r.at.wkt != "") {
 		r.withMembers++
@@ -283,6 +281,20 @@ func (r *recordReader) fill(record []byte) {
 		r.feature.Flaws = []string{fmt.Sprintf("its geometry in %s cannot be read", r.at)}
 		r.feature.Defects = reader.UnreadablePosition
 	}
+}
+
+// readAxes reads a point from the members x and y, and returns their values. For a pair in one string, both are that string.
+func (r *recordReader) readAxes(record []byte) (x, y []byte) {
+	x = memberAt(record, r.at.x)
+	y = memberAt(record, r.at.y)
+	if x == nil && y == nil && r.at.pair != "" {
+		if pair := memberAt(record, r.at.pair); rawjson.IsString(pair) {
+			r.readGeometry(pair)
+			return pair, pair
+		}
+	}
+	r.readPoint(rawjson.Plain(x), rawjson.Plain(y))
+	return x, y
 }
 
 func (r *recordReader) readGeometry(value []byte) {

@@ -12,7 +12,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -33,7 +35,9 @@ const (
 // location says which members of a record have its geometry, by their paths: x and y, or wkt.
 type location struct {
 	x, y, wkt string
-	// eastFirst is the order of a pair in wkt.
+	// pair is the member whose two parts x and y name, as geo.0 and geo.1 do. It may be an array or a string.
+	pair string
+	// eastFirst is the order of a pair in wkt, or of a string in pair.
 	eastFirst bool
 	// assumption says in which order a pair is read, unless its name does.
 	assumption string
@@ -73,12 +77,13 @@ type sample struct {
 	members   []*member
 	byPath    map[string]*member
 	projected bool
+	dialect   model.Dialect
 	// locations are those that the records have, the likeliest first. If the options name one, there is no other.
 	locations []location
 }
 
 func newSample(records iter.Seq[[]byte], o reader.Options) *sample {
-	s := &sample{byPath: map[string]*member{}, projected: locate.IsProjected(o)}
+	s := &sample{byPath: map[string]*member{}, projected: locate.IsProjected(o), dialect: o.Dialect}
 	for record := range records {
 		s.observe(rootPath, record, 1)
 	}
@@ -234,6 +239,9 @@ func (s *sample) pairIn(m *member) location {
 	eastFirst, named := s.pairOrder(m)
 	at := location{wkt: m.path, eastFirst: eastFirst, rank: rankPair, records: m.records, files: m.files, nested: m.nested}
 	advice := "rename it to lon_lat or lat_lon, in the order of its values"
+	if s.dialect >= format.DialectJSONPairOrder {
+		advice = locate.SwapAdvice(m.path, eastFirst)
+	}
 	if m.arrayPairs > m.textPairs {
 		advice = "swap x and y (--x, --y)"
 		at.wkt = ""
@@ -267,6 +275,15 @@ func (s *sample) named(o reader.Options) location {
 	at.records = m.records
 	at.nested = m.nested
 	at.eastFirst, _ = s.pairOrder(m)
+	if path, eastFirst, ok := locate.StatedPair(o.X, o.Y); ok && s.dialect >= format.DialectJSONPairOrder {
+		pair := s.find(path)
+		at.pair = pair.path
+		at.eastFirst = eastFirst
+		if pair.textPairs > 0 {
+			at.records = pair.records
+			at.nested = pair.nested
+		}
+	}
 	return at
 }
 

@@ -45,6 +45,8 @@ type Config struct {
 	Legacy func() bool
 	// ExactLinks reports whether every node accepts the parameter exact in links to files. If it is nil, all do.
 	ExactLinks func() bool
+	// ExactPaths reports whether every node accepts links that are exact by their path. If it is nil, all do.
+	ExactPaths func() bool
 }
 
 // Key identifies a file. Two files with the same Key have the same bytes.
@@ -134,6 +136,9 @@ func (c *Cache) Legacy() bool { return c.config.Legacy != nil && c.config.Legacy
 
 // ExactLinks returns the answer of Config.ExactLinks.
 func (c *Cache) ExactLinks() bool { return c.config.ExactLinks == nil || c.config.ExactLinks() }
+
+// ExactPaths returns the answer of Config.ExactPaths.
+func (c *Cache) ExactPaths() bool { return c.config.ExactPaths == nil || c.config.ExactPaths() }
 
 // Stat returns the checksum and size of a file. It builds the file only if they are not known yet.
 func (c *Cache) Stat(ctx context.Context, file File) (info Info, err error) {
