@@ -28,19 +28,24 @@ func fileDiffs(ctx context.Context, b *bench) error {
 	)
 }
 
-// diffBesideRelease compares the CPU time of this build with that of the last release. In a round, each runs once first and once last.
 func diffBesideRelease(ctx context.Context, b *bench, dir, extension string) error {
+	old, next := filepath.Join(dir, "old."+extension), filepath.Join(dir, "new."+extension)
+	return cpuBesideRelease(ctx, b, "diff/"+extension, "diff", old, next, "-o", "html")
+}
+
+// cpuBesideRelease compares the CPU time of a command in this build with that in the last release. In a round, each runs once
+// first and once last.
+func cpuBesideRelease(ctx context.Context, b *bench, name string, args ...string) error {
 	folder, err := prepareRelease(released.Newest)
 	if err != nil {
 		return err
 	}
 	programs := [2]string{b.program, filepath.Join(folder, "honua")}
-	old, next := filepath.Join(dir, "old."+extension), filepath.Join(dir, "new."+extension)
 	var ratios []float64
 	for range b.rounds {
 		var cpu [2]float64
 		for _, side := range []int{0, 1, 1, 0} {
-			run, err := runMetered(ctx, programs[side], "diff", old, next, "-o", "html")
+			run, err := runMetered(ctx, programs[side], args...)
 			if err != nil {
 				return err
 			}
@@ -48,7 +53,7 @@ func diffBesideRelease(ctx context.Context, b *bench, dir, extension string) err
 		}
 		ratios = append(ratios, cpu[0]/cpu[1])
 	}
-	b.add("diff/"+extension+"/beside-"+lastRelease, "times", atMost(1.05), ratios...)
+	b.add(name+"/beside-"+lastRelease, "times", atMost(1.05), ratios...)
 	return nil
 }
 

@@ -26,6 +26,7 @@ type importFormat struct {
 }
 
 // imports measures each reader in the child process of a node, in turns with ogr2ogr, which makes a GeoPackage of the same file.
+// It also compares the CPU time with that of the last release.
 func imports(ctx context.Context, b *bench) (err error) {
 	for _, format := range []importFormat{
 		{model.TypeGeoJSON, []string{".geojson"}, nil},
@@ -70,7 +71,25 @@ func (f importFormat) measure(ctx context.Context, b *bench) error {
 	b.add(name+"/beside-ogr2ogr", "times", atMost(0.5), ratios...)
 	b.add(name+"/beside-a-tenth", "times", atMost(12), growths...)
 	b.add(name+"/memory", "MB", always(200), peaks...)
-	return nil
+	return importBesideRelease(ctx, b, name, whole)
+}
+
+// importBesideRelease measures `honua validate` in a repository whose only layer has these files. That command imports them as
+// a node does, in each build's own dialect, and its arguments are stable between releases.
+func importBesideRelease(ctx context.Context, b *bench, name string, spec dataset.Spec) error {
+	file := spec.Files[0].Path
+	repository := filepath.Dir(file)
+	environment := filepath.Join(repository, "environments", "production")
+	metadata := fmt.Sprintf(`{"datasources": [{"id": "areas", "type": %q, "path": "/%s"}],
+"services": [{"id": "land", "title": "Land", "layers": [{"id": "areas", "title": "Areas", "datasource": "areas"}]}]}`,
+		spec.Type, filepath.Base(file))
+	if err := os.MkdirAll(environment, 0o700); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(environment, "metadata.json"), []byte(metadata), 0o600); err != nil {
+		return err
+	}
+	return cpuBesideRelease(ctx, b, name, "validate", repository, "-e", "production")
 }
 
 // importOnce returns the milliseconds until the index is open, and the megabytes of the child at its peak.
