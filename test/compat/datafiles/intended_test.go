@@ -2,6 +2,12 @@
 
 package datafiles
 
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
 // difference is an intended change since the last release.
 type difference struct {
 	// keys is a regular expression for the observations that it changes, and want one for their new values.
@@ -30,5 +36,17 @@ func intended() []difference {
 		{`\w+-gpkg: warning about UTC`, `"starts" has times without a zone`, zones},
 		{`\w+-(geo)?json: filter by a served time`, `^200 1$`, filters},
 		{`.*: signs of two phones`, `contact-details`, phones},
+	}
+}
+
+func TestIntendedDifferencesAreInTheChangelog(t *testing.T) {
+	changelog, err := os.ReadFile("../../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, d := range intended() {
+		if !strings.Contains(string(changelog), "\n- "+d.changelog) {
+			t.Errorf("no line of the changelog begins with %q", d.changelog)
+		}
 	}
 }
