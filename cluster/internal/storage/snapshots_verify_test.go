@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"io"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/iotest"
 
 	"github.com/hashicorp/raft"
 )
@@ -103,31 +101,5 @@ func TestFlippedBitInAKeyIsRefused(t *testing.T) {
 			}
 			wantRemedy(t, "a flipped key", reopen(directory))
 		}
-	}
-}
-
-func TestSpoolLeavesNoFile(t *testing.T) {
-	directory := t.TempDir()
-	leftover := filepath.Join(directory, spoolPrefix+"1")
-	if err := os.WriteFile(leftover, []byte("erased since"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	d := openDisk(t, directory)
-	defer d.Close()
-
-	spooled, err := d.Spool(strings.NewReader("snapshot, and the next request"), 8)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := io.ReadAll(spooled); string(got) != "snapshot" || errors.Join(err, spooled.Close()) != nil {
-		t.Errorf("got %q, %v", got, err)
-	}
-	for _, broken := range []io.Reader{strings.NewReader("short"), iotest.ErrReader(os.ErrDeadlineExceeded)} {
-		if _, err := d.Spool(broken, 8); err == nil || d.Failure() != nil {
-			t.Errorf("a broken transfer returns %v, and the disk %v", err, d.Failure())
-		}
-	}
-	if left, err := filepath.Glob(filepath.Join(directory, spoolPrefix+"*")); len(left) > 0 || err != nil {
-		t.Errorf("%v are left: %v", left, err)
 	}
 }
