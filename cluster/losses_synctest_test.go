@@ -37,11 +37,15 @@ const (
 // check I3, I8, I9, I11, I14, I15 and I36. The seed decides on the faults, but not on the order in which goroutines run.
 func TestLeaderLosses(t *testing.T) {
 	var acknowledged, doubtful, lost, fast, installed atomic.Int64
-	t.Run("runs", func(t *testing.T) {
+	failFast := flag.Lookup("test.failfast").Value.String() == "true"
+	t.Run("runs", func(runs *testing.T) {
 		for i := range uint64((*losses + lossesPerRun - 1) / lossesPerRun) {
 			runSeed := *lossesFrom + i
-			t.Run(fmt.Sprint("seed=", runSeed), func(t *testing.T) {
+			runs.Run(fmt.Sprint("seed=", runSeed), func(t *testing.T) {
 				t.Parallel()
+				if failFast && runs.Failed() { // go test only starts no new tests, and all parallel ones have started
+					return
+				}
 				seed.LogCommand(t, "-count=20", "-failfast")
 				faults := newFaultLog(t)
 				defer faults.watchForHang()()

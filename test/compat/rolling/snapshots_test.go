@@ -15,7 +15,12 @@ import (
 // In a mixed cluster, a follower of each build catches up from the snapshot of a leader of the other.
 func TestSnapshotsPassBetweenBuilds(t *testing.T) {
 	const erased, installed = "removed data files erased", "Installed remote snapshot"
-	c := harness.Start(t, harness.Options{Program: released.Binary(t, released.Newest), PollSeconds: 3600})
+	c := harness.Start(t, harness.Options{
+		Program: released.Binary(t, released.Newest), PollSeconds: 3600,
+		Adjust: func(_ *harness.Node, settings harness.Section) {
+			settings["Logging"] = harness.Section{"LogLevel": harness.Section{"Default": "Debug"}} // for Raft's own messages
+		},
+	})
 	old, current := c.Nodes[0], c.Nodes[1]
 	current.Stop()
 	current.Use(harness.Binary(t))
