@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -111,9 +110,8 @@ func TestImportFailuresAreClassified(t *testing.T) {
 // holder is a cluster in which another node has the file "roads".
 type holder struct{ replicator.Cluster }
 
-func (holder) Download(_ context.Context, w io.Writer, _, _ string, _ int64) error {
-	_, err := io.WriteString(w, "roads")
-	return err
+func (holder) Download(_ context.Context, _ string, _ *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error {
+	return receive(&pb.FetchBlobResponse{Data: []byte("roads")})
 }
 
 func TestInspectionRepairsADataFile(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"path/filepath"
 	"slices"
@@ -126,16 +125,20 @@ func (n *node) startTransfer(transfer replicator.BulkTransfer) {
 type dataLink struct{ n *node }
 
 // Download sends a file in pieces, between which the connection may break or either side may die.
-func (l dataLink) Download(_ context.Context, to io.Writer, id, hash string, offset int64) error {
+func (l dataLink) Download(_ context.Context, id string, request *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error {
 	w, from := l.n.w, l.n.w.node(id)
 	if from.half == nil || !w.calls(l.n, from) {
 		return errNotExecuted
 	}
-	if offset > 0 {
+	if request.GetOffset() > 0 {
 		w.count("downloads resumed")
 	}
 	var sent bytes.Buffer
-	err := from.half.Data().Send(&sent, hash, offset)
+	plain := &pb.FetchBlobRequest{Sha256: request.GetSha256(), Offset: request.GetOffset()} // so that it can be cut anywhere
+	err := from.half.Data().Send(plain, func(response *pb.FetchBlobResponse) error {
+		_, err := sent.Write(response.GetData())
+		return err
+	})
 	if err != nil {
 		from.after(1, from.replicate)
 	}
@@ -144,7 +147,7 @@ func (l dataLink) Download(_ context.Context, to io.Writer, id, hash string, off
 		if !w.calls(l.n, from) || w.harm(0.05, "download cut") {
 			return errUnknown
 		}
-		if _, err := to.Write(piece); err != nil {
+		if err := receive(&pb.FetchBlobResponse{Data: piece}); err != nil {
 			return err
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"math/rand/v2"
 	"path/filepath"
@@ -13,6 +12,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
@@ -23,7 +24,8 @@ import (
 )
 
 // Two to four replicators take their steps in any order, overlapping at every read, write, sync and message, while commits
-// come and go, connections break, disks fill up or corrupt files, and nodes crash.
+// come and go, connections break, disks fill up or corrupt files, and nodes crash. Some files are versions of one path, and
+// travel as deltas. Their bases are damaged, deleted and erased meanwhile, and some peers lie, or run an earlier release.
 func TestReplicatorsAgainstModel(t *testing.T) {
 	seed.Run(t, 150, func(t *testing.T, random *rand.Rand) {
 		synctest.Test(t, func(t *testing.T) {
@@ -32,6 +34,7 @@ func TestReplicatorsAgainstModel(t *testing.T) {
 			for range 1000 {
 				m.step()
 				m.checkHolders()
+				m.checkUnfinishedFiles()
 			}
 			m.checkConvergence()
 		})
@@ -53,7 +56,13 @@ type model struct {
 	// log applies commands to the state, which all nodes share.
 	log   *lab
 	nodes []*modelNode
-	texts []string
+	// texts name the files, and contents has the bytes of each.
+	texts    []string
+	contents map[string]string
+	// names has the texts by their hashes.
+	names map[string]string
+	// lied has the hashes of the files of which a peer has sent wrong bytes that only the SHA-256 reveals.
+	lied map[string]bool
 }
 
 // modelNode is a machine, and the process that runs on it.
@@ -61,6 +70,8 @@ type modelNode struct {
 	id   string
 	disk *memdisk.Disk
 	full bool
+	// old makes the node ignore the fields that 0.11 lacks, and never set them.
+	old bool
 	// corrupted has the files that the disk has damaged at some time. The node cannot vouch for them.
 	corrupted map[string]bool
 
@@ -71,6 +82,7 @@ type modelNode struct {
 type process struct {
 	*Replicator
 	model *model
+	node  *modelNode
 	mount *memdisk.Mount
 	// running has the steps that are in progress. Run has one loop for each.
 	running map[string]bool
@@ -85,15 +97,34 @@ func newModel(t *testing.T, random *rand.Rand) *model {
 	m := &model{
 		t: t, random: random, tasks: interleave.New(random), now: time.Unix(1_700_000_000, 0), faulty: true,
 		log: newLab(t), texts: []string{"roads", "parcels", "wells", ""}[:2+random.IntN(3)],
+		contents: map[string]string{}, names: map[string]string{}, lied: map[string]bool{},
+	}
+	if random.IntN(3) > 0 {
+		m.texts = append(m.texts[:random.IntN(2)], "export@1", "export@2", "export@3")
+	}
+	for _, text := range m.texts {
+		m.contents[text] = contentOf(text)
+		m.names[hashOf(m.contents[text])] = text
 	}
 	for _, id := range []string{"a", "b", "c", "d"}[:2+random.IntN(3)] {
 		m.log.register(id)
-		n := &modelNode{id: id, disk: memdisk.New(), corrupted: map[string]bool{}}
+		n := &modelNode{id: id, disk: memdisk.New(), old: random.IntN(6) == 0, corrupted: map[string]bool{}}
 		m.nodes = append(m.nodes, n)
 		m.start(n)
 	}
 	return m
 }
+
+// contentOf returns the bytes of a file. "path@n" is a version of a large file, with two rows that no other version has.
+// Any other file contains its name.
+func contentOf(text string) string {
+	if !strings.Contains(text, "@") {
+		return text
+	}
+	return exportWith(text)
+}
+
+func (m *model) hash(text string) string { return hashOf(m.contents[text]) }
 
 func (m *model) logf(format string, args ...any) {
 	m.trace = append(m.trace, fmt.Sprintf(format, args...))
@@ -107,7 +138,7 @@ func (m *model) require(holds bool, rule string, args ...any) {
 }
 
 func (m *model) start(n *modelNode) {
-	p := &process{model: m, running: map[string]bool{}}
+	p := &process{model: m, node: n, running: map[string]bool{}}
 	p.mount = n.disk.Mount(memdisk.Hooks{Pause: func(op memdisk.Op) {
 		if op == memdisk.Read || op == memdisk.Write || op == memdisk.Sync { // the store may hold its lock during the others
 			m.tasks.Yield()
@@ -168,30 +199,65 @@ func (p *process) Propose(ctx context.Context, payload *pb.Payload) error {
 	return errors.Join(p.model.log.Propose(ctx, payload), p.deliver())
 }
 
-func (p *process) Download(_ context.Context, w io.Writer, node, hash string, offset int64) error {
+func (p *process) Download(_ context.Context, node string, request *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error {
 	p.model.require(node != p.config.NodeID, "a node does not download from itself")
 	holder := p.model.nodes[slices.IndexFunc(p.model.nodes, func(n *modelNode) bool { return n.id == node })]
-	return holder.Send(link{from: p, to: w}, hash, offset)
-}
-
-// link carries three bytes in each message.
-type link struct {
-	from *process
-	to   io.Writer
-}
-
-func (l link) Write(p []byte) (written int, err error) {
-	for message := range slices.Chunk(p, 3) {
-		if err := l.from.deliver(); err != nil {
-			return written, err
-		}
-		n, err := l.to.Write(message)
-		written += n
-		if err != nil {
-			return written, err
-		}
+	if holder.old || p.node.old {
+		request = encoding{}.request(request.GetSha256(), request.GetOffset())
 	}
-	return written, nil
+	sender := holder.process
+	return sender.Send(request, func(response *pb.FetchBlobResponse) error {
+		for _, message := range split(response) {
+			if err := errors.Join(p.deliver(), sender.deliver()); err != nil {
+				return err
+			}
+			p.model.disturb(request, message, p.node, holder)
+			if err := receive(message); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// split cuts a response with plain bytes into several messages.
+func split(response *pb.FetchBlobResponse) (messages []*pb.FetchBlobResponse) {
+	if response.GetZstd() || len(response.GetData()) == 0 {
+		return []*pb.FetchBlobResponse{response}
+	}
+	for part := range slices.Chunk(response.GetData(), max(3, len(response.GetData())/3)) {
+		messages = append(messages, &pb.FetchBlobResponse{Data: part})
+	}
+	return messages
+}
+
+// disturb sometimes harms the base of a transfer that is under way, or falsifies its next message.
+func (m *model) disturb(request *pb.FetchBlobRequest, message *pb.FetchBlobResponse, receiver, sender *modelNode) {
+	base, isDelta := m.names[request.GetBaseSha256()]
+	if !m.faulty || !isDelta {
+		return
+	}
+	n := seed.Pick(m.random, receiver, sender)
+	switch m.random.IntN(20) {
+	case 0:
+		m.corrupt(n, base)
+	case 1:
+		m.logf("%q is deleted on %s", base, n.id)
+		n.corrupted[base] = true
+		_ = n.mount.Remove(n.Blobs().Path(request.GetBaseSha256())) // it may be gone already
+	case 2:
+		m.remove(base)
+	case 3:
+		m.crash(sender)
+	case 4:
+		m.logf("%s refers to the wrong range", sender.id)
+		message.BaseLength += 100
+	case 5:
+		m.logf("%s sends wrong bytes", sender.id)
+		m.lied[request.GetSha256()] = true
+		proto.Reset(message)
+		message.Data = []byte("lies")
+	}
 }
 
 func (m *model) step() {
@@ -217,8 +283,10 @@ func (m *model) step() {
 		m.begin(p, "Copy "+text, func() error { return m.copy(p, text) })
 	case dice < 80:
 		m.begin(p, "commit", func() error { return m.commit(p) })
-	case dice < 86:
+	case dice < 85:
 		m.crash(n)
+	case dice < 86:
+		m.remove(text)
 	case dice < 89:
 		m.corrupt(n, text)
 	case dice < 94:
@@ -253,14 +321,16 @@ func (m *model) commit(p *process) error {
 	defer lease.Release()
 	var files []bundle.Reference
 	for _, text := range m.texts {
-		if m.random.IntN(3) == 0 {
+		if m.random.IntN(3) == 0 || p.Removed(m.hash(text)) {
 			continue
 		}
-		hash, err := lease.Put(int64(len(text)), strings.NewReader(text))
+		content := m.contents[text]
+		hash, err := lease.Put(int64(len(content)), strings.NewReader(content))
 		if err != nil {
 			return err
 		}
-		files = append(files, bundle.Reference{Path: text, SHA256: hash, Size: int64(len(text))})
+		path, _, _ := strings.Cut(text, "@")
+		files = append(files, bundle.Reference{Path: path, SHA256: hash, Size: int64(len(content))})
 	}
 	digest := seed.Pick(m.random, "one", "another")
 	return p.Propose(m.t.Context(), fsm.ReserveData("prod", digest, "commit", files)[0])
@@ -272,12 +342,12 @@ func (m *model) scrub(p *process) error {
 }
 
 func (m *model) ensure(n *modelNode, text string) error {
-	p, hash := n.process, hashOf(text)
+	p, hash := n.process, m.hash(text)
 	lease := p.Blobs().Lease()
 	defer lease.Release()
 	lease.Add(hash)
 	err := p.Ensure(m.t.Context(), []string{hash}, nil)
-	if err == nil && !p.mount.Killed() {
+	if err == nil && !p.mount.Killed() && !p.Removed(hash) {
 		m.require(n.corrupted[text] || n.hasSynced(text), "I20: after Ensure, %q survives a power loss on %s", text, n.id)
 	}
 	return err
@@ -295,16 +365,29 @@ func (c yieldingContext) Err() error {
 }
 
 func (m *model) copy(p *process, text string) error {
-	f := m.log.store.State().DataFile(hashOf(text))
-	if f == nil {
+	f := m.log.store.State().DataFile(m.hash(text))
+	if f == nil || !f.Complete() {
 		return nil
 	}
 	var got strings.Builder
 	err := p.Copy(yieldingContext{m.t.Context(), m.tasks}, &got, f)
-	m.require(err != nil || got.String() == text, "a backup gets the right bytes or an error: %q for %q", &got, text)
-	corrupted := slices.ContainsFunc(m.nodes, func(n *modelNode) bool { return n.corrupted[text] })
-	m.require(corrupted || strings.HasPrefix(text, got.String()), "another holder continues where the first broke off: %q for %q", &got, text)
+	m.require(err != nil || got.String() == m.contents[text], "a backup gets the right bytes or an error: %.40q for %q", &got, text)
+	continued := strings.HasPrefix(m.contents[text], got.String())
+	m.require(continued || m.mayBeWrong(text), "another holder continues where the first broke off: %.40q for %q", &got, text)
 	return err
+}
+
+// mayBeWrong reports whether a holder may have sent wrong bytes of a file.
+func (m *model) mayBeWrong(text string) bool {
+	return m.lied[m.hash(text)] || slices.ContainsFunc(m.nodes, func(n *modelNode) bool { return n.corrupted[text] })
+}
+
+// remove does what `honua data remove` does. It is rare, because the file never returns.
+func (m *model) remove(text string) {
+	if m.random.IntN(4) == 0 {
+		m.logf("%q is removed", text)
+		m.log.apply(&pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: m.hash(text), Reason: "personal"}}})
+	}
 }
 
 func (m *model) crash(n *modelNode) {
@@ -318,29 +401,47 @@ func (m *model) crash(n *modelNode) {
 }
 
 func (m *model) corrupt(n *modelNode, text string) {
-	if text != "" && n.disk.Corrupt(n.Blobs().Path(hashOf(text)), strings.ToUpper(text)) {
+	if text != "" && n.disk.Corrupt(n.Blobs().Path(m.hash(text)), strings.ToUpper(m.contents[text])) {
 		m.logf("the disk of %s corrupts %q", n.id, text)
 		n.corrupted[text] = true
 	}
 }
 
 func (n *modelNode) has(text string) bool {
-	content, exists := n.disk.Content(n.Blobs().Path(hashOf(text)))
-	return exists && content == text
+	content, exists := n.disk.Content(n.Blobs().Path(n.model.hash(text)))
+	return exists && content == n.model.contents[text]
 }
 
 func (n *modelNode) hasSynced(text string) bool {
-	content, exists := n.disk.Synced(n.Blobs().Path(hashOf(text)))
-	return exists && content == text
+	content, exists := n.disk.Synced(n.Blobs().Path(n.model.hash(text)))
+	return exists && content == n.model.contents[text]
 }
 
 func (m *model) checkHolders() {
 	state := m.log.store.State()
 	for f := range state.DataFiles() {
 		holders := state.Holders(f)
+		text := m.names[f.SHA256]
 		for _, n := range m.nodes {
-			if slices.Contains(holders, n.id) && !n.corrupted[f.Path] {
-				m.require(n.has(f.Path) && n.hasSynced(f.Path), "I20: a holder's copy survives a power loss: %q on %s", f.Path, n.id)
+			if slices.Contains(holders, n.id) && !n.corrupted[text] {
+				m.require(n.has(text) && n.hasSynced(text), "I20: a holder's copy survives a power loss: %q on %s", text, n.id)
+			}
+		}
+	}
+}
+
+// checkUnfinishedFiles finds rows of a base in the download of another file. They would survive the erasure of that base.
+func (m *model) checkUnfinishedFiles() {
+	for _, n := range m.nodes {
+		for hash, text := range m.names {
+			content, exists := n.disk.Content(filepath.Join("data-partial", hash))
+			if !exists {
+				continue
+			}
+			content = strings.ToLower(content) // a corrupted row is still readable
+			for _, other := range m.texts {
+				foreign := other != text && strings.Contains(other, "@") && strings.Contains(content, other)
+				m.require(!foreign, "I30: the download of %q on %s has no row of %q", text, n.id, other)
 			}
 		}
 	}
@@ -353,7 +454,7 @@ func (m *model) checkConvergence() {
 	ctx, state := m.t.Context(), m.log.store.State()
 	var want []string
 	for f := range state.DataFiles() {
-		if slices.ContainsFunc(m.nodes, func(n *modelNode) bool { return n.has(f.Path) }) {
+		if f.Complete() && slices.ContainsFunc(m.nodes, func(n *modelNode) bool { return n.has(m.names[f.SHA256]) }) {
 			want = append(want, f.SHA256)
 		}
 	}
@@ -374,11 +475,13 @@ func (m *model) checkConvergence() {
 		m.require(len(n.Warnings()) == 0, "warnings end with their cause: %q", n.Warnings())
 		for f := range state.DataFiles() {
 			holds := slices.Contains(state.Holders(f), n.id)
-			m.require(holds == n.has(f.Path) && holds == slices.Contains(want, f.SHA256), "the state says whether %s has %q: %t", n.id, f.Path, holds)
+			text := m.names[f.SHA256]
+			m.require(holds == n.has(text) && holds == slices.Contains(want, f.SHA256), "the state says whether %s has %q: %t", n.id, text, holds)
 			m.require(len(state.WithoutRoom(f)) == 0, "a node with room no longer says that it has none")
 		}
 		for _, path := range n.disk.Paths() {
-			m.require(state.DataFile(filepath.Base(path)) != nil, "%s deletes what nothing needs: %s", n.id, path)
+			f := state.DataFile(filepath.Base(path))
+			m.require(f != nil && f.Complete(), "%s deletes what nothing needs, and what was removed: %s", n.id, path)
 		}
 	}
 }

@@ -11,6 +11,12 @@
 // and scrubs them at 16 MiB/s to detect corruption. It leaves a reserve free for Raft. A node without enough space
 // abstains from staging, and keeps serving its current version. A leader's reservations are released when its term
 // ends. A joining node becomes a voter only after it has the files that the other nodes have.
+//
+// # Transfers
+//
+// Files are whole on disk. Between nodes they travel as a [delta] against an earlier version that both have, or else
+// compressed. After any trouble with that, the node asks for the plain file, which is also all that nodes up to 0.11
+// send. Progress, stalls and offsets count the bytes of the file, and not those on the wire.
 package replicator
 
 import (
@@ -23,6 +29,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/blobstore/delta"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -30,8 +37,8 @@ import (
 
 // Cluster reaches the other nodes.
 type Cluster interface {
-	// Download writes a node's copy of a file, from an offset on.
-	Download(ctx context.Context, w io.Writer, node, hash string, offset int64) error
+	// Download passes a request to Send on a node, and each response to receive.
+	Download(ctx context.Context, node string, request *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error
 	// Propose returns when this node's state has the command.
 	Propose(ctx context.Context, payload *pb.Payload) error
 }
@@ -48,6 +55,8 @@ type Config struct {
 	Cluster Cluster
 	// Served returns the files that this node's layers read. The state may have dropped them.
 	Served func() map[string]bool
+	// ServedPaths returns the hashes of those files by their paths in the repository. It is optional.
+	ServedPaths func() map[string]string
 	// Ephemeral keeps only the files of the active, previous and staging versions.
 	Ephemeral bool
 	// ScrubDerived verifies what was built from the files, after each search for damaged files and at the same pace. It
@@ -73,6 +82,7 @@ type Replicator struct {
 	pb.UnimplementedBlobServiceServer
 	config   Config
 	blobs    *blobstore.Store
+	codec    delta.Codec
 	progress progress
 	// working is nil unless the node is ephemeral.
 	working *workingSet

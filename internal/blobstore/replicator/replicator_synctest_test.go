@@ -110,16 +110,26 @@ func (l *lab) Propose(_ context.Context, payload *pb.Payload) error {
 	return errors.Join(err, result.Err())
 }
 
-func (l *lab) Download(ctx context.Context, w io.Writer, node, hash string, offset int64) error {
+func (l *lab) Download(ctx context.Context, node string, request *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error {
 	var content bytes.Buffer
-	err := l.nodes[node].Send(&content, hash, offset)
+	err := l.nodes[node].Send(encoding{}.request(request.GetSha256(), request.GetOffset()), collect(&content))
 	for err == nil && content.Len() > 0 && clock.Sleep(ctx, time.Second) {
 		if !l.stuck.Load() {
 			l.sent.Add(1)
-			_, err = w.Write(content.Next(1))
+			err = receive(plain(string(content.Next(1))))
 		}
 	}
 	return err
+}
+
+func plain(text string) *pb.FetchBlobResponse { return &pb.FetchBlobResponse{Data: []byte(text)} }
+
+// collect reads responses as the releases up to 0.11 do.
+func collect(to io.Writer) func(*pb.FetchBlobResponse) error {
+	return func(response *pb.FetchBlobResponse) error {
+		_, err := to.Write(response.GetData())
+		return err
+	}
 }
 
 // commit does what a leader on node a does. Without files it ends the reservation.
@@ -306,18 +316,18 @@ type flaky struct {
 	lies  bool
 }
 
-func (f *flaky) Download(_ context.Context, w io.Writer, node, _ string, offset int64) error {
+func (f *flaky) Download(_ context.Context, node string, request *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error {
+	offset := request.GetOffset()
 	text := parcels
 	if f.lies {
 		text = strings.ToUpper(text)
 	}
 	f.asked = append(f.asked, fmt.Sprint(node, offset))
 	if len(f.asked) == 1 {
-		_, _ = io.WriteString(w, text[:4])
+		_ = receive(plain(text[:4]))
 		return io.ErrUnexpectedEOF
 	}
-	_, err := io.WriteString(w, text[offset:])
-	return err
+	return receive(plain(text[offset:]))
 }
 
 func TestAnotherHolderContinuesABrokenTransfer(t *testing.T) {
@@ -425,10 +435,9 @@ type stalledDownload struct {
 	resume  chan struct{}
 }
 
-func (s stalledDownload) Download(_ context.Context, w io.Writer, _, _ string, offset int64) error {
+func (s stalledDownload) Download(_ context.Context, _ string, request *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error {
 	<-s.resume
-	_, err := io.WriteString(w, s.content[offset:])
-	return err
+	return receive(plain(s.content[request.GetOffset():]))
 }
 
 func TestBackupKeepsFilesThatTheStateDropsMeanwhile(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// download asks a server for a file over gRPC.
+// download asks a server for a file over gRPC, as the releases up to 0.11 do.
 func (l *lab) download(from pb.BlobServiceServer, hash string, offset int64) (string, error) {
 	listener, server := bufconn.Listen(1<<16), grpc.NewServer()
 	pb.RegisterBlobServiceServer(server, from)
@@ -30,14 +30,14 @@ func (l *lab) download(from pb.BlobServiceServer, hash string, offset int64) (st
 	l.must(err)
 	defer conn.Close()
 	var got bytes.Buffer
-	err = Download(l.t.Context(), &got, conn, hash, offset)
+	err = Download(l.t.Context(), conn, encoding{}.request(hash, offset), collect(&got))
 	return got.String(), err
 }
 
 func TestDownloadContinuesAtAnOffset(t *testing.T) {
 	inLab(t, func(l *lab) {
 		l.full.Store(true) // so that only a has the file
-		text := strings.Repeat("0123456789", messageBytes/4)
+		text := strings.Repeat("0123456789", 30_000)
 		lease := l.nodes["a"].Blobs().Lease()
 		defer lease.Release()
 		hash, err := lease.Put(int64(len(text)), strings.NewReader(text))

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"io"
 	"math"
 
 	"github.com/honua-io/honua-gitops/cluster"
@@ -15,12 +14,12 @@ import (
 // dataPeers gives the replicator access to the cluster.
 type dataPeers struct{ cluster *cluster.Node }
 
-func (p dataPeers) Download(ctx context.Context, w io.Writer, node, hash string, offset int64) error {
+func (p dataPeers) Download(ctx context.Context, node string, request *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error {
 	conn, err := p.cluster.DataConn(node)
 	if err != nil {
 		return err
 	}
-	return replicator.Download(ctx, w, conn, hash, offset)
+	return replicator.Download(ctx, conn, request, receive)
 }
 
 func (p dataPeers) Propose(ctx context.Context, payload *pb.Payload) error {

@@ -22,9 +22,15 @@ const (
 )
 
 type FetchBlobRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
-	Offset        int64                  `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Sha256 string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	// The number of bytes at the start of the file that the caller already has.
+	Offset int64 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Allows compressed responses. Releases up to 0.11 ignore this field and the next one.
+	AcceptZstd bool `protobuf:"varint,3,opt,name=accept_zstd,json=acceptZstd,proto3" json:"accept_zstd,omitempty"`
+	// A file that the caller has, and to which responses may refer. It is ignored without accept_zstd, or if the node lacks
+	// that file.
+	BaseSha256    string `protobuf:"bytes,4,opt,name=base_sha256,json=baseSha256,proto3" json:"base_sha256,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -73,9 +79,31 @@ func (x *FetchBlobRequest) GetOffset() int64 {
 	return 0
 }
 
+func (x *FetchBlobRequest) GetAcceptZstd() bool {
+	if x != nil {
+		return x.AcceptZstd
+	}
+	return false
+}
+
+func (x *FetchBlobRequest) GetBaseSha256() string {
+	if x != nil {
+		return x.BaseSha256
+	}
+	return ""
+}
+
+// FetchBlobResponse is the next segment of the file, and never an empty one. Without data, the segment is a copy of a range
+// of the base.
 type FetchBlobResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Data  []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	// data is one zstd frame of at most 64 KiB of content. Its dictionary is the range of the base, unless that is empty.
+	Zstd       bool  `protobuf:"varint,2,opt,name=zstd,proto3" json:"zstd,omitempty"`
+	BaseOffset int64 `protobuf:"varint,3,opt,name=base_offset,json=baseOffset,proto3" json:"base_offset,omitempty"`
+	BaseLength int64 `protobuf:"varint,4,opt,name=base_length,json=baseLength,proto3" json:"base_length,omitempty"`
+	// The CRC-32C of that range in the sender's copy of the base.
+	BaseCrc32C    uint32 `protobuf:"fixed32,5,opt,name=base_crc32c,json=baseCrc32c,proto3" json:"base_crc32c,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -117,16 +145,55 @@ func (x *FetchBlobResponse) GetData() []byte {
 	return nil
 }
 
+func (x *FetchBlobResponse) GetZstd() bool {
+	if x != nil {
+		return x.Zstd
+	}
+	return false
+}
+
+func (x *FetchBlobResponse) GetBaseOffset() int64 {
+	if x != nil {
+		return x.BaseOffset
+	}
+	return 0
+}
+
+func (x *FetchBlobResponse) GetBaseLength() int64 {
+	if x != nil {
+		return x.BaseLength
+	}
+	return 0
+}
+
+func (x *FetchBlobResponse) GetBaseCrc32C() uint32 {
+	if x != nil {
+		return x.BaseCrc32C
+	}
+	return 0
+}
+
 var File_honua_gitops_v1_blob_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_blob_service_proto_rawDesc = "" +
 	"\n" +
-	"\"honua/gitops/v1/blob_service.proto\x12\x0fhonua.gitops.v1\"B\n" +
+	"\"honua/gitops/v1/blob_service.proto\x12\x0fhonua.gitops.v1\"\x84\x01\n" +
 	"\x10FetchBlobRequest\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x03R\x06offset\"'\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x1f\n" +
+	"\vaccept_zstd\x18\x03 \x01(\bR\n" +
+	"acceptZstd\x12\x1f\n" +
+	"\vbase_sha256\x18\x04 \x01(\tR\n" +
+	"baseSha256\"\x9e\x01\n" +
 	"\x11FetchBlobResponse\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data2c\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
+	"\x04zstd\x18\x02 \x01(\bR\x04zstd\x12\x1f\n" +
+	"\vbase_offset\x18\x03 \x01(\x03R\n" +
+	"baseOffset\x12\x1f\n" +
+	"\vbase_length\x18\x04 \x01(\x03R\n" +
+	"baseLength\x12\x1f\n" +
+	"\vbase_crc32c\x18\x05 \x01(\aR\n" +
+	"baseCrc32c2c\n" +
 	"\vBlobService\x12T\n" +
 	"\tFetchBlob\x12!.honua.gitops.v1.FetchBlobRequest\x1a\".honua.gitops.v1.FetchBlobResponse0\x01BAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
