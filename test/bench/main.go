@@ -22,6 +22,9 @@ import (
 // partitionCommand is the first argument of the child process of partition.
 const partitionCommand = "partition-child"
 
+// transferCommand is the first argument of the child process that has hosts with slow uplinks.
+const transferCommand = "transfer-child"
+
 // measurement is one measurement that can be selected with -run.
 type measurement struct {
 	name, about string
@@ -62,6 +65,11 @@ func measurements() []measurement {
 		{"data", "decisions while a data file of 12.5 MB is stored, and the log of 100 commits beside 50 MB of data", 5, data},
 		{"parcels", "ten changed parcels in a file of 95 MB: sync to served beside ogr2ogr, memory, log and elections; GDAL needed", 20, parcels},
 		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},
+		{"transfer-link", "ten changed parcels on uplinks of 100 Mbit/s: bytes and time, in turns with the last release and rsync; root, tc and rsync needed", 3, transferOnSlowLink},
+		{"transfer-formats", "the bytes for ten edited, inserted and deleted rows in each format, beside rsync; root, tc, rsync and GDAL needed", 1, transferOfFormats},
+		{"transfer-loopback", "ten changed parcels, and a file that changed completely, in turns with the last release", 7, transferOnLoopback},
+		{"transfer-memory", "the memory of a node for ten changes in a file of 512 MiB, in turns with the last release; 20 GB of disk needed", 2, transferMemory},
+		{"transfer-captures", "the bytes for a capture with ten and with 1 % changed rows; Debian packages needed", 1, transferOfCaptures},
 		{"isolation", "a rollback and a small commit while another environment deploys 400 MB, beside the same on the idle cluster", 2, isolation},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
 		{"diff", "honua diff -o html for 100,000 and 1,000,000 parcels, in turns with the last release and ogr2ogr; GDAL needed", 3, fileDiffs},
@@ -103,6 +111,8 @@ type bench struct {
 	importMegabytes int
 	// parcelMegabytes is the size of a file of parcels.
 	parcelMegabytes int
+	// largeMebibytes is the size of the file for which memory is measured.
+	largeMebibytes int
 	// bulkMegabytes is the size of the file that is deployed beside small changes.
 	bulkMegabytes int
 	// versions is the number of nightly commits.
@@ -164,6 +174,8 @@ func dispatch(ctx context.Context, args []string) error {
 		switch args[0] {
 		case partitionCommand:
 			return runPartition(ctx, args[1:])
+		case transferCommand:
+			return runTransfer(ctx, args[1:])
 		case snapshotCommand:
 			return runSnapshot(args[1:])
 		}
@@ -179,10 +191,11 @@ func measure(ctx context.Context, args []string) error {
 	program := flags.String("honua", "", "measure this binary instead of building one")
 	environments := flags.Int("environments", 500, "history: how many environments, with 200 deployments each")
 	importMegabytes := flags.Int("import-mb", 100, "import: the size of each file")
-	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10: the size of each file")
+	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10, transfer-formats, transfer-link, transfer-loopback: the size of each file")
+	largeMebibytes := flags.Int("memory-mib", 512, "transfer-memory: the size of the file")
 	bulkMegabytes := flags.Int("isolation-mb", 400, "isolation: the size of the other environment's file")
 	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")
-	rows := flags.Int("rows", 1_000_000, "attributes, capture-projected, captures, diff, editions, tables: how many rows; at least 20,000")
+	rows := flags.Int("rows", 1_000_000, "attributes, capture-projected, captures, diff, editions, tables, transfer-captures: how many rows; at least 20,000")
 	loads := new(regexp.Regexp)
 	flags.TextVar(loads, "loads", regexp.MustCompile("."), "busy-leader, busy-rates: the kinds of request, as a regular expression")
 	faults := new(regexp.Regexp)
@@ -229,6 +242,7 @@ func measure(ctx context.Context, args []string) error {
 		b := &bench{results: &results{}, rounds: m.rounds, environments: *environments, program: *program}
 		b.importMegabytes = *importMegabytes
 		b.parcelMegabytes = *parcelMegabytes
+		b.largeMebibytes = *largeMebibytes
 		b.bulkMegabytes = *bulkMegabytes
 		b.versions = *versions
 		b.rows = *rows

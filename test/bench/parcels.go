@@ -30,6 +30,8 @@ type parcelRepository struct {
 	listener net.Listener
 	// edits counts the versions of each file.
 	edits []int
+	// generation selects other parcels for all files.
+	generation uint64
 }
 
 func newParcelRepository(ctx context.Context, b *bench) (*parcelRepository, error) {
@@ -78,14 +80,18 @@ func (r *parcelRepository) commit(ctx context.Context, files ...int) error {
 	return errors.Join(
 		os.WriteFile(r.path("datasources.json"), []byte(`{"datasources": [`+strings.Join(sources, ",")+`]}`), 0o600),
 		os.WriteFile(r.path("metadata.json"), []byte(`{"services": [{"id": "land", "title": "Land", "layers": [`+strings.Join(layers, ",")+`]}]}`), 0o600),
-		r.git(ctx, "add", "-A"), r.git(ctx, "commit", "-m", r.message()), r.git(ctx, "repack", "-d", "--window=0"))
+		r.commitAll(ctx, r.message()))
+}
+
+func (r *parcelRepository) commitAll(ctx context.Context, message string) error {
+	return errors.Join(r.git(ctx, "add", "-A"), r.git(ctx, "commit", "-m", message), r.git(ctx, "repack", "-d", "--window=0"))
 }
 
 func (r *parcelRepository) message() string { return fmt.Sprint("Versions ", r.edits) }
 
 // write writes the current version of a file.
 func (r *parcelRepository) write(file int) error {
-	return writeParcels(r.path(fmt.Sprintf("data/%d.geojson", file)), r.bytes, uint64(file), r.edits[file])
+	return writeParcels(r.path(fmt.Sprintf("data/%d.geojson", file)), r.bytes, r.generation<<32+uint64(file), r.edits[file])
 }
 
 // parcelBytes is about the size of one parcel in a file.

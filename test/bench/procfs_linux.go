@@ -74,10 +74,13 @@ func rssOf(pid int) float64 {
 // anonymousOf is rssOf without the page cache.
 func anonymousOf(pid int) (total float64) {
 	for _, p := range withDescendants(pid) {
-		total += statusField(p, "RssAnon:")
+		total += ownAnonymous(p)
 	}
 	return total
 }
+
+// ownAnonymous is anonymousOf without the descendants.
+func ownAnonymous(pid int) float64 { return statusField(pid, "RssAnon:") }
 
 // peakRSS returns the largest resident memory that a process had, without its descendants, in the same unit.
 func peakRSS(pid int) float64 { return statusField(pid, "VmHWM:") }

@@ -19,6 +19,8 @@ func rssOf(int) float64 { return 0 }
 
 func anonymousOf(int) float64 { return 0 }
 
+func ownAnonymous(int) float64 { return 0 }
+
 func peakRSS(int) float64 { return 0 }
 
 func peakOfChildren() float64 { return 0 }
