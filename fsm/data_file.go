@@ -89,8 +89,8 @@ func (c *change) storeData(command *pb.StoreData) (Result, error) {
 // RefusesData returns the refusal of a file that an operator removed, or nil. A leader calls it before it proposes a
 // part, so that the file does not get into the log again.
 func (s *State) RefusesData(sha256, path string) error {
-	known := tablesOf(s).dataFiles.get(sha256)
-	if known == nil || known.RemovedAtMs == 0 {
+	known := tablesOf(s).dataFiles.by(removedFiles).get(sha256)
+	if known == nil {
 		return nil
 	}
 	return refuse(ClassInvalid, "data_removed", "%s: the file with SHA-256 %s was removed by %s (%s), and is refused since: commit another version",
@@ -100,7 +100,7 @@ func (s *State) RefusesData(sha256, path string) error {
 // DataRemovedAt returns the newest entry of the log that removed a data file or erased captures, or 0.
 func (s *State) DataRemovedAt() uint64 {
 	var newest uint64
-	for f := range tablesOf(s).dataFiles.all("") {
+	for f := range tablesOf(s).dataFiles.by(removedFiles).all("") {
 		newest = max(newest, f.RemovedIndex)
 	}
 	for e := range s.Erasures() {

@@ -11,13 +11,14 @@ type RemovedData struct{ files []*DataFile }
 
 // RemovedData returns the files that were removed.
 func (s *State) RemovedData() RemovedData {
-	var r RemovedData
-	for f := range tablesOf(s).dataFiles.all("") {
-		if f.RemovedAtMs != 0 {
-			r.files = append(r.files, f)
-		}
+	return RemovedData{files: slices.Collect(tablesOf(s).dataFiles.by(removedFiles).all(""))}
+}
+
+func hashIfRemoved(f *DataFile) string {
+	if f.RemovedAtMs == 0 {
+		return ""
 	}
-	return r
+	return f.SHA256
 }
 
 // In reports whether an encoded command may have a part of a removed file. A part of a backup may have anything.

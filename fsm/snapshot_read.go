@@ -95,7 +95,7 @@ func (t *table[T]) load(l *loader, body []byte) error {
 		return corruptSnapshotError("%q is there twice", r.key)
 	}
 	for i := range t.schema.indexes {
-		if t.by(i).len() != t.len() {
+		if !t.schema.sparse && t.by(i).len() != t.len() {
 			return corruptSnapshotError("%q is not the only one of its kind", r.key)
 		}
 	}

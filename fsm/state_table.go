@@ -182,6 +182,8 @@ type schema[T any] struct {
 	key   func(*T) string
 	// indexes are further keys by which the records are found. No two records may have the same.
 	indexes []func(*T) string
+	// sparse leaves a record out of each index in which its key is empty.
+	sparse bool
 	// summary encodes what the state hash covers of a record; nil if that is the whole record.
 	summary func([]byte, *T) []byte
 	// late is set for records that are few, large and often replaced. They are hashed only when somebody needs the hash
@@ -232,14 +234,16 @@ func (t *table[T]) insert(r row) {
 	}
 	t.rows.count(r)
 	for i, key := range t.schema.indexes {
-		index, now := t.indexes[i].own(), key(r.value.(*T))
+		now := key(r.value.(*T))
 		if replaced {
 			if before := key(old.value.(*T)); before != now {
-				index.Delete(row{key: before})
+				t.unindex(i, before)
 			}
 		}
-		index.ReplaceOrInsert(row{key: now, value: r.value})
-		t.indexes[i] = index
+		if t.isIndexed(now) {
+			t.indexes[i] = t.indexes[i].own()
+			t.indexes[i].ReplaceOrInsert(row{key: now, value: r.value})
+		}
 	}
 }
 
@@ -251,8 +255,16 @@ func (t *table[T]) drop(key string) {
 	}
 	t.rows.forget(old)
 	for i, key := range t.schema.indexes {
-		t.indexes[i] = t.indexes[i].own()
-		t.indexes[i].Delete(row{key: key(old.value.(*T))})
+		t.unindex(i, key(old.value.(*T)))
+	}
+}
+
+func (t *table[T]) isIndexed(key string) bool { return key != "" || !t.schema.sparse }
+
+func (t *table[T]) unindex(index int, key string) {
+	if t.isIndexed(key) {
+		t.indexes[index] = t.indexes[index].own()
+		t.indexes[index].Delete(row{key: key})
 	}
 }
 

@@ -42,6 +42,9 @@ const (
 	byBundle = 1
 )
 
+// removedFiles is the sparse index of data files that has those which an operator removed, by their hashes.
+const removedFiles = 0
+
 // declarations describes each table, in the order of the kinds, which is that of a snapshot.
 var declarations = []declaration{
 	declare(func(t *tables) *table[Environment] { return &t.environments }, schema[Environment]{
@@ -93,7 +96,8 @@ var declarations = []declaration{
 	}),
 	declare(func(t *tables) *table[DataFile] { return &t.dataFiles }, schema[DataFile]{
 		id: 14, kind: pb.SnapshotKind_SNAPSHOT_KIND_DATA_FILE, codec: dataFileCodec, summary: appendDataFileKey,
-		key: func(f *DataFile) string { return f.SHA256 },
+		key:     func(f *DataFile) string { return f.SHA256 },
+		indexes: []func(*DataFile) string{removedFiles: hashIfRemoved}, sparse: true,
 	}),
 	declare(func(t *tables) *table[SessionRecord] { return &t.sessions }, schema[SessionRecord]{
 		id: 17, kind: pb.SnapshotKind_SNAPSHOT_KIND_SESSION, codec: sessionCodec,
