@@ -24,6 +24,7 @@ func TestStoreAgainstModel(t *testing.T) {
 		for range 400 {
 			m.step()
 			m.checkInvariants()
+			m.checkChangesAreAnnounced()
 		}
 		m.quiesce()
 		m.checkRoomIsExact()
@@ -66,6 +67,8 @@ type model struct {
 	store  *Store
 	files  []*modelFile
 	leases []modelLease
+	// announced has Has and Occupies of each hash, as they were when TakeChanged last returned it.
+	announced map[string][2]bool
 }
 
 var errConnectionLost = errors.New("connection lost")
@@ -104,6 +107,7 @@ func (m *model) start() {
 	})
 	m.require(err == nil, "a store opens after any crash: %v", err)
 	m.store, m.leases = store, nil
+	m.announced = map[string][2]bool{}
 	for range 2 {
 		m.leases = append(m.leases, modelLease{store.Lease(), map[*modelFile]bool{}})
 	}
@@ -369,6 +373,16 @@ func (m *model) checkInvariants() {
 		m.require(!exists || content == f.text || corrupted, "only a complete, synced content gets a name: %q is %q", f.text, content)
 		m.require(exists || !m.store.Has(f.hash), "the store claims only files that exist: %q", f.text)
 		m.require(!f.stored || (exists && content == f.text && m.store.Has(f.hash)), "a good file stays while it is wanted or leased: %q", f.text)
+	}
+}
+
+func (m *model) checkChangesAreAnnounced() {
+	presence := func(hash string) [2]bool { return [2]bool{m.store.Has(hash), m.store.Occupies(hash)} }
+	for _, hash := range m.store.TakeChanged() {
+		m.announced[hash] = presence(hash)
+	}
+	for _, f := range m.files {
+		m.require(m.announced[f.hash] == presence(f.hash), "TakeChanged returns each file that came or went: %q", f.text)
 	}
 }
 

@@ -35,6 +35,7 @@ func TestReplicatorsAgainstModel(t *testing.T) {
 				m.step()
 				m.checkHolders()
 				m.checkUnfinishedFiles()
+				m.checkBacklog()
 			}
 			m.checkConvergence()
 		})
@@ -444,6 +445,23 @@ func (m *model) checkUnfinishedFiles() {
 				m.require(!foreign, "I30: the download of %q on %s has no row of %q", text, n.id, other)
 			}
 		}
+	}
+}
+
+// checkBacklog compares the backlog of some node with a look at every file.
+func (m *model) checkBacklog() {
+	if m.random.IntN(10) > 0 { // so that changes also pile up
+		return
+	}
+	n := seed.Pick(m.random, m.nodes...)
+	pending := n.pendingWork()
+	for hash, text := range m.names {
+		f := pending.state.DataFile(hash)
+		retained := f != nil && f.Complete()
+		unsettled := retained && (!n.Blobs().Has(hash) || !slices.Contains(pending.state.Holders(f), n.id))
+		stray := !retained && n.Blobs().Occupies(hash)
+		m.require(slices.Contains(pending.unsettled, hash) == unsettled, "%s knows whether %q is unsettled: %t", n.id, text, unsettled)
+		m.require(slices.Contains(pending.stray, hash) == stray, "%s knows whether %q is stray: %t", n.id, text, stray)
 	}
 }
 

@@ -19,25 +19,13 @@ func (r *Replicator) PruneNow() error { return r.prune(0) }
 
 func (r *Replicator) prune(grace time.Duration) error {
 	recent, served := r.recentlyReserved(grace), sync.OnceValue(r.config.Served)
-	if !r.config.Ephemeral && r.blobs.HasOnly(r.retained) { // as after nearly every entry of the log
-		return nil
-	}
-	return r.blobs.Prune(func(hash string) bool {
+	return r.blobs.PruneAmong(r.pendingWork().stray, func(hash string) bool {
 		state := r.config.Store.State() // the newest, since this node may have just called itself a holder
 		f := state.DataFile(hash)
 		retained := f != nil && r.working.keeps(state, f, r.config.Now())
 		_, wasReserved := recent[hash]
 		return retained || wasReserved || served()[hash]
 	})
-}
-
-// retained yields the hashes of the files that the newest state keeps.
-func (r *Replicator) retained(yield func(string) bool) {
-	for f := range r.config.Store.State().DataFiles() {
-		if f.RemovedAtMs == 0 && !yield(f.SHA256) {
-			return
-		}
-	}
 }
 
 // recentlyReserved returns the files that had a reservation within some time, and no version since. It also forgets

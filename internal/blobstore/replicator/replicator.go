@@ -82,6 +82,7 @@ type Replicator struct {
 	pb.UnimplementedBlobServiceServer
 	config   Config
 	blobs    *blobstore.Store
+	backlog  backlog
 	codec    delta.Codec
 	progress progress
 	// working is nil unless the node is ephemeral.
@@ -117,8 +118,7 @@ func (r *Replicator) Blobs() *blobstore.Store { return r.blobs }
 
 // Removed reports whether an operator has removed a file.
 func (r *Replicator) Removed(hash string) bool {
-	f := r.config.Store.State().DataFile(hash)
-	return f != nil && f.RemovedAtMs != 0
+	return r.config.Store.State().RefusesData(hash, "") != nil // quicker than a look at the file's record
 }
 
 func (r *Replicator) size(hash string) int64 {
@@ -174,7 +174,7 @@ func (r *Replicator) observe() observation {
 	return observation{state: r.config.Store.State(), disk: r.blobs.Revision()}
 }
 
-// awaitChange waits until a step may have new work. A step looks at every file, and most entries concern none.
+// awaitChange waits until a step may have new work. Most entries concern no file.
 func (r *Replicator) awaitChange(ctx context.Context, seen observation, wake <-chan struct{}) {
 	idle := time.After(clock.UntilTick(idlePause))
 	for {

@@ -16,9 +16,10 @@ const borrowFor = 5 * time.Minute
 // environment. A nil workingSet has every file.
 type workingSet struct {
 	mu sync.Mutex
-	// files was computed from state.
-	state *fsm.State
-	files map[string]bool
+	// files was computed from sources, which are those of state.
+	state   *fsm.State
+	sources []string
+	files   map[string]bool
 	// borrowed has the times at which other files were last asked for.
 	borrowed map[string]time.Time
 }
@@ -31,19 +32,46 @@ func (w *workingSet) has(state *fsm.State, hash string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.state != state {
-		w.state, w.files = state, map[string]bool{}
-		for env := range state.Environments() {
-			for _, b := range state.BundlesInService(env) {
-				for _, file := range b.Data {
-					w.files[file] = true
-				}
-			}
-		}
-		for capture := range state.CapturesInUse() {
-			w.files[capture.SHA256] = true
-		}
+		w.update(state)
 	}
 	return w.files[hash]
+}
+
+// update lists the files again only if they have other sources, which few entries cause.
+func (w *workingSet) update(state *fsm.State) {
+	w.state = state
+	sources := w.sourcesIn(state)
+	if slices.Equal(sources, w.sources) {
+		return
+	}
+	w.sources = sources
+	w.files = map[string]bool{}
+	for env := range state.Environments() {
+		for _, b := range state.BundlesInService(env) {
+			for _, file := range b.Data {
+				w.files[file] = true
+			}
+		}
+	}
+	for capture := range state.CapturesInUse() {
+		w.files[capture.SHA256] = true
+	}
+}
+
+// sourcesIn returns the digests of the versions and the hashes of the captures that make up the working set in a state.
+func (w *workingSet) sourcesIn(state *fsm.State) (sources []string) {
+	if w == nil {
+		return nil
+	}
+	for env := range state.Environments() {
+		for _, b := range state.BundlesInService(env) {
+			sources = append(sources, b.Digest)
+		}
+	}
+	for capture := range state.CapturesInUse() {
+		sources = append(sources, capture.SHA256)
+	}
+	return sources
 }
 
 // borrow notes that somebody needs a file now.
