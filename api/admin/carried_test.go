@@ -118,7 +118,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"approval_expires_at": other, "waiting_code": other, "waiting_for": other, "may_begin_at": other,
 			"plan_id": other, "plan_stale": other, "asked_again": other, "gate": other, "notices": other,
 		}},
-		"environment": {environmentMessage(state, environment), environment, filled.Names{
+		"environment": {environmentMessage(state, environment, nil), environment, filled.Names{
 			"last_successful_deployment_id": "LastCompletedID", "last_updated": "LastPoll", "awaiting_approval": "Gated", "operation_id": "Operation",
 			"deployed_commit": other, "active_digest": other, "activation_index": other, "active_deployment_id": other, "current_deployment": other,
 			"health": other, "sync_status": other, "holds": other, "reconciliations": other, "reconciliation_failures": other, "served_by": other,

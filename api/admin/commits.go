@@ -132,7 +132,7 @@ func (s *commits) awaitEnvironment(ctx context.Context, known *fsm.Environment, 
 func (s *commits) commitResponse(ctx context.Context, state *fsm.State, env *fsm.Environment, prefix string) (*pb.WaitForCommitResponse, error) {
 	// The reasons in the response quote the environment's status, so first remove from it everything that the caller may
 	// not see.
-	visible := s.withoutOtherEnvironments(identityOf(ctx), environmentStatus(state, env)).(*pb.Environment)
+	visible := s.withoutOtherEnvironments(identityOf(ctx), s.environmentStatus(state, env)).(*pb.Environment)
 	response := &pb.WaitForCommitResponse{Environment: visible, AppliedIndex: state.Index()}
 	matches := knownCommits(state, env, prefix)
 	if len(matches) > 1 {

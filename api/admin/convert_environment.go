@@ -2,12 +2,13 @@ package admin
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/health/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// environmentMessage converts an environment for the API.
-func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
+// environmentMessage converts an environment for the API. versions may be nil, which is slower with many data files.
+func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning.Versions) *pb.Environment {
 	m := &pb.Environment{
 		Name: e.Name, Branch: e.Branch, LatestCommit: e.LatestCommit, LatestDigest: e.LatestDigest, SyncedCommit: e.SyncedCommit,
 		LastSuccessfulDeploymentId: e.LastCompletedID,
@@ -19,7 +20,7 @@ func environmentMessage(state *fsm.State, e *fsm.Environment) *pb.Environment {
 		PolicyDigest: fsm.PolicyInForce(state, e.Name).Digest(), Policy: policyMessage(state, e), PollError: e.PollError, PollPending: e.PollDone < e.PollRequested,
 	}
 	m.Operation, m.LastOutcome = operationMessage(e.Operation), outcomeMessage(e.LastOutcome)
-	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e))
+	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e, versions))
 	m.Faults = faultMessages(state, e)
 	m.RowFindings = rowFindingMessages(state, e.Name)
 	addCapturedTables(m, state)

@@ -26,7 +26,7 @@ func TestEnvironmentShowsCountersHoldsAndOperations(t *testing.T) {
 		sha256.Sum256([]byte("open")), digest, admintest.Commit("bad"), cancelled, epoch.Unix()+2, admintest.Commit("first"))
 
 	a.state().Hold("development", digest).Commit = env.Active.Commit
-	if holds := environmentMessage(a.state(), env).GetHolds(); len(holds) != 1 {
+	if holds := environmentMessage(a.state(), env, nil).GetHolds(); len(holds) != 1 {
 		t.Errorf("a decision about the active commit is not shown: %v", holds)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -68,7 +69,7 @@ func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
 	}
 	response, _ = list()
 	prototest.Has(t, response, `bytes: 5`)
-	warnings := environmentMessage(a.state(), a.node.Environment("development")).GetDataWarnings()
+	warnings := environmentMessage(a.state(), a.node.Environment("development"), planning.NewVersions(nil)).GetDataWarnings()
 	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "the previous version, "+second+", is not kept") {
 		t.Errorf("%q", warnings)
 	}

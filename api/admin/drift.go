@@ -36,7 +36,7 @@ func (s *environments) CheckDrift(ctx context.Context, r *pb.CheckDriftRequest) 
 	if err != nil {
 		return nil, err
 	}
-	return &pb.CheckDriftResponse{Environment: environmentMessage(state, e), AppliedIndex: state.Index(), Nodes: nodes, Rows: rows}, nil
+	return &pb.CheckDriftResponse{Environment: environmentMessage(state, e, s.Versions), AppliedIndex: state.Index(), Nodes: nodes, Rows: rows}, nil
 }
 
 // catchUpForDrift makes this node's state current, or it would blame the nodes that are ahead of it. Without a quorum

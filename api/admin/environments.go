@@ -25,7 +25,7 @@ func (s *environments) ListEnvironments(ctx context.Context, r *pb.ListEnvironme
 	response := &pb.ListEnvironmentsResponse{AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze)}
 	for e := range state.Environments() {
 		if !e.Retired && visible(e.Name) {
-			response.Environments = append(response.Environments, environmentStatus(state, e))
+			response.Environments = append(response.Environments, s.environmentStatus(state, e))
 		}
 	}
 	response.RetiredEnvironments = retiredEnvironments(state, visible)
@@ -52,7 +52,7 @@ func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentR
 		return nil, err
 	}
 	response := &pb.GetEnvironmentResponse{
-		Environment: environmentStatus(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
+		Environment: s.environmentStatus(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
 	}
 	response.BroughtBy = deploymentMessage(state, broughtBy(state, e, r.GetCommit()))
 	behind := s.nodesBehind(ctx, state, e, r.GetReplicasBehindActivation())

@@ -54,7 +54,7 @@ func retiredEnvironments(state *fsm.State, visible func(string) bool) (list []*p
 		if e == nil { // a restore before format 7 has dropped its record
 			e = &fsm.Environment{Name: name}
 		}
-		list = append(list, environmentMessage(state, e))
+		list = append(list, environmentMessage(state, e, nil))
 	}
 	return list
 }

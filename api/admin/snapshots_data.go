@@ -204,7 +204,7 @@ func (s *clusters) releaseBackup(ctx context.Context, digest string) {
 // missingData names the files that active versions need and do not get.
 func missingData(state *fsm.State) (missing []string) {
 	for env := range state.Environments() {
-		for _, text := range findingTexts(missingActiveData(state, env)) {
+		for _, text := range findingTexts(missingActiveData(state, env, nil)) {
 			missing = append(missing, env.Name+": "+text)
 		}
 	}

@@ -58,7 +58,7 @@ func TestEnvironmentListsWaitingDeployments(t *testing.T) {
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: faulty}}})
 	fixed := a.node.Create("production", "fixed")
 	state := a.node.Store().State()
-	waiting := environmentMessage(state, state.Environment("production")).GetWaiting()
+	waiting := environmentMessage(state, state.Environment("production"), nil).GetWaiting()
 	if len(waiting) != 2 || waiting[0].GetId() != faulty || waiting[0].GetWaitingCode() != "paused" || waiting[1].GetId() != fixed {
 		t.Errorf("%v", waiting)
 	}

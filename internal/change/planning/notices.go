@@ -84,7 +84,7 @@ func (n *Notices) activeGrants(env *fsm.Environment) ([]exposure.Grant, error) {
 // rollbackTarget returns the retained deployment that has the files of a waiting one, if a rollback to it can start now and
 // needs no approval.
 func (n *Notices) rollbackTarget(env *fsm.Environment, d *fsm.Deployment) *fsm.Deployment {
-	if env.Operation != nil || fsm.PolicyInForce(n.state, env.Name).RollbackRequiresApproval || len(LostFiles(n.state, d.Digest)) > 0 {
+	if env.Operation != nil || fsm.PolicyInForce(n.state, env.Name).RollbackRequiresApproval || len(n.versions.LostFiles(n.state, d.Digest)) > 0 {
 		return nil
 	}
 	if n.wasRolledBack(env, d.Digest) {
@@ -194,20 +194,4 @@ func losesData(c *datachange.Summary) bool {
 func sortedSet(names []string) []string {
 	slices.Sort(names)
 	return slices.Compact(names)
-}
-
-// LostFiles returns the data files of a version that were removed, or that no node has.
-func LostFiles(state *fsm.State, digest string) []*fsm.DataFile {
-	version := state.Bundle(digest)
-	if version == nil {
-		return nil
-	}
-	var lost []*fsm.DataFile
-	for _, hash := range version.Data {
-		f := state.DataFile(hash)
-		if f != nil && (f.RemovedAtMs != 0 || state.DataLost(f)) {
-			lost = append(lost, f)
-		}
-	}
-	return lost
 }

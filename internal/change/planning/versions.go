@@ -34,6 +34,7 @@ type Versions struct {
 	// `upcoming` is for a version that is waiting or being deployed. Package capture fills and reads both caches through
 	// CapturedTables and UpcomingTables.
 	captured, upcoming *lru.Cache[string, any]
+	lost               lostSet
 }
 
 type versionKey struct{ environment, digest string }

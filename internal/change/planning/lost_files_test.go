@@ -1,0 +1,67 @@
+package planning
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func TestLostFilesFollowHoldersAndDisks(t *testing.T) {
+	store := fsm.NewStore(fsm.New())
+	apply := func(payload *pb.Payload) *fsm.State {
+		data, err := fsm.Encode(fsm.Header{Term: 1, ProposedAt: 1}, payload)
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := store.Apply(fsm.Entry{Index: store.State().Index() + 1, Term: 1, Data: data})
+		if err := errors.Join(err, result.Err()); err != nil {
+			t.Fatal(err)
+		}
+		return store.State()
+	}
+	register := func(disk string) *fsm.State {
+		return apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "a", Incarnation: disk}}})
+	}
+	report := func(held, missing []string) *fsm.State {
+		m := &pb.RecordData{NodeId: "a", Incarnation: "first", Index: store.State().Index(), Held: held, Missing: missing}
+		return apply(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: m}})
+	}
+	rivers := bundle.Reference{Path: "rivers", SHA256: bundle.Digest([]byte("rivers")), Size: 6}
+	roads := bundle.Reference{Path: "roads", SHA256: bundle.Digest([]byte("roads")), Size: 5}
+	encoded, err := bundle.Encode([]bundle.File{rivers.File(), roads.File()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	chunk := &pb.UploadChunk{UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}
+	settings := &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}}}
+	apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
+	apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
+	register("first")
+	apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{rivers, roads})[0])
+
+	steps := []struct {
+		name  string
+		state *fsm.State
+		want  []string
+	}{
+		{"without holders", apply(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: chunk}}), []string{"rivers", "roads"}},
+		{"with a holder", report([]string{rivers.SHA256, roads.SHA256}, nil), nil},
+		{"after one is damaged", report(nil, []string{roads.SHA256}), []string{"roads"}},
+		{"after the disk is replaced", register("second"), []string{"rivers", "roads"}},
+	}
+	for _, versions := range []*Versions{nil, NewVersions(nil)} {
+		for _, i := range []int{0, 1, 2, 3, 1, 0, 2} { // a slow watcher has an older state
+			var got []string
+			for _, f := range versions.LostFiles(steps[i].state, chunk.GetDigest()) {
+				got = append(got, f.Path)
+			}
+			if !slices.Equal(got, steps[i].want) {
+				t.Errorf("%s, cached: %t: %q", steps[i].name, versions != nil, got)
+			}
+		}
+	}
+}
