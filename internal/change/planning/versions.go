@@ -34,7 +34,8 @@ type Versions struct {
 	// `upcoming` is for a version that is waiting or being deployed. Package capture fills and reads both caches through
 	// CapturedTables and UpcomingTables.
 	captured, upcoming *lru.Cache[string, any]
-	lost               lostSet
+	// lost and replicated have data files of all versions.
+	lost, replicated fileSet
 }
 
 type versionKey struct{ environment, digest string }

@@ -7,10 +7,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestLostFilesFollowHoldersAndDisks(t *testing.T) {
+func TestLostAndUnreplicatedFilesFollowHoldersAndDisks(t *testing.T) {
 	store := fsm.NewStore(fsm.New())
 	apply := func(payload *pb.Payload) *fsm.State {
 		data, err := fsm.Encode(fsm.Header{Term: 1, ProposedAt: 1}, payload)
@@ -61,6 +62,15 @@ func TestLostFilesFollowHoldersAndDisks(t *testing.T) {
 			}
 			if !slices.Equal(got, steps[i].want) {
 				t.Errorf("%s, cached: %t: %q", steps[i].name, versions != nil, got)
+			}
+			// With one voter, the lost files are the unreplicated ones. A second voter without any file leaves no majority.
+			files := []model.DataFile{model.DataFile(rivers), model.DataFile(roads)}
+			alone := versions.UnreplicatedFiles(steps[i].state, []string{"a"}, files)
+			if len(alone) != len(steps[i].want) || alone[roads.SHA256] != slices.Contains(steps[i].want, "roads") {
+				t.Errorf("I20: %s, cached: %t: %v are not replicated", steps[i].name, versions != nil, alone)
+			}
+			if i == 2 && len(versions.UnreplicatedFiles(steps[i].state, []string{"a", "b"}, files)) != len(files) {
+				t.Errorf("I20: %s, cached: %t: one of two voters is a majority", steps[i].name, versions != nil)
 			}
 		}
 	}
