@@ -174,6 +174,15 @@ func TestMovedContentIsFoundBeyondTheFirstStepOfTheIndex(t *testing.T) {
 	}
 }
 
+func TestBaseIsFoundAgainAfterALargeInsertion(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	base := noise(random, 2<<20)
+	inserted := noise(random, (patience+3)*blockBytes)
+	if sent := transfer(t, base, slices.Concat(inserted, base), 0); sent > len(inserted)+8*blockBytes {
+		t.Errorf("%d bytes were sent for %d new ones", sent, len(inserted))
+	}
+}
+
 func TestResumedTransferStillUsesTheBase(t *testing.T) {
 	base := noise(rand.New(rand.NewPCG(1, 2)), 2<<20)
 	file := slices.Concat(make([]byte, 300_000), base)

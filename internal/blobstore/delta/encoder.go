@@ -14,6 +14,9 @@ const (
 	minCopyBytes = 2 << 10
 	// minCompressBytes is the shortest block that is worth compressing.
 	minCompressBytes = 256
+	// patience is the number of blocks in a row that are searched for in vain, before only every eighth one is. A file that
+	// changed completely then costs little more than a new one.
+	patience = 16
 )
 
 // Options say what the receiver has and understands.
@@ -42,6 +45,8 @@ type Encoder struct {
 	shift int64
 	// index is nil until a block is not where it was expected.
 	index *index
+	// misses counts the blocks since the last one that the base had.
+	misses int
 	// run is the copy that is not sent yet, because the next block may continue it.
 	run Range
 
@@ -141,6 +146,7 @@ func (e *Encoder) addToRun(content []byte) error {
 	if e.run.Length == 0 {
 		e.run.Offset = e.offset + e.shift
 	}
+	e.misses = 0
 	e.run.Length += int64(len(content))
 	e.run.Checksum = updateChecksum(e.run.Checksum, content)
 	return nil
@@ -189,8 +195,13 @@ func (e *Encoder) realign(block []byte) {
 		e.base = nil
 		return
 	}
+	e.misses++
+	if e.misses > patience && e.misses%8 != 0 {
+		return
+	}
 	if shift, found := e.index.locate(block, e.offset); found {
 		e.shift = shift
+		e.misses = 0
 	}
 }
 

@@ -8,12 +8,15 @@ import (
 )
 
 const (
-	// anchorBits selects one position in 4,096 as an anchor. The index then needs 2 MiB for a base of 512 MiB.
-	anchorBits = 12
+	// anchorBits selects one position in 1,024 as an anchor.
+	anchorBits = 10
+	// sampleBytes is how much of each blockBytes of the base is indexed. Any block then overlaps with about 16 known anchors,
+	// and the index needs 2 MiB for a base of 512 MiB.
+	sampleBytes = 16 << 10
 	// gearShift makes the rolling hash cover 64/4 = 16 bytes, which fit between the record numbers of a Shapefile of points.
 	gearShift = 4
 	// indexStepBytes is how much of the base is indexed for one block. Segments thus keep flowing while a large base is read.
-	indexStepBytes = 16 << 20
+	indexStepBytes = 32 << 20
 	// marginBytes is how far the parts of one block may have moved against each other, and still be found in its dictionary.
 	marginBytes = 16 << 10
 	// minVotes is the number of anchors that must agree on where a block is. A single one may be a coincidence.
@@ -35,18 +38,15 @@ type index struct {
 	gear [256]uint64
 	// slots is a hash table in which a new anchor replaces an old one. A block has enough anchors to lose some.
 	slots []anchor
-	// indexed is the number of bytes of the base that were read.
+	// indexed is the offset of the next sample.
 	indexed int64
 	buffer  []byte
 }
 
 func newIndex(base *io.SectionReader) *index {
 	const minSlots = 64
-	x := &index{
-		base:   base,
-		slots:  make([]anchor, max(base.Size()>>anchorBits, minSlots)),
-		buffer: make([]byte, min(base.Size(), 4*blockBytes)),
-	}
+	anchors := (base.Size() / blockBytes * sampleBytes) >> anchorBits
+	x := &index{base: base, slots: make([]anchor, max(anchors, minSlots)), buffer: make([]byte, sampleBytes)}
 	random := rand.NewPCG(1, 2) // the receiver does not depend on these values
 	for i := range x.gear {
 		x.gear[i] = random.Uint64()
@@ -70,13 +70,12 @@ func (x *index) slot(hash uint64) *anchor { return &x.slots[hash%uint64(len(x.sl
 // extend indexes the next part of the base.
 func (x *index) extend() error {
 	end := min(x.indexed+indexStepBytes, x.base.Size())
-	for x.indexed < end {
-		content := x.buffer[:min(int64(len(x.buffer)), end-x.indexed)]
+	for ; x.indexed < end; x.indexed += blockBytes {
+		content := x.buffer[:min(sampleBytes, end-x.indexed)]
 		if n, err := x.base.ReadAt(content, x.indexed); n < len(content) {
 			return err
 		}
 		x.anchors(content, x.indexed, x.add)
-		x.indexed += int64(len(content))
 	}
 	return nil
 }
