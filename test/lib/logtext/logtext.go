@@ -9,6 +9,7 @@ const (
 	CapturePublished     = "capture published"
 	FastFailover         = "the leader's process has exited: starting an election"
 	FetchProcessEnded    = "fetch process ended"
+	FetchedWhole         = "a data file could not be rebuilt, and is fetched whole"
 	Halted               = "this node has halted"
 	ImportProcessStarted = "starting an import process"
 	LeadershipWon        = "leadership won"
