@@ -89,7 +89,8 @@ func writeExport(path string, count int, step exportStep) error {
 	for i := range 10 * tenth {
 		random := rand.New(rand.NewPCG(2, uint64(i)))
 		value := random.IntN(1e6)
-		switch place := i % tenth; {
+		place := i % tenth
+		switch {
 		case place == tenth/4 && step >= rowsEdited:
 			value /= 2
 		case place == tenth/2 && step < rowsInserted, place == 3*tenth/4 && step >= rowsDeleted:
