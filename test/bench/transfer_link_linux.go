@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -247,11 +246,11 @@ type linkCost struct {
 
 // deploy waits until the commit with a message is served.
 func (s *linkSite) deploy(ctx context.Context, message string) (cost linkCost, err error) {
-	var followers []host
-	for _, n := range s.cluster.Others(s.cluster.Leader()) {
-		followers = append(followers, s.first+host(slices.Index(s.cluster.Nodes, n)))
+	// The client polls the first node. If that leads, the followers' interfaces carry only the cluster's own traffic.
+	if leader := s.cluster.Nodes[0]; s.cluster.Leader() != leader {
+		s.cluster.TransferLeader(leader)
 	}
-	// The client calls the first node, which may be a follower, so its few calls count too.
+	followers := []host{s.first + 1, s.first + 2}
 	begun := time.Now()
 	cost.percent, err = s.percentDuring(followers, func() error {
 		return synced(ctx, s.cluster.Client(), message, 100*time.Millisecond)
