@@ -114,6 +114,21 @@ func (holder) Download(_ context.Context, _ string, _ *pb.FetchBlobRequest, rece
 	return receive(&pb.FetchBlobResponse{Data: []byte("roads")})
 }
 
+// The replicator rebuilds the next version of a path from the one that is served.
+func TestServedPathsNameTheActiveFiles(t *testing.T) {
+	l := newDataLab(t)
+	l.alter = func(c *Config) { c.Cluster = holder{} }
+	n := l.open()
+	defer n.Close()
+	l.beginWithFile("roads")
+	l.activate()
+	l.catchUp(n)
+	want := map[string]string{"environments/" + l.focus + "/data/a.geojson": bundle.Digest([]byte("roads"))}
+	if got := n.servedPaths(); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 func TestInspectionRepairsADataFile(t *testing.T) {
 	l, room := newDataLab(t), int64(0)
 	l.alter = func(c *Config) { c.Cluster, c.Room = holder{}, func() int64 { return room } }
