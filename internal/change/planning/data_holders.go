@@ -11,7 +11,7 @@ import (
 
 // LostFiles returns the data files of a version that were removed, or that no node has. Each event of a watch calls it, and
 // nearly always no file of any version is lost.
-func (v *Versions) LostFiles(state *fsm.State, digest string) (lost []*fsm.DataFile) {
+func (c *Versions) LostFiles(state *fsm.State, digest string) (lost []*fsm.DataFile) {
 	version := state.Bundle(digest)
 	if version == nil {
 		return nil
@@ -20,14 +20,14 @@ func (v *Versions) LostFiles(state *fsm.State, digest string) (lost []*fsm.DataF
 		f := state.DataFile(hash)
 		return f != nil && (f.RemovedAtMs != 0 || state.DataLost(f))
 	}
-	if v != nil {
-		v.lost.mu.Lock()
-		defer v.lost.mu.Unlock()
-		v.lost.update(state, nil, isLost)
-		if len(v.lost.hashes) == 0 {
+	if c != nil {
+		c.lost.mu.Lock()
+		defer c.lost.mu.Unlock()
+		c.lost.update(state, nil, isLost)
+		if len(c.lost.hashes) == 0 {
 			return nil
 		}
-		isLost = v.lost.has
+		isLost = c.lost.has
 	}
 	for _, hash := range version.Data {
 		if isLost(hash) {
@@ -39,13 +39,13 @@ func (v *Versions) LostFiles(state *fsm.State, digest string) (lost []*fsm.DataF
 
 // UnreplicatedFiles returns the hashes of those files that no majority of the voters has (I20). The leader calls it at each
 // step of a commit.
-func (v *Versions) UnreplicatedFiles(state *fsm.State, voters []string, files []model.DataFile) map[string]bool {
+func (c *Versions) UnreplicatedFiles(state *fsm.State, voters []string, files []model.DataFile) map[string]bool {
 	isReplicated := func(hash string) bool { return state.DataReplicated(hash, voters) }
-	if v != nil {
-		v.replicated.mu.Lock()
-		defer v.replicated.mu.Unlock()
-		v.replicated.update(state, voters, isReplicated)
-		isReplicated = v.replicated.has
+	if c != nil {
+		c.replicated.mu.Lock()
+		defer c.replicated.mu.Unlock()
+		c.replicated.update(state, voters, isReplicated)
+		isReplicated = c.replicated.has
 	}
 	missing := map[string]bool{}
 	for _, f := range files {
