@@ -113,7 +113,24 @@ func newModel(t *testing.T, random *rand.Rand) *model {
 		m.nodes = append(m.nodes, n)
 		m.start(n)
 	}
+	if slices.Contains(m.texts, "export@1") {
+		m.reserveBase("export@1")
+	}
 	return m
+}
+
+// reserveBase gives all nodes a version that another environment keeps. Commits come and go too fast to leave many bases.
+func (m *model) reserveBase(text string) {
+	content := m.contents[text]
+	file := bundle.Reference{Path: "export", SHA256: m.hash(text), Size: int64(len(content))}
+	m.log.apply(fsm.ReserveData("dev", "base", "commit", []bundle.Reference{file})[0])
+	for _, n := range m.nodes {
+		m.tasks.Go(func() {
+			_, err := n.Blobs().Put(file.Size, strings.NewReader(content))
+			m.require(err == nil, "an empty disk takes a file: %v", err)
+		})
+	}
+	m.require(m.tasks.Finish(maxSteps), "writes end")
 }
 
 // contentOf returns the bytes of a file. "path@n" is a version of a large file, with two rows that no other version has.
@@ -239,7 +256,7 @@ func (m *model) disturb(request *pb.FetchBlobRequest, message *pb.FetchBlobRespo
 		return
 	}
 	n := seed.Pick(m.random, receiver, sender)
-	switch m.random.IntN(20) {
+	switch m.random.IntN(10) {
 	case 0:
 		m.corrupt(n, base)
 	case 1:
@@ -251,8 +268,10 @@ func (m *model) disturb(request *pb.FetchBlobRequest, message *pb.FetchBlobRespo
 	case 3:
 		m.crash(sender)
 	case 4:
-		m.logf("%s refers to the wrong range", sender.id)
-		message.BaseLength += 100
+		m.logf("%s refers to rows that only the base has", sender.id)
+		proto.Reset(message)
+		message.BaseOffset = int64(strings.Index(m.contents[base], base))
+		message.BaseLength = int64(len(base))
 	case 5:
 		m.logf("%s sends wrong bytes", sender.id)
 		m.lied[request.GetSha256()] = true
