@@ -13,12 +13,16 @@ import (
 // transfer.
 func (r *lossRun) loseLeader() {
 	duringSnapshot := r.within(r.between(0, 600*time.Millisecond), r.late.snapshotInTransit) && r.chance(0.7)
+	r.net.SetDelay(nil) // or no election would have a bound
+	if !duringSnapshot && r.late.requestInTransit() && r.chance(0.7) {
+		r.note("the term outlasts the late snapshot") // a later term would refuse it
+		r.awaitLateBytes()
+	}
 	leader := r.leading()
 	if leader == nil {
 		r.note("the other faults have ended the term already")
 		return
 	}
-	r.net.SetDelay(nil) // or no election would have a bound
 	faults := r.profile.leaderFaults
 	if duringSnapshot {
 		r.note("a snapshot is in transit")

@@ -14,8 +14,8 @@ type lateBytes struct {
 	mu sync.Mutex
 	// until is when the last delayed write arrives.
 	until time.Time
-	// snapshotUntil is when the content of the last delayed snapshot arrives.
-	snapshotUntil time.Time
+	// snapshotUntil is when the content of the last delayed snapshot arrives, and requestUntil the last delayed request for one.
+	snapshotUntil, requestUntil time.Time
 }
 
 // remaining returns how long some bytes are still late.
@@ -30,6 +30,13 @@ func (l *lateBytes) snapshotInTransit() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return time.Now().Before(l.snapshotUntil)
+}
+
+// requestInTransit reports whether a request to install a snapshot is late.
+func (l *lateBytes) requestInTransit() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Now().Before(l.requestUntil)
 }
 
 func (r *lossRun) awaitLateBytes() { r.sleep(r.late.remaining()) }
@@ -67,8 +74,11 @@ func (r *lossRun) delay(random *rand.Rand, w memnet.Write) time.Duration {
 	if arrival.After(r.late.until) {
 		r.late.until = arrival
 	}
-	if kind == snapshotContent {
+	switch kind {
+	case snapshotContent:
 		r.late.snapshotUntil = arrival
+	case snapshotRequest:
+		r.late.requestUntil = arrival
 	}
 	return delay
 }
