@@ -14,7 +14,7 @@ import (
 
 // In a mixed cluster, a follower of each build catches up from the snapshot of a leader of the other.
 func TestSnapshotsPassBetweenBuilds(t *testing.T) {
-	const erased, installed = "removed data files erased", "Installed remote snapshot"
+	const installed = "Installed remote snapshot"
 	c := harness.Start(t, harness.Options{
 		Program: released.Binary(t, released.Newest), PollSeconds: 3600,
 		Adjust: func(_ *harness.Node, settings harness.Section) {
@@ -29,18 +29,12 @@ func TestSnapshotsPassBetweenBuilds(t *testing.T) {
 
 	for _, pair := range [][2]*harness.Node{{old, current}, {current, old}} {
 		leader, follower := pair[0], pair[1]
-		c.TransferLeader(c.Others(leader, follower)[0])
+		c.TransferLeader(leader)
 		follower.Stop()
-		erasures, installs := strings.Count(leader.Log(), erased), strings.Count(follower.Log(), installed)
-		// An erasure replaces the log with a snapshot, even if no node has the file.
-		leader.CLI("data", "remove", bundle.Digest([]byte(leader.ID)), "--reason", "test", "--async").Expect(t, 0)
-		harness.Eventually(t, harness.StartWithin, func() error {
-			if strings.Count(leader.Log(), erased) == erasures {
-				return errors.New("the log is not compacted yet")
-			}
-			return nil
-		})
-		c.TransferLeader(leader) // the earlier leader still has a request pending that would bring the entries
+		installs := strings.Count(follower.Log(), installed)
+		// The leader has a request pending for the follower, which may bring the entries of the first erasure.
+		compact(t, leader, "first")
+		compact(t, leader, "second")
 
 		follower.Start()
 		follower.AwaitReady()
@@ -49,4 +43,18 @@ func TestSnapshotsPassBetweenBuilds(t *testing.T) {
 			t.Errorf("%s has caught up without a snapshot of %s", follower.ID, leader.ID)
 		}
 	}
+}
+
+// compact replaces a node's log with a snapshot. An erasure does that, even if no node has the file.
+func compact(t *testing.T, node *harness.Node, file string) {
+	t.Helper()
+	const erased = "removed data files erased"
+	before := strings.Count(node.Log(), erased)
+	node.CLI("data", "remove", bundle.Digest([]byte(node.ID+file)), "--reason", "test", "--async").Expect(t, 0)
+	harness.Eventually(t, harness.StartWithin, func() error {
+		if strings.Count(node.Log(), erased) == before {
+			return errors.New("the log is not compacted yet")
+		}
+		return nil
+	})
 }
