@@ -112,7 +112,11 @@ func (s *Session) Report(err error) {
 		return
 	}
 	fmt.Fprintf(s.Err, "Error: %s\n", client.Message(err))
-	for _, hint := range hints(err, strings.Join(s.resolved.Addresses, ",")) {
+	lines := hints(err, strings.Join(s.resolved.Addresses, ","))
+	if hint := s.ProxyHint(err); hint != "" {
+		lines = append([]string{hint}, lines...)
+	}
+	for _, hint := range lines {
 		fmt.Fprintf(s.Err, "%s\n", hint)
 	}
 }
