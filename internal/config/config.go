@@ -89,6 +89,11 @@ func Parse(name string, data []byte, environ []string) (*Config, error) {
 	return parseChecked(name, data, environ, (*Config).check)
 }
 
+// ParseShared does the same as LoadShared for a file that was already read.
+func ParseShared(name string, data []byte, environ []string) (*Config, error) {
+	return parseChecked(name, data, environ, (*Config).checkShared)
+}
+
 func parseChecked(name string, data []byte, environ []string, check func(*Config) Problems) (*Config, error) {
 	root, problems := readTree(name, data)
 	overlay(root, environ, sections)

@@ -52,11 +52,11 @@ func keyTable() string {
 	for _, e := range Reference() {
 		if top, _, _ := strings.Cut(e.Key, "."); top != section {
 			section = top
-			fmt.Fprintf(&b, "\n### %s\n\n| key | type | default | meaning |\n|---|---|---|---|\n", section)
+			fmt.Fprintf(&b, "\n### %s\n\n| key | class | type | default | meaning |\n|---|---|---|---|---|\n", section)
 		}
 		if section, summary := summaryOf(e.Key); section != "" {
 			if !written[section] {
-				fmt.Fprintf(&b, "| `%s.…` | | | %s |\n", section, summary)
+				fmt.Fprintf(&b, "| `%s.…` | %s | | | %s |\n", section, ClassOf(e.Key), summary)
 			}
 			written[section] = true
 			continue
@@ -65,7 +65,8 @@ func keyTable() string {
 		if found := explainedDefault.FindStringSubmatch(meaning); found != nil && (shown == "" || shown == "[]") {
 			meaning, shown = found[1], found[2]
 		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", e.Key, text.Replace(types.Replace(e.Type)), cmp.Or(text.Replace(shown), "–"), text.Replace(meaning))
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", e.Key, ClassOf(e.Key),
+			text.Replace(types.Replace(e.Type)), cmp.Or(text.Replace(shown), "–"), text.Replace(meaning))
 	}
 	return b.String() + "\n"
 }

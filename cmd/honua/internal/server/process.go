@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -33,6 +34,10 @@ type Process struct {
 	// Exit ends the process at once, without any cleanup. A cleanup would wait for a disk that hangs, and must not
 	// write to one that failed.
 	Exit func(error)
+
+	// reloaded has the shared settings of the file, if a reload has found them in effect. It is here because it has to
+	// outlive a Server, and it is nil in a process that does not reload.
+	reloaded *atomic.Pointer[fileSettings]
 }
 
 // recentBytes is how much of the log is kept in memory.
@@ -79,13 +84,14 @@ func Serve(ctx context.Context, file string, log *logging.Buffer) error {
 		log.Flush(LastWords)
 		os.Exit(1)
 	}
-	reloads := &reloading{file: file, levels: levels, logger: logger, hangups: hangups}
+	process.reloaded = new(atomic.Pointer[fileSettings])
 	build := buildinfo.Get()
 	logger.InfoContext(ctx, "Honua GitOps starting", "version", build.Version, "commit", build.Commit, "node", settings.Cluster.NodeID)
 	for _, warning := range settings.Warnings {
 		logger.WarnContext(ctx, warning.String())
 	}
 	servers := &supervisor{config: settings, process: process}
+	reloads := &reloading{file: file, levels: levels, logger: logger, hangups: hangups, server: servers.current.Load}
 	if err := servers.begin(ctx); err != nil {
 		return fmt.Errorf("start node %s: %w", settings.Cluster.NodeID, err)
 	}

@@ -17,6 +17,8 @@ type reloading struct {
 	levels  *logging.Levels
 	logger  *slog.Logger
 	hangups chan os.Signal
+	// server returns the running server, or nil.
+	server func() *Server
 }
 
 // run handles signals until the context ends.
@@ -39,6 +41,9 @@ func (r *reloading) reload(ctx context.Context) {
 	if err != nil {
 		r.logger.ErrorContext(ctx, "the configuration was not read again; the log levels stay as they are", "file", r.file, "error", err)
 		return
+	}
+	if srv := r.server(); srv != nil {
+		srv.noteReloadedSettings(settings, srv.cluster.Store().State())
 	}
 	r.logger.InfoContext(ctx, "log levels were read again; anything else in the file needs a restart",
 		"default", settings.Serilog.MinimumLevel.Default, "overrides", len(settings.Serilog.MinimumLevel.Override))
