@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Installs three hosts with systemd exactly as the documentation says, as an operator who has sudo: it runs the blocks
 # that are marked `console systemd NAME`. Under load through the documented proxy, it cuts a machine's power, moves to a new CA,
-# renews the certificates, restarts each node and replaces a machine.
-# Then it kills and stops nodes, fills a disk, reinstalls in other ways, and removes everything.
+# changes settings and ports, renews the certificates, upgrades, replaces a machine, grows and shrinks.
+# Then it kills and stops nodes, fills a disk, and reinstalls in other ways. testing/apply.sh interrupts and misleads
+# honua cluster apply.
 # The hosts are containers in which systemd is the first process. Needs root, Docker, Go, git, jq and debootstrap with a
 # Debian mirror. HONUA_TEST_ROOT names a tar file that keeps the root of the hosts for the next run. SUITE is a release
 # other than bookworm, and MIRROR another mirror.
@@ -14,7 +15,7 @@ project=honua-systemd-$$
 image=$project-host network=$project
 work=$(mktemp -d)
 nodes=(node1 node2 node3)
-declare -A ip=([node1]=10.0.0.1 [node2]=10.0.0.2 [node3]=10.0.0.3)
+declare -A ip=([node1]=10.0.0.1 [node2]=10.0.0.2 [node3]=10.0.0.3 [node4]=10.0.0.5)
 repository=your-org/honua-config.git
 exports=: # the variables that the operator has exported
 
@@ -28,7 +29,7 @@ finish() {
       docker exec "$project-$host" sh -c 'systemctl status honua -n 0; journalctl -u honua -n 25 --no-pager' >&2 || true
     done
   fi
-  for host in git operator proxy "${nodes[@]}"; do docker rm -f -v "$project-$host" >/dev/null 2>&1 || true; done
+  for host in git operator proxy node4 "${nodes[@]}"; do docker rm -f -v "$project-$host" >/dev/null 2>&1 || true; done
   docker network rm "$network" >/dev/null 2>&1 || true
   docker rmi -f "$image" >/dev/null 2>&1 || true
   rm -rf "$work"
@@ -37,7 +38,7 @@ finish() {
 trap finish EXIT
 
 # as USER HOST COMMANDS: runs commands in a shell on a host.
-as() { timeout 300 docker exec -i -u "$1" -w / "$project-$2" bash -euo pipefail -c "$3"; }
+as() { timeout 600 docker exec -i -u "$1" -w / "$project-$2" bash -euo pipefail -c "$3"; }
 root() { as root "$@"; }
 # Operators work in this folder.
 admin() { as admin "$1" "cd ~/honua-gitops; $2"; }
@@ -46,7 +47,7 @@ operator() { admin operator "$exports; $1"; }
 # run HOST MARK [SED]: runs the documentation's commands with this mark on a host, as its operator.
 run() {
   local commands
-  commands=$(documented "$2" | sed "${3:-}")
+  commands=$(documented "$2" | sed "${3:-}" | sed '/^honua cluster apply/s/$/ <<<yes/')
   echo "$2" >>"$work/ran"
   sed "s/^/$1\$ /" <<<"$commands"
   if [[ $1 == operator ]]; then operator "$commands"; else admin "$1" "$commands"; fi >"$work/said" 2>&1 || {
@@ -85,6 +86,32 @@ renew() {
     is "$name" MainPID "$pid"
     once='/tls renew/d;'
   done
+}
+
+# edit FILE FILTER: changes a JSON file of the operator with jq.
+edit() { operator "jq '$2' $1 >edited; mv edited $1"; }
+# processes prints what identifies the process of each node, and footprint also its files.
+processes() { local name; for name in "${nodes[@]}"; do of "$name" InvocationID; done; }
+footprint() {
+  local name
+  processes
+  for name in "${nodes[@]}"; do root "$name" 'find /etc/honua /usr/local/bin -type f -printf "%p %T@\n" | sort'; done
+}
+# settled [DIRECTORY [FLAGS]]: a second run of cluster apply changes nothing.
+settled() {
+  local before
+  before=$(footprint)
+  operator "honua cluster apply --dir ${1:-prod} ${2:-} --exit-code" >"$work/again" 2>&1 || fail "a second run: $(<"$work/again")"
+  [[ $(footprint) == "$before" ]] || fail 'a second run changed a host'
+  ok 'a second run changes nothing'
+}
+# all_run FILE: every node's process is from the operator's binary.
+all_run() {
+  local name
+  for name in "${nodes[@]}"; do
+    [[ $(as honua "$name" "sha256sum </proc/$(of "$name" MainPID)/exe") == "$(operator "sha256sum <$1")" ]] || fail "$name does not run $1"
+  done
+  ok "all nodes run $1"
 }
 
 # of HOST PROPERTY: prints a property of the unit.
@@ -242,8 +269,9 @@ shown 'systemd init'
 refused node2 node1.tar.gz 'this archive is for node1 at 10.0.0.1, but this machine has .*10.0.0.2'
 refused node1 node1.tar.gz 'Add this key to the repository'
 add_deploy_key
-run operator 'systemd nodes'
-shown 'systemd nodes'
+run operator 'systemd apply-install'
+shown 'systemd apply-install'
+settled
 run operator 'systemd approve' "$confirm"
 shown 'systemd approve'
 grep -q '"type": *"Feature"' "$work/said" || fail "no node serves the example: $(<"$work/said")"
@@ -320,7 +348,7 @@ as git git "mv ~/$repository ~/your-org/maps.git"
 repository=your-org/maps.git
 run operator 'systemd move'
 eventually 'the cluster reads the new repository' operator 'honua environment sync production'
-renew prod
+settled
 
 say 'the cluster directory is lost, and the nodes move to a new CA'
 founded=$(cluster_id)
@@ -341,21 +369,74 @@ admin git '! honua status' || fail 'a certificate of the old CA still works'
 admin git "HONUA_CONTEXTS_FILE=/dev/null HONUA_TOKEN=$token honua status --address 10.0.0.1 --ca ca.pem" >/dev/null
 ok 'old certificates are refused, and tokens still work'
 
-say 'under load: renew the certificates, restart each node, replace a machine'
+say 'under load: edit the directory, and apply'
 operator "setsid -f deploy/systemd/testing/load.sh https://gis.example.org/geo git@github.com:$repository >/dev/null 2>>load/failures"
 deploys_under_load
-renew prod
+# The lost settings came from a node's file. These keys of it belong to that node.
+edit prod/settings.json 'del(.Cluster, .Api.GrpcAddress, .Api.HttpAddress)'
+started=$(processes)
+edit prod/settings.json '.GitOps.HistoryLimit = 500 | .Serilog.MinimumLevel.Override.gitsync = "Warning"'
+run operator 'systemd apply-change'
+operator 'honua settings show -o json' | jq -e '.gitOps.historyLimit == 500' >/dev/null
+for name in "${nodes[@]}"; do eventually "$name has reloaded" logged "$name" '' 'log levels were read again'; done
+run operator 'systemd apply-renew'
+for name in "${nodes[@]}"; do eventually "$name presents its new certificate" renewed "$name" prod; done
+# This certificate is the newest one, and has no time left.
+operator 'openssl x509 -in prod/node2.pem -CA prod/ca.pem -CAkey prod/ca.key -days 0 -out short.pem; mv short.pem prod/node2.pem'
+run operator 'systemd apply-change'
+operator 'openssl x509 -noout -checkend 30000000 -in prod/node2.pem' >/dev/null
+eventually 'node2 presents the certificate that was due' renewed node2 prod
+[[ $(processes) == "$started" ]] || fail 'a node was restarted without need'
+settled
 deploys_under_load
-for name in "${nodes[@]}"; do
-  root "$name" 'systemctl restart honua'
-  eventually "$name is back" well
-  deploys_under_load
-done
+
+edit prod/settings.json '.Ui.PublicUrl = .Api.PublicUrl | .Api.PublicUrl = "https://maps.example.org/geo"'
+run operator 'systemd apply-change'
+shown 'systemd apply-change'
+for name in "${nodes[@]}"; do root "$name" 'curl -fsS http://127.0.0.1:5000/ogc/collections' | grep -c https://maps.example.org/geo >/dev/null; done
+settled
+deploys_under_load
+
+root proxy "sed -i '/10.0.0.2:5000/{p;s/5000/8080/}' /etc/nginx/conf.d/honua.conf; systemctl reload nginx"
+edit prod/nodes.json '.[1] += {port: 7800, httpPort: 8080}'
+run operator 'systemd apply-change'
+operator 'curl -fsS http://10.0.0.2:8080/health/live; honua cluster status --address 10.0.0.2:7800' >/dev/null
+settled
+deploys_under_load
+edit prod/nodes.json '.[1] |= (.port = 7700 | del(.httpPort))'
+run operator 'systemd apply-change'
+operator 'curl -fsS http://10.0.0.2:5000/health/live' >/dev/null
+root proxy 'sed -i /:8080/d /etc/nginx/conf.d/honua.conf; systemctl reload nginx'
+
+operator 'cp bin/honua honua.first; { cat honua.first; echo another build; } >bin/honua'
+run operator 'systemd apply-upgrade'
+all_run bin/honua
+settled prod '--binary bin/honua'
+deploys_under_load
+run operator 'systemd apply-downgrade'
+operator 'mv honua.first bin/honua'
+all_run bin/honua
+deploys_under_load
+
+machines node4
+operator "honua cluster add-node --dir prod node4=${ip[node4]}; honua cluster apply --dir prod --yes" >/dev/null
+operator 'honua cluster status -o json' | jq -e '.servers | length == 4 and all(.voter)' >/dev/null
+deploys_under_load
+[[ $(leader) != node4 ]] || operator 'honua cluster transfer-leader node1'
+operator 'honua cluster remove node4 --dir prod --yes' >/dev/null
+machines node4
+run operator 'systemd apply-renew'
+root node4 'test ! -e /etc/honua'
+operator "test ! -e prod/node4.pem; ! grep -F ${ip[node4]} ~/.config/honua/contexts.json"
+ok 'a removed node is neither renewed nor installed again'
+docker rm -f -v "$project-node4" >/dev/null
+
 [[ $(leader) == node3 ]] || operator 'honua cluster transfer-leader node3'
 ip[node3]=10.0.0.4
 machines node3
-run operator 'systemd replace'
+run operator 'systemd apply-replace'
 eventually 'the new machine is a voter' well
+settled
 root proxy 'sed -i s/10.0.0.3:/10.0.0.4:/ /etc/nginx/conf.d/honua.conf; systemctl reload nginx'
 deploys_under_load
 
@@ -549,9 +630,28 @@ run operator 'systemd single-backup'
 operator 'honua cluster snapshot inspect honua.snap' >/dev/null
 eventually 'node1 has a backup of its own' root node1 'honua cluster snapshot inspect /var/honua/backups/*.snap'
 run operator 'systemd grow'
-run operator 'systemd nodes' '/node1/d; s/prod/small/'
 eventually 'all is well' well
 eventually "all serve $next" approved "$next"
+
+settled small
+
+say 'install archives by hand, as in docs/operations/install-manual.md'
+machines "${nodes[@]}"
+operator 'rm -r prod'
+run operator 'systemd init'
+add_deploy_key
+run operator 'systemd nodes'
+shown 'systemd nodes'
+operator 'honua context use prod'
+eventually 'all is well' well
+settled
+ip[node3]=10.0.0.4
+machines node3
+run operator 'systemd replace'
+eventually 'the new machine is a voter' well
+ip[node3]=10.0.0.3
+
+source deploy/systemd/testing/apply.sh
 
 say 'a manual installation, and its renewal'
 machines "${nodes[@]}"

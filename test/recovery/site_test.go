@@ -189,7 +189,7 @@ func (s *site) follow(mark string, pairs ...string) {
 	}
 }
 
-// update follows "Update the nodes". The last digit of a machine's number is that of its node.
+// update follows "Update a node". The last digit of a machine's number is that of its node.
 func (s *site) update(machines ...int) {
 	s.t.Helper()
 	commands := s.commands("systemd renew")

@@ -63,7 +63,8 @@ func TestInstallationQuotesUnusualPaths(t *testing.T) {
 	t.Parallel()
 	w := newWorkstation(t)
 	w.run(`cp "$(command -v honua)" 'honua (1)'`)
-	w.run(`'./honua (1)'` + strings.TrimPrefix(initProd, "honua") + w.specs(1) + " >printed")
+	w.run(initProd + w.specs(1))
+	w.run(`honua tls ca --dir pki; honua tls server --dir pki --name node1 --ip 127.0.0.1; './honua (1)' tls renew --dir pki >printed`)
 	// Like ssh, this joins the arguments after the host, and has a shell parse them.
 	const mocks = `ssh() { shift 2; eval "$*"; }; sudo() { test -x "$1" || test "$1" = ./honua; }; `
 	w.run(mocks+`eval "$(grep ' ssh ' printed) && echo parsed"`, "parsed")

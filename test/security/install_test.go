@@ -15,7 +15,7 @@ import (
 func TestOneNodeGrowsToThreeAfterAGossipKeyRotation(t *testing.T) {
 	t.Parallel()
 	w := newWorkstation(t)
-	w.run(initProd+w.specs(1), "node install node1.tar.gz --new-cluster")
+	w.run(initProd+w.specs(1), "honua cluster apply --dir prod")
 	w.run(installNode(1))
 	w.start(1)
 	w.await("honua cluster status --stale", "found no cluster to join", "--new-cluster")

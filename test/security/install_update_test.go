@@ -19,7 +19,7 @@ func TestNodeInstallAppliesTheDirectoryAndKeepsLocalSettings(t *testing.T) {
 	w.run("sed -i.bak s/Information/Debug/" + settingsOfHost1)
 
 	w.run(`sed -i.bak '1s/{/{"Auth": {"Identities": {"grace": {"Roles": []}}},/' prod/settings.json`)
-	w.run("honua tls renew --dir prod --valid 9000h; "+installNode(1), "Changed Auth. Restart")
+	w.run("honua tls renew --dir prod --valid 9000h; "+installNode(1), "Changed Auth.Identities.grace.Roles. Restart")
 	w.run("honua node install old.tar.gz --root host1", "the archive is older")
 	w.run("cat"+settingsOfHost1, "grace", "Debug", "StartPaused")
 
@@ -75,4 +75,28 @@ func TestRestoreReportsAnotherRepositoryUntilOneIsApplied(t *testing.T) {
 	if out := w.run("honua status"); strings.Contains(out, "/maps") {
 		t.Errorf("the choice was not recorded:\n%s", out)
 	}
+}
+
+func TestNoCommandIgnoresAKeyInSilence(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	w.run(initProd + w.specs(1) + "; " + installNode(1) + " --new-cluster")
+	w.start(1)
+	w.await("honua settings show", "repositoryUrl")
+
+	w.run(`sed -i.bak '1s/{/{"Auth": {"Identities": {"grace": {"Roles": []}}}, "Bakup": {"Keep": 3},/' prod/settings.json`)
+	w.run(`sed -i.bak 's/"Api": {/&"HttpAddress": ":8080",/' prod/settings.json`)
+	w.run("honua settings apply prod/settings.json", "nor applied", "Auth.Identities.grace.Roles", "Api.HttpAddress", "Bakup")
+	w.run("honua settings apply prod/settings.json -o json 2>/dev/null", "notApplied", "Auth.Identities.grace.Roles")
+	for _, command := range []string{"honua tls renew --dir prod --valid 9000h", installNode(1), "honua cluster add-node --dir prod" + w.specs(2)} {
+		w.run(command, `Api.HttpAddress in settings.json is not applied`, `"httpPort"`, "Bakup in settings.json is not a setting")
+	}
+
+	w.run(`sed -i.bak 's/"name": "node1",/&"httpPort": 8080,/' prod/nodes.json; honua tls renew --dir prod --valid 9000h`)
+	w.run(installNode(1)+"; grep 127.0.0.1:8080"+settingsOfHost1, "Changed Api.HttpAddress. Restart")
+	w.run("mv prod/nodes.json.bak prod/nodes.json; honua tls renew --dir prod --valid 9000h")
+	w.run(installNode(1) + "; grep " + w.endpoint(1, 3) + settingsOfHost1)
+
+	w.run("honua cluster remove node2 --dir prod; test ! -e prod/node2.tar.gz", "is not a member", "node2 has left prod")
+	w.fails("honua cluster remove node9 --dir prod --yes", "node9")
 }

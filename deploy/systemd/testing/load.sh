@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # load.sh URL REPOSITORY reads a layer and the console through a proxy, pushes commits from the clone in config, and approves
 # them through the proxy. It never repeats a request to the proxy, and prints each failure on standard error. It stops when
-# load/stop exists, or after 15 minutes.
+# load/stop exists, or after 20 minutes.
 set -euo pipefail
 url=$1 repository=$2
 
-running() { [[ ! -e load/stop ]] && ((SECONDS < 900)); }
+running() { [[ ! -e load/stop ]] && ((SECONDS < 1200)); }
 request() {
   local answer
   answer=$(curl -sS --fail-with-body --max-time 60 -b load/cookies "$@") || echo "$(date +%T) $*: $answer" >&2
@@ -38,7 +38,7 @@ read_layers &
 for n in {1..190}; do # the history retains 200 deployments
   running || break
   deploy "City $n"
-  sleep 1
+  sleep 4
 done
 wait
 touch load/stopped

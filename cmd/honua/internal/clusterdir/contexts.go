@@ -34,6 +34,7 @@ func addContext(contexts connection.Store, name, path string, nodes []nodearchiv
 }
 
 // updateContexts adds an endpoint to the contexts that use this directory's CA file, and drops the one that it replaces.
+// Either may be empty.
 func (d *Dir) updateContexts(contexts connection.Store, added, replaced string) error {
 	ca, err := os.Stat(d.file(nodearchive.CA))
 	if err != nil {
@@ -42,8 +43,13 @@ func (d *Dir) updateContexts(contexts connection.Store, added, replaced string) 
 	return contexts.Update(func(all *connection.Contexts) error {
 		for _, c := range all.ByName {
 			if info, err := os.Stat(c.CA); err == nil && os.SameFile(info, ca) {
-				others := slices.DeleteFunc(c.Addresses, func(a string) bool { return a == added || a == replaced })
-				c.Addresses = append(others, added)
+				others := slices.DeleteFunc(slices.Clone(c.Addresses), func(a string) bool { return a == added || a == replaced })
+				if added != "" {
+					others = append(others, added)
+				}
+				if len(others) > 0 { // a context needs an address
+					c.Addresses = others
+				}
 			}
 		}
 		return nil

@@ -35,8 +35,8 @@ func (s Spec) Validate() error {
 	}
 	if len(entries) > 0 {
 		return fmt.Errorf("%s already exists, and is never overwritten\n"+
-			"Install its archives with honua node install, change it with honua cluster add-node, or choose another --dir\n"+
-			"To correct a setting, edit its settings.json, and rebuild the archives with honua tls renew\n"+
+			"Install it with honua cluster apply, change it with honua cluster add-node, or choose another --dir\n"+
+			"To correct a setting, edit its settings.json\n"+
 			"If no node is installed yet, you can also delete the directory, and start again", s.Path)
 	}
 	return validateNodes(s.Nodes)
@@ -100,7 +100,7 @@ func (d *Dir) populate(spec Spec, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if err := d.writePair("admin", admin); err != nil {
+	if err := d.writePair(Admin, admin); err != nil {
 		return err
 	}
 	for _, node := range spec.Nodes {
@@ -109,6 +109,10 @@ func (d *Dir) populate(spec Spec, now time.Time) error {
 		}
 		node.BootstrapExpect = len(spec.Nodes)
 		d.Nodes = append(d.Nodes, node)
+	}
+	d.state.UnusedSince = now.UTC()
+	if err := d.saveState(); err != nil {
+		return err
 	}
 	return d.saveNodes()
 }

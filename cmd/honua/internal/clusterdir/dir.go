@@ -5,12 +5,10 @@
 package clusterdir
 
 import (
-	"bytes"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -35,6 +33,7 @@ type Dir struct {
 
 	path   string
 	unlock func()
+	state  state
 }
 
 // Open locks a directory against other commands. The caller calls Close.
@@ -48,16 +47,15 @@ func Open(path string) (*Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	content, err := d.read(nodesFile)
-	if err == nil {
-		err = json.Unmarshal(bytes.TrimPrefix(content, []byte("\ufeff")), &d.Nodes)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := errors.Join(d.loadNodes(), d.loadState()); err != nil {
 		d.Close()
-		return nil, fmt.Errorf("%s: %w", d.file(nodesFile), err)
+		return nil, err
 	}
 	return d, nil
 }
+
+// Path returns the path with which the directory was opened.
+func (d *Dir) Path() string { return d.path }
 
 // Close releases the lock.
 func (d *Dir) Close() { d.unlock() }

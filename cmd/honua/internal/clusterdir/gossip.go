@@ -52,6 +52,15 @@ func (d *Dir) GossipKey(fingerprint string) ([]byte, error) {
 		"or create a new one with: honua cluster gossip-key install --dir %[1]s", d.path, fingerprint)
 }
 
+// GossipKeyFingerprint identifies the key that new nodes start with.
+func (d *Dir) GossipKeyFingerprint() (string, error) {
+	key, err := d.readGossipKey(nodearchive.GossipKey)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", d.file(nodearchive.GossipKey), err)
+	}
+	return cluster.KeyFingerprint(key), nil
+}
+
 func (d *Dir) readGossipKey(name string) ([]byte, error) {
 	content, err := d.read(name)
 	if err != nil {

@@ -12,8 +12,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// PrintInstallCommands prints the two commands that install each node's archive, with flags for `honua node install`.
-func PrintInstallCommands(w io.Writer, dir string, nodes []nodearchive.Node, flags ...string) {
+// ApplyCommand returns the command that makes the machines match a directory.
+func ApplyCommand(dir string) string { return "honua cluster apply --dir " + shell.QuoteIfNeeded(dir) }
+
+// PrintInstallCommands prints the two commands that install each node's archive by hand.
+func PrintInstallCommands(w io.Writer, dir string, nodes []nodearchive.Node) {
 	binary, err := os.Executable()
 	if err != nil || runtime.GOOS != "linux" {
 		binary = "honua"
@@ -27,8 +30,7 @@ func PrintInstallCommands(w io.Writer, dir string, nodes []nodearchive.Node, fla
 		archive := filepath.ToSlash(ArchivePath(dir, node.Name))
 		printCommand(w, "scp", binary, archive, destination+":")
 		remote := shell.QuoteIfNeeded("./" + filepath.Base(binary)) // the remote shell parses the command again
-		install := []string{"ssh", "-t", node.Host, "sudo", remote, "node", "install", filepath.Base(archive)}
-		printCommand(w, append(install, flags...)...)
+		printCommand(w, "ssh", "-t", node.Host, "sudo", remote, "node", "install", filepath.Base(archive))
 	}
 }
 

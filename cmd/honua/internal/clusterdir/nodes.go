@@ -1,26 +1,30 @@
 package clusterdir
 
 import (
+	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/syntax/jsonc"
 )
 
 // AddNode adds a node, or replaces the one with its name, and updates all archives and the directory's contexts.
 func (d *Dir) AddNode(node nodearchive.Node, contexts connection.Store, now time.Time) error {
-	if len(d.Nodes) == 0 {
-		return fmt.Errorf("%s has no %s, so honua cluster init did not create it\n"+
-			"Issue a certificate with honua tls server, and install the node like the others", d.path, nodesFile)
+	if err := d.RequireNodes(); err != nil {
+		return fmt.Errorf("%w\nIssue a certificate with honua tls server, and install the node like the others", err)
 	}
 	nodes := slices.Clone(d.Nodes)
 	replaced := ""
 	if i := d.index(node.Name); i >= 0 {
 		replaced = nodes[i].Endpoint(nodes[i].Port)
+		node.HTTPPort = nodes[i].HTTPPort
 		nodes[i] = node
 	} else {
 		nodes = append(nodes, node)
@@ -39,7 +43,68 @@ func (d *Dir) AddNode(node nodearchive.Node, contexts connection.Store, now time
 		return err
 	}
 	d.Nodes = nodes
+	if err := d.RecordJoined(node.Name, false); err != nil { // it is wanted, even if it was removed before
+		return err
+	}
 	return d.saveNodes()
+}
+
+// RemoveNode deletes a node from the directory and its contexts, if it is there. Its key moves to the replaced ones.
+func (d *Dir) RemoveNode(name string, contexts connection.Store) error {
+	if i := d.index(name); i >= 0 {
+		nodes := slices.Delete(slices.Clone(d.Nodes), i, i+1)
+		if err := validateNodes(nodes); err != nil {
+			return err
+		}
+		if err := d.writeJSON(nodesFile, nodes); err != nil {
+			return err
+		}
+		d.Nodes = nodes
+	}
+	return d.Sync(contexts)
+}
+
+// RequireNodes fails for a directory that has only certificates.
+func (d *Dir) RequireNodes() error {
+	if len(d.Nodes) == 0 {
+		return fmt.Errorf("%s has no %s, so honua cluster init did not create it", d.path, nodesFile)
+	}
+	return nil
+}
+
+// loadNodes reads and validates nodes.json, which people edit. Its names become paths, and its hosts arguments of ssh.
+func (d *Dir) loadNodes() error {
+	content, err := d.read(nodesFile)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		d.Nodes, err = parseNodes(content)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", d.file(nodesFile), err)
+	}
+	return nil
+}
+
+func parseNodes(content []byte) (nodes []nodearchive.Node, err error) {
+	tree, err := jsonc.Parse(bytes.TrimPrefix(content, []byte("\ufeff")))
+	if err != nil {
+		return nil, err
+	}
+	tree.Standardize()
+	decoder := json.NewDecoder(bytes.NewReader(tree.Pack()))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&nodes); err != nil {
+		return nil, fmt.Errorf("%w; a node has the keys name, host, port, httpPort and replica", err)
+	}
+	for i := range nodes {
+		nodes[i], err = nodes[i].Normalize()
+		if err != nil {
+			return nil, err
+		}
+	}
+	return nodes, validateNodes(nodes)
 }
 
 // HasNode reports whether AddNode would replace a node of this name.

@@ -1,9 +1,11 @@
 package clusterdir
 
 import (
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net/url"
 	"os"
 	"path"
@@ -28,6 +30,9 @@ type Renewal struct {
 func (d *Dir) Renew(now time.Time, valid time.Duration) (renewed []Renewal, skipped []string, err error) {
 	ca, err := d.authority(now)
 	if err != nil {
+		return nil, nil, err
+	}
+	if err := d.issueMissing(ca); err != nil {
 		return nil, nil, err
 	}
 	entries, err := os.ReadDir(d.path)
@@ -59,6 +64,67 @@ func (d *Dir) Renew(now time.Time, valid time.Duration) (renewed []Renewal, skip
 	return renewed, skipped, d.writeArchives()
 }
 
+// issueMissing issues the certificates of nodes that were added to nodes.json, or given another host there, by hand.
+func (d *Dir) issueMissing(ca *tlsfiles.Authority) error {
+	for _, node := range d.Nodes {
+		certificate, err := d.certificate(node.Name)
+		_, keyErr := os.Stat(d.file(node.Name + ".key"))
+		added := errors.Is(err, fs.ErrNotExist) && errors.Is(keyErr, fs.ErrNotExist)
+		moved := err == nil && certificate.VerifyHostname(node.Host) != nil
+		if added || moved {
+			if err := d.issue(ca, node); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// RenewCertificate gives a node, or the admin, a certificate for a year. It keeps the key unless the node's host is new.
+func (d *Dir) RenewCertificate(name string, now time.Time) error {
+	ca, err := d.authority(now)
+	if err != nil {
+		return err
+	}
+	if d.HasNode(name) {
+		return d.issue(ca, d.Node(name))
+	}
+	certificate, err := d.reissue(ca, name, year)
+	if err != nil {
+		return err
+	}
+	return d.writeCertificate(name, certificate)
+}
+
+// Admin is the name of the admin's certificate and key in a directory.
+const Admin = "admin"
+
+// AdminCertificate returns the admin's certificate, or nil if the directory has no valid one.
+func (d *Dir) AdminCertificate() *x509.Certificate {
+	certificate, _ := d.certificate(Admin) // a caller may have other credentials
+	return certificate
+}
+
+// AdminKeyPair returns the admin's credentials. An expired certificate is renewed in memory, so that a command which
+// is about to renew it can call the cluster before it writes anything.
+func (d *Dir) AdminKeyPair(now time.Time) (tls.Certificate, error) {
+	pair, err := d.readPair(Admin)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	if leaf, err := pair.Leaf(); err == nil && now.After(leaf.NotAfter) {
+		ca, err := d.authority(now)
+		if err != nil {
+			return tls.Certificate{}, err
+		}
+		pair.Cert, err = ca.Renew(leaf, year)
+		if err != nil {
+			return tls.Certificate{}, err
+		}
+	}
+	return tls.X509KeyPair(pair.Cert, pair.Key)
+}
+
 func (d *Dir) reissue(ca *tlsfiles.Authority, name string, valid time.Duration) ([]byte, error) {
 	old, err := d.certificate(name)
 	if err != nil {
@@ -66,6 +132,9 @@ func (d *Dir) reissue(ca *tlsfiles.Authority, name string, valid time.Duration) 
 	}
 	if old.IsCA {
 		return nil, errors.New("it is a CA certificate")
+	}
+	if isNode(old) && len(d.Nodes) > 0 && !d.HasNode(name) {
+		return nil, fmt.Errorf("%s does not list the node", nodesFile)
 	}
 	return ca.Renew(old, valid)
 }

@@ -29,8 +29,8 @@ func (in *installer) commitSettings(ctx context.Context, settings []byte) error 
 	if err != nil {
 		return fmt.Errorf("%s is not installed, because honua config check failed (%w)\n"+
 			"Fix the problem above, and run this command again\n"+
-			"If the repository URL, the branch or another setting is wrong, correct settings.json in the cluster directory, "+
-			"rebuild the archives with honua tls renew --dir DIR, and copy the new one here", in.archive.Node.Name, err)
+			"If the repository URL, the branch or another setting is wrong, correct settings.json in the cluster directory. "+
+			"Then run honua cluster apply, or rebuild the archives with honua tls renew --dir DIR, and copy the new one here", in.archive.Node.Name, err)
 	}
 	return commit(staged, path)
 }

@@ -1,6 +1,7 @@
 package installer
 
 import (
+	"encoding/json"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -53,13 +54,25 @@ func (in *installer) writeKeys() error {
 			return err
 		}
 	}
-	if err := in.writeFile(in.layout.Etc(receivedSettings), in.shared, groupFile); err != nil {
+	if err := in.writeReceived(); err != nil {
 		return err
 	}
 	if path := in.layout.Etc(environmentFile); !exists(path) {
 		return durable.WriteFile(path, nil) // only systemd reads it, as root
 	}
 	return nil
+}
+
+// writeReceived records what the cluster directory has decided, so that the next update can tell it from local edits.
+func (in *installer) writeReceived() error {
+	node, err := json.Marshal(in.archive.Node)
+	if err != nil {
+		return err
+	}
+	if err := in.writeFile(in.layout.ReceivedNode(), node, groupFile); err != nil {
+		return err
+	}
+	return in.writeFile(in.layout.ReceivedSettings(), in.shared, groupFile)
 }
 
 func modeOf(name string) fs.FileMode {

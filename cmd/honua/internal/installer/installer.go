@@ -110,6 +110,9 @@ func (in *installer) install(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := in.warnOfIgnoredKeys(settings); err != nil {
+		return err
+	}
 	if err := in.preflight(ctx, settings); err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func TestRenewalWithAShorterLifetimeIsNewer(t *testing.T) {
 	now := time.Now()
 	long := &x509.Certificate{NotBefore: now.Add(-time.Hour), NotAfter: now.AddDate(1, 0, 0)}
 	short := &x509.Certificate{NotBefore: now, NotAfter: now.AddDate(0, 1, 0)}
-	if !newer(short, long) || newer(long, short) {
+	if !nodearchive.Newer(short, long) || nodearchive.Newer(long, short) {
 		t.Error("the time of issue does not decide")
 	}
 }

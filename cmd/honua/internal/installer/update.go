@@ -25,7 +25,7 @@ func (in *installer) update(ctx context.Context) error {
 		return fmt.Errorf("%s belongs to a node without certificates, so this archive is for another cluster\n"+
 			"Install it on an empty machine, and restore a backup of this node there", in.layout.Settings())
 	}
-	if in.Paused && !settings.GitOps.StartPaused {
+	if in.Paused && !settings.GitOps.StartPaused && hasState(settings.Cluster.DataDirectory) {
 		return fmt.Errorf("--paused cannot change an installed node: set GitOps.StartPaused in %s", in.layout.Settings())
 	}
 	offered, err := in.certificate()
@@ -41,7 +41,7 @@ func (in *installer) update(ctx context.Context) error {
 
 	// A certificate with which the node could not restart is replaced whatever its age.
 	installed, err := tls.LoadX509KeyPair(files.CertFile, files.KeyFile)
-	if err == nil && newer(installed.Leaf, offered) { // an old archive must not undo a repair
+	if err == nil && nodearchive.Newer(installed.Leaf, offered) { // an old archive must not undo a repair
 		in.say("Kept the certificate, the keys and the settings: the archive is older. Rebuild it with honua tls renew.")
 		return nil
 	}
@@ -95,14 +95,6 @@ func (in *installer) checkSameNode(offered *x509.Certificate, installed config.T
 			in.archive.Node.Name, installed.KeyFile, startOver)
 	}
 	return nil
-}
-
-// newer compares the times of issue, because a renewal may shorten the lifetime.
-func newer(a, b *x509.Certificate) bool {
-	if a.NotBefore.Equal(b.NotBefore) {
-		return a.NotAfter.After(b.NotAfter)
-	}
-	return a.NotBefore.After(b.NotBefore)
 }
 
 func checkValidity(certificate *x509.Certificate) error {

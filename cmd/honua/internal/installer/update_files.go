@@ -5,17 +5,14 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net"
 	"os"
-	"strconv"
+	"path/filepath"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/config"
 )
-
-// receivedSettings is a copy of the last settings.json, from which an update learns which keys were deleted since.
-const receivedSettings = ".received-settings.json"
 
 // updateFiles gives an installed node the settings and keys of a full archive.
 func (in *installer) updateFiles(ctx context.Context, settings *config.Config) error {
@@ -40,6 +37,14 @@ func (in *installer) updateFiles(ctx context.Context, settings *config.Config) e
 	if err := in.createAccount(ctx); err != nil {
 		return err
 	}
+	if !hasState(settings.Cluster.DataDirectory) { // a new disk has no directories yet
+		if err := in.createDirectories(); err != nil {
+			return err
+		}
+	}
+	if err := in.warnOfIgnoredKeys(next); err != nil {
+		return err
+	}
 	if len(changed) > 0 {
 		path := in.layout.Settings()
 		if err := in.writeFile(path+".previous", installed.Settings, groupFile); err != nil {
@@ -48,9 +53,9 @@ func (in *installer) updateFiles(ctx context.Context, settings *config.Config) e
 		if err := in.writeFile(path, next, groupFile); err != nil {
 			return err
 		}
-		in.say("Changed %s. Restart the node to apply that. The old settings are in %s.previous.", strings.Join(changed, ", "), path)
+		in.reportChanges(changed)
 	}
-	if err := in.writeFile(in.layout.Etc(receivedSettings), in.shared, groupFile); err != nil {
+	if err := in.writeReceived(); err != nil {
 		return err
 	}
 	if err := in.replace(nodearchive.GossipKey, in.layout.File(nodearchive.GossipKey)); err != nil {
@@ -59,19 +64,62 @@ func (in *installer) updateFiles(ctx context.Context, settings *config.Config) e
 	return in.replace(nodearchive.Key, settings.Cluster.TLS.KeyFile)
 }
 
-func (in *installer) readInstalled(settings *config.Config) (installed nodearchive.Installed, err error) {
-	_, port, _ := net.SplitHostPort(settings.API.GRPCAddress) // the settings are valid
-	installed.Node.Port, _ = strconv.Atoi(port)
-	installed.Node.Host = settings.Cluster.AdvertiseHost
-	installed.Node.Replica = !settings.Cluster.Voter
-	installed.Shared, err = os.ReadFile(in.layout.Etc(receivedSettings))
-	if errors.Is(err, fs.ErrNotExist) { // releases before 0.11.0 kept no copy
-		installed.Shared = []byte("{}")
-	} else if err != nil {
-		return installed, err
+func (in *installer) readInstalled(parsed *config.Config) (nodearchive.Installed, error) {
+	settings, settingsErr := os.ReadFile(in.layout.Settings())
+	shared, sharedErr := readIfExists(in.layout.ReceivedSettings())
+	node, nodeErr := readIfExists(in.layout.ReceivedNode())
+	if err := errors.Join(settingsErr, sharedErr, nodeErr); err != nil {
+		return nodearchive.Installed{}, err
 	}
-	installed.Settings, err = os.ReadFile(in.layout.Settings())
+	installed, err := nodearchive.NewInstalled(parsed, settings, shared, node)
+	installed.Pause = in.Paused
 	return installed, err
+}
+
+// readIfExists returns nil for a missing file.
+func readIfExists(path string) ([]byte, error) {
+	content, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return content, err
+}
+
+// hasState reports whether a data directory belongs to a cluster.
+func hasState(dataDirectory string) bool {
+	incarnation, _ := os.ReadFile(filepath.Join(dataDirectory, "incarnation")) // without it, the log alone decides
+	return nodearchive.HasState(exists(filepath.Join(dataDirectory, "raft.db")), incarnation)
+}
+
+// reportChanges says how each changed key takes effect.
+func (in *installer) reportChanges(changed config.Keys) {
+	if keys := changed.Where(config.Key.NeedsRestart); len(keys) > 0 {
+		in.say("Changed %s. Restart the node to apply that.", keys)
+	}
+	if keys := changed.Of(config.ClassReload); len(keys) > 0 {
+		in.say("Changed %s. Run systemctl reload honua to apply that.", keys)
+	}
+	if keys := changed.Of(config.ClassShared); len(keys) > 0 {
+		in.say("Changed %s. Shared settings take effect with honua settings apply.", keys)
+	}
+	if keys := changed.Of(config.ClassNode).Where(func(key config.Key) bool { return !key.NeedsRestart() }); len(keys) > 0 {
+		in.say("Changed %s, which needs no restart.", keys)
+	}
+	in.say("The old settings are in %s.previous.", in.layout.Settings())
+}
+
+// warnOfIgnoredKeys names the keys of settings.json that have no effect on a node with this settings file.
+func (in *installer) warnOfIgnoredKeys(settings []byte) error {
+	var variables []string
+	for _, variable := range in.environ {
+		name, _, _ := strings.Cut(variable, "=")
+		variables = append(variables, name)
+	}
+	warnings, err := in.archive.IgnoredKeys(settings, variables)
+	for _, warning := range warnings {
+		in.say("Warning: %s.", terminal.Sanitize(warning))
+	}
+	return err
 }
 
 // replace installs a file of the archive, if there is one that differs.

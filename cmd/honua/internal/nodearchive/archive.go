@@ -60,13 +60,18 @@ func (a *Archive) CertificatesOnly() bool { return a.Node.Host == "" }
 
 // Write replaces the file at path atomically, with mode 0600.
 func (a *Archive) Write(path string) error {
+	return durable.Write(path, func(file durable.File) error { return a.Encode(file) })
+}
+
+// Encode writes the archive to a stream.
+func (a *Archive) Encode(w io.Writer) error {
 	encoded, err := json.MarshalIndent(manifest{Version: version, Archive: *a}, "", "  ")
 	if err != nil {
 		return err
 	}
 	files := maps.Clone(a.Files)
 	files[manifestFile] = encoded
-	return durable.Write(path, func(file durable.File) error { return pack(file, files) })
+	return pack(w, files)
 }
 
 func pack(w io.Writer, files map[string][]byte) error {

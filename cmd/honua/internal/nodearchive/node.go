@@ -1,7 +1,9 @@
 package nodearchive
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"strconv"
@@ -28,8 +30,10 @@ type Node struct {
 	// Host is the IP address or DNS name at which other nodes and the CLI reach the node.
 	Host string `json:"host,omitempty"`
 	// Port is the gRPC port, from which the others follow.
-	Port    int  `json:"port,omitempty"`
-	Replica bool `json:"replica,omitempty"`
+	Port int `json:"port,omitempty"`
+	// HTTPPort replaces the HTTP port that follows from Port, unless it is 0.
+	HTTPPort int  `json:"httpPort,omitempty"`
+	Replica  bool `json:"replica,omitempty"`
 	// BootstrapExpect is the number of nodes with which this one creates the cluster, or 1 if it can only join.
 	BootstrapExpect int `json:"bootstrapExpect,omitempty"`
 }
@@ -40,9 +44,6 @@ func ParseNode(text string) (Node, error) {
 	if !found {
 		return Node{}, fmt.Errorf("%q is not a node: write NAME=HOST or NAME=HOST:PORT, such as node1=10.0.0.1", text)
 	}
-	if !namePattern().MatchString(name) {
-		return Node{}, fmt.Errorf("%q cannot name a node: use up to 63 letters, digits, '.', '_' and '-'", name)
-	}
 	node := Node{Name: name, Host: strings.Trim(endpoint, "[]"), Port: defaultPort, BootstrapExpect: 1}
 	if host, port, err := net.SplitHostPort(endpoint); err == nil {
 		node.Host = host
@@ -51,11 +52,26 @@ func ParseNode(text string) (Node, error) {
 			return Node{}, fmt.Errorf("%s: write HOST or HOST:PORT, with a port from %d to %d", text, minPort, maxPort)
 		}
 	}
-	node.Host = strings.ToLower(node.Host)
-	if !validHost(node.Host) {
-		return Node{}, fmt.Errorf("%s: %q is not a host: use the IP address or DNS name at which the other nodes reach it", name, node.Host)
+	return node.Normalize()
+}
+
+// Normalize returns the node with defaults for what a person may leave out, or an error if it is invalid.
+func (n Node) Normalize() (Node, error) {
+	n.Host = strings.ToLower(n.Host)
+	n.Port = cmp.Or(n.Port, defaultPort)
+	n.BootstrapExpect = cmp.Or(n.BootstrapExpect, 1)
+	switch {
+	case !namePattern().MatchString(n.Name):
+		return Node{}, fmt.Errorf("%q cannot name a node: use up to 63 letters, digits, '.', '_' and '-'", n.Name)
+	case !validHost(n.Host):
+		return Node{}, fmt.Errorf("%s: %q is not a host: use the IP address or DNS name at which the other nodes reach it",
+			n.Name, n.Host)
+	case n.Port < minPort || n.Port > maxPort:
+		return Node{}, fmt.Errorf("%s: port must be from %d to %d", n.Name, minPort, maxPort)
+	case n.HTTPPort != 0 && (n.HTTPPort < minPort || n.HTTPPort > math.MaxUint16):
+		return Node{}, fmt.Errorf("%s: httpPort must be from %d to %d", n.Name, minPort, math.MaxUint16)
 	}
-	return node, nil
+	return n, nil
 }
 
 func validHost(host string) bool {
@@ -79,6 +95,7 @@ func (n Node) Ports() Ports {
 		ports.HTTP = 5000
 		ports.Console = 5080
 	}
+	ports.HTTP = cmp.Or(n.HTTPPort, ports.HTTP)
 	return ports
 }
 

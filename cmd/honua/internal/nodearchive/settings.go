@@ -3,6 +3,7 @@ package nodearchive
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"path"
@@ -29,6 +30,12 @@ func (l Layout) Var(name string) string { return path.Join("/", l.Root, "var/hon
 // Settings returns the path of the settings file.
 func (l Layout) Settings() string { return l.Etc("appsettings.Production.json") }
 
+// ReceivedSettings returns the path of the last settings.json, from which an update learns which keys were deleted since.
+func (l Layout) ReceivedSettings() string { return l.Etc(".received-settings.json") }
+
+// ReceivedNode returns the path of the node's last entry in nodes.json.
+func (l Layout) ReceivedNode() string { return l.Etc(".received-node.json") }
+
 // File returns where a key or certificate of an archive is installed.
 func (l Layout) File(name string) string {
 	if slices.Contains(GitFiles(), name) {
@@ -48,6 +55,39 @@ func (a *Archive) Settings(layout Layout) ([]byte, error) {
 	merge(settings, shared)
 	merge(settings, a.identity(layout))
 	return a.encode(settings)
+}
+
+// IgnoredKeys returns a warning for each key of settings.json that has no effect on a node with this settings file,
+// and with environment variables of these names.
+func (a *Archive) IgnoredKeys(settings []byte, variables []string) ([]string, error) {
+	wanted, wantedErr := config.ReadKeys(SharedSettings, a.Files[SharedSettings])
+	actual, actualErr := config.ReadKeys("the settings of "+a.Node.Name, settings)
+	if err := errors.Join(wantedErr, actualErr); err != nil {
+		return nil, err
+	}
+	var warnings []string
+	for _, key := range wanted.Of(config.ClassNode).NotIn(actual) {
+		warnings = append(warnings, fmt.Sprintf("%s in %s is not applied, because it belongs to one node: %s",
+			key.Name, SharedSettings, nodeKeyRemedy(key.Name)))
+	}
+	for _, key := range wanted.Of(config.ClassUnknown) {
+		warnings = append(warnings, fmt.Sprintf("%s in %s is not a setting, and has no effect", key.Name, SharedSettings))
+	}
+	for _, key := range wanted.OverriddenBy(variables) {
+		warnings = append(warnings, fmt.Sprintf("%s in %s is overridden by a variable in honua.env on %s",
+			key.Name, SharedSettings, a.Node.Name))
+	}
+	return warnings, nil
+}
+
+func nodeKeyRemedy(key string) string {
+	switch strings.ToLower(key) {
+	case "api.httpaddress":
+		return `set "httpPort" in nodes.json instead`
+	case "api.grpcaddress", "cluster.raftaddress", "cluster.gossipaddress":
+		return `set "port" in nodes.json instead`
+	}
+	return "remove it there"
 }
 
 // encode completes and validates a settings file.

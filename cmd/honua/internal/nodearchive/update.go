@@ -1,10 +1,16 @@
 package nodearchive
 
 import (
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/json"
 	"errors"
-	"maps"
+	"fmt"
+	"net"
 	"reflect"
-	"slices"
+	"strconv"
+
+	"github.com/honua-io/honua-gitops/internal/config"
 )
 
 // Installed describes a node that an archive updates.
@@ -15,22 +21,74 @@ type Installed struct {
 	Settings []byte
 	// Shared is the settings.json that it last received, or an empty object if that is unknown.
 	Shared []byte
+	// Pause adds GitOps.StartPaused to its own settings.
+	Pause bool
+}
+
+// NewInstalled describes a node by its parsed settings and three of its files: Layout.Settings, ReceivedSettings and
+// ReceivedNode. The last two are nil if an earlier release installed the node.
+func NewInstalled(parsed *config.Config, settings, receivedSettings, receivedNode []byte) (Installed, error) {
+	installed := Installed{Settings: settings, Shared: receivedSettings}
+	if receivedSettings == nil {
+		installed.Shared = []byte("{}")
+	}
+	if receivedNode != nil {
+		if err := json.Unmarshal(receivedNode, &installed.Node); err != nil {
+			return Installed{}, fmt.Errorf("%s: %w", Layout{}.ReceivedNode(), err)
+		}
+	}
+	_, port, _ := net.SplitHostPort(parsed.API.GRPCAddress) // the settings are valid
+	installed.Node.Port, _ = strconv.Atoi(port)
+	installed.Node.Name = parsed.Cluster.NodeID
+	installed.Node.Host = parsed.Cluster.AdvertiseHost
+	installed.Node.Replica = !parsed.Cluster.Voter
+	return installed, nil
+}
+
+// Revision identifies the settings and addresses that the node last received. It equals the Revision of that archive.
+func (i Installed) Revision() string { return revision(i.Node, i.Shared) }
+
+// Revision identifies the settings and addresses that the archive gives its node.
+func (a *Archive) Revision() string { return revision(a.Node, a.Files[SharedSettings]) }
+
+func revision(node Node, shared []byte) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %d %s", node.Host, node.Port, node.HTTPPort, shared))
+	return fmt.Sprintf("%x", sum[:12])
+}
+
+// HasState reports whether a data directory belongs to a cluster, from whether it has a Raft log and from its file
+// "incarnation". A node that still waits for a cluster has a log too. In doubt, the answer is yes.
+func HasState(hasLog bool, incarnation []byte) bool {
+	var stored struct {
+		Incarnation string `json:"incarnation"`
+		Started     bool   `json:"started"`
+	}
+	waits := json.Unmarshal(incarnation, &stored) == nil && stored.Incarnation != "" && !stored.Started
+	return hasLog && !waits
+}
+
+// Newer reports whether certificate a replaces b. It compares the times of issue, because a renewal may shorten the
+// lifetime.
+func Newer(a, b *x509.Certificate) bool {
+	if a.NotBefore.Equal(b.NotBefore) {
+		return a.NotAfter.After(b.NotAfter)
+	}
+	return a.NotBefore.After(b.NotBefore)
 }
 
 // UpdateSettings returns an installed node's next settings file, and the keys that change. The cluster directory decides
 // the node's host, its peers, and each key that settings.json has or had. Other keys keep the machine's values.
-func (a *Archive) UpdateSettings(layout Layout, installed Installed) (content []byte, changed []string, err error) {
-	before, beforeErr := parseSettings(installed.Settings)
+func (a *Archive) UpdateSettings(layout Layout, installed Installed) (content []byte, changed config.Keys, err error) {
+	local, localErr := parseSettings(installed.Settings)
 	previous, previousErr := parseSettings(installed.Shared)
 	shared, sharedErr := parseSettings(a.Files[SharedSettings])
-	if err := errors.Join(beforeErr, previousErr, sharedErr); err != nil {
+	if err := errors.Join(localErr, previousErr, sharedErr); err != nil {
 		return nil, nil, err
 	}
 	// settings.json may be a copy of another node's file.
 	remove(previous, a.identity(layout))
 	remove(shared, a.identity(layout))
 
-	local, _ := parseSettings(installed.Settings) // a second copy
 	remove(local, previous)
 	if reflect.DeepEqual(local["Ui"], installed.Node.defaultConsole()) {
 		delete(local, "Ui") // encode adds it again if it is still needed
@@ -42,12 +100,19 @@ func (a *Archive) UpdateSettings(layout Layout, installed Installed) (content []
 	if a.Node.Host != installed.Node.Host || a.Node.Port != installed.Node.Port {
 		merge(settings, a.Node.addresses())
 	}
+	if a.Node.HTTPPort != 0 || installed.Node.HTTPPort != 0 {
+		merge(settings, Section{"Api": Section{"HttpAddress": a.Node.listen("", a.Node.Ports().HTTP)}})
+	}
+	if installed.Pause {
+		merge(settings, Section{"GitOps": Section{"StartPaused": true}})
+	}
 	content, err = a.encode(settings)
 	if err != nil {
 		return nil, nil, err
 	}
-	after, err := parseSettings(content)
-	return content, changedKeys("", before, after), err
+	before, beforeErr := config.ReadKeys(layout.Settings(), installed.Settings)
+	after, afterErr := config.ReadKeys(layout.Settings(), content)
+	return content, before.Changes(after), errors.Join(beforeErr, afterErr)
 }
 
 // remove deletes the keys that another section has, and the sections that this leaves empty.
@@ -63,19 +128,4 @@ func remove(from, keys Section) {
 			delete(from, key)
 		}
 	}
-}
-
-func changedKeys(prefix string, before, after Section) (changed []string) {
-	all := maps.Clone(before)
-	maps.Copy(all, after)
-	for _, key := range slices.Sorted(maps.Keys(all)) {
-		old, wasSection := before[key].(Section)
-		next, isSection := after[key].(Section)
-		if wasSection && isSection {
-			changed = append(changed, changedKeys(prefix+key+".", old, next)...)
-		} else if !reflect.DeepEqual(before[key], after[key]) {
-			changed = append(changed, prefix+key)
-		}
-	}
-	return changed
 }

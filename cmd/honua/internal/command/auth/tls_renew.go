@@ -19,8 +19,8 @@ func newTLSRenewCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use: "renew", Short: "Renew the certificates of the nodes and users", Args: cobra.NoArgs,
 		Long: `Reissue the certificates of all nodes and users in a directory, for the same keys and names, and rewrite the nodes'
-archives. Install each archive with honua node install; no node has to restart. The command contacts no node, and also
-works after the certificates have expired.
+archives. Install them with honua cluster apply or honua node install; no node has to restart. The command contacts no
+node, and also works after the certificates have expired. It skips a node that nodes.json no longer lists.
 
 In a directory that honua tls ca created, the archives contain only certificates.`,
 		Example: "  honua tls renew --dir prod",
@@ -38,6 +38,11 @@ In a directory that honua tls ca created, the archives contain only certificates
 			if err != nil {
 				return err
 			}
+			ignored, err := dir.IgnoredKeys()
+			if err != nil {
+				return err
+			}
+			s.Warn(ignored)
 			return s.Print(map[string]any{"certificates": renewed}, func(w io.Writer) error {
 				var nodes []nodearchive.Node
 				for _, renewal := range renewed {
@@ -46,7 +51,9 @@ In a directory that honua tls ca created, the archives contain only certificates
 						nodes = append(nodes, dir.Node(renewal.Name))
 					}
 				}
-				if len(nodes) > 0 {
+				if len(dir.Nodes) > 0 {
+					fmt.Fprintf(w, "\nInstall the nodes' certificates:\n  %s\n", clusterdir.ApplyCommand(path))
+				} else if len(nodes) > 0 {
 					fmt.Fprintln(w, "\nInstall each node's certificate:")
 					clusterdir.PrintInstallCommands(w, path, nodes)
 				}

@@ -18,6 +18,7 @@ import (
 func NewClusterCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("cluster", "Create a cluster, and show and change its members",
 		cli.Offline(newClusterInitCommand(s), "context", "timeout"),
+		newClusterApplyCommand(s),
 		cli.Offline(newClusterAddNodeCommand(s)),
 		newClusterStatusCommand(s),
 		newClusterMembersCommand(s),

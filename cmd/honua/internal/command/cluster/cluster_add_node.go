@@ -24,14 +24,13 @@ func newClusterAddNodeCommand(s *cli.Session) *cobra.Command {
 	var replica, yes bool
 	command := &cobra.Command{
 		Use:   "add-node --dir DIR NAME=HOST[:PORT]",
-		Short: "Write the install archive for a new or replacement node",
+		Short: "Add a new or replacement node to a cluster directory",
 		Long: `Write the install archive for a node that can only join the existing cluster, and add the node to the other archives
 and to your context. To replace a machine, pass the name of its node with the new host, and repeat its port and
 --replica if it had them. In a terminal, the command asks before it replaces a node. The old key stays in DIR/replaced,
 and is used again if the node returns to its host.
 
-The node gets the settings in DIR/settings.json. If you have changed the settings of the other nodes, update that file
-first.`,
+Afterwards, honua cluster apply installs the node, with the settings in DIR/settings.json.`,
 		Example: "  honua cluster add-node --dir prod node4=10.0.0.4\n  honua cluster add-node --dir prod replica1=10.0.0.5 --replica",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -56,11 +55,15 @@ first.`,
 			if err := dir.AddNode(node, connection.NewStore(s.Env), time.Now()); err != nil {
 				return err
 			}
+			ignored, err := dir.IgnoredKeys()
+			if err != nil {
+				return err
+			}
+			s.Warn(ignored)
 			shown := addedNodeView{Node: node.Name, Archive: clusterdir.ArchivePath(path, node.Name)}
 			return s.Print(shown, func(w io.Writer) error {
-				fmt.Fprintf(w, "Wrote %s. Install it:\n", shown.Archive)
-				clusterdir.PrintInstallCommands(w, path, []nodearchive.Node{node})
-				return nil
+				_, err := fmt.Fprintf(w, "Wrote %s. Install it:\n  %s\n", shown.Archive, clusterdir.ApplyCommand(path))
+				return err
 			})
 		},
 	}

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -10,7 +11,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterdir"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -44,32 +47,79 @@ Cluster.Join; use this command for a node without that setting.`,
 func newClusterRemoveCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
 	var yes, force bool
+	var path string
 	command := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Remove a node from the cluster",
 		Long: `Remove a node from the cluster. Once the node hears of it, it is not ready and serves no layers. If it is restarted, it
 rejoins, and a voter gets its vote back. To retire a machine, also disable its service and delete its data directory.
+With --dir, the node also leaves the cluster directory and your context, so that nothing renews or installs it again.
 
 Removing a voter changes how many failures the cluster tolerates, so the command asks for confirmation.`,
-		Example: "  honua cluster remove node3\n  honua cluster remove node3 --yes",
+		Example: "  honua cluster remove node3 --dir prod\n  honua cluster remove node3 --yes",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if !yes {
-				if err := confirmRemoval(cmd.Context(), s, args[0], write.ID() != ""); err != nil {
-					return err
-				}
-			}
 			request := &pb.RemoveServerRequest{RequestId: write.ID(), Id: args[0], Force: force}
-			return reconfigure(cmd.Context(), s, args[0], "was removed", func(ctx context.Context, c *client.Client) (uint64, error) {
-				answer, err := c.Cluster().RemoveServer(ctx, request)
-				return answer.GetAppliedIndex(), err
-			})
+			if path != "" {
+				return removeWithDirectory(cmd.Context(), s, request, yes, path)
+			}
+			return removeMember(cmd.Context(), s, request, yes)
 		},
 	}
+	command.Flags().StringVar(&path, "dir", "", "also remove the node from this cluster directory")
 	command.Flags().BoolVar(&yes, "yes", false, "do not ask")
 	command.Flags().BoolVar(&force, "force", false, "remove it even if no other node has some of its data files")
 	write.Register(command.Flags())
 	return command
+}
+
+func removeMember(ctx context.Context, s *cli.Session, request *pb.RemoveServerRequest, yes bool) error {
+	if !yes {
+		if err := confirmRemoval(ctx, s, request.GetId(), request.GetRequestId() != ""); err != nil {
+			return err
+		}
+	}
+	return reconfigure(ctx, s, request.GetId(), "was removed", func(ctx context.Context, c *client.Client) (uint64, error) {
+		answer, err := c.Cluster().RemoveServer(ctx, request)
+		return answer.GetAppliedIndex(), err
+	})
+}
+
+// removeWithDirectory removes a node from the cluster, unless it has left already, and then from the cluster directory.
+func removeWithDirectory(ctx context.Context, s *cli.Session, request *pb.RemoveServerRequest, yes bool, path string) error {
+	dir, err := clusterdir.Open(path)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	target, err := s.Target()
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(s.CheckFormat(), dir.RequireNodes(), dir.CheckTarget(target.TLS)); err != nil {
+		return err
+	}
+	status, err := clusterStatus(ctx, s, cli.ReadFlags{})
+	if err != nil {
+		return err
+	}
+	node := request.GetId()
+	if serverOf(status, node) == nil && dir.HasNode(node) {
+		err = s.Print(appliedView{Node: node, AppliedIndex: status.AppliedIndex}, func(w io.Writer) error {
+			_, err := fmt.Fprintf(w, "%s is not a member of the cluster\n", node)
+			return err
+		})
+	} else {
+		err = removeMember(ctx, s, request, yes)
+	}
+	if err != nil {
+		return err
+	}
+	if err := dir.RemoveNode(node, connection.NewStore(s.Env)); err != nil {
+		return err
+	}
+	fmt.Fprintf(s.Err, "%s has left %s. Update the other nodes with: %s\n", node, path, clusterdir.ApplyCommand(path))
+	return nil
 }
 
 // confirmRemoval asks before a voter is removed. Other nodes are removed

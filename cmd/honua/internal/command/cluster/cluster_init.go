@@ -93,7 +93,7 @@ func initCluster(ctx context.Context, s *cli.Session, f initFlags, args []string
 	warnOfPublicDrafts(s.Err, f.environments)
 	shown.DeployKey = strings.TrimSpace(string(spec.GitFiles[publicDeployKey]))
 	return s.Print(shown, func(w io.Writer) error {
-		printNextSteps(w, shown, spec.Nodes)
+		printNextSteps(w, shown)
 		return nil
 	})
 }
@@ -139,17 +139,12 @@ func (f initFlags) settings() nodearchive.Section {
 	return settings
 }
 
-func printNextSteps(w io.Writer, shown initView, nodes []nodearchive.Node) {
+func printNextSteps(w io.Writer, shown initView) {
 	fmt.Fprintf(w, "Created the directory %s and the context %s.\n", shown.Directory, shown.Context)
 	fmt.Fprintln(w, "Keep the directory private, and back it up: it has the CA's key.")
 	if shown.DeployKey != "" {
 		fmt.Fprintf(w, "\nAdd this key to the repository as a read-only deploy key:\n  %s\n", shown.DeployKey)
 	}
-	var flags []string
-	if len(nodes) == 1 {
-		flags = []string{"--new-cluster"}
-	}
-	fmt.Fprintln(w, "\nInstall each node:")
-	clusterdir.PrintInstallCommands(w, shown.Directory, nodes, flags...)
+	fmt.Fprintf(w, "\nInstall the nodes:\n  %s\n", clusterdir.ApplyCommand(shown.Directory))
 	fmt.Fprintf(w, "\nThen check the cluster:\n  honua status --context %s\n", shown.Context)
 }

@@ -36,14 +36,17 @@ Nodes that are down or lag are restarted first. An unresponsive read replica is 
 type rolling struct {
 	session *cli.Session
 	command string
-	within  time.Duration
-	nodes   []string
+	// restartProcess returns once a node's process has been restarted.
+	restartProcess func(context.Context, *view.Server) error
+	within         time.Duration
+	nodes          []string
 	// touched has the nodes for which the command was run.
 	touched []string
 }
 
 func newRollingRestartCommand(s *cli.Session) *cobra.Command {
 	r := &rolling{session: s}
+	r.restartProcess = r.runCommand
 	command := &cobra.Command{
 		Use: "rolling-restart [NODE…] --command COMMAND", Short: "Restart nodes one at a time", Long: rollingLong,
 		Example: "  honua cluster rolling-restart --command 'ssh \"$HONUA_HOST\" sudo systemctl restart honua'\n" +
@@ -141,10 +144,8 @@ func (r *rolling) prepare(ctx context.Context, node stopcheck.Member) (server *v
 	return server, baseline, err
 }
 
-// restart runs the operator's command for a node, and waits until the node is back.
-func (r *rolling) restart(ctx context.Context, server *view.Server, baseline layerBaseline) error {
-	ctx, cancel := context.WithTimeout(ctx, r.within)
-	defer cancel()
+// runCommand runs the operator's command for a node.
+func (r *rolling) runCommand(ctx context.Context, server *view.Server) error {
 	host, _, err := net.SplitHostPort(server.GRPCAddress)
 	if err != nil {
 		return fmt.Errorf("the gRPC address of %s: %w", server.ID, err)
@@ -155,6 +156,16 @@ func (r *rolling) restart(ctx context.Context, server *view.Server, baseline lay
 	command.Stdout, command.Stderr = r.session.Out, r.session.Err
 	if err := command.Run(); err != nil {
 		return fmt.Errorf("the command that restarts it: %w", err)
+	}
+	return nil
+}
+
+// restart restarts a node, and waits until it is back.
+func (r *rolling) restart(ctx context.Context, server *view.Server, baseline layerBaseline) error {
+	ctx, cancel := context.WithTimeout(ctx, r.within)
+	defer cancel()
+	if err := r.restartProcess(ctx, server); err != nil {
+		return err
 	}
 	return r.until(ctx, func(now observation) error {
 		if err := checkRejoined(server, now); err != nil {

@@ -31,6 +31,8 @@ type settingsApplied struct {
 	Changes []view.SettingChange `json:"changes"`
 	// AppliedIndex is 0 if nothing was applied.
 	AppliedIndex uint64 `json:"appliedIndex"`
+	// NotApplied has the keys of the file that are not shared settings.
+	NotApplied []string `json:"notApplied"`
 
 	confirmsRepository bool
 }
@@ -48,6 +50,8 @@ except paths and credentials. As on a node, this shell's environment variables o
 each key that changes. In a terminal, it asks before it weakens a control or retires an environment. A retired
 environment gets no more deployments, and is served until you run honua environment remove.
 
+Other keys of the file are named, and not applied: honua cluster apply handles all keys.
+
 The change lasts without an update of the nodes' own files. Only a new cluster takes its repository URL from them.`,
 		Example: "  honua settings apply prod/settings.json --dry-run --exit-code\n" +
 			"  honua settings apply prod/settings.json --reason 'poll every minute'",
@@ -60,9 +64,13 @@ The change lasts without an update of the nodes' own files. Only a new cluster t
 			if err != nil {
 				return err
 			}
+			keys, err := keysOfFile(args[0])
+			if err != nil {
+				return err
+			}
 			return applySettings(cmd.Context(), s, &pb.ApplySettingsRequest{
 				RequestId: write.ID(), Settings: wanted, Reason: write.Reason, Actor: write.Approver,
-			}, flags)
+			}, keys, flags)
 		},
 	}
 	command.Flags().BoolVar(&flags.dryRun, "dry-run", false, "show what would change, and change nothing")
@@ -79,6 +87,31 @@ func settingsFromFile(path string) (*pb.Settings, error) {
 	if err != nil {
 		return nil, err
 	}
+	return sharedSettingsOf(loaded)
+}
+
+func keysOfFile(path string) (config.Keys, error) {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	return config.ReadKeys(path, content)
+}
+
+// warnOfOtherKeys names the keys of a file that `settings apply` does not apply, and says what does.
+func warnOfOtherKeys(s *cli.Session, keys config.Keys) {
+	var warnings []string
+	if own := keys.Of(config.ClassRestart, config.ClassReload, config.ClassNode); len(own) > 0 {
+		warnings = append(warnings, fmt.Sprintf("not shared, and so neither compared nor applied: %s. "+
+			"Nodes read these keys from their own files, which honua cluster apply updates", own))
+	}
+	if unknown := keys.Of(config.ClassUnknown); len(unknown) > 0 {
+		warnings = append(warnings, fmt.Sprintf("unknown, and so without effect: %s", unknown))
+	}
+	s.Warn(warnings)
+}
+
+func sharedSettingsOf(loaded *config.Config) (_ *pb.Settings, err error) {
 	repository := loaded.GitOps.RepositoryURL
 	if repository == "" {
 		_, repository, err = gitsync.Place(loaded.GitOps.RepositoryPath, filepath.Join(loaded.Cluster.DataDirectory, "mirror"))
@@ -125,7 +158,7 @@ func settingsMessage(v *pb.SettingsValue) *pb.Settings {
 	return m
 }
 
-func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySettingsRequest, flags applyFlags) error {
+func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySettingsRequest, keys config.Keys, flags applyFlags) error {
 	first, err := s.FirstAttempt(ctx, request.GetRequestId(), "settings.set")
 	if err != nil {
 		return err
@@ -134,11 +167,8 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 	if err != nil {
 		return err
 	}
-	wanted := view.NewSettings(request.GetSettings())
-	if limit := &wanted.GitOps.Limits.MaxDataBytes; *limit == 0 && inForce.GitOps.Limits.MaxDataBytes == fsm.InitialMaxDataBytes {
-		*limit = fsm.InitialMaxDataBytes // the cluster has stored the default
-	}
-	shown := settingsApplied{}
+	wanted := comparableTo(inForce, request.GetSettings())
+	shown := settingsApplied{NotApplied: keys.Where(func(key config.Key) bool { return key.Class != config.ClassShared }).Names()}
 	shown.Changes, err = inForce.Changes(wanted)
 	if err != nil {
 		return err
@@ -167,16 +197,30 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 	if err := s.Print(shown, func(w io.Writer) error { return settingsText(w, shown) }); err != nil {
 		return err
 	}
+	warnOfOtherKeys(s, keys)
 	if flags.exitCode && changes {
 		return cli.ErrPending
 	}
 	return nil
 }
 
+// comparableTo converts the settings of a file for a comparison with those in effect.
+func comparableTo(inForce view.Settings, file *pb.Settings) view.Settings {
+	settings := view.NewSettings(file)
+	if limit := &settings.GitOps.Limits.MaxDataBytes; *limit == 0 && inForce.GitOps.Limits.MaxDataBytes == fsm.InitialMaxDataBytes {
+		*limit = fsm.InitialMaxDataBytes // the cluster has stored the default
+	}
+	return settings
+}
+
 // repositoryUnconfirmed reports whether a restored cluster waits for the choice of a repository. Applying unchanged
 // settings chooses the one in effect.
 func repositoryUnconfirmed(ctx context.Context, s *cli.Session) bool {
 	status, _ := cli.GetStatus(ctx, s, cli.ReadFlags{}) // after an error, the entry stays in the status
+	return reportsOtherRepository(status)
+}
+
+func reportsOtherRepository(status *pb.GetStatusResponse) bool {
 	return slices.ContainsFunc(status.GetAttention().GetEntries(), func(e *pb.AttentionEntry) bool {
 		return e.GetCode() == health.RepositoryDiffers.Code
 	})
@@ -184,7 +228,7 @@ func repositoryUnconfirmed(ctx context.Context, s *cli.Session) bool {
 
 func settingsText(w io.Writer, shown settingsApplied) error {
 	if len(shown.Changes) == 0 {
-		verdict := "nothing changes: these settings are in effect"
+		verdict := "nothing changes: the shared settings are in effect"
 		if shown.confirmsRepository {
 			verdict += ", and their repository is now confirmed"
 		} else if shown.Applied {
@@ -198,7 +242,7 @@ func settingsText(w io.Writer, shown settingsApplied) error {
 	}
 	verdict := "nothing was changed: --dry-run"
 	if shown.Applied {
-		verdict = fmt.Sprintf("the settings are in effect at index %d", shown.AppliedIndex)
+		verdict = fmt.Sprintf("the shared settings are in effect at index %d", shown.AppliedIndex)
 	}
 	_, err := fmt.Fprintln(w, verdict)
 	return err

@@ -1,0 +1,73 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterapply"
+	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+var _ clusterapply.Control = (*clusterApply)(nil)
+
+// ApplySettings reads the settings again first, because `settings apply` takes no lock, and a plan may wait long for
+// its confirmation.
+func (a *clusterApply) ApplySettings(ctx context.Context) error {
+	inForce, err := settingsInForce(ctx, a.session, pb.Consistency_CONSISTENCY_LINEARIZABLE)
+	if err != nil {
+		return stepFailure(err)
+	}
+	changes, err := a.facts.Cluster.Shared.Changes(inForce)
+	if err != nil {
+		return err
+	}
+	if len(changes) > 0 {
+		return fmt.Errorf("somebody has changed %s since the plan was made", changes[0].Key)
+	}
+	return stepFailure(a.session.Call(ctx, func(ctx context.Context, c *client.Client) error {
+		_, err := c.Settings().ApplySettings(ctx, &pb.ApplySettingsRequest{Settings: a.wanted, Reason: a.reason})
+		return err
+	}))
+}
+
+// stepFailure keeps only the text of an API error. Otherwise the CLI would print that error alone, without the state of
+// the run, and would advise a retry with --request-id.
+func stepFailure(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(client.Message(err))
+}
+
+// Restart is one turn of a rolling restart.
+func (a *clusterApply) Restart(ctx context.Context, node string, restart func(context.Context) error) error {
+	r := &rolling{session: a.session, within: a.within, nodes: []string{node}}
+	r.restartProcess = func(ctx context.Context, _ *view.Server) error { return restart(ctx) }
+	server, baseline, err := r.prepare(ctx, stopcheck.Member{ID: node})
+	if err != nil {
+		return fmt.Errorf("%s was not stopped or changed: %w", node, err)
+	}
+	return r.restart(ctx, server, baseline)
+}
+
+// AwaitMembers waits as a rolling restart does for a node that was down.
+func (a *clusterApply) AwaitMembers(ctx context.Context, nodes []string) error {
+	ctx, cancel := context.WithTimeout(ctx, a.within)
+	defer cancel()
+	r := &rolling{session: a.session, within: a.within}
+	return r.until(ctx, func(now observation) error {
+		for _, node := range nodes {
+			if serverOf(now.status, node) == nil {
+				return fmt.Errorf("%s has not joined the cluster; honua health ready on its host says why", node)
+			}
+			if err := checkRejoined(&view.Server{ID: node}, now); err != nil {
+				return fmt.Errorf("%s: %w", node, err)
+			}
+		}
+		return nil
+	})
+}
