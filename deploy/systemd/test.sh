@@ -382,7 +382,8 @@ for name in "${nodes[@]}"; do eventually "$name has reloaded" logged "$name" '' 
 run operator 'systemd apply-renew'
 for name in "${nodes[@]}"; do eventually "$name presents its new certificate" renewed "$name" prod; done
 # This certificate is the newest one, and has no time left.
-operator 'openssl x509 -in prod/node2.pem -CA prod/ca.pem -CAkey prod/ca.key -days 0 -out short.pem; mv short.pem prod/node2.pem'
+operator 'openssl x509 -x509toreq -copy_extensions copy -in prod/node2.pem -key prod/node2.key -out node2.csr
+  openssl x509 -req -copy_extensions copy -in node2.csr -CA prod/ca.pem -CAkey prod/ca.key -days 0 -out prod/node2.pem' 2>/dev/null
 run operator 'systemd apply-change'
 operator 'openssl x509 -noout -checkend 30000000 -in prod/node2.pem' >/dev/null
 eventually 'node2 presents the certificate that was due' renewed node2 prod

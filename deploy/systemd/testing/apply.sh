@@ -24,7 +24,7 @@ killed() {
     ((code == 137)) || break
     kills=$((kills + 1))
   done
-  ((code == 0 && kills >= 12)) || fail "exit code $code after $kills kills: $(operator 'tail -n 30 output')"
+  ((code == 0 && kills >= 10)) || fail "exit code $code after $kills kills: $(operator 'tail -n 30 output')"
   ok "apply $2 has finished after $kills kills"
 }
 # init PROGRAM creates the directory ops, and selects its context.

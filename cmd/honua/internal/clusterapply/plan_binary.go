@@ -12,7 +12,8 @@ func (p *planner) checkUpgrade() {
 		return
 	}
 	for _, node := range p.Nodes {
-		switch host := node.Host; {
+		host := node.Host
+		switch {
 		case !p.selected(node) || host.Unreachable != "" || host.BinaryDigest == binary.Digest:
 		case host.Packaged:
 			p.conflict("packaged", node.name(), "a package manages its binary: upgrade the package, and leave out --binary")
