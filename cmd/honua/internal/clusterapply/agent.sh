@@ -132,6 +132,7 @@ change() {
   shift
   for action in $actions; do
     case $action in
+      stop) systemctl stop honua ;;
       swap) swap ;;
       expect-reload) : >$run/reload ;;
       install)

@@ -140,6 +140,7 @@ func changeArguments(step Step) []string {
 		text   string
 		wanted bool
 	}{
+		{"stop", step.stop},
 		{"swap", step.binary != nil},
 		{"expect-reload", step.reload},
 		{"install", step.install},

@@ -43,6 +43,7 @@ type Step struct {
 	Done        bool     `json:"done"`
 
 	// What happens on the host, in this order.
+	stop                     bool
 	binary                   *Binary
 	install, reload, restart bool
 	// The flags of honua node install.
@@ -184,13 +185,19 @@ func (p *planner) planFounding() {
 	}
 	p.founding = true
 	nodes := slices.SortedFunc(slices.Values(p.Nodes), func(a, b Node) int { return strings.Compare(a.name(), b.name()) })
-	// Only the first voter by name may found. It also comes first, because only its installation insists on Git.
+	// Only the first voter by name may found. It comes first, because only its installation insists on Git. A paused
+	// cluster needs no Git, and its founder comes last, or nodes that are not paused yet could take part.
 	first := slices.IndexFunc(nodes, func(node Node) bool { return !node.Archive.Node.Replica })
-	nodes = slices.Concat(nodes[first:first+1], nodes[:first], nodes[first+1:])
+	founder := nodes[first]
+	others := slices.Delete(nodes, first, first+1)
+	nodes = slices.Concat([]Node{founder}, others)
+	if p.Request.NewCluster {
+		nodes = slices.Concat(others, []Node{founder})
+	}
 	wait := Step{Action: Wait, Description: "wait until all nodes have formed the cluster"}
-	for i, node := range nodes {
+	for _, node := range nodes {
 		step := p.installStep(node)
-		if i == 0 {
+		if node.name() == founder.name() {
 			step.founds = true
 			step.Description += ", and create the cluster"
 		}

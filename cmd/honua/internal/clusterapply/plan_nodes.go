@@ -162,7 +162,7 @@ func (p *planner) installStep(node Node) Step {
 	step := Step{Action: Install, Node: node.name(), skipHostCheck: p.Request.SkipHostCheck}
 	if node.Host.installed() {
 		step = p.filesStep(Install, node)
-		step.restart = node.Host.Service != Stopped // it waits for a cluster with its old settings
+		step.stop = node.Host.Service != Stopped // it waits for a cluster with its old settings
 	} else if needsCertificate(node.Archive, node.Archive.Files[nodearchive.Certificate], p.Now) {
 		p.renew(node.name())
 	}

@@ -252,7 +252,7 @@ func TestPlanFoundsAClusterOnlyOnce(t *testing.T) {
 			}
 		}, "conflict no_cluster"},
 		"--new-cluster": {func(s *site) { s.loseAll(); s.Request.NewCluster = true },
-			"install n1[swap install --new-cluster --paused]; install n2[swap install --paused]; install n3[swap install --paused]; wait[]"},
+			"install n2[swap install --paused]; install n3[swap install --paused]; install n1[swap install --new-cluster --paused]; wait[]"},
 		"--new-cluster beside a cluster": {func(s *site) { s.Request.NewCluster = true }, ""},
 		"--new-cluster with a silent host": {func(s *site) {
 			s.loseAll()
@@ -269,7 +269,7 @@ func TestPlanFoundsAClusterOnlyOnce(t *testing.T) {
 			s.install(1)
 			s.host(1).HasState = false
 			s.Directory.Founding = true
-		}, "install n1[install restart --new-cluster]; install n2[swap install]; install n3[swap install]; wait[]"},
+		}, "install n1[stop install --new-cluster]; install n2[swap install]; install n3[swap install]; wait[]"},
 	})
 }
 

@@ -76,7 +76,7 @@ func (r Runner) changeHost(ctx context.Context, step Step, founding bool) error 
 	if err := r.Dir.RecordSent(archive); err != nil {
 		return err
 	}
-	if step.founds { // the members of an earlier cluster are not removed ones of this
+	if founding { // the members of an earlier cluster are not removed ones of this
 		for _, node := range r.Dir.Nodes {
 			if err := r.Dir.RecordJoined(node.Name, false); err != nil {
 				return err

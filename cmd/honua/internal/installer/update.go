@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
@@ -25,7 +26,7 @@ func (in *installer) update(ctx context.Context) error {
 		return fmt.Errorf("%s belongs to a node without certificates, so this archive is for another cluster\n"+
 			"Install it on an empty machine, and restore a backup of this node there", in.layout.Settings())
 	}
-	if in.Paused && !settings.GitOps.StartPaused && hasState(settings.Cluster.DataDirectory) {
+	if in.Paused && !settings.GitOps.StartPaused && !in.mayPause(ctx, settings) {
 		return fmt.Errorf("--paused cannot change an installed node: set GitOps.StartPaused in %s", in.layout.Settings())
 	}
 	offered, err := in.certificate()
@@ -65,6 +66,15 @@ func (in *installer) update(ctx context.Context) error {
 		return nil
 	}
 	return in.updateGitFiles(ctx)
+}
+
+// mayPause reports whether an installed node is known to be stopped and empty. A running one would not read the setting.
+func (in *installer) mayPause(ctx context.Context, settings *config.Config) bool {
+	if in.Root != "" || hasState(settings.Cluster.DataDirectory) {
+		return false
+	}
+	pid, err := run(ctx, "", "systemctl", "show", "honua", "--property", "MainPID", "--value")
+	return err == nil && strings.TrimSpace(pid) == "0"
 }
 
 func (in *installer) certificate() (*x509.Certificate, error) {
