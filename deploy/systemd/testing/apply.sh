@@ -86,7 +86,7 @@ ok 'values stay text, secrets stay secret, and the audit log has one record'
 
 say 'a node does not come back'
 edit ops/settings.json '.Api.MetricsAddress = "192.0.2.1:9100"'
-apply 1 'not begun +node' '--dir ops --within 20s'
+apply 1 'not begun +node' '--dir ops'
 edit ops/settings.json 'del(.Api.MetricsAddress)'
 apply 0 'The machines match' '--dir ops'
 eventually 'all is well' well

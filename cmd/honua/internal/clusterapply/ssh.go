@@ -83,7 +83,7 @@ func (s SSH) run(ctx context.Context, host string, input io.Reader, args ...stri
 	process.Stderr = &messages
 	err = process.Run()
 	if ctx.Err() != nil {
-		return nil, "", context.Cause(ctx)
+		return nil, "", fmt.Errorf("gave up waiting for %s, where the command may still be running: %w", host, context.Cause(ctx))
 	}
 	stderr = cleanOutput(messages.String())
 	return output.Bytes(), stderr, explainExit(host, err, stderr)
