@@ -78,7 +78,7 @@ history_limit_is 300
 for name in "${nodes[@]}"; do
   locked_out "$name" || fail "the lockout is not in effect on $name"
   root "$name" 'cmp - /usr/local/bin/honua.previous' <bin/honua
-  root "$name" 'test ! -e /tmp/expanded; ! find /home /root /tmp /run -name "*.tar.gz" | grep .; grep -q "touch /tmp/expanded" /etc/honua/appsettings.Production.json'
+  root "$name" 'test ! -e /tmp/expanded; test -z "$(find /home /root /tmp /run -name "*.tar.gz")"; grep -q "touch /tmp/expanded" /etc/honua/appsettings.Production.json'
 done
 operator "! grep -F -e $secret -e \"\$(cat ops/gossip.key)\" -e 'PRIVATE KEY' arguments output"
 operator 'honua audit list -o json' | jq -e '[.. | objects | select(.action? == "settings.set" and (tostring | contains("cluster apply")))] | length == 1' >/dev/null

@@ -85,6 +85,19 @@ func TestUnlistedNodeIsNotRenewed(t *testing.T) {
 	}
 }
 
+func TestNodeThatWasNeverListedIsRenewed(t *testing.T) {
+	path, contexts := newDirectory(t)
+	dir := open(t, path)
+	check(t, dir.writePair("manual", must(dir.readPair("a"))))
+	for range 2 { // the first renewal writes an archive
+		check(t, dir.Sync(contexts))
+		renewed, skipped, err := dir.Renew(time.Now(), year)
+		if !slices.ContainsFunc(renewed, func(r Renewal) bool { return r.Name == "manual" }) {
+			t.Errorf("renewed %v, skipped %v: %v", renewed, skipped, err)
+		}
+	}
+}
+
 func TestRemovedNodeLeavesAndCanReturnWithItsKey(t *testing.T) {
 	path, contexts := newDirectory(t)
 	dir := open(t, path)

@@ -133,8 +133,9 @@ func (d *Dir) reissue(ca *tlsfiles.Authority, name string, valid time.Duration) 
 	if old.IsCA {
 		return nil, errors.New("it is a CA certificate")
 	}
-	if isNode(old) && len(d.Nodes) > 0 && !d.HasNode(name) {
-		return nil, fmt.Errorf("%s does not list the node", nodesFile)
+	// A node whose certificate is from `honua tls server` was never listed, and has no full archive.
+	if !d.HasNode(name) && d.writtenArchive(name) != nil {
+		return nil, fmt.Errorf("%s no longer lists the node", nodesFile)
 	}
 	return ca.Renew(old, valid)
 }
