@@ -47,7 +47,7 @@ operator() { admin operator "$exports; $1"; }
 # run HOST MARK [SED]: runs the documentation's commands with this mark on a host, as its operator.
 run() {
   local commands
-  commands=$(documented "$2" | sed "${3:-}" | sed '/^honua cluster apply/s/$/ <<<yes/')
+  commands=$(documented "$2" | sed "${3:-}" | sed '/^honua cluster apply/s/$/ <<<yes 2>\&1/')
   echo "$2" >>"$work/ran"
   sed "s/^/$1\$ /" <<<"$commands"
   if [[ $1 == operator ]]; then operator "$commands"; else admin "$1" "$commands"; fi >"$work/said" 2>&1 || {
