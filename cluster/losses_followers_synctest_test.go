@@ -47,6 +47,9 @@ func (r *lossRun) fallBehindWhileDown(m *machine) {
 	r.powerOff(m)
 	r.awaitCompaction(index)
 	r.maySlowInstalls(m)
+	if r.profile.late && r.chance(0.7) { // on top of the round's weather, because few rounds have a snapshot to delay
+		r.delayWrites()
+	}
 	r.begin(m)
 }
 

@@ -12,9 +12,9 @@ import (
 // loseLeader ends the leader's term by one of the faults. If a follower needs a snapshot, that is often done during the
 // transfer.
 func (r *lossRun) loseLeader() {
-	duringSnapshot := r.within(r.between(0, 600*time.Millisecond), r.late.snapshotInTransit) && r.chance(0.7)
+	duringSnapshot := r.within(r.between(0, time.Second), r.late.snapshotInTransit) && r.chance(0.9)
 	r.net.SetDelay(nil) // or no election would have a bound
-	if !duringSnapshot && r.late.requestInTransit() && r.chance(0.7) {
+	if r.late.requestInTransit() && r.chance(0.9) {
 		r.note("the term outlasts the late snapshot") // a later term would refuse it
 		r.awaitLateBytes()
 	}
@@ -26,7 +26,8 @@ func (r *lossRun) loseLeader() {
 	faults := r.profile.leaderFaults
 	if duringSnapshot {
 		r.note("a snapshot is in transit")
-		faults = leaderFaults()[:2] // the others do not end the transfer
+		// The other faults do not end the transfer.
+		faults = []fault[machineFault]{{"crash", 1, (*lossRun).crashLeader}, {"vanish", 4, (*lossRun).vanishLeader}}
 	}
 	if fault := pick(r, faults, 1); fault != nil {
 		fault(r, leader)

@@ -29,7 +29,7 @@ func (l *lateBytes) remaining() time.Duration {
 func (l *lateBytes) snapshotInTransit() bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return time.Now().Before(l.snapshotUntil)
+	return time.Now().After(l.requestUntil) && time.Now().Before(l.snapshotUntil)
 }
 
 // requestInTransit reports whether a request to install a snapshot is late.
@@ -52,9 +52,13 @@ func (r *lossRun) changeWeather() {
 		r.net.SetWeather(memnet.Weather{Random: rand.New(rand.NewPCG(r.random.Uint64(), 1)), Lag: lag, Reset: 0.002, Loss: 0.05, Repeat: 0.05})
 	}
 	if r.profile.late && r.chance(0.7) {
-		random := rand.New(rand.NewPCG(r.random.Uint64(), 2))
-		r.net.SetDelay(func(w memnet.Write) time.Duration { return r.delay(random, w) })
+		r.delayWrites()
 	}
+}
+
+func (r *lossRun) delayWrites() {
+	random := rand.New(rand.NewPCG(r.random.Uint64(), 2))
+	r.net.SetDelay(func(w memnet.Write) time.Duration { return r.delay(random, w) })
 }
 
 // delay makes a few writes late, half of them beyond the five seconds for which Raft waits.
@@ -95,7 +99,7 @@ func classifyWrite(w memnet.Write) (kind string, probability float64) {
 	raftRequest := w.Port == raftPort && !w.Response
 	switch {
 	case raftRequest && bytes.HasPrefix(w.Data, []byte("HONUASNP")):
-		return snapshotContent, 0.3
+		return snapshotContent, 0.8
 	case raftRequest && len(w.Data) > 1 && w.Data[0] == installSnapshotRPC:
 		return snapshotRequest, 0.4
 	case raftRequest && len(w.Data) > mtu:

@@ -48,7 +48,10 @@ func ofReplication() []Defect {
 		},
 		{
 			Name: "receive a snapshot in the main loop", Breaks: []string{"I14"}, Losses: true,
-			Edits: []Edit{{transportFolder + "snapshot.go", "c.stream.cfg.Snapshots.Spool(from, args.Size)", "io.NopCloser(from), nil"}},
+			Edits: []Edit{
+				{transportFolder + "snapshot.go", "c.stream.cfg.Snapshots.Spool(from, args.Size)", "io.NopCloser(from), nil"},
+				{transportFolder + "snapshot.go", "stallTimeout = 30 * time.Second", "stallTimeout = 150 * time.Second"}, // TCP's keepalive
+			},
 		},
 		{
 			Name: "advise the first name for a recovery", Breaks: []string{"I3"}, Losses: true,
