@@ -375,7 +375,7 @@ deploys_under_load
 # The lost settings came from a node's file. These keys of it belong to that node.
 edit prod/settings.json 'del(.Cluster, .Api.GrpcAddress, .Api.HttpAddress)'
 started=$(processes)
-edit prod/settings.json '.GitOps.HistoryLimit = 500 | .Serilog.MinimumLevel.Override.gitsync = "Warning"'
+edit prod/settings.json '.GitOps.HistoryLimit = 500 | .Serilog.MinimumLevel.Override.gossip = "Warning"'
 run operator 'systemd apply-change'
 operator 'honua settings show -o json' | jq -e '.gitOps.historyLimit == 500' >/dev/null
 for name in "${nodes[@]}"; do eventually "$name has reloaded" logged "$name" '' 'log levels were read again'; done
