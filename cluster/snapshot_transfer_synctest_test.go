@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -166,6 +167,7 @@ func TestVoterElectsANodeWhosePromotionItMissed(t *testing.T) {
 		away.kill()
 		added := l.machine("d", joiner).start()
 		l.eventually(time.Minute, "the new node votes", func() bool { return added.suffrage("d") == "voter" })
+		synctest.Wait() // without the promotion, the other two would be a majority of three
 		l.net.Isolate(other.ip, leader.ip)
 		go func() { _, _ = leader.propose(time.Second, poll("only for the new node")) }()
 		l.eventually(time.Second, "the new node has the longest log", func() bool { return added.lastIndex() > other.lastIndex() })
