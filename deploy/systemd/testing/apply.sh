@@ -29,7 +29,8 @@ killed() {
 }
 # init PROGRAM creates the directory ops, and selects its context.
 init() {
-  operator "rm -rf ops; $1 cluster init --dir ops --repository git@github.com:$repository node1=${ip[node1]} node2=${ip[node2]} node3=${ip[node3]}
+  operator "rm -rf ops; $1 cluster init --dir ops --repository git@github.com:$repository \
+    --public-url https://gis.example.org/geo --trusted-proxy 10.0.0.10 node1=${ip[node1]} node2=${ip[node2]} node3=${ip[node3]}
     honua context use ops" >"$work/said" 2>&1
 }
 history_limit_is() { operator 'honua settings show -o json' | jq -e ".gitOps.historyLimit == $1" >/dev/null; }
@@ -168,6 +169,7 @@ history_limit_is 300
 machines node3
 apply 1 "needs the cluster's version" '--dir ops'
 apply 0 'The machines match' '--dir ops --binary honua.release'
+root proxy 'sed -i s/10.0.0.4:/10.0.0.3:/ /etc/nginx/conf.d/honua.conf; systemctl reload nginx'
 start_readers
 apply 0 'an upgrade finishes .* for a day' '--dir ops --binary bin/honua'
 stop_readers
