@@ -47,6 +47,7 @@ func (l *lab) replicaAhead(role func(*Config)) (outdated, replica *machine) {
 	}
 	outdated.start()
 	time.Sleep(20 * time.Second)
+	l.eventually(2*time.Minute, "gossip tells the voter of the replica", func() bool { return len(outdated.node.Members()) == 4 })
 	return outdated, replica
 }
 
