@@ -35,7 +35,7 @@ type Versions struct {
 	// CapturedTables and UpcomingTables.
 	captured, upcoming *lru.Cache[string, any]
 	// lost and replicated have data files of all versions.
-	lost, replicated fileSet
+	lost, replicated *fileSet
 }
 
 type versionKey struct{ environment, digest string }
@@ -48,6 +48,8 @@ func NewVersions(logger *slog.Logger) *Versions {
 		fingerprints: lru.New[string, []fingerprintedLayer](maxVersions, maxVersions),
 		captured:     lru.New[string, any](maxVersions, maxVersions),
 		upcoming:     lru.New[string, any](maxVersions, maxVersions),
+		lost:         new(fileSet),
+		replicated:   new(fileSet),
 	}
 }
 
