@@ -5,7 +5,7 @@
 //   - A copy of a range of the base, wherever the two files are equal.
 //   - A zstd frame, whose dictionary is the part of the base that resembles it. This covers formats in which one inserted
 //     row changes a few bytes of every later row, such as the record numbers of a Shapefile.
-//   - The bytes themselves, if they do not compress, or if the link is faster than the compressor.
+//   - The bytes themselves, if they do not compress, or if the link is at least half as fast as the compressor.
 //
 // No segment depends on an earlier one, so a transfer can resume at any byte. A segment has the checksum of its range of the
 // base. A damaged base therefore never puts bytes into the result that the sender's file lacks.

@@ -14,8 +14,8 @@ const (
 	minCopyBytes = 2 << 10
 	// minCompressBytes is the shortest block that is worth compressing.
 	minCompressBytes = 256
-	// patience is the number of blocks in a row that are searched for in vain, before only every eighth one is. A file that
-	// changed completely then costs little more than a new one.
+	// patience is the number of blocks in a row that are searched for in vain, before only every eighth one is, and none gets
+	// a dictionary. A file that changed completely then costs little more than a new one.
 	patience = 16
 )
 
@@ -210,7 +210,7 @@ func (e *Encoder) compressBlock(block []byte) (Segment, error) {
 	if err := e.acquireCompressor(); err != nil {
 		return Segment{}, err
 	}
-	start, dictionary := e.readBase(e.offset+e.shift-marginBytes, len(block)+2*marginBytes)
+	start, dictionary := e.dictionaryFor(block)
 	option := zstd.WithEncoderDictDelete()
 	if len(dictionary) > 0 {
 		option = zstd.WithEncoderDictRaw(dictionaryID, dictionary)
@@ -224,6 +224,15 @@ func (e *Encoder) compressBlock(block []byte) (Segment, error) {
 	e.speeds.compressor.add(len(block), time.Since(begun))
 	used := Range{Offset: start, Length: int64(len(dictionary)), Checksum: updateChecksum(0, dictionary)}
 	return Segment{Data: e.frame.Bytes(), Compressed: true, Base: used}, err
+}
+
+// dictionaryFor returns the part of the base that may resemble a block, and where it begins. A dictionary halves the speed of
+// the compressor, so there is none while the base has nothing like the file.
+func (e *Encoder) dictionaryFor(block []byte) (start int64, content []byte) {
+	if e.misses > patience {
+		return 0, nil
+	}
+	return e.readBase(e.offset+e.shift-marginBytes, len(block)+2*marginBytes)
 }
 
 func (e *Encoder) acquireCompressor() (err error) {

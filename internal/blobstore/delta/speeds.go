@@ -6,6 +6,10 @@ import "time"
 // fast.
 const warmUpBytes = 4 << 20
 
+// minGain is how many times as fast as the link the compressor has to be. Compressing takes CPU time from the imports on both
+// nodes, and on a busy machine a part of the link's time is spent waiting for a CPU.
+const minGain = 2
+
 // speed is the throughput of one stage of a transfer so far.
 type speed struct {
 	bytes int64
@@ -22,9 +26,9 @@ func (s speed) secondsPerByte() float64 { return s.took.Seconds() / float64(max(
 // speeds decides whether compression pays.
 //
 // The link's time is the time for which the sender was blocked. While the compressor is the bottleneck, the link therefore
-// seems ever faster, until some blocks go uncompressed. On a link of about the compressor's speed, that keeps both busy.
+// seems ever faster, until some blocks go uncompressed. On a link near that limit, both stay busy.
 type speeds struct{ link, compressor speed }
 
 func (s speeds) compressionPays() bool {
-	return s.link.bytes < warmUpBytes || s.link.secondsPerByte() > s.compressor.secondsPerByte()
+	return s.link.bytes < warmUpBytes || s.link.secondsPerByte() > minGain*s.compressor.secondsPerByte()
 }

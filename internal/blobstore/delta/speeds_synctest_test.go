@@ -15,6 +15,8 @@ func TestCompressionPaysOnLinksSlowerThanTheCompressor(t *testing.T) {
 		want bool
 	}{
 		"100 Mbit/s":         {speed{bytes: 12.5e6, took: time.Second}, true},
+		"1 Gbit/s":           {speed{bytes: 125e6, took: time.Second}, true},
+		"a busy loopback":    {speed{bytes: 250e6, took: time.Second}, false},
 		"10 Gbit/s":          {speed{bytes: 1250e6, took: time.Second}, false},
 		"into empty buffers": {speed{bytes: 1e6}, true},
 	} {
