@@ -34,7 +34,7 @@ func diffBesideRelease(ctx context.Context, b *bench, dir, extension string) err
 }
 
 // cpuBesideRelease compares the CPU time of a command in this build with that in the last release. In a round, each runs once
-// first and once last.
+// first and once last. The goal leaves a margin of a twentieth, which is the noise of one round, so it takes more rounds.
 func cpuBesideRelease(ctx context.Context, b *bench, name string, args ...string) error {
 	folder, err := prepareRelease(released.Newest)
 	if err != nil {
@@ -42,7 +42,7 @@ func cpuBesideRelease(ctx context.Context, b *bench, name string, args ...string
 	}
 	programs := [2]string{b.program, filepath.Join(folder, "honua")}
 	var ratios []float64
-	for range b.rounds {
+	for range 3 * b.rounds {
 		var cpu [2]float64
 		for _, side := range []int{0, 1, 1, 0} {
 			run, err := runMetered(ctx, programs[side], args...)
