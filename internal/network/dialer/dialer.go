@@ -12,13 +12,16 @@ import (
 const (
 	// lookupPatience is how long a lookup may take before dials use the host's last addresses.
 	lookupPatience = 100 * time.Millisecond
+	// lookupReuse is how long dials reuse a lookup. Raft redials a missing voter ten times a second, and with a pod's search
+	// domains each lookup is ten queries.
+	lookupReuse = time.Second
 	// lookupTimeout lets the resolver reach the last of three name servers.
 	lookupTimeout = 20 * time.Second
 	// hostExpiry is how long a host is remembered after its last dial, because autoscaled replicas leave their names behind.
 	hostExpiry = 24 * time.Hour
 )
 
-// Dialer opens TCP connections to peers. It resolves the name at every dial, so that a peer may move. If that is slow or
+// Dialer opens TCP connections to peers. It resolves a name again after a second, so that a peer may move. If that is slow or
 // fails, it uses the last known addresses, so the caller must check who responds. The zero value is ready for use.
 type Dialer struct {
 	// Lookup and Connect replace the system's resolver and TCP in tests.
@@ -39,6 +42,15 @@ type lookup struct {
 	done      chan struct{}
 	addresses []string
 	err       error
+}
+
+func (l *lookup) isDone() bool {
+	select {
+	case <-l.done:
+		return true
+	default:
+		return false
+	}
 }
 
 // Dial connects to host:port. If no IP address is known, the error is a *net.DNSError.
@@ -66,6 +78,9 @@ func (d *Dialer) connect(ctx context.Context, address string) (net.Conn, error) 
 
 func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
 	l := d.startLookup(ctx, host)
+	if l.isDone() { // or the select might prefer the fallback
+		return l.addresses, l.err
+	}
 	var tooSlow <-chan time.Time
 	if len(l.fallback) > 0 {
 		tooSlow = time.After(lookupPatience - time.Since(l.started))
@@ -80,18 +95,16 @@ func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
 	}
 }
 
-// startLookup returns the running lookup of a host, or a new one.
+// startLookup returns the running or recent lookup of a host, or a new one.
 func (d *Dialer) startLookup(ctx context.Context, host string) *lookup {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	next := &lookup{started: time.Now(), done: make(chan struct{})}
 	if last := d.lookups[host]; last != nil {
-		select {
-		case <-last.done:
-			next.fallback = last.addresses
-		default:
+		if !last.isDone() || time.Since(last.started) < lookupReuse {
 			return last
 		}
+		next.fallback = last.addresses
 	}
 	if d.lookups == nil {
 		d.lookups = map[string]*lookup{}

@@ -75,6 +75,45 @@ func TestDialSurvivesFaultsOfTheDNS(t *testing.T) {
 	})
 }
 
+func TestRedialsShareOneLookupPerSecond(t *testing.T) {
+	for name, addresses := range map[string][]string{"a known name": {"192.0.2.2"}, "a name that is gone": nil} {
+		synctest.Test(t, func(t *testing.T) {
+			d := (&fakeNetwork{addresses: addresses}).dialer()
+			resolve := d.Lookup
+			lookups := 0
+			d.Lookup = func(ctx context.Context, host string) ([]string, error) {
+				lookups++
+				return resolve(ctx, host)
+			}
+			for range 100 {
+				if _, err := d.Dial(t.Context(), "peer.example:7701"); (err == nil) != (addresses != nil) {
+					t.Fatalf("%s: %v", name, err)
+				}
+				time.Sleep(100 * time.Millisecond)
+			}
+			if lookups != 10 {
+				t.Errorf("%s: %d lookups in ten seconds", name, lookups)
+			}
+		})
+	}
+}
+
+func TestReusedLookupHasTheNewAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var network fakeNetwork
+		d := network.dialer()
+		for _, ip := range []string{"192.0.2.2", "192.0.2.3"} {
+			network.addresses = []string{ip}
+			for range 20 {
+				if conn, err := d.Dial(t.Context(), "peer.example:7701"); conn != (namedConn{address: ip + ":7701"}) {
+					t.Fatalf("got %v, %v; want %s", conn, err, ip)
+				}
+				time.Sleep(50 * time.Millisecond)
+			}
+		}
+	})
+}
+
 func TestRaceDiscardsLateConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		connect := func(_ context.Context, takes time.Duration) (time.Duration, error) {
