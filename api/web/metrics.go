@@ -24,6 +24,8 @@ type MetricsConfig struct {
 	Version, Commit, Go string
 	// Now is the node's clock. Default time.Now.
 	Now func() time.Time
+	// Share, if set, is called once with the source of all that a scrape returns, for another exporter.
+	Share func(prometheus.Gatherer)
 }
 
 // Metrics has the metrics of a node: those that it counts itself, and those
@@ -51,7 +53,7 @@ func NewMetrics(cfg MetricsConfig) (*Metrics, error) {
 	m := &Metrics{node: cfg.Node, registry: prometheus.NewRegistry(), requests: newRequestMetrics(), git: newGitMetrics(), denied: newDenied(), webhooks: newWebhooks()}
 	parts := []prometheus.Collector{
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-		newDeploymentCollector(cfg.Node, cfg.Now), newCaptureCollector(cfg.Node, cfg.Now),
+		newDeploymentCounters(cfg.Node), newDeploymentCollector(cfg.Node, cfg.Now), newCaptureCollector(cfg.Node, cfg.Now),
 		newServingCollector(cfg.Node), newDriftCollector(cfg.Node), newRaftCollector(cfg.Node),
 		newDeliveryCollector(cfg.Node), newNotificationCollector(cfg.Node, cfg.Now),
 		m.denied, m.webhooks, buildInfo(cfg),
@@ -62,6 +64,9 @@ func NewMetrics(cfg MetricsConfig) (*Metrics, error) {
 		if err := m.Register(part); err != nil {
 			return nil, err
 		}
+	}
+	if cfg.Share != nil {
+		cfg.Share(prometheus.GathererFunc(m.gather))
 	}
 	return m, nil
 }

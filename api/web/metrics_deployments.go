@@ -27,10 +27,20 @@ func liveEnvironments(node Node) subjects[environmentState] {
 	}
 }
 
-// newDeploymentCollector reads the counts of the replicated state. Some names have no unit, because existing alert rules
+// onceCaughtUp hides subjects until the node has caught up. Replicated counters need that: a node starts from its last
+// snapshot, and Prometheus takes a counter that falls for one that was reset.
+func onceCaughtUp[T any](node Node, all subjects[T]) subjects[T] {
+	return func(visit func(T, ...string)) {
+		if node.Contact().CaughtUp {
+			all(visit)
+		}
+	}
+}
+
+// newDeploymentCounters reads the counters of the replicated state. Some names have no unit, because existing alert rules
 // use them.
-func newDeploymentCollector(node Node, now func() time.Time) prometheus.Collector {
-	return newCollector(liveEnvironments(node), []string{"environment"},
+func newDeploymentCounters(node Node) prometheus.Collector {
+	return newCollector(onceCaughtUp(node, liveEnvironments(node)), []string{"environment"},
 		counter("honua_gitops_reconciliations_total",
 			"Reconciliation attempts, including successful polls that find no new commit.",
 			func(e environmentState) uint64 { return e.Counters.Total }),
@@ -43,6 +53,16 @@ func newDeploymentCollector(node Node, now func() time.Time) prometheus.Collecto
 				sendDurations(s, e.Counters.Succeeded, "success")
 				sendDurations(s, e.Counters.Failed, "failure")
 			}, "status"),
+		counter("honua_gitops_approval_timeout", "Deployments whose approval timed out.",
+			func(e environmentState) uint64 { return e.Counters.ApprovalTimeouts }),
+		counter("honua_gitops_rollbacks_total", "Completed rollbacks, both automatic and manual.",
+			func(e environmentState) uint64 { return e.Counters.Rollbacks }),
+	)
+}
+
+// newDeploymentCollector reads the gauges of the replicated state.
+func newDeploymentCollector(node Node, now func() time.Time) prometheus.Collector {
+	return newCollector(liveEnvironments(node), []string{"environment"},
 		gauge("honua_gitops_deployments_pending",
 			"Deployments waiting for a deployment window, the end of a pause, or another deployment.",
 			func(e environmentState) int { return len(e.waitingIn(fsm.Pending)) }),
@@ -51,10 +71,6 @@ func newDeploymentCollector(node Node, now func() time.Time) prometheus.Collecto
 		gauge("honua_gitops_oldest_pending_approval_age_seconds",
 			"Longest time that a deployment has been awaiting approval; 0 if none is.",
 			func(e environmentState) float64 { return e.oldestApprovalAge(now()) }),
-		counter("honua_gitops_approval_timeout", "Deployments whose approval timed out.",
-			func(e environmentState) uint64 { return e.Counters.ApprovalTimeouts }),
-		counter("honua_gitops_rollbacks_total", "Completed rollbacks, both automatic and manual.",
-			func(e environmentState) uint64 { return e.Counters.Rollbacks }),
 		gauge("honua_gitops_holds", "Versions that are on hold.",
 			func(e environmentState) int { return len(slices.Collect(e.state.Holds(e.Name))) }),
 		gauge("honua_gitops_paused", "1 while the environment is paused, or all of them are.",

@@ -14,7 +14,8 @@ type deliveryState struct {
 	state *fsm.State
 }
 
-// newNotificationCollector reads the replicated state, so that every node exports the same values.
+// newNotificationCollector reads the replicated state, so that every node exports the same values. The lag also waits until the
+// node has caught up, because an old state has events that were delivered long ago.
 func newNotificationCollector(node Node, now func() time.Time) prometheus.Collector {
 	targets := func(visit func(deliveryState, ...string)) {
 		state := node.State()
@@ -22,7 +23,7 @@ func newNotificationCollector(node Node, now func() time.Time) prometheus.Collec
 			visit(deliveryState{d, state}, d.Target)
 		}
 	}
-	return newCollector(targets, []string{"target"},
+	return newCollector(onceCaughtUp(node, targets), []string{"target"},
 		family("honua_notifications_total",
 			"Notifications by target and result: delivered, refused, skipped, or dropped because the queue was full.",
 			func(d deliveryState, s series) {

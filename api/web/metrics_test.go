@@ -13,8 +13,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
@@ -79,6 +81,34 @@ honua_notifications_total{result="skipped",target="chat"} 0
 `
 	if err := testutil.GatherAndCompare(notified(t), strings.NewReader(want)); err != nil {
 		t.Error(err)
+	}
+}
+
+// A node that replays its log has counters from the past. The test finds the replicated ones by comparing two states.
+func TestReplicatedCountersWaitUntilTheNodeHasCaughtUp(t *testing.T) {
+	node, cluster := serving(t)
+	cluster.Notify(&pb.NotificationValue{Name: "chat", Type: "teams", Url: "${HOOK}"})
+	_, metrics := newTestServer(t, node, after(time.Minute))
+	counters := func(state *fsm.State, caughtUp bool) (names []string) {
+		node.state = state
+		node.contact.CaughtUp = caughtUp
+		families, err := metrics.gather()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range families {
+			if f.GetType() != dto.MetricType_GAUGE {
+				names = append(names, f.GetName())
+			}
+		}
+		return names
+	}
+	local := counters(fsm.New(), true)
+	if got := counters(cluster.Store().State(), false); !slices.Equal(got, local) {
+		t.Errorf("before catching up: got %v, want %v", got, local)
+	}
+	if got := counters(cluster.Store().State(), true); len(got) != len(local)+7 {
+		t.Errorf("after catching up: got %v, want seven more than %v", got, local)
 	}
 }
 
@@ -255,7 +285,7 @@ func TestDurationsAreCumulativeSeconds(t *testing.T) {
 	cluster.Finish("development")
 	node := &testNode{state: cluster.Store().State(), contact: leading()}
 	metrics := prometheus.NewPedanticRegistry()
-	if err := metrics.Register(newDeploymentCollector(node, after(0))); err != nil {
+	if err := metrics.Register(newDeploymentCounters(node)); err != nil {
 		t.Fatal(err)
 	}
 	families, err := metrics.Gather()

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	collector "go.opentelemetry.io/proto/otlp/collector/trace/v1"
@@ -20,6 +21,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // receivedSpan is a span and the node that sent it.
@@ -32,11 +34,19 @@ type receivedSpan struct {
 type traceReceiver struct {
 	mu    sync.Mutex
 	spans []receivedSpan
+	// hasMetrics means that a node has sent the runbook's counter of reconciliations.
+	hasMetrics atomic.Bool
 }
 
-// ServeHTTP receives spans.
+// ServeHTTP receives spans and metrics.
 func (r *traceReceiver) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	body, err := io.ReadAll(request.Body)
+	if request.URL.Path == "/v1/metrics" {
+		if strings.Contains(string(body), "honua.gitops.reconciliations.total") {
+			r.hasMetrics.Store(true)
+		}
+		return
+	}
 	var sent collector.ExportTraceServiceRequest
 	if err == nil {
 		err = proto.Unmarshal(body, &sent)
@@ -86,13 +96,15 @@ func (r *traceReceiver) nodes() []string {
 }
 
 // One trace shows everything that happens to a commit, from the poll that finds it to the nodes
-// that serve it. A node without tracing sends nothing.
+// that serve it. A node without tracing sends no spans.
 func TestTracesAcrossNodes(t *testing.T) {
 	receiver := &traceReceiver{}
 	server := httptest.NewServer(receiver)
 	t.Cleanup(server.Close)
 	t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", server.URL)
 	t.Setenv("OTEL_BSP_SCHEDULE_DELAY", "100")
+	t.Setenv("OTEL_METRICS_EXPORTER", "otlp")
+	t.Setenv("OTEL_METRIC_EXPORT_INTERVAL", "1000")
 	c := harness.Start(t, harness.Options{Nodes: 4, Adjust: func(n *harness.Node, settings harness.Section) {
 		settings["GitOps"].(harness.Section)["EnableTracing"] = n.ID != "node4"
 	}})
@@ -120,6 +132,7 @@ func TestTracesAcrossNodes(t *testing.T) {
 	if nodes := receiver.nodes(); !slices.Equal(nodes, []string{"node1", "node2", "node3"}) {
 		t.Errorf("%v sent traces", nodes)
 	}
+	wait.Until(t, "metrics arrive beside the traces", receiver.hasMetrics.Load)
 }
 
 // completeTrace checks that a trace has the wanted spans, and that the parent of each span is in the

@@ -4,38 +4,24 @@ package tracing
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"log/slog"
 	"path"
 
 	"go.opentelemetry.io/contrib/instrumentation/google.golang.org/grpc/otelgrpc"
 	"go.opentelemetry.io/otel"
-	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	"go.opentelemetry.io/otel/propagation"
-	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
 	"google.golang.org/grpc/stats"
+
+	"github.com/honua-io/honua-gitops/internal/platform/otlp"
 )
 
 // scope is the name of the instrumentation in all spans.
 const scope = "github.com/honua-io/honua-gitops"
-
-// ErrProtocol means that OTEL_EXPORTER_OTLP_PROTOCOL names an unsupported protocol.
-var ErrProtocol = errors.New("OTEL_EXPORTER_OTLP_PROTOCOL: grpc and http/protobuf are possible")
-
-// Config describes the node that sends the traces.
-type Config struct {
-	NodeID, Version string
-	// LookupEnv reads an environment variable.
-	LookupEnv func(name string) (string, bool)
-	Logger    *slog.Logger
-}
 
 // Traces creates spans and sends them. The zero value creates none.
 type Traces struct {
@@ -44,35 +30,29 @@ type Traces struct {
 
 // New prepares to send traces, without a connection. If the receiver cannot be reached later, its spans are lost, and
 // the log says so.
-func New(ctx context.Context, c Config) (*Traces, error) {
+func New(ctx context.Context, c otlp.Config) (*Traces, error) {
 	exporter, err := newExporter(ctx, c)
 	if err != nil {
 		return nil, err
 	}
-	about, err := resource.New(ctx, resource.WithTelemetrySDK(), resource.WithAttributes(
-		attribute.String("service.name", "honua"), attribute.String("service.instance.id", c.NodeID), attribute.String("service.version", c.Version),
-	), resource.WithFromEnv())
+	about, err := c.Resource(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("OTEL_RESOURCE_ATTRIBUTES: %w", err)
+		return nil, err
 	}
 	// The library reports errors while it sends through this handler, which belongs to the whole process.
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { c.Logger.Warn("traces were not sent", "error", err) }))
 	return &Traces{provider: sdk.NewTracerProvider(sdk.WithBatcher(exporter), sdk.WithResource(about), sdk.WithIDGenerator(identifiers{}))}, nil
 }
 
-func newExporter(ctx context.Context, c Config) (sdk.SpanExporter, error) {
-	protocol, _ := c.LookupEnv("OTEL_EXPORTER_OTLP_PROTOCOL")
-	if only, ok := c.LookupEnv("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL"); ok {
-		protocol = only
-	}
-	switch protocol {
-	case "", "http/protobuf":
-		return otlptracehttp.New(ctx)
-	case "grpc":
+func newExporter(ctx context.Context, c otlp.Config) (sdk.SpanExporter, error) {
+	usesGRPC, err := c.UsesGRPC(otlp.Traces)
+	switch {
+	case err != nil:
+		return nil, err
+	case usesGRPC:
 		return otlptracegrpc.New(ctx)
-	default:
-		return nil, fmt.Errorf("%w, not %q", ErrProtocol, protocol)
 	}
+	return otlptracehttp.New(ctx)
 }
 
 func (t *Traces) tracers() trace.TracerProvider {

@@ -13,6 +13,7 @@ import (
 	tracev1 "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/grpc"
 
+	"github.com/honua-io/honua-gitops/internal/platform/otlp"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -54,8 +55,8 @@ func listen(t *testing.T) *receiver {
 	return r
 }
 
-func config() Config {
-	return Config{NodeID: "node1", Version: "1", LookupEnv: os.LookupEnv, Logger: slog.New(slog.DiscardHandler)}
+func config() otlp.Config {
+	return otlp.Config{NodeID: "node1", Version: "1", LookupEnv: os.LookupEnv, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // The spans that two nodes create for one commit belong to one trace with one root, although the nodes do not tell each
@@ -111,7 +112,7 @@ func TestSubjectsAreToldApart(t *testing.T) {
 
 func TestProtocolIsChecked(t *testing.T) {
 	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "http/json")
-	if _, err := New(t.Context(), config()); !errors.Is(err, ErrProtocol) {
+	if _, err := New(t.Context(), config()); !errors.Is(err, otlp.ErrProtocol) {
 		t.Errorf("%v", err)
 	}
 }

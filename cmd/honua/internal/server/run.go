@@ -53,6 +53,7 @@ func (srv *Server) Run(ctx context.Context) error {
 	}()
 
 	serve(func() error { return srv.runBackups(nodeCtx) })
+	serve(func() error { return srv.exportMetrics(nodeCtx) })
 	serve(func() error { return srv.watchCertificates(nodeCtx) })
 	serve(func() error { return srv.learnDefaultEnvironment(nodeCtx) })
 	serve(func() error { return srv.logAccessWarnings(nodeCtx) })

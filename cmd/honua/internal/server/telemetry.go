@@ -7,6 +7,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
+	"github.com/honua-io/honua-gitops/internal/platform/otlp"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 )
 
@@ -15,10 +16,24 @@ func (srv *Server) openTraces(ctx context.Context) (err error) {
 	if !srv.config.GitOps.EnableTracing {
 		return nil
 	}
-	srv.traces, err = tracing.New(ctx, tracing.Config{
-		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Version, LookupEnv: os.LookupEnv, Logger: srv.component("tracing"),
-	})
+	srv.traces, err = tracing.New(ctx, srv.otlpConfig("tracing"))
 	return err
+}
+
+// exportMetrics sends the metrics over OTLP until the context ends, if the environment asks for that. Invalid variables do not
+// stop the node, because they may be meant for another program on the machine.
+func (srv *Server) exportMetrics(ctx context.Context) error {
+	config := srv.otlpConfig("metrics")
+	if err := otlp.ExportMetrics(ctx, config, srv.gatherer); err != nil {
+		config.Logger.ErrorContext(ctx, "metrics are not exported over OTLP", "error", err)
+	}
+	return nil
+}
+
+func (srv *Server) otlpConfig(component string) otlp.Config {
+	return otlp.Config{
+		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Version, LookupEnv: os.LookupEnv, Logger: srv.component(component),
+	}
 }
 
 // traceCalls traces the calls that this node answers, and traceDials those that it makes to other nodes.
