@@ -39,7 +39,7 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 		NodeId: status.NodeID, HasQuorum: status.HasQuorum, Format: meta.Format, WaitsFor: status.WaitsFor,
 		Servers: servers, ConsoleUrl: s.ConsoleURL,
 	}
-	addReplication(response, <-replication)
+	addReplication(response, stopcheck.Led(<-replication, state))
 	if meta.Settings != nil {
 		response.SettingsDigest = meta.Settings.FileDigest
 	}

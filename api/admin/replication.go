@@ -31,16 +31,16 @@ func (s *clusters) replication(ctx context.Context, consistency pb.Consistency) 
 }
 
 // addReplication adds the leader's report to a status.
-func addReplication(status *pb.GetStatusResponse, members []stopcheck.Member) {
-	if len(members) == 0 {
+func addReplication(status *pb.GetStatusResponse, facts stopcheck.Cluster) {
+	if len(facts.Members) == 0 {
 		return
 	}
-	facts := stopcheck.Cluster{HasLeader: true, Members: members}
 	status.FailureTolerance = new(uint32(facts.FailureTolerance()))
 	for _, server := range status.GetServers() {
 		// If this node has missed a change of the member's vote, the member must not count.
 		if m, ok := facts.Member(server.GetId()); ok && m.Voter == server.GetVoter() {
 			server.Replication = string(m.Replication)
+			server.Unavailable = m.Unavailable
 		}
 	}
 }

@@ -61,7 +61,7 @@ func TestRestoreReportsAnotherRepositoryUntilOneIsApplied(t *testing.T) {
 	w.await("honua deployment list", "Completed")
 	metrics, err := harness.Get(t.Context(), "http://"+w.endpoint(1, 3)+"/metrics")
 	w.must(err)
-	w.must(containsAll(string(metrics.Body), []string{"honua_raft_failure_tolerance 0", "honua_tls_certificate_lifetime_seconds{"}))
+	w.must(containsAll(string(metrics.Body), []string{"honua_raft_failure_tolerance 0", "honua_raft_voters 1", "honua_tls_certificate_lifetime_seconds{"}))
 	w.run(`cp -r config maps; sed -i.bak 's,/config",/maps",' prod/settings.json`)
 	w.run("honua settings apply prod/settings.json; honua cluster snapshot save backup.snap", "in effect at index")
 

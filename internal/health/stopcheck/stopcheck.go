@@ -1,7 +1,7 @@
-// Package stopcheck decides whether a node may be stopped without costing the cluster its quorum. `honua cluster
-// ok-to-stop`, rolling restarts and the failure tolerance all use this rule.
+// Package stopcheck decides whether a node may be stopped without costing the cluster its quorum, or its rollbacks. `honua
+// cluster ok-to-stop`, rolling restarts and the failure tolerance all use this rule.
 //
-// Only votes and the Raft log count. Broken layers or differing settings do not, because a restart is often their repair.
+// Only votes, the Raft log and the part in rollbacks count. Broken layers or differing settings do not, because a restart is often their repair.
 package stopcheck
 
 import (
@@ -27,6 +27,8 @@ type Member struct {
 	// Voter means that the node has its vote. AwaitsVote means that it is configured to vote, and has none yet.
 	Voter, AwaitsVote bool
 	Replication       Replication
+	// Unavailable means that the leader leaves the node out of deployments and rollbacks; see package participation.
+	Unavailable bool
 }
 
 // Source returns the members as the leader sees them, after it has confirmed its quorum. A leader before 0.11.0 reports
@@ -56,6 +58,8 @@ const (
 	NoLeader    Reason = "no_leader"
 	// QuorumAtRisk means that other voters have to return, catch up or get their vote first.
 	QuorumAtRisk Reason = "quorum_at_risk"
+	// RollbacksAtRisk means that the quorum would remain, but that too few of its voters could stage a rollback.
+	RollbacksAtRisk Reason = "rollbacks_at_risk"
 	// TooFewVoters means that waiting does not help: the others are current, but one or two voters cannot spare any.
 	TooFewVoters Reason = "too_few_voters"
 )
@@ -63,7 +67,7 @@ const (
 // Verdict is the result of Check.
 type Verdict struct {
 	Reason Reason
-	// WaitsFor has the members that should count for the quorum and do not, if the reason is QuorumAtRisk.
+	// WaitsFor has the members that should count and do not, if the reason is QuorumAtRisk or RollbacksAtRisk.
 	WaitsFor []Member
 }
 
@@ -86,27 +90,36 @@ func (c Cluster) Check(id string) Verdict {
 		return Verdict{Reason: AlreadySilent}
 	case !c.HasLeader:
 		return Verdict{Reason: NoLeader}
-	case c.spareVoters(id) >= 0:
-		return Verdict{Reason: QuorumRemains}
 	}
-	var missing []Member
-	for _, m := range c.Members {
-		if m.ID != id && (m.Voter || m.AwaitsVote) && !m.counts() {
-			missing = append(missing, m)
+	if c.spareVoters(id, Member.replicates) < 0 {
+		if missing := c.missing(id, Member.replicates); len(missing) > 0 {
+			return Verdict{Reason: QuorumAtRisk, WaitsFor: missing}
 		}
-	}
-	if len(missing) == 0 {
 		return Verdict{Reason: TooFewVoters}
 	}
-	return Verdict{Reason: QuorumAtRisk, WaitsFor: missing}
+	// If no rollback is possible now, the stop takes nothing away, and a restart may be the repair.
+	if c.spareVoters("", Member.stages) >= 0 && c.spareVoters(id, Member.stages) < 0 {
+		return Verdict{Reason: RollbacksAtRisk, WaitsFor: c.missing(id, Member.stages)}
+	}
+	return Verdict{Reason: QuorumRemains}
 }
 
-// FailureTolerance returns how many more voters may fail before the quorum is lost.
+// missing returns the other members that should count, and do not.
+func (c Cluster) missing(stopped string, counts func(Member) bool) (members []Member) {
+	for _, m := range c.Members {
+		if m.ID != stopped && (m.Voter || m.AwaitsVote) && !counts(m) {
+			members = append(members, m)
+		}
+	}
+	return members
+}
+
+// FailureTolerance returns how many more voters may fail before the quorum is lost, or rollbacks stop.
 func (c Cluster) FailureTolerance() int {
 	if !c.HasLeader {
 		return 0
 	}
-	return max(0, c.spareVoters(""))
+	return max(0, c.spareVoters("", Member.stages))
 }
 
 // Member returns the member with an id.
@@ -118,18 +131,20 @@ func (c Cluster) Member(id string) (Member, bool) {
 	return c.Members[i], true
 }
 
-// spareVoters returns by how many the current voters exceed the quorum once a node is stopped.
-func (c Cluster) spareVoters(stopped string) int {
+// spareVoters returns by how many the voters that count exceed the quorum once a node is stopped.
+func (c Cluster) spareVoters(stopped string, counts func(Member) bool) int {
 	var voters, current int
 	for _, m := range c.Members {
 		if m.Voter {
 			voters++
 		}
-		if m.counts() && m.ID != stopped {
+		if counts(m) && m.ID != stopped {
 			current++
 		}
 	}
 	return current - (voters/2 + 1)
 }
 
-func (m Member) counts() bool { return m.Voter && m.Replication == Current }
+func (m Member) replicates() bool { return m.Voter && m.Replication == Current }
+
+func (m Member) stages() bool { return m.replicates() && !m.Unavailable }

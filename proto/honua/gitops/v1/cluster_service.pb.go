@@ -377,7 +377,9 @@ type Server struct {
 	// current, catching_up, short_of_disk, short_of_memory, cut_off or removed. Nodes before 0.6.0 leave it empty.
 	Condition string `protobuf:"bytes,20,opt,name=condition,proto3" json:"condition,omitempty"`
 	// How the node follows the Raft log, according to the leader: current, behind or silent. Empty if that is unknown.
-	Replication   string `protobuf:"bytes,21,opt,name=replication,proto3" json:"replication,omitempty"`
+	Replication string `protobuf:"bytes,21,opt,name=replication,proto3" json:"replication,omitempty"`
+	// The leader leaves the node out of deployments and rollbacks, because it does not respond in Raft or to gRPC calls.
+	Unavailable   bool `protobuf:"varint,22,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -557,6 +559,13 @@ func (x *Server) GetReplication() string {
 		return x.Replication
 	}
 	return ""
+}
+
+func (x *Server) GetUnavailable() bool {
+	if x != nil {
+		return x.Unavailable
+	}
+	return false
 }
 
 type GetStatusRequest struct {
@@ -2025,7 +2034,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\tR\x05error\"\x17\n" +
 	"\x15ListGossipKeysRequest\"O\n" +
 	"\x16ListGossipKeysResponse\x125\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\xae\x05\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\xd0\x05\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\x12!\n" +
@@ -2050,7 +2059,8 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x0eoverruled_keys\x18\x12 \x03(\tR\roverruledKeys\x12\x1a\n" +
 	"\bwarnings\x18\x13 \x03(\tR\bwarnings\x12\x1c\n" +
 	"\tcondition\x18\x14 \x01(\tR\tcondition\x12 \n" +
-	"\vreplication\x18\x15 \x01(\tR\vreplication\"R\n" +
+	"\vreplication\x18\x15 \x01(\tR\vreplication\x12 \n" +
+	"\vunavailable\x18\x16 \x01(\bR\vunavailable\"R\n" +
 	"\x10GetStatusRequest\x12>\n" +
 	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xab\x05\n" +
 	"\x11GetStatusResponse\x12\x1b\n" +

@@ -30,6 +30,7 @@ func newOKToStopCommand(s *cli.Session) *cobra.Command {
 		Short: "Check that the cluster keeps its quorum without a node",
 		Long: `Exit with 0 if a node can be stopped now, and otherwise with 2 and the reason. A voter can be stopped if the other
 voters that respond and have caught up form a quorum, or if it is already down. A read replica can always be stopped.
+A stop is also refused if a rollback is possible now, and would not be afterwards.
 
 Broken layers and other problems play no part. The command takes no lock, so stop one node at a time.`,
 		Example: "  honua cluster ok-to-stop node2 --wait 5m && ssh node2 sudo reboot",
@@ -78,13 +79,14 @@ func awaitVerdict(ctx context.Context, s *cli.Session, node string, wait time.Du
 }
 
 var verdictTexts = map[stopcheck.Reason]string{
-	stopcheck.NotVoter:      "%s can be stopped: it has no vote",
-	stopcheck.AlreadySilent: "%s can be stopped: it is already down or cut off",
-	stopcheck.QuorumRemains: "%s can be stopped: the other voters form a quorum",
-	stopcheck.UnknownNode:   "there is no node %q in the cluster",
-	stopcheck.NoLeader:      "%s may be needed for an election: the cluster has no leader",
-	stopcheck.TooFewVoters:  "%s is needed for the quorum: the cluster has fewer than three voters",
-	stopcheck.QuorumAtRisk:  "%s is needed for the quorum: ",
+	stopcheck.NotVoter:        "%s can be stopped: it has no vote",
+	stopcheck.AlreadySilent:   "%s can be stopped: it is already down or cut off",
+	stopcheck.QuorumRemains:   "%s can be stopped: the other voters form a quorum",
+	stopcheck.UnknownNode:     "there is no node %q in the cluster",
+	stopcheck.NoLeader:        "%s may be needed for an election: the cluster has no leader",
+	stopcheck.TooFewVoters:    "%s is needed for the quorum: the cluster has fewer than three voters",
+	stopcheck.QuorumAtRisk:    "%s is needed for the quorum: ",
+	stopcheck.RollbacksAtRisk: "%s is needed for rollbacks: ",
 }
 
 func explainVerdict(node string, verdict stopcheck.Verdict) string {
@@ -102,6 +104,8 @@ func shortcoming(m stopcheck.Member) string {
 		return "does not respond to the leader"
 	case m.AwaitsVote:
 		return "has no vote yet"
+	case m.Replication == stopcheck.Current:
+		return "does not respond to the leader's gRPC calls"
 	}
 	return "has not confirmed that it has caught up"
 }

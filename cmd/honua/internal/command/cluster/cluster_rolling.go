@@ -232,7 +232,7 @@ func restartOrder(start observation, wanted []string) ([]string, error) {
 		member, _ := start.Member(s.ID)
 		return slices.Index([]bool{
 			s.Started == nil,
-			member.Replication != stopcheck.Current,
+			member.Replication != stopcheck.Current || member.Unavailable,
 			nodecondition.Condition(s.Condition).Lags() && !s.Leader,
 			!s.Voter,
 			!s.Leader,

@@ -61,7 +61,7 @@ func newObservation(status *pb.GetStatusResponse, committed uint64, gossip []vie
 		}
 		member := stopcheck.Member{
 			ID: server.GetId(), Voter: server.GetVoter(), AwaitsVote: shouldVote && !server.GetVoter(),
-			Replication: stopcheck.Replication(server.GetReplication()),
+			Replication: stopcheck.Replication(server.GetReplication()), Unavailable: server.GetUnavailable(),
 		}
 		if status.FailureTolerance == nil {
 			member.Replication = inferReplication(server, committed)
