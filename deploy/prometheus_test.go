@@ -131,8 +131,8 @@ func exported(t *testing.T) map[string]bool {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	// Package server adds this one, and test/security scrapes it from a real node.
-	known := map[string]bool{"honua_tls_certificate_lifetime_seconds": true}
+	// Package server adds these, and test/security scrapes them from a real node.
+	known := map[string]bool{"honua_tls_certificate_lifetime_seconds": true, "honua_raft_failure_tolerance": true, "honua_raft_voters": true}
 	for lines := bufio.NewScanner(file); lines.Scan(); {
 		name, rest, _ := strings.Cut(lines.Text(), "{")
 		known[name] = true

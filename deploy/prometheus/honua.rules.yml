@@ -96,6 +96,29 @@ groups:
           description: "No other alert can fire, because there are no metrics from any Honua node"
           remedy: "check the scrape configuration, and whether any node runs"
 
+      # A cluster whose pods are gone has no targets, so only its past metrics show that it is missing.
+      - alert: HonuaClusterDown
+        expr: |-
+          (group by (job) (up{job=~"honua.*"}) or group by (job) (last_over_time(honua_build_info[1d])))
+            unless on (job) honua_build_info
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of the cluster {{ $labels.job }} responds"
+          description: "Readers probably get nothing, and no other alert of this cluster can fire"
+          remedy: "check whether any node runs; after you uninstall a cluster, silence this alert for a day"
+
+      - alert: HonuaNoSpareVoter
+        expr: max by (job) (honua_raft_failure_tolerance) == 0 and on (job) max by (job) (honua_raft_voters) >= 3
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The cluster {{ $labels.job }} cannot lose another voter"
+          description: "One more failure, drain or restart would stop deployments and rollbacks"
+          remedy: "honua cluster status names the missing voters; run honua cluster ok-to-stop before any maintenance"
+
       - alert: HonuaQuorumLost
         expr: max by (job) (honua_raft_has_quorum) == 0
         for: 1m
@@ -317,8 +340,11 @@ groups:
           description: "{{ $value | humanize }} attempts failed in the last 15 minutes"
           remedy: "honua cluster status says why: the directory, its disk, or no quorum"
 
+      # A new cluster takes its first backup after its first deployment.
       - alert: HonuaBackupOverdue
-        expr: time() - max by (job, instance) (honua_backup_last_success_timestamp_seconds) > 2 * max by (job, instance) (honua_backup_interval_seconds)
+        expr: |-
+          time() - max by (job, instance) (honua_backup_last_success_timestamp_seconds) > 2 * max by (job, instance) (honua_backup_interval_seconds)
+            unless on (job) max by (job) (honua_gitops_active_activation_index) == 0
         for: 10m
         labels:
           severity: critical

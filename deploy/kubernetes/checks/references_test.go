@@ -313,10 +313,10 @@ func (o *objects) checkMonitors(t *testing.T) {
 }
 
 // renderWithPrometheus renders a folder of the manifests together with the component for the Prometheus operator.
-func renderWithPrometheus(t *testing.T, resource string) *objects {
+func renderWithPrometheus(t *testing.T, resource string, lines ...string) *objects {
 	t.Helper()
 	folder := copied(t)
-	kustomization := "resources: [../../" + resource + "]\ncomponents: [../../components/prometheus]\n"
+	kustomization := "resources: [../../" + resource + "]\ncomponents: [../../components/prometheus]\n" + strings.Join(lines, "\n")
 	if err := os.WriteFile(filepath.Join(folder, "overlays/example/kustomization.yaml"), []byte(kustomization), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -330,6 +330,21 @@ func TestPrometheusComponent(t *testing.T) {
 		t.Errorf("%d monitors, %d sets of rules", len(o.monitors), len(o.rules))
 	}
 	o.checkMonitors(t)
+}
+
+// By default, kube-prometheus-stack selects monitors and rules by the label of its Helm release.
+func TestDocumentedLabelSelectsTheComponent(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/operations/install-kubernetes.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	line := regexp.MustCompile("labels: [^`]*kube-prometheus-stack[^`]*").Find(page)
+	o := renderWithPrometheus(t, "base", string(line))
+	for _, labels := range []map[string]string{o.monitors["honua"].Labels, o.rules["honua"].Labels} {
+		if labels["release"] != "kube-prometheus-stack" {
+			t.Errorf("with %q, the labels are %v", line, labels)
+		}
+	}
 }
 
 // HonuaQuorumLost fires only if no node of a Prometheus job has a quorum, so each cluster needs its own job.

@@ -232,6 +232,71 @@ tests:
         eval_time: 10m
         exp_alerts: []
 
+  - name: HonuaClusterDown fires beside a healthy cluster, for as long as the nodes refuse connections
+    interval: 1m
+    input_series:
+      - {series: 'up{job="honua",instance="node1:5000"}', values: '1x5 0x1495'}
+      - {series: 'honua_build_info{job="honua",instance="node1:5000"}', values: '1x5 stale'}
+      - {series: 'up{job="honua-staging",instance="node4:5000"}', values: '1x1500'}
+      - {series: 'honua_build_info{job="honua-staging",instance="node4:5000"}', values: '1x1500'}
+    alert_rule_test:
+      - alertname: HonuaClusterDown
+        eval_time: 10m
+        exp_alerts: &clusterDown
+          - exp_labels: {severity: 'critical', job: 'honua'}
+            exp_annotations:
+              summary: 'No node of the cluster honua responds'
+              description: 'Readers probably get nothing, and no other alert of this cluster can fire'
+              remedy: 'check whether any node runs; after you uninstall a cluster, silence this alert for a day'
+      - {alertname: HonuaClusterDown, eval_time: 25h, exp_alerts: *clusterDown}
+
+  - name: HonuaClusterDown fires for a day if the pods are gone
+    interval: 1m
+    input_series:
+      - {series: 'up{job="honua",instance="node1:5000"}', values: '1x5 stale'}
+      - {series: 'honua_build_info{job="honua",instance="node1:5000"}', values: '1x5 stale'}
+      - {series: 'up{job="honua-staging",instance="node4:5000"}', values: '1x1500'}
+      - {series: 'honua_build_info{job="honua-staging",instance="node4:5000"}', values: '1x1500'}
+    alert_rule_test:
+      - {alertname: HonuaClusterDown, eval_time: 10m, exp_alerts: *clusterDown}
+      - {alertname: HonuaClusterDown, eval_time: 23h, exp_alerts: *clusterDown}
+      - {alertname: HonuaClusterDown, eval_time: 25h, exp_alerts: []}
+
+  - name: HonuaClusterDown does not fire while one node responds
+    interval: 1m
+    input_series:
+      - {series: 'up{job="honua",instance="node1:5000"}', values: '1x5 0x15'}
+      - {series: 'honua_build_info{job="honua",instance="node1:5000"}', values: '1x5 stale'}
+      - {series: 'up{job="honua",instance="node2:5000"}', values: '1x20'}
+      - {series: 'honua_build_info{job="honua",instance="node2:5000"}', values: '1x20'}
+    alert_rule_test:
+      - {alertname: HonuaClusterDown, eval_time: 15m, exp_alerts: []}
+
+  - name: HonuaNoSpareVoter fires
+    interval: 1m
+    input_series:
+      - {series: 'honua_raft_failure_tolerance{job="honua",instance="node1:5000"}', values: '1x5 0x15'}
+      - {series: 'honua_raft_voters{job="honua",instance="node1:5000"}', values: '3x20'}
+    alert_rule_test:
+      - alertname: HonuaNoSpareVoter
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {severity: 'warning', job: 'honua'}
+            exp_annotations:
+              summary: 'The cluster honua cannot lose another voter'
+              description: 'One more failure, drain or restart would stop deployments and rollbacks'
+              remedy: 'honua cluster status names the missing voters; run honua cluster ok-to-stop before any maintenance'
+
+  - name: HonuaNoSpareVoter does not fire during a rolling restart, nor for a single server
+    interval: 1m
+    input_series:
+      - {series: 'honua_raft_failure_tolerance{job="honua",instance="node1:5000"}', values: '1x10 0x5 1x5'}
+      - {series: 'honua_raft_voters{job="honua",instance="node1:5000"}', values: '3x20'}
+      - {series: 'honua_raft_failure_tolerance{job="honua-staging",instance="node4:5000"}', values: '0x20'}
+      - {series: 'honua_raft_voters{job="honua-staging",instance="node4:5000"}', values: '1x20'}
+    alert_rule_test:
+      - {alertname: HonuaNoSpareVoter, eval_time: 16m, exp_alerts: []}
+
   - name: HonuaQuorumLost fires
     interval: 1m
     input_series:
@@ -783,6 +848,23 @@ tests:
             exp_annotations:
               summary: 'The newest backup of node1:5000 is older than two intervals'
               description: 'It is 3h 0m 0s old'
+              remedy: 'honua cluster status shows the cause; until it is fixed, run honua cluster snapshot save FILE'
+
+  - name: HonuaBackupOverdue does not fire before the first deployment
+    interval: 1m
+    input_series:
+      - {series: 'honua_backup_last_success_timestamp_seconds{job="honua",instance="node1:5000"}', values: '0x240'}
+      - {series: 'honua_backup_interval_seconds{job="honua",instance="node1:5000"}', values: '3600x240'}
+      - {series: 'honua_gitops_active_activation_index{job="honua",instance="node1:5000",environment="production"}', values: '0x180 1x60'}
+    alert_rule_test:
+      - {alertname: HonuaBackupOverdue, eval_time: 3h, exp_alerts: []}
+      - alertname: HonuaBackupOverdue
+        eval_time: 4h
+        exp_alerts:
+          - exp_labels: {severity: 'critical', job: 'honua', instance: 'node1:5000'}
+            exp_annotations:
+              summary: 'The newest backup of node1:5000 is older than two intervals'
+              description: 'It is 4h 0m 0s old'
               remedy: 'honua cluster status shows the cause; until it is fixed, run honua cluster snapshot save FILE'
 
   - name: HonuaBackupOverdue does not fire while backups are made, nor where none are configured

@@ -6,6 +6,8 @@ tests:
   - name: a quiet repository
     interval: 1m
     input_series:
+      - {series: 'honua_raft_failure_tolerance{job="honua",instance="node1:5000"}', values: '1x1440'}
+      - {series: 'honua_raft_voters{job="honua",instance="node1:5000"}', values: '3x1440'}
       - {series: 'honua_notification_lag_seconds{job="honua",instance="node1:5000",target="chat"}', values: '0x1440'}
       - {series: 'honua_notifications_total{job="honua",instance="node1:5000",target="chat",result="refused"}', values: '0x1440'}
       - {series: 'honua_gitops_reconciliations_failure{job="honua",instance="node1:5000",environment="production"}', values: '0x1440'}
@@ -217,6 +219,10 @@ tests:
       - {alertname: HonuaNodeDown, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaNotScraped, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaNotScraped, eval_time: 23h, exp_alerts: []}
+      - {alertname: HonuaClusterDown, eval_time: 2h, exp_alerts: []}
+      - {alertname: HonuaClusterDown, eval_time: 23h, exp_alerts: []}
+      - {alertname: HonuaNoSpareVoter, eval_time: 2h, exp_alerts: []}
+      - {alertname: HonuaNoSpareVoter, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaQuorumLost, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaQuorumLost, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaNoLeader, eval_time: 2h, exp_alerts: []}

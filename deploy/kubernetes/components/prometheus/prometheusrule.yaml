@@ -98,6 +98,31 @@ spec:
       for: 5m
       labels:
         severity: critical
+    - alert: HonuaClusterDown
+      annotations:
+        description: Readers probably get nothing, and no other alert of this cluster
+          can fire
+        remedy: check whether any node runs; after you uninstall a cluster, silence
+          this alert for a day
+        summary: No node of the cluster {{ $labels.job }} responds
+      expr: |-
+        (group by (job) (up{job=~"honua.*"}) or group by (job) (last_over_time(honua_build_info[1d])))
+          unless on (job) honua_build_info
+      for: 2m
+      labels:
+        severity: critical
+    - alert: HonuaNoSpareVoter
+      annotations:
+        description: One more failure, drain or restart would stop deployments and
+          rollbacks
+        remedy: honua cluster status names the missing voters; run honua cluster ok-to-stop
+          before any maintenance
+        summary: The cluster {{ $labels.job }} cannot lose another voter
+      expr: max by (job) (honua_raft_failure_tolerance) == 0 and on (job) max by (job)
+        (honua_raft_voters) >= 3
+      for: 10m
+      labels:
+        severity: warning
     - alert: HonuaQuorumLost
       annotations:
         description: Nothing can be deployed or decided; the nodes serve what they
@@ -336,8 +361,9 @@ spec:
         remedy: honua cluster status shows the cause; until it is fixed, run honua
           cluster snapshot save FILE
         summary: The newest backup of {{ $labels.instance }} is older than two intervals
-      expr: time() - max by (job, instance) (honua_backup_last_success_timestamp_seconds)
-        > 2 * max by (job, instance) (honua_backup_interval_seconds)
+      expr: |-
+        time() - max by (job, instance) (honua_backup_last_success_timestamp_seconds) > 2 * max by (job, instance) (honua_backup_interval_seconds)
+          unless on (job) max by (job) (honua_gitops_active_activation_index) == 0
       for: 10m
       labels:
         severity: critical
