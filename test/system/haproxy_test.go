@@ -1,0 +1,120 @@
+//go:build system
+
+package system
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
+)
+
+// documentedHAProxy is the manual's HAProxy in front of a cluster.
+type documentedHAProxy struct {
+	address string
+	client  *http.Client
+}
+
+func startDocumentedHAProxy(t *testing.T, c *harness.Cluster) documentedHAProxy {
+	t.Helper()
+	donor := httptest.NewTLSServer(http.NotFoundHandler()) // for a certificate, and a client that trusts it
+	t.Cleanup(donor.Close)
+	certificate := donor.TLS.Certificates[0]
+	key, err := x509.MarshalPKCS8PrivateKey(certificate.PrivateKey)
+	must(t, err)
+	content := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Certificate[0]})
+	content = append(content, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})...)
+	file := filepath.Join(t.TempDir(), "gis.pem")
+	must(t, os.WriteFile(file, content, 0o600))
+
+	address := fmt.Sprintf("127.0.0.1:%d", harness.TakePorts(t).Base())
+	local := strings.NewReplacer(
+		":443", address, "/etc/haproxy/gis.pem", file,
+		"10.0.0.1:5000", c.Nodes[0].HTTP, "10.0.0.2:5000", c.Nodes[1].HTTP, "10.0.0.3:5000", c.Nodes[2].HTTP,
+	)
+	harness.StartProxy(t, address, local.Replace(pages.One(t, "text haproxy").Text)+"\n", "haproxy", "-f")
+	return documentedHAProxy{address, donor.Client()}
+}
+
+// get returns an error unless a path responds with the status.
+func (p documentedHAProxy) get(ctx context.Context, path string, want int) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+p.address+path, nil)
+	if err != nil {
+		return err
+	}
+	response, err := p.client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != want {
+		err = fmt.Errorf("%s: %s: %s", path, response.Status, body)
+	}
+	return err
+}
+
+func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
+	const items = "/geo/ogc/collections/cities/items"
+	c := harness.Start(t, harness.Options{Adjust: func(_ *harness.Node, settings harness.Section) {
+		settings["Api"].(harness.Section)["PublicUrl"] = "https://gis.example.org/geo"
+	}})
+	backup := filepath.Join(t.TempDir(), "backup")
+	before := c.AwaitSettled(development)
+	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
+	c.AwaitServed(development, c.Repo.AddLayer(development, "later"))
+	proxy := startDocumentedHAProxy(t, c)
+	must(t, proxy.get(t.Context(), "/geo/metrics", http.StatusNotFound))
+
+	reading, stop := context.WithCancel(t.Context())
+	var reader sync.WaitGroup
+	defer reader.Wait()
+	defer stop()
+	reader.Go(func() {
+		for clock.Sleep(reading, 20*time.Millisecond) {
+			if err := proxy.get(t.Context(), items, http.StatusOK); err != nil {
+				t.Error(err)
+				return
+			}
+		}
+	})
+	c.CLI("environment", "pause", "--all", "--reason", "a drill").Expect(t, 0)
+	c.CLI("cluster", "snapshot", "restore", backup, "--yes", "--reason", "a drill").Expect(t, 0)
+	for _, node := range c.Nodes {
+		harness.Eventually(t, harness.DeployWithin, func() error { return node.Serves(development, before.GetActiveDigest()) })
+	}
+	c.Leader().Kill()
+	stop()
+	reader.Wait()
+
+	// A frozen node accepts connections, so only the health checks keep requests from it.
+	for _, node := range c.Nodes {
+		if node.Running() {
+			defer c.Freeze(node)()
+			break
+		}
+	}
+	harness.Eventually(t, harness.StartWithin, func() error {
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+		defer cancel()
+		for range len(c.Nodes) {
+			if err := proxy.get(ctx, items, http.StatusOK); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
