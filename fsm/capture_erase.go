@@ -147,6 +147,7 @@ func (c *change) mergeErasure(e Erasure) {
 	}
 	e.Index = c.entry.Index
 	c.erasures.put(&e)
+	c.noteWithdrawal()
 }
 
 // tablesWithErasedCaptures returns copies of the tables that retain a capture from before an erasure.

@@ -126,6 +126,7 @@ func (c *change) publishCapture(command *pb.PublishCapture) (Result, error) {
 	case capture.RollbackTo != "":
 		c.undoCapture(t.Published(), "rolled back to "+capture.RollbackTo+": "+capture.Message)
 		c.noteRollback(t, capture)
+		c.noteWithdrawal()
 		c.audit("capture.publish", t.Environment, capture.ID, capture.Message, capture.auditDetail())
 		c.emitCapture(capture, Event{Kind: EventRolledBack, Actor: capture.Requesters[0], Reason: capture.Message})
 	case capture.Required > 0 || capture.Overridden:

@@ -354,6 +354,7 @@ func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 		gone.RemovedRows = known.RemovedRows
 	}
 	c.dataFiles.put(&gone)
+	c.noteWithdrawal()
 	if c.meta.Format >= format.ContentDigests {
 		c.noteRemovedRows(&gone, c.tablesWithFile(gone.SHA256))
 	}

@@ -64,6 +64,9 @@ func (c *change) setActive(env *Environment, op *Operation, target *Deployment, 
 		Index: op.ActivationIndex, Epoch: c.meta.Epoch, Kind: op.Kind, DeploymentID: target.ID,
 		Commit: target.Commit, Digest: target.Digest, At: c.now(), Policy: target.NextPolicy,
 	}
+	if op.Kind == Rollback {
+		c.noteWithdrawal()
+	}
 	c.carryPolicy(before, env.Active, op, retained)
 	if env.LatestDigest == target.Digest {
 		env.SyncedCommit = env.LatestCommit

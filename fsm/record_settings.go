@@ -23,6 +23,7 @@ var metaCodec = codec[Meta]{
 	numberField(18, func(m *Meta) *int64 { return &m.TermBegan }),
 	numberField(19, func(m *Meta) *uint32 { return &m.ShortTerms }),
 	numberField(20, func(m *Meta) *uint64 { return &m.SettingsRevision }),
+	numberField(21, func(m *Meta) *uint64 { return &m.LastWithdrawal }),
 }
 
 // Settings are the shared settings, which are the same on all nodes.

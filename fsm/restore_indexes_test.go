@@ -35,7 +35,7 @@ func numberClasses() map[string]numberClass {
 		rebased: {
 			"Meta.Index", "Meta.Term", "Environment.Changed", "Environment.LastOutcome.Operation", "Bundle.StoredAt", "Bundle.Term",
 			"DataFile.Since", "DataFile.Term", "DataFile.RemovedIndex", "Request.Result.Index", "Request.Result.Value",
-			"Erasure.Index", "CapturedTable.Sequence", "CapturedTable.Requested", "CapturedTable.Answered",
+			"Meta.LastWithdrawal", "Erasure.Index", "CapturedTable.Sequence", "CapturedTable.Requested", "CapturedTable.Answered",
 		},
 		dropped: {"Environment.Operation.ID", "Upload.Term", "rollbackRecord.Outcome.Operation", "removedNode.Index"},
 		independent: {

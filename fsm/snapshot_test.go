@@ -208,7 +208,7 @@ var goldenHashes = map[string]string{
 	"v9.snap":  "150b6866d1bc0f37d646fa2b44359842dcc3dcf32e501a92c56efa8d595faa5e",
 	"v10.snap": "2c80e07b54fc599840dff4f3adfe07ac2e206886822cb678b04a4b8b1c2d8af7",
 	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
-	"v12.snap": "6c003c072d9ee8126121cea624cac81826dd3ca4845df51a24fc5dd5bbd466a1",
+	"v12.snap": "8214254b29596e1ebe6dead108e3a11f13c7089c3c4e57191b0e1921845a901a",
 }
 
 func TestSnapshotInfo(t *testing.T) {

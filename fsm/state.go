@@ -45,6 +45,9 @@ type Meta struct {
 	// SettingsRevision counts the changes of the settings since the nodes' files are followed key by key. While it is 0, a
 	// majority of equal files replaces the settings as a whole.
 	SettingsRevision uint64
+	// LastWithdrawal is the log index of the newest rollback of a deployment or a capture, erasure, removal of data, or
+	// restore (I23). It is 0 before format 12.
+	LastWithdrawal uint64
 }
 
 // State is everything that the cluster has decided. It is immutable.

@@ -14,9 +14,8 @@ import (
 // clusterMember describes a node that gets reports from its peers.
 type clusterMember interface {
 	PeerReports() *peerreport.Table
-	DefaultEnvironment() string
-	// ErasureIndex returns the log index of the latest erasure that the node has applied.
-	ErasureIndex() uint64
+	// Served returns what the node reports to its peers about the data that it serves.
+	Served() *pb.PeerReport
 	// AwaitsVote reports whether the node is configured to vote, and has not been promoted.
 	AwaitsVote() bool
 }
@@ -29,8 +28,8 @@ var readinessConditions = map[readiness.Reason]health.Condition{
 	readiness.NoVoteYet:   health.NoVoteYet,
 }
 
-// readinessFacts describes the node for package readiness.
-func (h *Health) readinessFacts(v view, now time.Time) readiness.Facts {
+// readinessFacts describes the node for package readiness. own is nil if it has no peers.
+func (h *Health) readinessFacts(v view, own *pb.PeerReport, now time.Time) readiness.Facts {
 	uptime := now.Sub(h.started)
 	facts := readiness.Facts{Uptime: uptime, Probed: true, HasLeader: v.connected(), Leaderless: uptime, CaughtUp: v.contact.CaughtUp}
 	member := h.member
@@ -43,39 +42,36 @@ func (h *Health) readinessFacts(v view, now time.Time) readiness.Facts {
 	facts.ProbingFor = now.Sub(h.created)
 	facts.Leaderless = min(uptime, now.Sub(contact.LastLeader))
 	facts.AwaitsVote = member.AwaitsVote()
-	name := member.DefaultEnvironment()
+	evidence := readiness.Evidence{Voters: contact.Voters, Fresh: member.PeerReports().Fresh()}
 	for _, e := range v.environments {
-		if e.name != name || !e.serves() {
-			continue
+		isDefault := e.name == own.GetEnvironment()
+		if e.behind() && v.connected() && (isDefault || !e.serves()) && evidence.Recorded == nil {
+			evidence.Recorded = recordedReports(h.node.State(), own)
 		}
-		own := &pb.PeerReport{Environment: name, Epoch: e.served.Epoch, ActivationIndex: e.served.Index, ErasureIndex: member.ErasureIndex()}
-		evidence := member.PeerReports().Fresh()
-		if v.connected() && e.behind() {
-			evidence = append(evidence, recordedReports(h.node.State(), name)...)
+		if e.behind() && isDefault {
+			facts.Lag = v.lag(e, now)
 		}
-		facts.MajorityAhead = readiness.MajorityAhead(own, contact.Voters, evidence)
-		if facts.MajorityAhead {
-			facts.Lag = h.overtaken.duration(own, now)
-		}
-		if e.behind() {
-			facts.Lag = max(facts.Lag, v.lag(e, now))
-		}
+	}
+	facts.Standing = evidence.Rank(own)
+	if facts.Overtaken {
+		facts.Lag = max(facts.Lag, h.overtaken.duration(own, now))
 	}
 	return facts
 }
 
 // recordedReports stands in for the reports that a node with a blocked gRPC port does not get. The leader keeps these
-// records up to date, so they are only fresh while the node has a leader.
-func recordedReports(state *fsm.State, environment string) (reports peerreport.Reports) {
+// records up to date, so they are only fresh while the node has a leader. They say nothing about withdrawals.
+func recordedReports(state *fsm.State, own *pb.PeerReport) (reports peerreport.Reports) {
 	for n := range state.Nodes() {
 		ready := n.Available
 		for e := range state.Environments() {
 			_, serves := n.Serving(e.Name)
 			ready = ready && (serves || e.Active == nil || e.Retired)
 		}
-		served, _ := n.Serving(environment)
+		served, _ := n.Serving(own.GetEnvironment())
 		reports = append(reports, &pb.PeerReport{
-			NodeId: n.ID, Environment: environment, Epoch: served.Epoch, ActivationIndex: served.Index, Ready: ready,
+			NodeId: n.ID, Environment: own.GetEnvironment(), Epoch: served.Epoch, ActivationIndex: served.Index, Ready: ready,
+			WithdrawalIndex: own.GetWithdrawalIndex(), ErasureIndex: own.GetErasureIndex(),
 		})
 	}
 	return reports

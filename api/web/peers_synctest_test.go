@@ -9,19 +9,26 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/health/peerreport"
+	"github.com/honua-io/honua-gitops/internal/health/readiness"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 type memberNode struct {
 	Node
-	reports    peerreport.Table
-	awaitsVote bool
+	reports          peerreport.Table
+	awaitsVote       bool
+	lacksEnvironment bool
 }
 
 func (n *memberNode) PeerReports() *peerreport.Table { return &n.reports }
-func (n *memberNode) DefaultEnvironment() string     { return n.Serving()[0].Environment }
-func (n *memberNode) ErasureIndex() uint64           { return 0 }
 func (n *memberNode) AwaitsVote() bool               { return n.awaitsVote }
+
+func (n *memberNode) Served() *pb.PeerReport {
+	own := n.Serving()[0]
+	return &pb.PeerReport{
+		NodeId: "self", Environment: own.Environment, Epoch: own.Epoch, ActivationIndex: own.Index, LacksEnvironment: n.lacksEnvironment,
+	}
+}
 
 func memberHealth(t *testing.T, node *memberNode) *Health {
 	t.Helper()
@@ -65,6 +72,34 @@ func TestCutOffVoterIsUnreadyOnlyWhileItHasEvidence(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		expect("after its peers have died", "", 200)
 		expect("after ten seconds without a leader", "?for=current", 503)
+	})
+}
+
+func TestAnotherEnvironmentCountsOnlyWhileAPeerServesIt(t *testing.T) {
+	base, cluster := serving(t)
+	waiting := cluster.Environment("production").Waiting[0]
+	cluster.Call(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: waiting}}})
+	cluster.Stage("production", waiting)
+	cluster.Finish("production")
+	base.state = cluster.Store().State()
+	base.contact.HasQuorum = false
+	synctest.Test(t, func(t *testing.T) {
+		node := &memberNode{Node: base, lacksEnvironment: true}
+		h := memberHealth(t, node)
+		node.reports.SetContact(peerreport.Contact{Voters: []string{"a", "b", "self"}, Probed: true})
+		peer := node.Served()
+		peer.NodeId = "a"
+		peer.Ready = true
+		peer.LacksEnvironment = false
+		node.reports.Add("a", peer)
+		document, _ := h.check(look(node), readiness.Ordinary)
+		if document.Ready || document.Reasons[0].Code != "not-serving" {
+			t.Errorf("beside a peer that serves all environments: %+v", document)
+		}
+		time.Sleep(peerreport.Expiry)
+		if document, _ := h.check(look(node), readiness.Ordinary); !document.Ready || document.Status != degraded {
+			t.Errorf("as the last node: %+v", document)
+		}
 	})
 }
 

@@ -2,10 +2,12 @@ package web
 
 import (
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/health/readiness"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // readyDocument is the answer of /health/ready. It says what is wrong and what to do.
@@ -36,7 +38,7 @@ type readyEnvironment struct {
 }
 
 // ready answers 200 while the node serves an activated content of every
-// environment that has one, and has not halted. If that may be out of date, the
+// environment that it needs, and has not halted. If that may be out of date, the
 // body and StaleHeader say so. It also has to keep up with its peers (I23).
 func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 	v := look(h.node)
@@ -59,8 +61,15 @@ func (h *Health) Ready() bool {
 // check is like readyDocumentOf, and adds the reasons that depend on the peers and on the process.
 func (h *Health) check(v view, purpose readiness.Purpose) (document readyDocument, stale string) {
 	now := h.now()
+	var own *pb.PeerReport
+	if h.member != nil {
+		own = h.member.Served()
+	}
+	facts := h.readinessFacts(v, own, now)
+	if !facts.PeerServesMore {
+		v.onlyRequired = own.GetEnvironment()
+	}
 	document, stale = readyDocumentOf(v, now)
-	facts := h.readinessFacts(v, now)
 	h.wasReady.Store(document.Ready && len(readiness.Check(facts, readiness.Ordinary)) == 0)
 	for _, reason := range readiness.Check(facts, purpose) {
 		document.Reasons = append(document.Reasons, noticeOf(readinessConditions[reason].With()))
@@ -81,6 +90,8 @@ func readyDocumentOf(v view, now time.Time) (document readyDocument, stale strin
 		NodeID: v.contact.NodeID, LeaderID: v.contact.LeaderID, AppliedIndex: v.contact.AppliedIndex,
 		Reasons: append(v.notReady(), v.replicaNotReady(now)...), Warnings: v.warnings(now), Environments: []readyEnvironment{},
 	}
+	_, unserved := v.unserved()
+	document.Warnings = append(document.Warnings, unserved...)
 	all := v.staleNode()
 	for _, e := range v.environments {
 		found := v.stale(e, now)
@@ -106,16 +117,9 @@ func (v view) notReady() []notice {
 	if v.contact.Halted != nil {
 		reasons = append(reasons, noticeOf(health.Halted.With(v.contact.Halted)))
 	}
-	serving := 0
-	for _, e := range v.environments {
-		switch {
-		case e.serves():
-			serving++
-		case e.active != nil:
-			reasons = append(reasons, e.notice(health.NotServing.With(e.active.Index)))
-		}
-	}
-	if serving > 0 || len(reasons) > 0 {
+	required, _ := v.unserved()
+	reasons = append(reasons, required...)
+	if v.servesAny() || len(reasons) > 0 {
 		return reasons
 	}
 	if waiting := v.staleNode(); len(waiting) > 0 {
@@ -127,6 +131,23 @@ func (v view) notReady() []notice {
 		}
 	}
 	return append(reasons, noticeOf(health.NothingActivated.With()))
+}
+
+func (v view) servesAny() bool { return slices.ContainsFunc(v.environments, environmentView.serves) }
+
+// unserved lists the active environments that the node lacks: those without which it is not ready, and the others.
+func (v view) unserved() (required, optional []notice) {
+	requiresAll := v.onlyRequired == "" || !v.servesAny()
+	for _, e := range v.environments {
+		switch {
+		case e.serves() || e.active == nil:
+		case requiresAll || e.name == v.onlyRequired:
+			required = append(required, e.notice(health.NotServing.With(e.active.Index)))
+		default:
+			optional = append(optional, e.notice(health.NotServing.With(e.active.Index)))
+		}
+	}
+	return required, optional
 }
 
 func readyOf(e environmentView, stale []notice) readyEnvironment {

@@ -18,6 +18,9 @@ type view struct {
 	// replicatedNow is the time of the newest entry that the node has applied.
 	replicatedNow time.Time
 	environments  []environmentView
+	// onlyRequired is the one environment without which the node is not ready, if no peer could take the readers of the
+	// others either. If it is "", the node needs all of them.
+	onlyRequired string
 }
 
 // environmentView has the cluster's decisions about one environment, and what

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -65,6 +66,8 @@ type Config struct {
 	// this process started. Until then the node does not act on the entries
 	// that raft replays.
 	CaughtUp func() bool
+	// Withdrawals, if set, is told what this node serves.
+	Withdrawals *withdrawal.Tracker
 	// Settings returns the digest and the encoded value of the settings in this
 	// node's own file.
 	Settings func() (digest string, value []byte)

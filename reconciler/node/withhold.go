@@ -38,11 +38,7 @@ func (n *Node) withholdNarrowed(environment, digest string, given []string) []st
 		return given
 	}
 	served, _, _ := n.served(environment)
-	// A restarted node serves its last version while it replays the activations before that.
-	if served.Digest != digest || !nodecondition.Behind(served.Epoch, served.ActivationIndex, env.Active) {
-		return given
-	}
-	if n.lag(state, served) < activationGrace {
+	if served.Digest != digest || !n.withholds(state, served) {
 		return given
 	}
 	cache := &n.withheld
@@ -61,6 +57,17 @@ func (n *Node) withholdNarrowed(environment, digest string, given []string) []st
 	}
 	cache.results[environment] = withheldResult{servedDigest: digest, activation: env.Active.Index, given: given, all: all}
 	return all
+}
+
+// withholds reports whether this node is so late that it withholds the layers which the active version narrows.
+func (n *Node) withholds(state *fsm.State, served serving) bool {
+	env := state.Environment(served.Environment)
+	// A restarted node serves its last version while it replays the activations before that.
+	if env == nil || !nodecondition.Behind(served.Epoch, served.ActivationIndex, env.Active) {
+		return false
+	}
+	// A restore is not staged, so all nodes are late together, and no reader could go elsewhere.
+	return env.Active.Kind != fsm.Restore && n.lag(state, served) >= activationGrace
 }
 
 // lag returns for how long this process has run since the first activation that it has missed.
@@ -84,15 +91,21 @@ func (n *Node) narrowedLayers(state *fsm.State, env *fsm.Environment, served ser
 	old := current.Model().Restricted(restrictions)
 	active, _ := n.activeModel(state, env) // if it cannot be read, all layers count as removed
 	active = model.OrEmpty(active).Restricted(state.Restrictions(env.Name))
-	// What a return to the old version would add is what the active one has taken away.
-	for _, gain := range exposure.NewChange(active.Grants(), old.Grants(), nil).Gains() {
-		ids = append(ids, gain.Layer)
-	}
+	ids = narrowedBy(active, old)
 	intact := intactSince(state, env, served)
 	for layer := range old.Layers() {
 		if !intact[layer.ID] && !slices.Equal(filesOf(old, layer.ID), filesOf(active, layer.ID)) {
 			ids = append(ids, layer.ID)
 		}
+	}
+	return ids
+}
+
+// narrowedBy returns the layers from which the next version takes readers, rows or columns, apart from changes of data files.
+func narrowedBy(next, old *model.Model) (ids []string) {
+	// What a return to the old version would add is what the next one takes away.
+	for _, gain := range exposure.NewChange(next.Grants(), old.Grants(), nil).Gains() {
+		ids = append(ids, gain.Layer)
 	}
 	return ids
 }

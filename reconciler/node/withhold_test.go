@@ -1,12 +1,15 @@
 package node
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -49,6 +52,37 @@ func TestLaggingNodeWithholdsTheLayersThatTheActiveVersionNarrows(t *testing.T) 
 	expect("while the node lags", old, model.Withheld("narrowed"), model.Withheld("removed"))
 	l.catchUp(n)
 	expect("after it has caught up", active)
+}
+
+// A restore is not staged, so every node lags, and nobody else could serve the layer.
+func TestRestoreWithholdsNoLayer(t *testing.T) {
+	l := newLab(t)
+	now := time.UnixMilli(l.store.State().Now())
+	l.alter = func(c *Config) { c.Now = func() time.Time { return now } }
+	n := l.open()
+	defer func() { _ = n.Close() }()
+	l.begin("points.geojson", "roads")
+	l.activate()
+	l.finish()
+	l.catchUp(n)
+	var backup bytes.Buffer
+	if err := fsm.WriteSnapshot(&backup, l.store.State()); err != nil {
+		t.Fatal(err)
+	}
+	l.begin("points.geojson", "roads", "rivers")
+	l.activate()
+	l.finish()
+	l.catchUp(n)
+	served := l.environment().Active.Digest
+	digest := bundle.Digest(backup.Bytes())
+	upload := &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 1, Data: backup.Bytes()}
+	l.decide("ann", &pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: upload}})
+	restore := &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a drill"}
+	l.decide("ann", &pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: restore}})
+	now = now.Add(time.Hour)
+	if got, _ := n.Restrictions(l.focus, served); len(got) > 0 {
+		t.Errorf("the restrictions are %q", got)
+	}
 }
 
 // I34. The node lacks the new files, so it knows only what the plans say about them.

@@ -1,13 +1,7 @@
 // Package readiness decides whether a node that can serve should get readers (I23). It is pure.
 package readiness
 
-import (
-	"cmp"
-	"time"
-
-	"github.com/honua-io/honua-gitops/internal/health/peerreport"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-)
+import "time"
 
 // Purpose selects a readiness check. Each includes the ordinary one. The values are those of the parameter `for`.
 type Purpose string
@@ -39,7 +33,8 @@ const (
 	MaxLag = 5 * time.Second
 	// probePatience is how long a starting node waits for its peers' reports.
 	probePatience = 2 * time.Second
-	// maxLeaderless is the time without a leader after which the check Current fails.
+	// maxLeaderless is the time without a leader after which a check that needs one fails. By then, the report of a
+	// leader that died has expired.
 	maxLeaderless = 10 * time.Second
 	// rolloutPatience is how long after a start the check Rollout waits for a leader.
 	rolloutPatience = time.Minute
@@ -54,8 +49,8 @@ type Facts struct {
 	Probed bool
 	// ProbingFor is the time since it began to probe its peers.
 	ProbingFor time.Duration
-	// MajorityAhead is the result of the function of that name.
-	MajorityAhead bool
+	// Standing is the result of Evidence.Rank.
+	Standing
 	// Lag is how long it has been behind, as far as it knows.
 	Lag time.Duration
 	// HasLeader means that it is in contact with a leader. Otherwise it has had none for Leaderless.
@@ -71,13 +66,15 @@ type Facts struct {
 func Check(f Facts, purpose Purpose) (reasons []Reason) {
 	// The grace period keeps readers from moving during each deployment. A node without readers needs none.
 	inGracePeriod := f.WasReady && f.Lag < MaxLag
+	// A voter that reaches nobody cannot know of a leader. It passes Rollout, or expired certificates would stall their repair.
+	needsLeader := purpose == Current || (purpose == Rollout && f.PeerLeads)
 	for _, rule := range []struct {
 		reason  Reason
 		applies bool
 	}{
 		{Starting, !f.WasReady && !f.Probed && f.ProbingFor < probePatience},
-		{Outdated, f.MajorityAhead && !inGracePeriod},
-		{NoLeader, purpose == Current && !f.HasLeader && f.Leaderless >= maxLeaderless},
+		{Outdated, f.Overtaken && !inGracePeriod},
+		{NoLeader, needsLeader && !f.HasLeader && f.Leaderless >= maxLeaderless},
 		{NoLeaderYet, purpose == Rollout && !f.HasLeader && !f.CaughtUp && f.Uptime < rolloutPatience},
 		{NoVoteYet, purpose == Rollout && f.HasLeader && f.AwaitsVote},
 	} {
@@ -86,26 +83,4 @@ func Check(f Facts, purpose Purpose) (reasons []Reason) {
 		}
 	}
 	return reasons
-}
-
-// MajorityAhead reports whether a majority of the voters is ready with a later version than a node's own.
-func MajorityAhead(own *pb.PeerReport, voters []string, fresh peerreport.Reports) bool {
-	ahead := 0
-	for _, id := range voters {
-		r := fresh.Of(id)
-		if r.GetReady() && r.GetEnvironment() == own.GetEnvironment() && CompareVersions(r, own) > 0 {
-			ahead++
-		}
-	}
-	return 2*ahead > len(voters)
-}
-
-// CompareVersions orders what two nodes serve: by activation, and then by erasure. The order is total, so no majority
-// can be ahead of every node (I14).
-func CompareVersions(a, b *pb.PeerReport) int {
-	return cmp.Or(
-		cmp.Compare(a.GetEpoch(), b.GetEpoch()),
-		cmp.Compare(a.GetActivationIndex(), b.GetActivationIndex()),
-		cmp.Compare(a.GetErasureIndex(), b.GetErasureIndex()),
-	)
 }

@@ -32,7 +32,16 @@ func (r localReport) Behind() bool {
 }
 
 func (r localReport) served() *pb.PeerReport {
-	report := &pb.PeerReport{Environment: r.server.defaultEnvironment(), ErasureIndex: r.server.node.ErasureIndex()}
+	state := r.server.cluster.Store().State()
+	report := &pb.PeerReport{
+		NodeId: r.server.cluster.NodeID(), Environment: r.server.defaultEnvironment(),
+		ErasureIndex: r.server.node.ErasureIndex(), WithdrawalIndex: r.server.withdrawals.Index(state),
+	}
+	for env := range state.Environments() {
+		if _, serves := r.server.registry.Digest(env.Name); !serves && env.Active != nil && !env.Retired {
+			report.LacksEnvironment = true
+		}
+	}
 	for _, s := range r.server.node.Serves() {
 		if s.Environment == report.GetEnvironment() {
 			report.Epoch = s.Epoch

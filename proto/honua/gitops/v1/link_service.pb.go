@@ -218,9 +218,14 @@ type PeerReport struct {
 	// If the node leads: the members that respond to Raft.
 	RaftContacts []string `protobuf:"bytes,10,rep,name=raft_contacts,json=raftContacts,proto3" json:"raft_contacts,omitempty"`
 	// The log index of the latest erasure or removal of data that is in effect for the node's readers.
-	ErasureIndex  uint64 `protobuf:"varint,11,opt,name=erasure_index,json=erasureIndex,proto3" json:"erasure_index,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ErasureIndex uint64 `protobuf:"varint,11,opt,name=erasure_index,json=erasureIndex,proto3" json:"erasure_index,omitempty"`
+	// The log index of the newest rollback, erasure, removal of data or restore that is in effect for the node's readers,
+	// together with all earlier ones. It is 0 before format 12.
+	WithdrawalIndex uint64 `protobuf:"varint,12,opt,name=withdrawal_index,json=withdrawalIndex,proto3" json:"withdrawal_index,omitempty"`
+	// The node does not serve one of the other environments yet. A node before 0.12.0 is then never ready.
+	LacksEnvironment bool `protobuf:"varint,13,opt,name=lacks_environment,json=lacksEnvironment,proto3" json:"lacks_environment,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PeerReport) Reset() {
@@ -328,6 +333,20 @@ func (x *PeerReport) GetErasureIndex() uint64 {
 		return x.ErasureIndex
 	}
 	return 0
+}
+
+func (x *PeerReport) GetWithdrawalIndex() uint64 {
+	if x != nil {
+		return x.WithdrawalIndex
+	}
+	return 0
+}
+
+func (x *PeerReport) GetLacksEnvironment() bool {
+	if x != nil {
+		return x.LacksEnvironment
+	}
+	return false
 }
 
 // FailingLink is a port of one node that another node cannot use.
@@ -444,7 +463,7 @@ const file_honua_gitops_v1_link_service_proto_rawDesc = "" +
 	"\rwants_reports\x18\x03 \x01(\bR\fwantsReports\x125\n" +
 	"\areports\x18\x04 \x03(\v2\x1b.honua.gitops.v1.PeerReportR\areports\x12\x16\n" +
 	"\x06voters\x18\x05 \x03(\tR\x06voters\x12\x18\n" +
-	"\apadding\x18\x06 \x01(\fR\apadding\"\xfe\x02\n" +
+	"\apadding\x18\x06 \x01(\fR\apadding\"\xd6\x03\n" +
 	"\n" +
 	"PeerReport\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x1d\n" +
@@ -459,7 +478,9 @@ const file_honua_gitops_v1_link_service_proto_rawDesc = "" +
 	"\rfailing_links\x18\t \x03(\v2\x1c.honua.gitops.v1.FailingLinkR\ffailingLinks\x12#\n" +
 	"\rraft_contacts\x18\n" +
 	" \x03(\tR\fraftContacts\x12#\n" +
-	"\rerasure_index\x18\v \x01(\x04R\ferasureIndex\"\xb4\x01\n" +
+	"\rerasure_index\x18\v \x01(\x04R\ferasureIndex\x12)\n" +
+	"\x10withdrawal_index\x18\f \x01(\x04R\x0fwithdrawalIndex\x12+\n" +
+	"\x11lacks_environment\x18\r \x01(\bR\x10lacksEnvironment\"\xb4\x01\n" +
 	"\vFailingLink\x12\x17\n" +
 	"\afrom_id\x18\x01 \x01(\tR\x06fromId\x12\x13\n" +
 	"\x05to_id\x18\x02 \x01(\tR\x04toId\x12\x12\n" +

@@ -910,6 +910,7 @@ type MetaRecord struct {
 	TermBegan          int64  `protobuf:"varint,18,opt,name=term_began,json=termBegan,proto3" json:"term_began,omitempty"`
 	ShortTerms         uint32 `protobuf:"varint,19,opt,name=short_terms,json=shortTerms,proto3" json:"short_terms,omitempty"`
 	SettingsRevision   uint64 `protobuf:"varint,20,opt,name=settings_revision,json=settingsRevision,proto3" json:"settings_revision,omitempty"`
+	LastWithdrawal     uint64 `protobuf:"varint,21,opt,name=last_withdrawal,json=lastWithdrawal,proto3" json:"last_withdrawal,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1080,6 +1081,13 @@ func (x *MetaRecord) GetShortTerms() uint32 {
 func (x *MetaRecord) GetSettingsRevision() uint64 {
 	if x != nil {
 		return x.SettingsRevision
+	}
+	return 0
+}
+
+func (x *MetaRecord) GetLastWithdrawal() uint64 {
+	if x != nil {
+		return x.LastWithdrawal
 	}
 	return 0
 }
@@ -8856,7 +8864,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0fSnapshotTrailer\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x1d\n" +
 	"\n" +
-	"state_hash\x18\x02 \x01(\fR\tstateHash\"\xb6\x05\n" +
+	"state_hash\x18\x02 \x01(\fR\tstateHash\"\xdf\x05\n" +
 	"\n" +
 	"MetaRecord\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x1d\n" +
@@ -8883,7 +8891,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"term_began\x18\x12 \x01(\x03R\ttermBegan\x12\x1f\n" +
 	"\vshort_terms\x18\x13 \x01(\rR\n" +
 	"shortTerms\x12+\n" +
-	"\x11settings_revision\x18\x14 \x01(\x04R\x10settingsRevision\"\xef\x06\n" +
+	"\x11settings_revision\x18\x14 \x01(\x04R\x10settingsRevision\x12'\n" +
+	"\x0flast_withdrawal\x18\x15 \x01(\x04R\x0elastWithdrawal\"\xef\x06\n" +
 	"\x0eSettingsRecord\x12%\n" +
 	"\x0erepository_url\x18\x01 \x01(\tR\rrepositoryUrl\x12N\n" +
 	"\fenvironments\x18\x02 \x03(\v2*.honua.gitops.v1.EnvironmentSettingsRecordR\fenvironments\x12#\n" +

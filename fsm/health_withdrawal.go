@@ -1,0 +1,10 @@
+package fsm
+
+import "github.com/honua-io/honua-gitops/internal/format"
+
+// noteWithdrawal records that this entry takes something back from readers. A node that misses it loses its readers (I23).
+func (c *change) noteWithdrawal() {
+	if c.meta.Format >= format.WithdrawalIndex {
+		c.meta.LastWithdrawal = c.entry.Index
+	}
+}

@@ -1,0 +1,51 @@
+package node
+
+import (
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+func TestRollbackIsServedOnceItIsActivatedOrItsLayersAreWithheld(t *testing.T) {
+	for _, activates := range []bool{true, false} {
+		l := newLab(t)
+		l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
+			NodeId: "n1", Incarnation: "i1", Available: true, Format: format.WithdrawalIndex,
+		}}})
+		l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format.WithdrawalIndex}}})
+		var tracker withdrawal.Tracker
+		now := time.UnixMilli(l.store.State().Now())
+		l.alter = func(c *Config) {
+			c.Now = func() time.Time { return now }
+			c.Withdrawals = &tracker
+		}
+		n := l.open()
+		for _, layer := range []string{"roads", "rivers"} {
+			l.begin("points.geojson", layer)
+			l.activate()
+			l.finish()
+		}
+		l.catchUp(n)
+		l.decide("ann", &pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: l.focus, Reason: "wrong"}}})
+		l.beginRecorded("")
+		l.activate()
+		rollback := l.index
+		if got := tracker.Index(l.store.State()); got != 0 {
+			t.Errorf("the node still serves the layer, and reports %d", got)
+		}
+		if activates {
+			l.catchUp(n)
+		} else {
+			now = now.Add(time.Hour)
+		}
+		if got := tracker.Index(l.store.State()); got != rollback {
+			t.Errorf("activates: %t: the node reports %d, want %d", activates, got, rollback)
+		}
+		if err := n.Close(); err != nil {
+			t.Error(err)
+		}
+	}
+}
