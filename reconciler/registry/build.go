@@ -32,6 +32,10 @@ type BuildInput struct {
 	OnlyChanged bool
 	// Active is the model with which OnlyChanged compares, if this registry lags and does not serve it yet.
 	Active *model.Model
+	// Rollback lets the strict checks pass a layer whose server is unreachable, with a warning, unless the layer works in the
+	// served catalog. Narrowed has the ids of the layers that pass even then, because the rollback withdraws their data.
+	Rollback bool
+	Narrowed []string
 	// Bound is Model with captures in place of its captured tables. It is nil if the layers read what Model says.
 	Bound *model.Model
 	// Predecessor is a catalog of the same version with other captures, or nil. Nothing is checked then.
@@ -69,7 +73,12 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []model.
 	}
 	c.inheritKeys(current)
 	if in.Checks == Strict && !model.HasErrors(problems) {
-		problems = append(problems, r.checkSources(ctx, c, r.layersToCheck(c, in, unchanged))...)
+		checks := r.checkLayers(ctx, r.layersToCheck(c, in, unchanged), forStaging)
+		var warnings []model.Problem
+		if in.Rollback {
+			checks, warnings = r.excuseOutages(ctx, checks, in.Narrowed, current)
+		}
+		problems = slices.Concat(problems, c.problemsOf(checks), warnings)
 	}
 	if model.HasErrors(problems) {
 		c.Release()

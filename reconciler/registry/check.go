@@ -121,13 +121,13 @@ func (l *Layer) probeTimeout() time.Duration {
 	return l.binding.registry.config.OpenTimeout
 }
 
-// checkSources returns the problems of the layers: one for each finding, and one for each source that cannot be
+// problemsOf records the checks of a staging, and returns their problems: one for each finding, and one for each source that cannot be
 // read, however many layers use it. A source that no layer uses is not opened.
-func (r *Registry) checkSources(ctx context.Context, c *Catalog, layers []*Layer) []model.Problem {
+func (c *Catalog) problemsOf(checks []layerCheck) []model.Problem {
 	var problems []model.Problem
 	failed := make(map[*binding][]layerCheck)
 	warned := make(map[[2]string]bool) // by source and message
-	for _, check := range r.checkLayers(ctx, layers, forStaging) {
+	for _, check := range checks {
 		check.layer.health.record(check)
 		if check.err != nil {
 			failed[check.layer.binding] = append(failed[check.layer.binding], check)

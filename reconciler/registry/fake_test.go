@@ -57,6 +57,9 @@ func (s *fakeSource) Check(_ context.Context, layer *model.Layer) ([]geo.Finding
 	if s.driver.down.Load() {
 		return nil, fmt.Errorf("%w: lost %s", geo.ErrUnavailable, s.connection)
 	}
+	if s.connection == "unreachable" {
+		return nil, ErrUnreachable
+	}
 	return s.driver.findings[layer.ID], nil
 }
 

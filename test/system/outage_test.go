@@ -157,14 +157,15 @@ func TestDatabaseStopsDuringStaging(t *testing.T) {
 	}
 }
 
-// A database that is down does not stop the rollback of another layer.
+// A database that is down stops no rollback, even if the rollback also changes how a live layer is read.
 func TestRollbackWhileTheDatabaseIsDown(t *testing.T) {
 	g := newGate(t)
 	c := harness.Start(t, harness.Options{})
 	good := deployGated(c)
 	c.AwaitServed(development, good)
 	before := c.AwaitSettled(development)
-	c.Repo.Write("environments/development/metadata.json", strings.Replace(gatedMetadata, "World Cities", "A mistake", 1))
+	mistakes := strings.NewReplacer("World Cities", "A mistake", `"idColumn": "id",`, `"idColumn": "id", "filter": "name <> 'Paris'",`)
+	c.Repo.Write("environments/development/metadata.json", mistakes.Replace(gatedMetadata))
 	c.AwaitServed(development, c.Repo.Commit("a mistake"))
 	c.AwaitSettled(development)
 	must(t, g.server.Kill())
