@@ -45,7 +45,7 @@ BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 override GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(GOFLAGS))
 export GOFLAGS
 # The program has no cgo. Without it here, each package is compiled once for the program, the linter and the tests.
-lint lint-workflows lint-cross cross proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants drill: export CGO_ENABLED = 0
+lint lint-workflows lint-cross cross docs-reference proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants drill: export CGO_ENABLED = 0
 
 INFO    := github.com/honua-io/honua-gitops/internal/buildinfo
 # Empty unless this is a clean checkout of a tag. The program then calls itself the next version with -dev.
@@ -99,6 +99,11 @@ drill: build ## kill, freeze and restart the leaders of a busy three-node cluste
 proto: ## generate the Go beside proto/honua/gitops/v1
 	$(BUF) lint
 	$(BUF) generate
+
+.PHONY: docs-reference
+docs-reference: ## generate the manual's references from the code: commands, settings, metrics, alerts, status codes and more
+	UPDATE_GOLDEN=1 go test -count=1 -vet=off -p 1 -run '^TestReferenceOf' \
+		./api/ogc ./api/web ./cmd/honua ./cmd/honua/internal/server ./internal/config ./internal/health ./test ./test/acceptance
 
 .PHONY: dev-postgis
 dev-postgis: ## run PostgreSQL with PostGIS and sample cities on port 15432, for DEV_FLAGS=--postgis; Debian packages needed

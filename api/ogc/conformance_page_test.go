@@ -2,10 +2,11 @@ package ogc
 
 import (
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // standards has the title of each standard, by the part of a conformance class that names it.
@@ -24,8 +25,8 @@ func standards() map[string]string {
 
 var conformanceClass = regexp.MustCompile(`^http://www\.opengis\.net/spec/([^/]+)/1\.0/conf/([^/]+)$`)
 
-// The table of conformance classes in the manual has what a node answers. UPDATE_GOLDEN=1 rewrites it.
-func TestConformanceTable(t *testing.T) {
+// The table of conformance classes in the manual has what a node answers.
+func TestReferenceOfConformanceClasses(t *testing.T) {
 	t.Parallel()
 	var order []string
 	classes := map[string][]string{}
@@ -39,27 +40,9 @@ func TestConformanceTable(t *testing.T) {
 		}
 		classes[parts[1]] = append(classes[parts[1]], "`"+parts[2]+"`")
 	}
-	want := "\n| standard | conformance classes |\n|---|---|\n"
+	want := "| standard | conformance classes |\n|---|---|\n"
 	for _, name := range order {
 		want += fmt.Sprintf("| %s | %s |\n", standards()[name], strings.Join(classes[name], ", "))
 	}
-	want += "\n"
-
-	const page, begin, end = "../../docs/reference/ogc.md", "<!-- conformance -->\n", "<!-- end of conformance -->"
-	content, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, begins := strings.Cut(string(content), begin)
-	table, after, ends := strings.Cut(rest, end)
-	switch {
-	case !begins || !ends:
-		t.Fatalf("%s has no table of conformance classes", page)
-	case os.Getenv("UPDATE_GOLDEN") != "":
-		if err := os.WriteFile(page, []byte(before+begin+want+end+after), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	case table != want:
-		t.Errorf("the table of conformance classes in %s is not what a node answers (UPDATE_GOLDEN=1 rewrites it):\n%s", page, want)
-	}
+	pages.CheckGenerated(t, "docs/reference/ogc.md", "conformance", want)
 }

@@ -2,21 +2,12 @@ package config
 
 import (
 	"cmp"
-	goflag "flag"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
-)
 
-// update rewrites the table in docs/reference/configuration.md.
-var update = goflag.Bool("update", false, "rewrite the generated documentation")
-
-const (
-	documentPath = "../../docs/reference/configuration.md"
-	beginOfKeys  = "<!-- keys -->\n"
-	endOfKeys    = "<!-- end of keys -->"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 // summaries has the sections whose keys are described elsewhere. The page has one row for each.
@@ -68,26 +59,9 @@ func keyTable() string {
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", e.Key, ClassOf(e.Key),
 			text.Replace(types.Replace(e.Type)), cmp.Or(text.Replace(shown), "–"), text.Replace(meaning))
 	}
-	return b.String() + "\n"
+	return b.String()
 }
 
-// TestDocument compares the table of keys in the page with the keys that the code reads.
-func TestDocument(t *testing.T) {
-	found, err := os.ReadFile(documentPath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	head, rest, begins := strings.Cut(string(found), beginOfKeys)
-	table, foot, ends := strings.Cut(rest, endOfKeys)
-	if !begins || !ends {
-		t.Fatalf("%s has no table of keys between %q and %q", documentPath, beginOfKeys, endOfKeys)
-	}
-	want := keyTable()
-	if *update {
-		if err := os.WriteFile(documentPath, []byte(head+beginOfKeys+want+endOfKeys+foot), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	} else if table != want {
-		t.Errorf("the table in %s is not what the code says; run: go test ./internal/config -run TestDocument -update", documentPath)
-	}
+func TestReferenceOfSettings(t *testing.T) {
+	pages.CheckGenerated(t, "docs/reference/configuration.md", "keys", keyTable())
 }

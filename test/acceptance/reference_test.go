@@ -2,7 +2,6 @@ package acceptance
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -10,34 +9,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
-// The tables in the documentation match the code. UPDATE_GOLDEN=1 rewrites
-// them.
-func TestReferenceTables(t *testing.T) {
-	checkTable(t, "../../docs/reference/plans.md", "risks", riskTable())
-	checkTable(t, "../../docs/reference/policies.md", "defaults", defaultsTable())
-}
-
-func checkTable(t *testing.T, page, name, table string) {
-	t.Helper()
-	content, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	begin, end := "<!-- "+name+" -->\n", "<!-- end of "+name+" -->"
-	before, rest, found := strings.Cut(string(content), begin)
-	shown, after, closed := strings.Cut(rest, end)
-	switch {
-	case !found || !closed:
-		t.Errorf("%s has no table %q", page, name)
-	case os.Getenv("UPDATE_GOLDEN") != "":
-		if err := os.WriteFile(page, []byte(before+begin+table+end+after), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	case shown != table:
-		t.Errorf("the table %q is not what the code says (UPDATE_GOLDEN=1 rewrites it):\n%s", name, table)
-	}
+func TestReferenceOfRisksAndPolicyDefaults(t *testing.T) {
+	pages.CheckGenerated(t, "docs/reference/plans.md", "risks", riskTable())
+	pages.CheckGenerated(t, "docs/reference/policies.md", "defaults", defaultsTable())
 }
 
 // riskTable has a row for each kind of change, and a column for each risk. What breaks clients is bold.

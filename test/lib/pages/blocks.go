@@ -101,14 +101,20 @@ func All(t testing.TB) (blocks []Block) {
 	return blocks
 }
 
-// Of returns the blocks of a page.
-func Of(t testing.TB, page string) []Block {
+// Read returns the text of a page. Its path is relative to the root of the module.
+func Read(t testing.TB, page string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(Root(t), filepath.FromSlash(page)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return parse(page, string(text))
+	return string(text)
+}
+
+// Of returns the blocks of a page.
+func Of(t testing.TB, page string) []Block {
+	t.Helper()
+	return parse(page, Read(t, page))
 }
 
 // Marked returns the blocks of commands with this mark. The test fails if there are none.
