@@ -29,10 +29,6 @@ type codes struct {
 // signatures is a package that names no codes itself: others make them from its results.
 const signatures = "gitsync/internal/signature"
 
-// conditions is the package with the codes of /health/ready. Its other codes are those of `honua status`, which prints
-// a remedy with each entry, so the guide does not list them.
-const conditions = "internal/health"
-
 // codesOf returns the codes in packages. A package has to come after those whose constants and functions it uses.
 func codesOf(t *testing.T, folders ...string) map[string]string {
 	t.Helper()
@@ -126,11 +122,7 @@ func (c *codes) use(file string, n ast.Node) bool {
 		}
 	case *ast.KeyValueExpr:
 		name := nameOf(n.Key)
-		listed := isCode(name) || name == "reason"
-		if filepath.Dir(file) == filepath.Join("..", conditions) {
-			listed = name == "HTTPCode"
-		}
-		if listed {
+		if isCode(name) || name == "reason" {
 			c.note(file, n.Value)
 		}
 	case *ast.CompositeLit:
@@ -223,10 +215,11 @@ const internalCodes = `
 	stale_delivery stale_epoch stale_head stale_incarnation stale_operation stale_participants stale_sequence stale_term
 	time_right too_many_sessions capture_outdated capture_waits no_capture no_comparison other_version`
 
-// The manual explains every code that the program can show, and no others.
+// The manual explains every code that the program can show, and no others. Those of `honua status` and /health/ready
+// have a generated page.
 func TestEveryCodeIsExplained(t *testing.T) {
 	guide := source(t, "../docs/reference/codes.md")
-	found := codesOf(t, signatures, "fsm", "gitsync/internal/failure", "reconciler/leader", "api/admin", conditions)
+	found := codesOf(t, signatures, "fsm", "gitsync/internal/failure", "reconciler/leader", "api/admin")
 	for _, code := range slices.Sorted(maps.Keys(found)) {
 		if !strings.Contains(guide, "`"+code+"`") && !slices.Contains(strings.Fields(internalCodes), code) {
 			t.Errorf("docs/reference/codes.md says nothing about %s (%s)", code, found[code])

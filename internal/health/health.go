@@ -1,6 +1,9 @@
 // Package health declares the conditions that `honua status` and /health/ready report, each with its codes and its
 // text. The table is in conditions.go. Packages attention and web decide when a condition applies.
 //
+// docs/reference/status.md is generated from the table. It shows a condition's message, or else its comment, if that
+// has the form "NAME means that …".
+//
 // The packages below this one stay separate, because each serves one decision:
 //
 //	role      package        subject

@@ -43,8 +43,7 @@ func lastName(expression ast.Expr) string {
 	return ""
 }
 
-// A condition that shares a released code with another one refers to that one's field. TestEveryCodeIsExplained in
-// package test compares the codes with the manual.
+// A condition that shares a released code with another one refers to that one's field.
 func TestEachCodeIsDeclaredOnce(t *testing.T) {
 	declared := map[string]bool{}
 	inspect(t, "conditions.go", func(node ast.Node) {

@@ -33,7 +33,7 @@ Before the command accepts a later commit, the leader polls Git to confirm that 
 
 The command exits with 1 if the deployment fails or is rolled back, or if the commit will not be deployed at all.
 After --timeout, it says what the commit waits for, and exits with 3.`,
-		Example: "  honua environment wait production --commit $(git rev-parse HEAD) --timeout 2m",
+		Example: "  honua environment wait production --commit \"$(git rev-parse HEAD)\" --timeout 2m",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := s.CheckFormat(); err != nil {
