@@ -105,6 +105,10 @@ docs-reference: ## generate the manual's references from the code: commands, set
 	UPDATE_GOLDEN=1 go test -count=1 -vet=off -p 1 -run '^TestReferenceOf' \
 		./api/ogc ./api/web ./cmd/honua ./cmd/honua/internal/server ./internal/config ./internal/health ./test ./test/acceptance
 
+.PHONY: docs
+docs: ## build the manual as a website with search, in dist/docs; fails on a broken link; Debian packages needed
+	PYTHONDONTWRITEBYTECODE=1 /usr/bin/mkdocs build
+
 .PHONY: dev-postgis
 dev-postgis: ## run PostgreSQL with PostGIS and sample cities on port 15432, for DEV_FLAGS=--postgis; Debian packages needed
 	@go run ./test/lib/postgres/dev .honua-postgis
@@ -148,7 +152,7 @@ lint-js: ## ESLint and tsc --checkJs on the console's JavaScript; Debian package
 	@bash $(TOOLS)/javascript/check.sh
 
 .PHONY: lint-python
-lint-python: ## flake8 and mypy on the release bot; Debian packages needed
+lint-python: ## flake8 and mypy on the release bot, and flake8 on the website's hooks; Debian packages needed
 	@bash $(TOOLS)/python-check.sh
 
 .PHONY: lint-workflows

@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         include: # together, all stages of .ci/run, including the optional ones
-          - { name: lint, stages: tidy-check proto-check lint lint-js lint-python lint-workflows lint-cross }
+          - { name: lint, stages: tidy-check proto-check lint lint-js lint-python lint-workflows lint-cross docs }
           - { name: test, stages: build test }
           - { name: race, stages: test-race }
           - { name: clusters, stages: test-long drill }

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Lints the release bot, and checks its types against the API's messages. test/system/install.sh installs the tools.
+# Lints the release bot and the hooks of the manual's website, and checks the bot's types against the API's messages.
+# test/system/install.sh installs the tools.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 bot=deploy/release-bot/release_bot.py
 
-/usr/bin/flake8 --max-line-length 125 "$bot"
+/usr/bin/flake8 --max-line-length 125 "$bot" internal/tools/site
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

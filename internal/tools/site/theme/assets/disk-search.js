@@ -1,0 +1,42 @@
+// Makes the search work in a site that is opened from a disk, where browsers refuse both fetch and web workers.
+
+/** Runs the theme's search worker in a hidden frame, which gives it a global scope of its own. */
+class FrameWorker extends EventTarget {
+  /** @param {string} url */
+  constructor(url) {
+    super();
+    const frame = document.createElement('iframe');
+    frame.hidden = true;
+    document.body.append(frame);
+    this.scope = frame.contentWindow;
+    this.scope.postMessage = (data) => this.dispatchEvent(new MessageEvent('message', { data }));
+    this.loaded = new Promise((resolve) => {
+      addScript(frame.contentDocument, url).addEventListener('load', resolve);
+    });
+  }
+
+  /** @param {unknown} data */
+  async postMessage(data) {
+    await this.loaded;
+    this.scope.dispatchEvent(new MessageEvent('message', { data }));
+  }
+}
+
+/**
+ * @param {Document} page
+ * @param {string | URL} url
+ */
+function addScript(page, url) {
+  const script = page.createElement('script');
+  script.src = url;
+  return page.head.appendChild(script);
+}
+
+if (location.protocol === 'file:') {
+  const index = new Promise((resolve) => {
+    window.receiveSearchIndex = resolve;
+  });
+  addScript(document, new URL('../search/search_index.js', document.currentScript.src));
+  window.__search = { index }; // the theme looks here before it fetches the index
+  window.Worker = FrameWorker;
+}
