@@ -148,11 +148,11 @@ test-kubernetes: ## render the Kubernetes manifests and check them against the A
 	cd deploy/kubernetes/checks && go vet ./... && go test -count=1 ./...
 
 .PHONY: lint-js
-lint-js: ## ESLint and tsc --checkJs on the console's JavaScript; Debian packages needed
+lint-js: ## ESLint and tsc --checkJs on the JavaScript of the console and the website; Debian packages needed
 	@bash $(TOOLS)/javascript/check.sh
 
 .PHONY: lint-python
-lint-python: ## flake8 and mypy on the release bot, and flake8 on the website's hooks; Debian packages needed
+lint-python: ## flake8 and mypy on the release bot and the website's hooks; Debian packages needed
 	@bash $(TOOLS)/python-check.sh
 
 .PHONY: lint-workflows

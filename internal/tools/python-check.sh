@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Lints the release bot and the hooks of the manual's website, and checks the bot's types against the API's messages.
+# Lints the release bot and the hooks of the manual's website, and checks their types, the bot's against the API's messages.
 # test/system/install.sh installs the tools.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -20,3 +20,4 @@ ignore_missing_imports = True
 ignore_errors = True
 INI
 MYPYPATH=$work /usr/bin/mypy --config-file "$work/mypy.ini" --cache-dir /dev/null "$bot"
+/usr/bin/mypy --config-file "$work/mypy.ini" --cache-dir /dev/null --follow-imports silent internal/tools/site

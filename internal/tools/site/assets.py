@@ -3,10 +3,12 @@
 import shutil
 from pathlib import Path
 
+from mkdocs.config.defaults import MkDocsConfig
+
 ICON = Path(__file__).parents[3] / "api/console/static/icon.svg"
 
 
-def on_post_build(config):
+def on_post_build(config: MkDocsConfig) -> None:
     site = Path(config.site_dir)
     shutil.copy(ICON, site / "assets/icon.svg")
     # A page that is opened from a disk may load scripts, but cannot fetch JSON.

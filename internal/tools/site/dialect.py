@@ -7,10 +7,10 @@ FENCE = re.compile(r"(```\w*).*")
 ITEM = re.compile(r"(-|\d+\.) ")
 
 
-def on_page_markdown(markdown, **_):
+def on_page_markdown(markdown: str, **_: object) -> str:
     """Python-Markdown needs four spaces for each level of a list, and a blank line between an item and other blocks."""
     lines = []
-    margins = []  # the columns at which the content of the open list items begins
+    margins: list[int] = []  # the columns at which the content of the open list items begins
     fenced = False
     one_paragraph = False  # no blank line since the last item began
     for line in markdown.splitlines():

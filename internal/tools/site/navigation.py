@@ -3,13 +3,16 @@
 import re
 from pathlib import Path
 
+from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.structure.files import Files
+
 SECTION = re.compile(r"## (.+)")
 ENTRY = re.compile(r"- \[([^\]]+)\]\(([\w/-]+\.md)\)")
 
 
-def on_config(config):
+def on_config(config: MkDocsConfig) -> None:
     config.nav = [{"Home": "README.md"}]
-    entries = []
+    entries: list[dict[str, str]] = []
     for line in Path(config.docs_dir, "README.md").read_text(encoding="utf-8").splitlines():
         section = SECTION.match(line)
         entry = ENTRY.match(line)
@@ -20,7 +23,7 @@ def on_config(config):
             entries.append({entry[1]: entry[2]})
 
 
-def on_files(files, config):
+def on_files(files: Files, **_: object) -> None:
     """Leaves out the pages that only forward the paths which old releases print. They would clutter the search."""
     for file in files.documentation_pages():
         if Path(file.abs_src_path).read_text(encoding="utf-8").startswith("Moved to "):

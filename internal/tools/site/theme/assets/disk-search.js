@@ -8,10 +8,10 @@ class FrameWorker extends EventTarget {
     const frame = document.createElement('iframe');
     frame.hidden = true;
     document.body.append(frame);
-    this.scope = frame.contentWindow;
-    this.scope.postMessage = (data) => this.dispatchEvent(new MessageEvent('message', { data }));
+    this.scope = /** @type {Window} */ (frame.contentWindow);
+    this.scope.postMessage = (/** @type {unknown} */ data) => this.dispatchEvent(new MessageEvent('message', { data }));
     this.loaded = new Promise((resolve) => {
-      addScript(frame.contentDocument, url).addEventListener('load', resolve);
+      addScript(this.scope.document, url).addEventListener('load', resolve);
     });
   }
 
@@ -28,15 +28,15 @@ class FrameWorker extends EventTarget {
  */
 function addScript(page, url) {
   const script = page.createElement('script');
-  script.src = url;
+  script.src = String(url);
   return page.head.appendChild(script);
 }
 
 if (location.protocol === 'file:') {
   const index = new Promise((resolve) => {
-    window.receiveSearchIndex = resolve;
+    Object.assign(window, { receiveSearchIndex: resolve });
   });
-  addScript(document, new URL('../search/search_index.js', document.currentScript.src));
-  window.__search = { index }; // the theme looks here before it fetches the index
-  window.Worker = FrameWorker;
+  const ownScript = /** @type {HTMLScriptElement} */ (document.currentScript);
+  addScript(document, new URL('../search/search_index.js', ownScript.src));
+  Object.assign(window, { __search: { index }, Worker: FrameWorker }); // the theme looks there before it fetches the index
 }
