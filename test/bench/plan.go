@@ -34,6 +34,8 @@ type plan struct {
 	policy section
 	// registry has keys that are added to the section Registry.
 	registry section
+	// limits replaces the section GitOps.Limits, unless it is nil.
+	limits section
 }
 
 type section = harness.Section
@@ -51,6 +53,9 @@ func (p plan) adjust(settings section) {
 	policy := section{"RequiresApproval": false}
 	maps.Copy(policy, p.policy)
 	gitops["DeploymentPolicy"] = policy
+	if p.limits != nil {
+		gitops["Limits"] = p.limits
+	}
 	if p.historyLimit > 0 {
 		gitops["HistoryLimit"] = p.historyLimit
 	}
