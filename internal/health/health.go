@@ -9,6 +9,7 @@
 //	role      package        subject
 //	observes  peerreport     what each peer serves, and which links fail
 //	observes  leaderchange   why the leader changed
+//	observes  withdrawal     which rollbacks and erasures this node serves
 //	decides   nodecondition  whether this node keeps up
 //	decides   readiness      whether it should get readers (I23)
 //	decides   participation  whether a deployment waits for it (I34)

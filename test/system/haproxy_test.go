@@ -20,6 +20,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/lib/pages"
+	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
 // documentedHAProxy is the manual's HAProxy in front of a cluster.
@@ -81,7 +82,7 @@ func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
 
 	reading, stop := context.WithCancel(t.Context())
 	var reader sync.WaitGroup
-	defer reader.Wait()
+	defer wait.Done(t, reader.Wait)
 	defer stop()
 	reader.Go(func() {
 		for clock.Sleep(reading, 20*time.Millisecond) {
@@ -98,7 +99,7 @@ func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
 	}
 	c.Leader().Kill()
 	stop()
-	reader.Wait()
+	wait.Done(t, reader.Wait)
 
 	// A frozen node accepts connections, so only the health checks keep requests from it.
 	for _, node := range c.Nodes {
