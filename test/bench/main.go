@@ -76,6 +76,7 @@ func measurements() []measurement {
 		{"diff-scaling", "honua diff for JSON records, beside 0.8.0, and for ten times the columns, vertices, tables and files; GDAL needed", 5, diffScaling},
 		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
+		{"snapshot-install", "the memory of a follower that installs a snapshot of 1 GB, in turns with the last release; 8 GB of memory needed", 1, snapshotInstall},
 		{"features", "OGC API Features from a GeoJSON file with 8 connections", 5, features},
 		{"private", "a private layer beside the same one in public", 5, privateLayers},
 		{"import", "100 MB of each format into an index, in turns with ogr2ogr and the last release; GDAL needed", 3, imports},

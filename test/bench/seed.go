@@ -30,6 +30,8 @@ type seed struct {
 	contents, contentBytes int
 	// missing is a folder that does not exist, as the repository.
 	missing string
+	// lagging leaves the last node with the state of the new cluster, so that it has to catch up from a snapshot.
+	lagging bool
 	// snapshot is a file with the state.
 	snapshot string
 
@@ -54,6 +56,14 @@ func (s *seed) plant(b *bench) (*running, error) {
 	if err := s.found(names); err != nil {
 		return nil, err
 	}
+	current := s.nodes
+	if s.lagging {
+		last := len(s.nodes) - 1
+		current = s.nodes[:last]
+		if err := s.install(s.nodes[last]); err != nil {
+			return nil, err
+		}
+	}
 	for _, name := range names {
 		if err := s.live(name); err != nil {
 			return nil, err
@@ -63,7 +73,7 @@ func (s *seed) plant(b *bench) (*running, error) {
 	if _, err := writeSnapshot(s.snapshot, s.state); err != nil {
 		return nil, err
 	}
-	for _, n := range s.nodes {
+	for _, n := range current {
 		if err := s.install(n); err != nil {
 			return nil, err
 		}
