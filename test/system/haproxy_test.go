@@ -97,17 +97,14 @@ func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
 	for _, node := range c.Nodes {
 		harness.Eventually(t, harness.DeployWithin, func() error { return node.Serves(development, before.GetActiveDigest()) })
 	}
-	c.Leader().Kill()
+	leader := c.Leader()
+	leader.Kill()
 	stop()
 	wait.Done(t, reader.Wait)
 
 	// A frozen node accepts connections, so only the health checks keep requests from it.
-	for _, node := range c.Nodes {
-		if node.Running() {
-			defer c.Freeze(node)()
-			break
-		}
-	}
+	resume := c.Freeze(c.Others(leader)[0])
+	defer resume()
 	harness.Eventually(t, harness.StartWithin, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
