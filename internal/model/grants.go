@@ -23,6 +23,15 @@ func (m *Model) StoredGrants() []exposure.Grant {
 	return m.grantsOver(func(s *DataSource) []DataFile { return s.Files })
 }
 
+// NarrowedLayers returns the layers from which the next version takes readers, rows or columns, apart from changes of data files.
+func NarrowedLayers(old, next *Model) (ids []string) {
+	// What a return to the old version would add is what the next one takes away.
+	for _, gain := range exposure.NewChange(next.Grants(), old.Grants(), nil).Gains() {
+		ids = append(ids, gain.Layer)
+	}
+	return ids
+}
+
 // withoutAuxiliaryFiles leaves out sidecars such as .csvt, which are often equal for unrelated data.
 func (s *DataSource) withoutAuxiliaryFiles() (files []DataFile) {
 	if len(s.Files) <= 1 {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -91,21 +90,12 @@ func (n *Node) narrowedLayers(state *fsm.State, env *fsm.Environment, served ser
 	old := current.Model().Restricted(restrictions)
 	active, _ := n.activeModel(state, env) // if it cannot be read, all layers count as removed
 	active = model.OrEmpty(active).Restricted(state.Restrictions(env.Name))
-	ids = narrowedBy(active, old)
+	ids = model.NarrowedLayers(old, active)
 	intact := intactSince(state, env, served)
 	for layer := range old.Layers() {
 		if !intact[layer.ID] && !slices.Equal(filesOf(old, layer.ID), filesOf(active, layer.ID)) {
 			ids = append(ids, layer.ID)
 		}
-	}
-	return ids
-}
-
-// narrowedBy returns the layers from which the next version takes readers, rows or columns, apart from changes of data files.
-func narrowedBy(next, old *model.Model) (ids []string) {
-	// What a return to the old version would add is what the next one takes away.
-	for _, gain := range exposure.NewChange(next.Grants(), old.Grants(), nil).Gains() {
-		ids = append(ids, gain.Layer)
 	}
 	return ids
 }

@@ -32,10 +32,9 @@ type BuildInput struct {
 	OnlyChanged bool
 	// Active is the model with which OnlyChanged compares, if this registry lags and does not serve it yet.
 	Active *model.Model
-	// Rollback lets the strict checks pass a layer whose server is unreachable, with a warning, unless the layer works in the
-	// served catalog. Narrowed has the ids of the layers that pass even then, because the rollback withdraws their data.
-	Rollback bool
-	Narrowed []string
+	// RollbackFrom is the model that a rollback replaces, or nil. In a rollback, a layer whose server is unreachable passes the
+	// strict checks with a warning, unless it works in the served catalog and the rollback does not narrow it.
+	RollbackFrom *model.Model
 	// Bound is Model with captures in place of its captured tables. It is nil if the layers read what Model says.
 	Bound *model.Model
 	// Predecessor is a catalog of the same version with other captures, or nil. Nothing is checked then.
@@ -75,8 +74,8 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []model.
 	if in.Checks == Strict && !model.HasErrors(problems) {
 		checks := r.checkLayers(ctx, r.layersToCheck(c, in, unchanged), forStaging)
 		var warnings []model.Problem
-		if in.Rollback {
-			checks, warnings = r.excuseOutages(ctx, checks, in.Narrowed, current)
+		if in.RollbackFrom != nil && slices.ContainsFunc(checks, layerCheck.isOutage) {
+			checks, warnings = r.excuseOutages(ctx, checks, narrowedLayers(in.RollbackFrom, in.Model), current)
 		}
 		problems = slices.Concat(problems, c.problemsOf(checks), warnings)
 	}

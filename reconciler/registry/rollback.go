@@ -51,4 +51,21 @@ func (r *Registry) workingLayers(ctx context.Context, checks []layerCheck, narro
 	return working
 }
 
+// narrowedLayers returns the layers from which a rollback takes readers, rows or columns. Another connection string does not
+// count, or a rollback across the move of a database would break every layer of it.
+func narrowedLayers(active, target *model.Model) []string {
+	servedSources := make(map[string]model.DataSource, len(active.DataSources))
+	for _, source := range active.DataSources {
+		servedSources[source.ID] = source
+	}
+	unmoved := *target
+	unmoved.DataSources = slices.Clone(target.DataSources)
+	for i, source := range unmoved.DataSources {
+		if served, ok := servedSources[source.ID]; ok {
+			unmoved.DataSources[i] = served
+		}
+	}
+	return model.NarrowedLayers(active, &unmoved)
+}
+
 func (c layerCheck) isOutage() bool { return errors.Is(c.err, ErrUnreachable) }

@@ -8,24 +8,28 @@ import (
 
 func TestOutageStopsARollbackOnlyIfThatWouldBreakAWorkingLayer(t *testing.T) {
 	for name, test := range map[string]struct {
-		served           model.DataSource
-		narrowed         []string
-		deploys, refused bool
+		served                    model.DataSource
+		narrows, deploys, refused bool
 	}{
 		"it fails today too":          {served: fakeSourceOf("roads", "unreachable")},
 		"it is not served today":      {served: fakeSourceOf("wells", "working")},
 		"it works today":              {served: fakeSourceOf("roads", "working"), refused: true},
-		"it works, but is narrowed":   {served: fakeSourceOf("roads", "working"), narrowed: []string{"roads"}},
+		"it works, but is narrowed":   {served: fakeSourceOf("roads", "working"), narrows: true},
 		"a deployment is no rollback": {served: fakeSourceOf("roads", "unreachable"), deploys: true, refused: true},
 	} {
 		r, _ := newTestRegistry(t, &fakeDriver{}, nil)
-		r.Swap("production", mustBuild(t, r, "served", Structural, testModel(test.served)))
+		served := testModel(test.served)
+		served.Services[0].Layers[0].Filter = "lanes > 1"
+		r.Swap("production", mustBuild(t, r, "served", Structural, served))
 		target := testModel(fakeSourceOf("roads", "unreachable"))
-		target.Services[0].Layers[0].Table = "other"
-		c, problems := r.Build(t.Context(), BuildInput{
-			Environment: "production", Digest: "target", Model: target, Checks: Strict, OnlyChanged: true,
-			Rollback: !test.deploys, Narrowed: test.narrowed,
-		})
+		if test.narrows {
+			target.Services[0].Layers[0].Filter = "lanes > 2"
+		}
+		in := BuildInput{Environment: "production", Digest: "target", Model: target, Checks: Strict, OnlyChanged: true}
+		if !test.deploys {
+			in.RollbackFrom = served
+		}
+		c, problems := r.Build(t.Context(), in)
 		if (c == nil) != test.refused || len(problems) != 1 {
 			t.Errorf("%s: %v", name, problems)
 		}
