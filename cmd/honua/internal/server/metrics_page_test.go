@@ -25,11 +25,7 @@ func TestReferenceOfOtherMetrics(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	node := &supervisor{config: settings, process: process}
-	if err := node.begin(ctx); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- node.run(ctx) }()
+	ended := startSupervisor(ctx, t, node)
 
 	var rows [][]string
 	for _, name := range ownMetrics(t) {

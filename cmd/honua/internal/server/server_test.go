@@ -29,11 +29,7 @@ func TestNodeServesItsRepositoryUntilItIsStopped(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	node := &supervisor{config: settings, process: process}
-	if err := node.begin(ctx); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- node.run(ctx) }()
+	ended := startSupervisor(ctx, t, node)
 	awaitCities(ctx, t, collections, ended)
 	stop()
 	if err := wait.Receive(t, ended); err != nil {

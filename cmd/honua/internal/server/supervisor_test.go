@@ -19,6 +19,17 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
+// startSupervisor runs a node until the context ends. The channel gets its result.
+func startSupervisor(ctx context.Context, t *testing.T, s *supervisor) chan error {
+	t.Helper()
+	if err := s.begin(ctx); err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- s.run(ctx) }()
+	return ended
+}
+
 // A node whose disk takes no writes serves all the time, decides nothing, writes nothing, and says why. When the disk can
 // be written again, it takes part again by itself (I3, I6, I14).
 func TestServesWhileTheDiskTakesNoWrites(t *testing.T) {
@@ -26,11 +37,7 @@ func TestServesWhileTheDiskTakesNoWrites(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	servers := &supervisor{config: settings, process: process}
-	if err := servers.begin(ctx); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- servers.run(ctx) }()
+	ended := startSupervisor(ctx, t, servers)
 	awaitCities(ctx, t, collections, ended)
 	first := servers.current.Load()
 
@@ -127,11 +134,7 @@ func TestStartsWithoutRoom(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	node := &supervisor{config: settings, process: process}
-	if err := node.begin(ctx); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- node.run(ctx) }()
+	ended := startSupervisor(ctx, t, node)
 	awaitCities(ctx, t, collections, ended)
 	stop()
 	if err := wait.Receive(t, ended); err != nil {
