@@ -104,6 +104,10 @@ func exportOnce(t *testing.T) (string, error) {
 func TestMetricsAreExportedWithTheRunbooksNames(t *testing.T) {
 	for protocol, serve := range map[string]func(*testing.T, *receiver){
 		"http": func(t *testing.T, r *receiver) { serveHTTP(t, r) },
+		"http by name": func(t *testing.T, r *receiver) {
+			serveHTTP(t, r)
+			t.Setenv("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf")
+		},
 		"grpc": serveGRPC,
 	} {
 		t.Run(protocol, func(t *testing.T) {
