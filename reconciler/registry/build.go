@@ -32,8 +32,8 @@ type BuildInput struct {
 	OnlyChanged bool
 	// Active is the model with which OnlyChanged compares, if this registry lags and does not serve it yet.
 	Active *model.Model
-	// RollbackFrom is the model that a rollback replaces, or nil. In a rollback, a layer whose server is unreachable passes the
-	// strict checks with a warning, unless it works in the served catalog and the rollback does not narrow it.
+	// RollbackFrom is the active model if this build is for a rollback, and otherwise nil. In a rollback, an unreachable
+	// database is only a warning. It stays an error for a layer that works today, unless the rollback withdraws data from it.
 	RollbackFrom *model.Model
 	// Bound is Model with captures in place of its captured tables. It is nil if the layers read what Model says.
 	Bound *model.Model

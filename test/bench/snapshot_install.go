@@ -68,7 +68,7 @@ func (b *bench) installLargeSnapshot(ctx context.Context) (peak, size float64, e
 	return peakRSS(follower.PID()), float64(snapshot.Size()) / 1e6, nil
 }
 
-// awaitIndex waits until a node has applied the entry with the index.
+// awaitIndex waits until a node's applied index has reached index.
 func awaitIndex(ctx context.Context, n *harness.Node, index uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()

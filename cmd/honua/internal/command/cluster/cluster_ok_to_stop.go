@@ -32,7 +32,7 @@ func newOKToStopCommand(s *cli.Session) *cobra.Command {
 voters that respond and have caught up form a quorum, or if it is already down. A read replica can always be stopped.
 A stop is also refused if a rollback is possible now, and would not be afterwards.
 
-Broken layers and other problems play no part. The command takes no lock, so stop one node at a time.`,
+The check ignores broken layers and other problems. The command takes no lock, so stop one node at a time.`,
 		Example: "  honua cluster ok-to-stop node2 --wait 5m && ssh node2 sudo reboot",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
