@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -90,7 +91,7 @@ func walkBolt(file io.ReaderAt, size int64) error {
 	}
 	w := &boltWalk{file: file, pageSize: int64(newest.pageSize), pages: newest.end, seen: map[uint64]bool{0: true, 1: true}}
 	var found []string
-	err = w.page(newest.root, func(flags uint32, key, value []byte) error {
+	err = w.page(newest.root, keyRange{}, func(flags uint32, key, value []byte) error {
 		found = append(found, string(key))
 		if flags != bucketElement || len(value) < bucketHeader {
 			return fmt.Errorf("%q is no bucket", key)
@@ -150,13 +151,29 @@ func (w *boltWalk) bucket(name string, value []byte) error {
 		return nil
 	}
 	if root := binary.NativeEndian.Uint64(value); root != 0 {
-		return w.page(root, check)
+		return w.page(root, keyRange{}, check)
 	}
-	return w.leaf(value[bucketHeader:], check)
+	return w.leaf(value[bucketHeader:], keyRange{}, check)
+}
+
+// keyRange has the keys that bbolt looks for in a page. A nil end is open.
+type keyRange struct{ from, below []byte }
+
+// check returns an error unless a page's keys ascend within the range. bbolt would miss any other key, or panic.
+func (r keyRange) check(keys [][]byte) error {
+	for i, key := range keys {
+		if i > 0 && bytes.Compare(keys[i-1], key) >= 0 {
+			return errors.New("its keys are not in order")
+		}
+		if bytes.Compare(key, r.from) < 0 || (r.below != nil && bytes.Compare(key, r.below) >= 0) {
+			return errors.New("one of its keys belongs to another page")
+		}
+	}
+	return nil
 }
 
 // page visits a page and all pages below it.
-func (w *boltWalk) page(id uint64, visit func(flags uint32, key, value []byte) error) error {
+func (w *boltWalk) page(id uint64, within keyRange, visit func(flags uint32, key, value []byte) error) error {
 	if id >= w.pages || w.seen[id] {
 		return fmt.Errorf("page %d is in use twice, or does not exist", id)
 	}
@@ -179,9 +196,9 @@ func (w *boltWalk) page(id uint64, visit func(flags uint32, key, value []byte) e
 	var err error
 	switch order.Uint16(head[8:]) {
 	case leafPage:
-		err = w.leaf(raw, visit)
+		err = w.leaf(raw, within, visit)
 	case branchPage:
-		err = w.branch(raw, visit)
+		err = w.branch(raw, within, visit)
 	default:
 		err = errors.New("it is of no known kind")
 	}
@@ -206,36 +223,39 @@ func elements(raw []byte) (each [][]byte, err error) {
 	return each, nil
 }
 
-func (w *boltWalk) branch(raw []byte, visit func(flags uint32, key, value []byte) error) error {
+func (w *boltWalk) branch(raw []byte, within keyRange, visit func(flags uint32, key, value []byte) error) error {
 	each, err := elements(raw)
 	if err != nil {
 		return err
 	}
-	var before []byte
-	for i, e := range each {
+	var keys [][]byte
+	for _, e := range each {
 		key, err := part(e, uint64(binary.NativeEndian.Uint32(e)), uint64(binary.NativeEndian.Uint32(e[4:])))
 		if err != nil {
 			return err
 		}
-		if err := ascending(i, before, key); err != nil {
-			return err
-		}
-		before = key
-		if err := w.page(binary.NativeEndian.Uint64(e[8:]), visit); err != nil {
+		keys = append(keys, key)
+	}
+	if err := within.check(keys); err != nil {
+		return err
+	}
+	bounds := slices.Concat(keys, [][]byte{within.below})
+	for i, e := range each {
+		if err := w.page(binary.NativeEndian.Uint64(e[8:]), keyRange{bounds[i], bounds[i+1]}, visit); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (w *boltWalk) leaf(raw []byte, visit func(flags uint32, key, value []byte) error) error {
+func (w *boltWalk) leaf(raw []byte, within keyRange, visit func(flags uint32, key, value []byte) error) error {
 	each, err := elements(raw)
 	if err != nil {
 		return err
 	}
 	order := binary.NativeEndian
-	var before []byte
-	for i, e := range each {
+	var keys [][]byte
+	for _, e := range each {
 		at, length := uint64(order.Uint32(e[4:])), uint64(order.Uint32(e[8:]))
 		key, err := part(e, at, length)
 		if err != nil {
@@ -245,15 +265,12 @@ func (w *boltWalk) leaf(raw []byte, visit func(flags uint32, key, value []byte) 
 		if err != nil {
 			return err
 		}
-		if err := ascending(i, before, key); err != nil {
-			return err
-		}
-		before = key
+		keys = append(keys, key)
 		if err := visit(order.Uint32(e), key, value); err != nil {
 			return err
 		}
 	}
-	return nil
+	return within.check(keys)
 }
 
 func part(element []byte, at, length uint64) ([]byte, error) {
@@ -261,11 +278,4 @@ func part(element []byte, at, length uint64) ([]byte, error) {
 		return nil, errors.New("an element lies outside of it")
 	}
 	return element[at : at+length], nil
-}
-
-func ascending(i int, before, key []byte) error {
-	if i > 0 && string(before) >= string(key) {
-		return errors.New("its keys are not in order")
-	}
-	return nil
 }

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"flag"
 	"fmt"
@@ -46,6 +47,8 @@ func contents(s *Disk) (string, error) {
 	return b.String(), err
 }
 
+const usedEntries = 24
+
 // usedLog makes a log that was changed several times, so that its file also has unused pages.
 func usedLog(t *testing.T, dir string) string {
 	t.Helper()
@@ -58,7 +61,7 @@ func usedLog(t *testing.T, dir string) string {
 	}
 	must(s.Votes.SetUint64([]byte("CurrentTerm"), 7))
 	must(s.Votes.Set([]byte("LastVoteCand"), []byte(anonymousCandidate)))
-	for index := uint64(1); index <= 24; index++ {
+	for index := uint64(1); index <= usedEntries; index++ {
 		log := command(index, fmt.Sprintf("entry %d %s", index, strings.Repeat("x", int(index*40))))
 		switch index % 5 {
 		case 3:
@@ -79,6 +82,36 @@ func usedLog(t *testing.T, dir string) string {
 
 // A flipped bit anywhere in the file of the log is either found or changes nothing that is in use.
 func TestFlippedBitInTheLogIsFound(t *testing.T) {
+	flipEach(t, func(sound []byte) (bits []int) {
+		step := 1
+		if all := len(sound) * 8; *flips > 0 && all > *flips {
+			step = all / *flips | 1
+		}
+		for bit := 0; bit < len(sound)*8; bit += step {
+			bits = append(bits, bit)
+		}
+		return bits
+	})
+}
+
+// The first key of a page can fall, and the last one rise, while the page stays in order. The entry then looks like a
+// gap, and bbolt panics at a later write.
+func TestFlippedBitInAKeyIsFound(t *testing.T) {
+	flipEach(t, func(sound []byte) (bits []int) {
+		const entryStart = 0x86 // in MessagePack, a map with the six fields of an entry
+		for end := numberSize; end < len(sound); end++ {
+			index := binary.BigEndian.Uint64(sound[end-numberSize:])
+			if sound[end] == entryStart && index > 0 && index <= usedEntries {
+				lowest := (end - 1) * 8
+				bits = append(bits, lowest+2, lowest+3, lowest+7)
+			}
+		}
+		return bits
+	})
+}
+
+// flipEach flips the chosen bits of a used log, one at a time.
+func flipEach(t *testing.T, choose func(sound []byte) (bits []int)) {
 	dir := t.TempDir()
 	want := usedLog(t, dir)
 	path := filepath.Join(dir, LogFile)
@@ -86,12 +119,9 @@ func TestFlippedBitInTheLogIsFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	step := 1
-	if bits := len(sound) * 8; *flips > 0 && bits > *flips {
-		step = bits / *flips | 1
-	}
+	bits := choose(sound)
 	found := 0
-	for bit := 0; bit < len(sound)*8; bit += step {
+	for _, bit := range bits {
 		damaged := bytes.Clone(sound)
 		damaged[bit/8] ^= 1 << (bit % 8)
 		if err := os.WriteFile(path, damaged, 0o600); err != nil {
@@ -115,5 +145,5 @@ func TestFlippedBitInTheLogIsFound(t *testing.T) {
 	if found == 0 {
 		t.Error("no flipped bit was found")
 	}
-	t.Logf("%d of %d flipped bits matter", found, (len(sound)*8+step-1)/step)
+	t.Logf("%d of %d flipped bits matter", found, len(bits))
 }
