@@ -17,6 +17,11 @@ func (n *Node) initAndRegister(ctx context.Context, term Term) error {
 	if err := n.initialise(ctx, term); err != nil {
 		return err
 	}
+	// A removal is recorded before the node leaves the configuration, and the node can win an election in between.
+	// Registering would erase that record, and the operator's retry would then succeed without removing anything (I3).
+	if n.store.State().NodeRemoved(n.cfg.NodeID) {
+		return nil
+	}
 	return n.handleJoin(ctx, n.joinRequest())
 }
 

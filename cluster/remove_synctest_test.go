@@ -96,6 +96,31 @@ func TestRemovalWithARequestIDIsExecutedOnce(t *testing.T) {
 	})
 }
 
+// I3
+func TestInterruptedRemovalSurvivesTheElectionOfThatNode(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.three()
+		leader, gone := l.awaitLeader(), l.followers()[0]
+		ctx := requestid.With(l.t.Context(), newRequest())
+		record := &pb.Payload{Command: &pb.Payload_RecordRemoval{RecordRemoval: &pb.RecordRemoval{NodeId: gone.cfg.NodeID}}}
+		if err := leader.node.proposeRequest(ctx, leader.node.Status().Term, requestid.From(ctx), record); err != nil {
+			l.t.Fatal(err)
+		}
+		if err := leader.node.Transfer(ctx, nil, gone.cfg.NodeID); err != nil {
+			l.t.Fatal(err)
+		}
+		l.awaitOtherLeader(leader)
+		time.Sleep(time.Second) // a new leader registers itself
+
+		if _, err := leader.node.Remove(ctx, nil, gone.cfg.NodeID); err != nil {
+			l.t.Fatal(err)
+		}
+		if suffrage := l.awaitLeader().suffrage(gone.cfg.NodeID); suffrage != "" {
+			l.t.Errorf("the removal was acknowledged, but the node is a %s", suffrage)
+		}
+	})
+}
+
 func TestRemoveKeepsTheQuorum(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
