@@ -150,6 +150,35 @@ func TestFinishUpgrade(t *testing.T) {
 	})
 }
 
+// The refusal has to arrive before the client gives up its attempt, or the outcome would be unknown.
+func TestFinishUpgradeNamesADeadOldNode(t *testing.T) {
+	bubble(t, func(l *lab) {
+		a, b, old := l.machine("a"), l.machine("b"), l.machine("old")
+		old.editResponse = func(response any) {
+			if state, ok := response.(*pb.GetPeerStateResponse); ok {
+				state.NewestFormat = 0
+			}
+		}
+		l.settle(a.start(), b.start(), old.start())
+		old.kill()
+		leader := l.awaitOtherLeader(old)
+		for _, m := range []*machine{a, b} {
+			observed := &pb.ObserveNode{NodeId: m.cfg.NodeID, Incarnation: m.node.Incarnation(), Available: true, Format: fsm.FormatVersion}
+			payload := &pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: observed}}
+			if err := leader.node.proposeInTerm(l.t.Context(), leader.node.Status().Term, payload); err != nil {
+				l.t.Fatal(err)
+			}
+		}
+
+		attempt, cancel := context.WithTimeout(l.t.Context(), 3*time.Second)
+		defer cancel()
+		result, err := leader.node.FinishUpgrade(attempt, nil)
+		if err != nil || result.Refusal == nil || !strings.Contains(result.Refusal.Message, `"old"`) {
+			l.t.Errorf("%+v, %v", result.Refusal, err)
+		}
+	})
+}
+
 // A leader that still runs the earlier release responds that its newest format is enabled already. That is no success.
 func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
@@ -199,7 +228,8 @@ func TestFormatNeedsTheSupportOfEveryNode(t *testing.T) {
 			clustertest.Apply(t, store, payload)
 		}
 	}
-	if !allSupportFormat(store.State(), 2) || allSupportFormat(store.State(), 3) {
+	both := []string{"a", "b"}
+	if !allSupportFormat(store.State(), both, 2) || allSupportFormat(store.State(), both, 3) {
 		t.Error("a knows the formats up to 3, and b up to 2")
 	}
 }
