@@ -4,8 +4,10 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/health/peerreport"
@@ -33,7 +35,12 @@ func (p *Pool) Diagnose(ctx context.Context, address string, timeout time.Durati
 	}
 	_ = conn.SetDeadline(time.Now().Add(timeout)) // if the connection is closed, the handshake fails too
 	client := tls.Client(conn, RequireTLS13(p.cfg.TLS.ClientConfig(p.cfg.Role)))
-	if err := client.HandshakeContext(ctx); err != nil {
+	err = client.HandshakeContext(ctx)
+	// A peer that refuses a certificate sends an alert. One that just hangs up has not enabled its Raft port yet.
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) {
+		return peerreport.StepResponse, err
+	}
+	if err != nil {
 		return peerreport.StepTLS, err
 	}
 	_ = conn.SetReadDeadline(time.Now().Add(alertWait))
