@@ -87,7 +87,7 @@ func (n *Node) assemble() {
 	n.handovers = handover.New(handover.Config{
 		Group: n.group, Disk: n.disk, DiskMonitor: n.diskMonitor, Tasks: &n.tasks, Logger: n.log,
 		Self: n.self, Leading: n.leading.Load, SurveyPeer: n.surveyPeer, TermEnded: n.termEnds.Explain,
-		Impaired: n.cfg.Impaired, HoldDown: holdDown,
+		Impaired: n.cfg.Impaired, RollbackWaits: func() bool { return rollbackWaits(n.store.State()) }, HoldDown: holdDown,
 	})
 	n.membership = membership.New(membership.Config{
 		Group: n.group, Store: n.store, Logger: n.log, Gossip: n.gossip.Get,

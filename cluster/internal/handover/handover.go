@@ -41,6 +41,8 @@ type Config struct {
 	TermEnded func(term uint64, cause leaderchange.Cause)
 	// Impaired reports whether this node would be unable to deploy if it led. It can be nil.
 	Impaired func() bool
+	// RollbackWaits reports whether a rollback needs the leader's next step.
+	RollbackWaits func() bool
 }
 
 // Manager hands over this node's leadership, and tells other leaders whether this node could take over.
@@ -80,6 +82,8 @@ type Request struct {
 	Candidates []string
 	// Survey is one that the caller has just made, or nil.
 	Survey *Survey
+
+	rollbackWaits bool
 }
 
 // HandOver chooses a successor, and transfers the leadership to it.
@@ -93,6 +97,7 @@ func (m *Manager) HandOver(ctx context.Context, r Request) error {
 	if survey == nil {
 		survey = new(m.Survey(ctx))
 	}
+	r.rollbackWaits = m.cfg.RollbackWaits()
 	successor, found := chooseSuccessor(r, *survey)
 	if !found {
 		return ErrNoSuccessor

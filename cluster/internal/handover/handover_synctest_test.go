@@ -25,7 +25,10 @@ func TestOnlyAnUnplannedHandoverBeginsTheHoldDown(t *testing.T) {
 			successor, _ := group.Server("b")
 			survey := &Survey{voters: 2, responses: []voterReport{{server: successor, upToDate: true}}}
 			holdDown := &HoldDown{}
-			m := New(Config{Group: group, Disk: storage.None(), HoldDown: holdDown, Logger: slog.New(slog.DiscardHandler)})
+			m := New(Config{
+				Group: group, Disk: storage.None(), HoldDown: holdDown, Logger: slog.New(slog.DiscardHandler),
+				RollbackWaits: func() bool { return false },
+			})
 			if err := m.HandOver(t.Context(), Request{Trigger: trigger, Successor: &successor, Survey: survey}); err != nil {
 				t.Fatal(err)
 			}

@@ -30,21 +30,31 @@ var eligibility = [triggerCount]func(Request, Survey, voterReport) bool{
 	Planned: anyVoter,
 	Stalled: anyVoter,
 	Impaired: func(r Request, _ Survey, v voterReport) bool {
-		return !v.heldDown && slices.Contains(r.Candidates, string(v.server.ID))
+		return !r.avoids(v) && slices.Contains(r.Candidates, string(v.server.ID))
 	},
 	// A slow leader is better than one that cannot deploy, and than an election whose votes are not stored in time.
-	SlowDisk: func(_ Request, s Survey, v voterReport) bool {
+	SlowDisk: func(r Request, s Survey, v voterReport) bool {
 		quorumWrite, hasQuorum := s.quorumWrite(s.leaderWrite)
 		canElect := hasQuorum && quorumWrite <= maxVoterWrite
 		muchFaster := v.measured && fasterBy*v.write < s.leaderWrite
-		return canElect && muchFaster && !v.heldDown && !v.impaired
+		return canElect && muchFaster && !r.avoids(v) && !v.impaired
 	},
 	// Almost any voter is better than this node. But one whose own task is stuck would hand the leadership straight back.
 	StuckTask: func(_ Request, _ Survey, v voterReport) bool {
-		mayBeStuck := v.impaired && v.heldDown
-		return !mayBeStuck
+		return !v.mayBeStuck()
 	},
 }
+
+// avoids reports whether a voter's hold-down rules it out. A rollback cannot wait for that period to end.
+func (r Request) avoids(v voterReport) bool {
+	if r.rollbackWaits {
+		return v.mayBeStuck()
+	}
+	return v.heldDown
+}
+
+// mayBeStuck reports whether the voter looks like one whose leader task has not returned.
+func (v voterReport) mayBeStuck() bool { return v.impaired && v.heldDown }
 
 func anyVoter(Request, Survey, voterReport) bool { return true }
 

@@ -82,7 +82,15 @@ func TestEachTriggerAcceptsItsSuccessors(t *testing.T) {
 		"impaired":     {func(_ *Request, v *voterReport) { v.impaired = true }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
 		"held down":    {func(_ *Request, v *voterReport) { v.heldDown = true }, []Trigger{Planned, Stalled, StuckTask}},
 		"stuck":        {func(_ *Request, v *voterReport) { v.heldDown, v.impaired = true, true }, []Trigger{Planned, Stalled}},
-		"lagging":      {func(_ *Request, v *voterReport) { v.upToDate = false }, nil},
+		"held down, during a rollback": {
+			func(r *Request, v *voterReport) { r.rollbackWaits, v.heldDown = true, true },
+			[]Trigger{Planned, Impaired, SlowDisk, Stalled, StuckTask},
+		},
+		"stuck, during a rollback": {
+			func(r *Request, v *voterReport) { r.rollbackWaits, v.heldDown, v.impaired = true, true, true },
+			[]Trigger{Planned, Stalled},
+		},
+		"lagging": {func(_ *Request, v *voterReport) { v.upToDate = false }, nil},
 	} {
 		var got []Trigger
 		for trigger := range triggerCount {

@@ -32,6 +32,12 @@ func (srv *Server) repositoryClient(id string) (pb.RepositoryServiceClient, erro
 // created before srv.leader, so they call this method instead of srv.leader.RepositoryError.
 func (srv *Server) repositoryError() string { return srv.leader.RepositoryError() }
 
+// impaired reports whether this node would be a poor leader: it cannot read the repository, or it is unready because it
+// cannot serve the active version, as with a full disk.
+func (srv *Server) impaired() bool {
+	return srv.repositoryError() != "" || (localReport{srv}.Behind() && !srv.ready())
+}
+
 // dutyWarnings returns the problems that keep this node from working as the leader or from writing log messages, each
 // with its remedy.
 func (srv *Server) dutyWarnings() []string {
