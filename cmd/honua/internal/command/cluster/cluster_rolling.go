@@ -105,11 +105,17 @@ func (r *rolling) abort(remaining []string, cause error) error {
 	}
 	back := slices.Clone(r.touched)
 	slices.Reverse(back)
+	// A node that is cut off comes first in any order, so it would stop each further attempt too.
+	skip := ""
+	if len(remaining) > 1 {
+		skip = fmt.Sprintf("\nIf the restart did not cause this, skip %s: honua cluster rolling-restart %s --command COMMAND",
+			remaining[0], strings.Join(remaining[1:], " "))
+	}
 	return fmt.Errorf("%w at %s: %w; not begun: %s\n"+
 		"To go back, restore the previous binary or settings, and run: honua cluster rolling-restart %s --command COMMAND\n"+
-		"To continue, fix the cause, and run: honua cluster rolling-restart %s --command COMMAND",
+		"To continue, fix the cause, and run: honua cluster rolling-restart %s --command COMMAND%s",
 		errRolling, remaining[0], cause, cmp.Or(strings.Join(remaining[1:], ", "), "none"),
-		strings.Join(back, " "), strings.Join(remaining, " "))
+		strings.Join(back, " "), strings.Join(remaining, " "), skip)
 }
 
 // prepare waits until a node may be stopped, and returns what its restart is compared with.

@@ -85,3 +85,15 @@ func TestOnlyLayersThatTheRestartBrokeCount(t *testing.T) {
 		}
 	}
 }
+
+func TestAbortedRollingRestartSaysHowToSkipTheNode(t *testing.T) {
+	r := &rolling{touched: []string{"n3"}}
+	const skip = "skip n3: honua cluster rolling-restart n2 n1 --command"
+	if got := r.abort([]string{"n3", "n2", "n1"}, errReplicaGone).Error(); !strings.Contains(got, skip) {
+		t.Errorf("got %q, want %q in it", got, skip)
+	}
+	// Without names, the command would restart all nodes again.
+	if got := r.abort([]string{"n3"}, errReplicaGone).Error(); strings.Contains(got, "skip") {
+		t.Errorf("no node remains, but got %q", got)
+	}
+}
