@@ -212,7 +212,7 @@ func (r *lossRun) restartIfAllowed(m *machine) {
 	called := seed.Pick(r.random, r.machines...).node
 	var members []stopcheck.Member
 	err := r.call(5*time.Second, func(ctx context.Context) (err error) {
-		members, err = called.replication(ctx)
+		members, err = called.replication(ctx, stopcheck.Barrier)
 		return err
 	})
 	verdict := stopcheck.Cluster{HasLeader: err == nil, Members: members}.Check(m.cfg.NodeID)

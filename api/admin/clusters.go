@@ -29,7 +29,7 @@ func (s *clusters) GetStatus(ctx context.Context, r *pb.GetStatusRequest) (*pb.G
 		state = fresh
 	}
 	replication := make(chan []stopcheck.Member, 1)
-	go func() { replication <- s.replication(ctx, r.GetConsistency()) }()
+	go func() { replication <- s.replication(ctx, r) }()
 	status := s.Membership.Status()
 	meta := state.Meta()
 	servers, members := s.servers(ctx, state, status)

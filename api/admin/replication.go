@@ -12,22 +12,30 @@ import (
 const replicationTimeout = 2 * time.Second
 
 // replication returns the leader's report on the members, or nil if there is none.
-func (s *clusters) replication(ctx context.Context, consistency pb.Consistency) []stopcheck.Member {
+func (s *clusters) replication(ctx context.Context, r *pb.GetStatusRequest) []stopcheck.Member {
 	if s.PeerReports.Replication == nil {
 		return nil
 	}
 	timeout := inspectionTime // a frozen leader must not delay a stale status more than any other node does
-	if consistency == pb.Consistency_CONSISTENCY_LINEARIZABLE {
+	if r.GetWithBarrier() || r.GetConsistency() == pb.Consistency_CONSISTENCY_LINEARIZABLE {
 		timeout = replicationTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	members, err := s.PeerReports.Replication(ctx)
-	if err != nil {
-		s.Logger.Debug("the leader did not report on its followers", "error", err)
+	members, err := s.PeerReports.Replication(ctx, stopcheck.EvidenceFor(r.GetWithBarrier()))
+	if err == nil {
+		return members
+	}
+	s.Logger.Debug("the leader did not report on its followers", "error", err)
+	if !r.GetWithBarrier() {
 		return nil
 	}
-	return members
+	// Without a report, the client would take the leader for an old one, and count the members unchecked.
+	var unconfirmed []stopcheck.Member
+	for _, server := range s.Membership.Status().Servers {
+		unconfirmed = append(unconfirmed, stopcheck.Member{ID: server.ID, Voter: server.Voter, Replication: stopcheck.Behind})
+	}
+	return unconfirmed
 }
 
 // addReplication adds the leader's report to a status.

@@ -133,6 +133,7 @@ func (v serverView) message() *pb.Server {
 		m.Warnings = append(slices.Clone(m.Warnings), "began with an empty data directory and has no vote until it has kept up for ten seconds: stop no other node before; "+
 			"a container needs a volume to keep its data")
 	}
+	m.WithdrawalUnconfirmed = v.response.GetWithdrawalIndex() < v.state.Meta().LastWithdrawal
 	m.Notices, m.OverruledKeys = v.notices(), v.overruled()
 	m.Healthy = len(m.Notices) == 0
 	m.Condition = string(v.condition())

@@ -41,6 +41,7 @@ type Group struct {
 	// reloading is held while Raft's settings change.
 	reloading sync.Mutex
 	votes     voteLatency
+	barriers  barriers
 }
 
 // New returns a Group whose Raft has not started.

@@ -31,9 +31,27 @@ type Member struct {
 	Unavailable bool
 }
 
+// Evidence is how a member shows that it is current.
+type Evidence int
+
+const (
+	// Heartbeat is a fresh response with every committed entry. It needs no write, so on an idle log a hung disk passes.
+	Heartbeat Evidence = iota
+	// Barrier is a fresh entry that the member has stored.
+	Barrier
+)
+
+// EvidenceFor returns the evidence that a request with the field with_barrier needs.
+func EvidenceFor(withBarrier bool) Evidence {
+	if withBarrier {
+		return Barrier
+	}
+	return Heartbeat
+}
+
 // Source returns the members as the leader sees them, after it has confirmed its quorum. A leader before 0.11.0 reports
 // none.
-type Source func(context.Context) ([]Member, error)
+type Source func(context.Context, Evidence) ([]Member, error)
 
 // Cluster has the facts on which a check is based.
 type Cluster struct {

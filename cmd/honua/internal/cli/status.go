@@ -12,9 +12,14 @@ import (
 )
 
 // GetStatus returns the status of the cluster, preferably from a node that knows a leader.
-func GetStatus(ctx context.Context, s *Session, read ReadFlags) (status *pb.GetStatusResponse, err error) {
+func GetStatus(ctx context.Context, s *Session, read ReadFlags) (*pb.GetStatusResponse, error) {
+	return RequestStatus(ctx, s, &pb.GetStatusRequest{Consistency: read.Consistency()})
+}
+
+// RequestStatus is like GetStatus, for any request.
+func RequestStatus(ctx context.Context, s *Session, request *pb.GetStatusRequest) (status *pb.GetStatusResponse, err error) {
 	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		status, err = c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: read.Consistency()})
+		status, err = c.Cluster().GetStatus(ctx, request)
 		return err
 	})
 	if err == nil && !view.NewClusterStatus(status).Led() {

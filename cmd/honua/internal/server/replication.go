@@ -21,7 +21,7 @@ func (srv *Server) failureToleranceMetric() prometheus.Collector {
 		out <- prometheus.MustNewConstMetric(voters, prometheus.GaugeValue, float64(len(srv.group.Voters())))
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second) // collectors get no context
 		defer cancel()
-		if members, err := srv.peerReports.Replication(ctx); err == nil {
+		if members, err := srv.peerReports.Replication(ctx, stopcheck.Heartbeat); err == nil {
 			facts := stopcheck.Led(members, srv.cluster.Store().State())
 			out <- prometheus.MustNewConstMetric(tolerance, prometheus.GaugeValue, float64(facts.FailureTolerance()))
 		}

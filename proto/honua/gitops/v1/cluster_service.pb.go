@@ -379,9 +379,12 @@ type Server struct {
 	// How the node follows the Raft log, according to the leader: current, behind or silent. Empty if that is unknown.
 	Replication string `protobuf:"bytes,21,opt,name=replication,proto3" json:"replication,omitempty"`
 	// The leader leaves the node out of deployments and rollbacks, because it does not respond in Raft or to gRPC calls.
-	Unavailable   bool `protobuf:"varint,22,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Unavailable bool `protobuf:"varint,22,opt,name=unavailable,proto3" json:"unavailable,omitempty"`
+	// The node has not confirmed that it serves the newest rollback, erasure, removal of data or restore. Never set before
+	// format 12.
+	WithdrawalUnconfirmed bool `protobuf:"varint,40,opt,name=withdrawal_unconfirmed,json=withdrawalUnconfirmed,proto3" json:"withdrawal_unconfirmed,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
 }
 
 func (x *Server) Reset() {
@@ -568,9 +571,19 @@ func (x *Server) GetUnavailable() bool {
 	return false
 }
 
+func (x *Server) GetWithdrawalUnconfirmed() bool {
+	if x != nil {
+		return x.WithdrawalUnconfirmed
+	}
+	return false
+}
+
 type GetStatusRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consistency   Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Consistency Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	// Report a member as current only once it has stored a fresh barrier entry, which shows that its disk works. The leader
+	// writes at most one such entry a second. Nodes before 0.12.0 ignore it.
+	WithBarrier   bool `protobuf:"varint,2,opt,name=with_barrier,json=withBarrier,proto3" json:"with_barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -610,6 +623,13 @@ func (x *GetStatusRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+func (x *GetStatusRequest) GetWithBarrier() bool {
+	if x != nil {
+		return x.WithBarrier
+	}
+	return false
 }
 
 type GetStatusResponse struct {
@@ -2034,7 +2054,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\tR\x05error\"\x17\n" +
 	"\x15ListGossipKeysRequest\"O\n" +
 	"\x16ListGossipKeysResponse\x125\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\xd0\x05\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\x87\x06\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\x12!\n" +
@@ -2060,9 +2080,11 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\bwarnings\x18\x13 \x03(\tR\bwarnings\x12\x1c\n" +
 	"\tcondition\x18\x14 \x01(\tR\tcondition\x12 \n" +
 	"\vreplication\x18\x15 \x01(\tR\vreplication\x12 \n" +
-	"\vunavailable\x18\x16 \x01(\bR\vunavailable\"R\n" +
+	"\vunavailable\x18\x16 \x01(\bR\vunavailable\x125\n" +
+	"\x16withdrawal_unconfirmed\x18( \x01(\bR\x15withdrawalUnconfirmed\"u\n" +
 	"\x10GetStatusRequest\x12>\n" +
-	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xab\x05\n" +
+	"\vconsistency\x18\x01 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x12!\n" +
+	"\fwith_barrier\x18\x02 \x01(\bR\vwithBarrier\"\xab\x05\n" +
 	"\x11GetStatusResponse\x12\x1b\n" +
 	"\tleader_id\x18\x01 \x01(\tR\bleaderId\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x16\n" +

@@ -1140,7 +1140,9 @@ type GetReadIndexRequest struct {
 	// The index that the caller has applied.
 	Applied uint64 `protobuf:"varint,1,opt,name=applied,proto3" json:"applied,omitempty"`
 	// Also report which members have the log up to the read index. Leaders before 0.11.0 ignore it.
-	WithMembers   bool `protobuf:"varint,2,opt,name=with_members,json=withMembers,proto3" json:"with_members,omitempty"`
+	WithMembers bool `protobuf:"varint,2,opt,name=with_members,json=withMembers,proto3" json:"with_members,omitempty"`
+	// With with_members, report which members have stored a fresh barrier entry instead. Leaders before 0.12.0 ignore it.
+	WithBarrier   bool `protobuf:"varint,3,opt,name=with_barrier,json=withBarrier,proto3" json:"with_barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1185,6 +1187,13 @@ func (x *GetReadIndexRequest) GetApplied() uint64 {
 func (x *GetReadIndexRequest) GetWithMembers() bool {
 	if x != nil {
 		return x.WithMembers
+	}
+	return false
+}
+
+func (x *GetReadIndexRequest) GetWithBarrier() bool {
+	if x != nil {
+		return x.WithBarrier
 	}
 	return false
 }
@@ -2048,8 +2057,10 @@ type GetNodeStatusResponse struct {
 	RepositoryError string `protobuf:"bytes,80,opt,name=repository_error,json=repositoryError,proto3" json:"repository_error,omitempty"`
 	// The leader changes that the node has seen, newest first. Only set if the request has include_leader_changes.
 	LeaderChanges []*LeaderChange `protobuf:"bytes,90,rep,name=leader_changes,json=leaderChanges,proto3" json:"leader_changes,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The log index of the newest withdrawal that the node serves together with all earlier ones; 0 before format 12.
+	WithdrawalIndex uint64 `protobuf:"varint,100,opt,name=withdrawal_index,json=withdrawalIndex,proto3" json:"withdrawal_index,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetNodeStatusResponse) Reset() {
@@ -2297,6 +2308,13 @@ func (x *GetNodeStatusResponse) GetLeaderChanges() []*LeaderChange {
 		return x.LeaderChanges
 	}
 	return nil
+}
+
+func (x *GetNodeStatusResponse) GetWithdrawalIndex() uint64 {
+	if x != nil {
+		return x.WithdrawalIndex
+	}
+	return 0
 }
 
 // ServedCapture is what a node knows of one captured table.
@@ -2866,10 +2884,11 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\benvelope\x18\x01 \x01(\fR\benvelope\"?\n" +
 	"\x0fProposeResponse\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\fR\x06result\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index\"R\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index\"u\n" +
 	"\x13GetReadIndexRequest\x12\x18\n" +
 	"\aapplied\x18\x01 \x01(\x04R\aapplied\x12!\n" +
-	"\fwith_members\x18\x02 \x01(\bR\vwithMembers\"j\n" +
+	"\fwith_members\x18\x02 \x01(\bR\vwithMembers\x12!\n" +
+	"\fwith_barrier\x18\x03 \x01(\bR\vwithBarrier\"j\n" +
 	"\x14GetReadIndexResponse\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12<\n" +
 	"\amembers\x18\x02 \x03(\v2\".honua.gitops.v1.MemberReplicationR\amembers\"[\n" +
@@ -2930,7 +2949,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xec\v\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\x97\f\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -2967,7 +2986,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x0eenabled_format\x18\x17 \x01(\rR\renabledFormat\x12:\n" +
 	"\bcaptures\x18< \x03(\v2\x1e.honua.gitops.v1.ServedCaptureR\bcaptures\x12)\n" +
 	"\x10repository_error\x18P \x01(\tR\x0frepositoryError\x12D\n" +
-	"\x0eleader_changes\x18Z \x03(\v2\x1d.honua.gitops.v1.LeaderChangeR\rleaderChanges\x1a>\n" +
+	"\x0eleader_changes\x18Z \x03(\v2\x1d.honua.gitops.v1.LeaderChangeR\rleaderChanges\x12)\n" +
+	"\x10withdrawal_index\x18d \x01(\x04R\x0fwithdrawalIndex\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +

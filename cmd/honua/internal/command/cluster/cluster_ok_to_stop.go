@@ -29,7 +29,7 @@ func newOKToStopCommand(s *cli.Session) *cobra.Command {
 		Use:   "ok-to-stop NODE",
 		Short: "Check that the cluster keeps its quorum without a node",
 		Long: `Exit with 0 if a node can be stopped now, and otherwise with 2 and the reason. A voter can be stopped if the other
-voters that respond and have caught up form a quorum, or if it is already down. A read replica can always be stopped.
+voters that store a new log entry form a quorum, or if it is already down. A read replica can always be stopped.
 A stop is also refused if a rollback is possible now, and would not be afterwards.
 
 The check ignores broken layers and other problems. The command takes no lock, so stop one node at a time.`,

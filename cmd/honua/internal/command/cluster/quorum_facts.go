@@ -33,7 +33,7 @@ func observe(ctx context.Context, s *cli.Session) (observation, error) {
 	if !stale.Led() {
 		return observeWithoutLeader(ctx, s, stale)
 	}
-	status, err := cli.GetStatus(ctx, s, cli.ReadFlags{})
+	status, err := cli.RequestStatus(ctx, s, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE, WithBarrier: true})
 	committed := status.GetAppliedIndex()
 	if err == nil && status.FailureTolerance == nil {
 		// Nodes before 0.11.0 only report what they have applied, which on a busy cluster always trails the leader.

@@ -110,11 +110,15 @@ despite a pause. Afterwards, every capture of the table needs approval until one
 			request.Layer = args[0]
 			request.Reason = write.Reason
 			request.Actor = write.Approver
-			return decideCapture(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (*pb.Capture, error) {
+			err := decideCapture(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (*pb.Capture, error) {
 				answer, err := c.Captures().RollbackCapture(ctx, request)
 				cli.PrintLines(s.Err, relatedTitle, "  ", answer.GetRelatedTables())
 				return answer.GetCapture(), err
 			})
+			if err == nil && !write.Async {
+				cli.ConfirmWithdrawal(cmd.Context(), s)
+			}
+			return err
 		},
 	}
 	command.Flags().StringVarP(&request.Environment, "environment", "e", "", "the environment (required)")
