@@ -12,6 +12,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -52,27 +53,57 @@ func startDocumentedHAProxy(t *testing.T, c *harness.Cluster) documentedHAProxy 
 
 // get returns an error unless a path responds with the status.
 func (p documentedHAProxy) get(ctx context.Context, path string, want int) error {
+	_, err := p.digestOf(ctx, path, want)
+	return err
+}
+
+// digestOf is like get, and returns the digest of the version that responded.
+func (p documentedHAProxy) digestOf(ctx context.Context, path string, want int) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+p.address+path, nil)
 	if err != nil {
-		return err
+		return "", err
 	}
 	response, err := p.client.Do(request)
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err == nil && response.StatusCode != want {
 		err = fmt.Errorf("%s: %s: %s", path, response.Status, body)
 	}
-	return err
+	return response.Header.Get("Honua-Digest"), err
+}
+
+// proxiedItems is the path of a layer that every version serves.
+const proxiedItems = "/geo/ogc/collections/cities/items"
+
+// behindHAProxy sets the public URL that goes with the manual's configuration.
+func behindHAProxy(_ *harness.Node, settings harness.Section) {
+	settings["Api"].(harness.Section)["PublicUrl"] = "https://gis.example.org/geo"
+}
+
+// read requests proxiedItems until stop is called. The first failure fails the test, and so does a withdrawn version.
+func (p documentedHAProxy) read(t *testing.T, withdrawnDigests ...string) (stop func()) {
+	reading, cancel := context.WithCancel(t.Context())
+	var reader sync.WaitGroup
+	reader.Go(func() {
+		for clock.Sleep(reading, 20*time.Millisecond) {
+			digest, err := p.digestOf(t.Context(), proxiedItems, http.StatusOK)
+			if err != nil || slices.Contains(withdrawnDigests, digest) {
+				t.Errorf("a read failed or got withdrawn data: version %.8s, %v", digest, err)
+				return
+			}
+		}
+	})
+	return func() {
+		cancel()
+		wait.Done(t, reader.Wait)
+	}
 }
 
 func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
-	const items = "/geo/ogc/collections/cities/items"
-	c := harness.Start(t, harness.Options{Adjust: func(_ *harness.Node, settings harness.Section) {
-		settings["Api"].(harness.Section)["PublicUrl"] = "https://gis.example.org/geo"
-	}})
+	c := harness.Start(t, harness.Options{Adjust: behindHAProxy})
 	backup := filepath.Join(t.TempDir(), "backup")
 	before := c.AwaitSettled(development)
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
@@ -80,18 +111,8 @@ func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
 	proxy := startDocumentedHAProxy(t, c)
 	must(t, proxy.get(t.Context(), "/geo/metrics", http.StatusNotFound))
 
-	reading, stop := context.WithCancel(t.Context())
-	var reader sync.WaitGroup
-	defer wait.Done(t, reader.Wait)
+	stop := proxy.read(t)
 	defer stop()
-	reader.Go(func() {
-		for clock.Sleep(reading, 20*time.Millisecond) {
-			if err := proxy.get(t.Context(), items, http.StatusOK); err != nil {
-				t.Error(err)
-				return
-			}
-		}
-	})
 	c.CLI("environment", "pause", "--all", "--reason", "a drill").Expect(t, 0)
 	c.CLI("cluster", "snapshot", "restore", backup, "--yes", "--reason", "a drill").Expect(t, 0)
 	for _, node := range c.Nodes {
@@ -100,7 +121,6 @@ func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
 	leader := c.Leader()
 	leader.Kill()
 	stop()
-	wait.Done(t, reader.Wait)
 
 	// A frozen node accepts connections, so only the health checks keep requests from it.
 	resume := c.Freeze(c.Others(leader)[0])
@@ -109,7 +129,7 @@ func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
 		for range len(c.Nodes) {
-			if err := proxy.get(ctx, items, http.StatusOK); err != nil {
+			if err := proxy.get(ctx, proxiedItems, http.StatusOK); err != nil {
 				return err
 			}
 		}

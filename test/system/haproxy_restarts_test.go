@@ -1,0 +1,71 @@
+//go:build system && slow
+
+package system
+
+import (
+	"net/http"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
+	"github.com/honua-io/honua-gitops/test/compat/released"
+	"github.com/honua-io/honua-gitops/test/lib/faults"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+)
+
+// The manual's rolling restart upgrades the latest release, and undoes that.
+func TestDocumentedHAProxyFailsNoReadDuringAnUpgrade(t *testing.T) {
+	old := released.Binary(t, released.Newest)
+	c := harness.Start(t, harness.Options{Program: old, Adjust: behindHAProxy})
+	c.AwaitSettled(development)
+	stop := startDocumentedHAProxy(t, c).read(t)
+	defer stop()
+	for _, program := range []string{harness.Binary(t), old} {
+		c.RollingRestart(func(n *harness.Node) {
+			n.Stop()
+			n.Use(program)
+			n.Start()
+		})
+	}
+}
+
+// I23: one voter cannot serve a rollback, because its disk is read-only. It gets no readers while the others restart.
+func TestDocumentedHAProxyAvoidsAnOutdatedVoterDuringRestarts(t *testing.T) {
+	disk, err := faults.NewDisk(t.TempDir(), "node3", 256)
+	must(t, err)
+	t.Cleanup(func() { must(t, disk.Close()) })
+	c := harness.Start(t, harness.Options{Adjust: func(n *harness.Node, settings harness.Section) {
+		behindHAProxy(n, settings)
+		if n.ID == "node3" {
+			settings["Cluster"].(harness.Section)["DataDirectory"] = filepath.Join(disk.Path, "cluster")
+		}
+	}})
+	outdated := c.Node("node3")
+	c.TransferLeader(c.Node("node1"))
+	c.AwaitSettled(development)
+	c.Repo.WriteCities(development, "Wrong", 10)
+	withdrawn := c.AwaitServed(development, c.Repo.Commit("Publish wrong data")).GetActiveDigest()
+	c.AwaitSettled(development)
+	proxy := startDocumentedHAProxy(t, c)
+
+	must(t, disk.MakeReadOnly())
+	c.CLI("deployment", "rollback", "-e", development, "--reason", "wrong data").Expect(t, 0)
+	outdated.AwaitReadiness(t, harness.DeployWithin, http.StatusServiceUnavailable, `"outdated"`)
+	must(t, outdated.Serves(development, withdrawn))
+	harness.Pause(t.Context(), 3*time.Second) // the proxy needs two failed checks, a second apart
+
+	stop := proxy.read(t, withdrawn)
+	defer stop()
+	for _, n := range c.Others(outdated) {
+		n.Stop()
+		// The node stays away for longer than its last report counts.
+		harness.Pause(t.Context(), 2*peerreport.Expiry)
+		if outdated.Ready(t.Context()) == nil {
+			t.Errorf("the outdated voter is ready while %s is down", n.ID)
+		}
+		n.Start()
+		n.AwaitReady()
+		harness.Pause(t.Context(), 3*time.Second) // and two successful ones
+	}
+}
