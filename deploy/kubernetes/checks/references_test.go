@@ -161,8 +161,8 @@ func hasKey(s *core.Secret, key string) bool {
 }
 
 // checkConfiguration checks that the program accepts the configuration with the pod's environment variables, and that
-// the files in it are mounted.
-func checkConfiguration(t *testing.T, o *objects, w workload) {
+// the files in it are mounted. It returns that configuration.
+func checkConfiguration(t *testing.T, o *objects, w workload) *config.Config {
 	t.Helper()
 	var environ []string
 	for _, c := range slices.Concat(w.pod.Spec.InitContainers, w.pod.Spec.Containers) {
@@ -185,8 +185,7 @@ func checkConfiguration(t *testing.T, o *objects, w workload) {
 	text := o.configs["honua-config"].Data["appsettings.Production.json"]
 	c, err := config.Parse("honua-config", []byte(text), environ)
 	if err != nil {
-		t.Errorf("%s: %v", w.name, err)
-		return
+		t.Fatalf("%s: %v", w.name, err)
 	}
 	if len(c.Warnings) > 0 {
 		t.Errorf("%s: %v", w.name, c.Warnings)
@@ -219,6 +218,7 @@ func checkConfiguration(t *testing.T, o *objects, w workload) {
 			t.Errorf("%s: %s is behind no Service", w.name, peer)
 		}
 	}
+	return c
 }
 
 // mounted reports whether a path is below a mount. If the mount is a secret, the path must be one of its keys.

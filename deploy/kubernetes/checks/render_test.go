@@ -34,6 +34,7 @@ type objects struct {
 	ingresses map[string]*networking.Ingress
 	monitors  map[string]*monitoring.ServiceMonitor
 	rules     map[string]*monitoring.PrometheusRule
+	claims    map[string]*core.PersistentVolumeClaim
 }
 
 // copied copies the manifests to a temporary folder, and adds the files that an operator has to write.
@@ -73,6 +74,7 @@ func renderIn(t *testing.T, root, folder string) *objects {
 		map[string]*autoscaling.HorizontalPodAutoscaler{}, map[string]*policy.PodDisruptionBudget{},
 		map[string]*networking.NetworkPolicy{}, map[string]*networking.Ingress{},
 		map[string]*monitoring.ServiceMonitor{}, map[string]*monitoring.PrometheusRule{},
+		map[string]*core.PersistentVolumeClaim{},
 	}
 	for _, r := range made.Resources() {
 		text, err := r.AsYAML()
@@ -99,6 +101,8 @@ func (o *objects) add(gvk, name string, text []byte) error {
 		return decode(o.secrets, name, text)
 	case "Service.v1.[noGrp]":
 		return decode(o.services, name, text)
+	case "PersistentVolumeClaim.v1.[noGrp]":
+		return decode(o.claims, name, text)
 	case "StatefulSet.v1.apps":
 		return decode(o.sets, name, text)
 	case "Deployment.v1.apps":

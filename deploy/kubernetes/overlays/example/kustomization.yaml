@@ -6,9 +6,9 @@ kind: Kustomization
 namespace: honua
 resources:
   - ../production
-# With the Prometheus operator:
 # components:
-#   - ../../components/prometheus
+#   - ../../components/prometheus # needs the Prometheus operator
+#   - ../../components/backups # needs a StorageClass with ReadWriteMany
 # The image that you built. In a checkout of a published release, delete this to use the release's image.
 images:
   - { name: ghcr.io/honua-io/honua-gitops, newName: registry.example.com/honua-gitops, newTag: v0.12.0-dev-amd64 }
