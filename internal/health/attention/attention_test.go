@@ -214,6 +214,39 @@ func TestFragileClustersAreReported(t *testing.T) {
 	wantEntries(t, c, `leader_unstable|cluster|the last 18 leaders`)
 }
 
+func TestPlannedLeaderChangesRaiseNoWarning(t *testing.T) {
+	times := func(n int, cause string) []*pb.LeaderChange {
+		return slices.Repeat([]*pb.LeaderChange{{Cause: cause}}, n)
+	}
+	for name, test := range map[string]struct {
+		shortTerms int
+		remembered []*pb.LeaderChange // the newest first
+		warns      bool
+	}{
+		"transfers":                        {11, times(11, "transfer"), false},
+		"more transfers than are retained": {40, times(20, "transfer"), false},
+		"rolling restarts":                 {11, times(1, "shutdown"), false},
+		"a crash after rolling restarts":   {11, slices.Concat(times(1, "exited"), times(1, "shutdown")), false},
+		"transfers long after crashes":     {9, slices.Concat(times(9, "transfer"), times(11, "exited")), false},
+		"crashes":                          {11, times(2, "exited"), true},
+		"crashes long after a transfer":    {9, slices.Concat(times(9, "exited"), times(1, "transfer")), true},
+		"a transfer among timeouts":        {10, slices.Concat(times(1, "transfer"), times(9, "silent")), true},
+		"handovers because of slow disks":  {9, times(9, "disk"), true},
+		"unknown causes":                   {9, times(9, "unknown"), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := running()
+			c.ShortTerms = test.shortTerms
+			c.Status.LeaderChanges = test.remembered
+			if test.warns {
+				wantEntries(t, c, `leader_unstable|cluster`)
+			} else {
+				wantEntries(t, c)
+			}
+		})
+	}
+}
+
 func TestDamagedFeaturesAreNotBlamedOnTheDatabase(t *testing.T) {
 	o := outage{kind: FaultDatabase, partial: true, environments: []string{"production"}}
 	if entry := o.entry().String(); !strings.Contains(entry, "correct or delete these features") {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -58,14 +59,32 @@ func noLeader(c Cluster) health.Finding {
 	return health.NoLeader.With(c.Status.GetQuorum())
 }
 
-// maxShortTerms is more than a few rolling restarts in a row cause.
+// maxShortTerms is how many short terms in a row may end unplanned without a warning.
 const maxShortTerms = 8
 
 func unstableLeadership(c Cluster) []*pb.AttentionEntry {
-	if c.ShortTerms <= maxShortTerms {
+	if unplannedShortTerms(c) <= maxShortTerms {
 		return nil
 	}
 	return clusterEntry(health.LeaderUnstable.With(c.ShortTerms))
+}
+
+// unplannedShortTerms returns how many of the short terms nobody meant to end. The log counts the terms, but only the nodes
+// know the causes, and they forget them when they restart or crash. A planned change among the remembered ones shows that
+// an operator is at work, who is then also taken to have caused the forgotten ones.
+func unplannedShortTerms(c Cluster) int {
+	changes := c.Status.GetLeaderChanges() // the newest first
+	remembered := changes[:min(len(changes), c.ShortTerms)]
+	planned := 0
+	for _, change := range remembered {
+		if leaderchange.Cause(change.GetCause()).Planned() {
+			planned++
+		}
+	}
+	if planned == 0 {
+		return c.ShortTerms
+	}
+	return len(remembered) - planned
 }
 
 // RepositoryConflict has the URL that a restored cluster follows, and the other one in its backup.

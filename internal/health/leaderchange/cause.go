@@ -51,6 +51,9 @@ var causes = map[Cause]struct {
 // Description returns the cause in words.
 func (c Cause) Description() string { return causes[c].description }
 
+// Planned reports whether somebody asked for the change, so that it is no sign of a fault.
+func (c Cause) Planned() bool { return c == Shutdown || c == Transfer }
+
 type causeKey struct{}
 
 // WithCause returns the context for a handover of the leadership that has the given cause.

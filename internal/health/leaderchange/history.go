@@ -99,7 +99,7 @@ func (h *History) publish(change Change) {
 func (h *History) write(message string, change Change) {
 	cause := h.causeOf(change)
 	log := h.log.Warn
-	if cause == Shutdown || cause == Transfer {
+	if cause.Planned() {
 		log = h.log.Info
 	}
 	attributes := []any{
