@@ -9,14 +9,14 @@ import (
 	"testing"
 )
 
-// The browser asks for all modules at once, not for each when another one imports it. app.js is in the page itself, and three
+// The browser asks for all modules at once, not for each when another one imports it. app.js is in the page itself, and two
 // others belong to the pages of the layers. standalone.js is only written to files.
 func TestAllModulesArePreloaded(t *testing.T) {
 	page, err := static.ReadFile("static/index.html")
 	if err != nil {
 		t.Fatal(err)
 	}
-	exempt := []string{"static/app.js", "static/page.js", "static/portal.js", "static/thumbnail.js", "static/standalone.js"}
+	exempt := []string{"static/app.js", "static/page.js", "static/portal.js", "static/standalone.js"}
 	err = fs.WalkDir(static, "static", func(name string, _ fs.DirEntry, err error) error {
 		if path.Ext(name) == ".js" && !slices.Contains(exempt, name) &&
 			!strings.Contains(string(page), `<link rel="modulepreload" href="/ui/`+name+`">`) {

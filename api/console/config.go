@@ -64,6 +64,8 @@ type Config struct {
 	// CommitPage returns the URL of a commit on its Git host, with the placeholder {commit}, or empty if it is not known.
 	// Required.
 	CommitPage func() string
+	// RepositoryName returns the name of the repository, without credentials, or empty if it is not known. It may be nil.
+	RepositoryName func() string
 	// NodeID and Version are shown on the pages.
 	NodeID, Version string
 }

@@ -639,7 +639,7 @@ func TestAssetsAreSmall(t *testing.T) {
 	if land := assets()["land.json"]; len(land.zipped) == 0 || len(land.zipped) > 80<<10 || land.kind != "application/json" {
 		t.Errorf("the outline of land has %d bytes of the type %s", len(land.zipped), land.kind)
 	}
-	if scripts > 128<<10 {
+	if scripts > 132<<10 {
 		t.Errorf("the scripts have %d bytes", scripts)
 	}
 }

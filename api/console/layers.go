@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -27,6 +28,10 @@ type listedLayer struct {
 	Title       string `json:"title"`
 	Description string `json:"description,omitempty"`
 	Private     bool   `json:"private,omitempty"`
+	// Updated is when a deployment, a rollback or a capture last changed the layer. It is zero if that is not known.
+	Updated time.Time `json:"updated,omitzero"`
+	// Live means that the data are outside the repository and not captured, so they can change after Updated.
+	Live bool `json:"live,omitempty"`
 }
 
 // layers lists the layers that a person may see. The query can select an environment, and layers that contain a text.
@@ -56,7 +61,10 @@ func (h *Handler) layers(w http.ResponseWriter, r *http.Request) {
 			}
 			total++
 			if total > skip && len(found) < layersAtOnce {
-				found = append(found, listedLayer{Environment: environment, ID: d.ID, Title: d.Title, Description: d.Description, Private: private(d)})
+				found = append(found, listedLayer{
+					Environment: environment, ID: d.ID, Title: d.Title, Description: d.Description, Private: private(d),
+					Updated: layer.Updated(), Live: !layer.Committed(),
+				})
 			}
 		}
 		release()

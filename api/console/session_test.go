@@ -115,3 +115,27 @@ func TestPagesOfLayersGetTheSessionOfTheCookie(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestOnlyPeopleWithARoleGetTheRepositoryName(t *testing.T) {
+	for name, test := range map[string]struct {
+		authorization string
+		roles         map[string]admin.Role
+		named         bool
+	}{
+		"a viewer of one environment": {"Bearer t", map[string]admin.Role{"staging": admin.Viewer}, true},
+		"a reader":                    {"Bearer t", map[string]admin.Role{admin.ReaderPrefix + "production": 0}, false},
+		"somebody without a role":     {"Bearer t", nil, false},
+		"a stranger":                  {"", map[string]admin.Role{"*": admin.Admin}, false},
+	} {
+		s := newSite(t, func(c *Config) {
+			c.RepositoryName = func() string { return "city-maps" }
+			c.Identify = func(context.Context, admin.Caller) (admin.Identity, error) {
+				return admin.Identity{Roles: test.roles}, nil
+			}
+		})
+		_, got, _ := s.ask(http.MethodGet, "/ui/api/session", "", "Authorization", test.authorization)
+		if strings.Contains(got, `"repository":"city-maps"`) != test.named {
+			t.Errorf("%s gets %s", name, got)
+		}
+	}
+}

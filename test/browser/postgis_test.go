@@ -84,6 +84,7 @@ func TestCaptureIsReviewedOnTheMap(t *testing.T) {
 	p.open(address(c.Nodes[0]) + "/ui/")
 	take()
 	p.shows("2 deleted rows are still served")
+	p.await("why the capture is risky", "document.querySelector('.attention .reason').innerText.startsWith('wells: ')")
 	p.press("Capture of gis:wells")
 	p.await("the changes on the map", "document.querySelector('#map-changes')?.dataset.features === '3'")
 	p.shows("Old well\t<b>Old</b>\ufffd well")

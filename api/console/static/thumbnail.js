@@ -13,25 +13,45 @@ const MAX_LAND_SCALE = 256 * 2 ** 7; // the outline of land is too coarse for mo
 const MIN_TILE_SCALE = 512;
 
 /**
+ * @typedef {(url: string) => Promise<Response>} Request
  * @typedef {{ kind: string, rings: number[][][] }} Shape
  * @typedef {{ shapes: Shape[], square: number[][], cut?: boolean }} Feature
  * @typedef {{ width: number, height: number, left: number, top: number, scale: number }} View left and top are world coordinates
  */
 
+/** @type {WeakMap<Element, () => void>} paints a thumbnail again, for as long as it is on the page */
+const painters = new WeakMap();
+matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => {
+  for (const canvas of document.querySelectorAll('canvas')) painters.get(canvas)?.();
+});
+
 /**
  * @param {HTMLCanvasElement} canvas its attribute data-box has the extent of the layer, if that is known
  * @param {string} url of the collection
+ * @param {Request} request
  */
-export async function drawThumbnail(canvas, url) {
+export async function drawThumbnail(canvas, url, request) {
   const { width, height } = canvas.getBoundingClientRect();
-  const box = canvas.dataset.box ? projectBox(withoutPoles(JSON.parse(canvas.dataset.box))) : await findBox(url, width, height);
+  const extent = canvas.dataset.box ? JSON.parse(canvas.dataset.box) : await readExtent(url, request);
+  const box = extent ? projectBox(withoutPoles(extent)) : await findBox(url, width, height, request);
   const view = fit(box, width, height);
-  const features = await read(url, view);
+  const features = await read(url, view, request);
   const outlines = view.scale <= MAX_LAND_SCALE ? await land().catch(() => null) : null;
   const draw = () => paint(canvas, view, features, outlines?.coast);
   draw();
-  matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw);
+  painters.set(canvas, draw);
   canvas.dataset.features = String(features.length);
+}
+
+/**
+ * readExtent returns the west, south, east and north that a layer publishes, if any.
+ * @param {string} url
+ * @param {Request} request
+ */
+async function readExtent(url, request) {
+  const response = await request(`${url}?f=json`);
+  const box = (await response.json()).extent?.spatial?.bbox?.[0];
+  return box?.length === 6 ? [box[0], box[1], box[3], box[4]] : box; // without heights
 }
 
 /** @param {number[]} box in degrees */
@@ -45,12 +65,13 @@ function projectBox([west, south, east, north]) {
  * @param {string} url
  * @param {number} width
  * @param {number} height
+ * @param {Request} request
  */
-async function findBox(url, width, height) {
+async function findBox(url, width, height, request) {
   let box = [0, 0, 1, 1];
   for (let round = 0; round < 2; round++) {
     const view = fit(box, width, height);
-    const positions = (await read(url, view)).flatMap((feature) => feature.shapes.flatMap((shape) => shape.rings.flat()));
+    const positions = (await read(url, view, request)).flatMap((feature) => feature.shapes.flatMap((shape) => shape.rings.flat()));
     if (!positions.length) break;
     const [left, top, right, bottom] = boxOf(positions);
     const error = 2 / view.scale;
@@ -74,13 +95,14 @@ function fit([left, top, right, bottom], width, height) {
 /**
  * @param {string} url
  * @param {View} view
+ * @param {Request} request
  * @returns {Promise<Feature[]>}
  */
-async function read(url, { width, height, left, top, scale }) {
-  const { version, ...range } = await readTileset(url, fetch);
+async function read(url, { width, height, left, top, scale }, request) {
+  const { version, ...range } = await readTileset(url, request);
   const wanted = squares([left, top], [left + width / scale, top + height / scale], Math.max(scale, MIN_TILE_SCALE), range);
   const tiles = await Promise.all([...wanted].map(async ([path, place]) => {
-    const response = await fetch(`${url}/tiles/WebMercatorQuad/${path}?properties=${version}`);
+    const response = await request(`${url}/tiles/WebMercatorQuad/${path}?properties=${version}`);
     if (!response.ok) throw new Error(`HTTP status ${response.status}`);
     return decode(await response.arrayBuffer(), place);
   }));

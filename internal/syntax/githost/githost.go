@@ -15,7 +15,7 @@ const Placeholder = "{commit}"
 func CommitPage(repository string) string {
 	host, path := split(repository)
 	path = strings.TrimSuffix(strings.Trim(path, "/"), ".git")
-	if host == "" || path == "" {
+	if host == "" || path == "" || hasUnescapedCredentials(repository) {
 		return ""
 	}
 	name, _, _ := strings.Cut(host, ":")
@@ -33,6 +33,18 @@ func CommitPage(repository string) string {
 		host, path = "dev.azure.com", parts[1]+"/"+parts[2]+"/_git/"+parts[3]
 	}
 	return "https://" + host + "/" + path + separator + Placeholder
+}
+
+// hasUnescapedCredentials reports whether an @ follows what seems to be the host. That happens if a password has a
+// character such as / or ?, and then parts of the credentials would pass for the host and the path.
+func hasUnescapedCredentials(repository string) bool {
+	separators := ":" // user@host:path
+	if _, rest, isURL := strings.Cut(repository, "://"); isURL {
+		repository = rest
+		separators = "/?#"
+	}
+	hostEnd := strings.IndexAny(repository, separators)
+	return hostEnd >= 0 && strings.Contains(repository[hostEnd:], "@")
 }
 
 // split returns the host and the path of an address. It omits the port of an SSH address, because the web pages have

@@ -1,6 +1,9 @@
 package githost
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestCommitPage(t *testing.T) {
 	for repository, want := range map[string]string{
@@ -21,6 +24,33 @@ func TestCommitPage(t *testing.T) {
 	} {
 		if got := CommitPage(repository); got != want {
 			t.Errorf("CommitPage(%q) = %q, want %q", repository, got, want)
+		}
+	}
+}
+
+func TestNameAndCommitPageHaveNoCredentials(t *testing.T) {
+	for repository, want := range map[string]string{
+		"https://github.com/org/gis.git":                   "github.com/org/gis",
+		"git@github.com:org/gis.git":                       "github.com/org/gis",
+		"ssh://git@git.example.org:2222/org/gis.git":       "git.example.org/org/gis",
+		"http://ada:secret@git.example.org:8080/gis.git":   "git.example.org:8080/gis",
+		"https://secret@git.example.org/gis.git?token=abc": "git.example.org/gis",
+		"file:///srv/gis.git":                              "gis",
+		"/home/ada/gis/.git/":                              "gis",
+		"https://ada:12/secret@git.example.org/gis.git":    "",
+		"https://ada:12/secret?@git.example.org/gis.git":   "",
+		"https://ada:%secret@git.example.org":              "",
+		"https://ada:sec?ret@git.example.org/gis.git":      "",
+		"https://ada:12?secret@git.example.org/gis.git":    "",
+		"https://ada:12#secret@git.example.org/gis.git":    "",
+		"ada:secret@git.example.org:gis.git":               "",
+		"":                                                 "",
+	} {
+		if got := Name(repository); got != want {
+			t.Errorf("Name(%q) = %q, want %q", repository, got, want)
+		}
+		if page := CommitPage(repository); strings.Contains(page, "secret") {
+			t.Errorf("CommitPage(%q) = %q", repository, page)
 		}
 	}
 }

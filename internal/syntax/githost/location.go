@@ -15,6 +15,23 @@ func Location(repository string) (host, path string) {
 	return host, strings.TrimSuffix(strings.Trim(path, "/"), ".git")
 }
 
+// Name returns what people call a repository: its host and path, such as github.com/owner/name, or the name of its folder
+// if it is on no host. It has no credentials, and is empty if a malformed URL could hide some in it.
+func Name(repository string) string {
+	if hasUnescapedCredentials(repository) {
+		return ""
+	}
+	if host, path := Location(repository); host != "" && path != "" {
+		return host + "/" + path
+	}
+	if strings.ContainsAny(repository, "@?") {
+		return ""
+	}
+	folder := strings.TrimSuffix(strings.TrimRight(repository, "/"), ".git")
+	folder = strings.TrimRight(folder, "/") // of a path that ends in /.git
+	return folder[strings.LastIndex(folder, "/")+1:]
+}
+
 // Kind guesses from the name of a Git host which program it runs: github, gitlab, gitea or forgejo. It returns "" if
 // the name does not tell.
 func Kind(host string) string {

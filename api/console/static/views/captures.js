@@ -7,7 +7,7 @@ import { badge, riskBadge } from '../badges.js';
 import { live } from '../live.js';
 import { loaded, section, table, when } from '../parts.js';
 import { count, number, riskOf, word } from '../text.js';
-import { expectedChangesHint } from './verdict.js';
+import { expectedChangesHint, mainReason } from './verdict.js';
 
 /**
  * @typedef {object} Capture
@@ -70,11 +70,12 @@ export function awaitingCaptures(environments = live.environments.values()) {
 
 /**
  * @param {Capture} capture
+ * @param {import('./verdict.js').Plan} [plan]
  * @returns {unknown[]} A badge, followed by a description.
  */
-export function captureItem(capture) {
+export function captureItem(capture, plan) {
   return [captureBadge(capture), link(capture, captureTitle(capture)), ` for ${capture.environment} `, riskBadge(riskOf(capture.risk)),
-    h('small', capture.summary && `${capture.summary}. `, stillServed(capture))];
+    mainReason(plan), h('small', capture.summary && `${capture.summary}. `, stillServed(capture))];
 }
 
 /** @type {WeakMap<object, number>} */

@@ -9,10 +9,12 @@ import { final, ofNewest, onItsWay, outageNotice, standing, whyHeld } from '../s
 import { count, moment, number, riskOf, short, span, stateOf, word } from '../text.js';
 import { awaitingCaptures, capturedTables, capturesNotice } from './captures.js';
 import { approvers, deploymentTable, pager } from './deployments.js';
-import { catalog, layerLink, portalLink } from './layers.js';
+import { layerLink } from './layercard.js';
+import { catalog, portalLink } from './layers.js';
 import { policySection } from './policy.js';
 import { showRollbackPlan, undone } from './rollback.js';
 import { rowsNotice } from './rows.js';
+import { syncBadge, syncButton } from './sync.js';
 
 export function page([name], redraw) {
   const history = pager('EnvironmentService', 'ListActivations', { environment: name }, 'activations', redraw);
@@ -35,7 +37,7 @@ export function page([name], redraw) {
       const known = new Map([...deployments.rows, ...live.deployments.values()].map((d) => [d.id, d]));
       return [
         h('div.top', { 'data-key': 'top' },
-          h('div.heading', h('h1', name), healthBadge(e), badge(word(e.syncStatus, 'SYNC_STATUS')), layers.total > 0 && portalLink(name)),
+          h('div.heading', h('h1', name), healthBadge(e), syncBadge(e), layers.total > 0 && portalLink(name)),
           standing(e, history.rows[0]),
           buttons(e, history.rows, known)),
         notices(e),
@@ -122,7 +124,7 @@ function ends() {
 function buttons(e, activations, known) {
   const common = { environment: e.name, service: 'EnvironmentService' };
   const all = [
-    action({ ...common, label: 'Sync now', role: 'deployer', method: 'SyncEnvironment', request: () => ({ environment: e.name }), done: 'The leader looks at Git now.' }),
+    syncButton(e),
     e.pause
       ? action({ ...common, label: 'Resume', role: 'deployer', method: 'ResumeEnvironment', request: () => ({ environment: e.name }), done: 'New commits are deployed again.' })
       : action({

@@ -8,6 +8,9 @@ import { attentionEntries, attentionItem, describe } from './attention.js';
 import { awaitingCaptures, captureItem } from './captures.js';
 import { pipelines } from './pipeline.js';
 import { summary } from './plan.js';
+import { recentDeployments } from './recent.js';
+import { syncBadge, syncButton } from './sync.js';
+import { isSerious, mainReason } from './verdict.js';
 import { count, healthOf, number, riskOf, short, shownStateOf, stateOf } from '../text.js';
 
 const shownAtFirst = 60;
@@ -17,6 +20,7 @@ const mostPlans = 12; // plans of a commit that are read for them
 export function page(_, redraw) {
   let wanted = '';
   let most = shownAtFirst;
+  const recent = recentDeployments(redraw);
   return {
     title: 'Overview',
     draw() {
@@ -25,16 +29,18 @@ export function page(_, redraw) {
       const urgent = new Map([...live.environments.values()].map((e) => [e, urgency(e, waiting(e))]));
       const all = [...urgent.keys()].sort((a, b) => urgent.get(b) - urgent.get(a) || productionFirst(a.name, b.name));
       const found = all.filter((e) => e.name.toLowerCase().includes(wanted));
+      const risky = all.flatMap(waiting).filter((d) => stateOf(d) === 'Pending' && isSerious(d.risk)).slice(0, mostItems);
       return [
         h('div.heading', { 'data-key': 'heading' }, h('h1', 'Overview'),
           all.length > 12 && h('input', { type: 'search', placeholder: 'Find an environment', 'aria-label': 'Find an environment', oninput: (event) => { wanted = event.target.value.toLowerCase(); redraw(); } }),
           newsButton(redraw)),
         attention(),
         information(),
-        pipelines(found.slice(0, most), (e) => card(e, waiting(e))),
+        pipelines(found.slice(0, most), (e) => card(e, waiting(e), risky)),
         !all.length && h('div.empty', { 'data-key': 'none' }, h('p', 'No environment is configured yet.'), h('p.soft', 'Name one in ', h('code', 'GitOps.Environments'), ' of the nodes, and commit its files to the repository.')),
         all.length > 0 && !found.length && h('p.empty', { 'data-key': 'unknown' }, 'No environment has that name.'),
         found.length > most && h('button', { type: 'button', 'data-key': 'more', onclick: () => { most += 200; redraw(); } }, `Show ${count(found.length - most, 'more environment')}`),
+        recent(),
         nodes(),
       ];
     },
@@ -87,16 +93,20 @@ export const waitingDecisions = () => decisions().filter(({ list }) => list.some
 // nextDecision returns another deployment that waits for this person, or undefined.
 export const nextDecision = (but) => decisions().flatMap(({ list }) => list).find((d) => d.id !== but && may('approver', d.environment));
 
-// planOf loads the plan of a deployment once, to say what it does and which commits it brings.
+// readOnce loads a plan once, and returns null until it has arrived.
 const plans = new Map();
-function planOf(d) {
-  const key = `${d.id} ${d.digest} ${d.planId}`;
+function readOnce(key, read) {
   if (!plans.has(key)) {
     plans.set(key, null);
-    call('DeploymentService', 'PlanDeployment', { id: d.id }).then((answer) => { plans.set(key, learn(answer)); changed(); }, () => setTimeout(() => plans.delete(key), 5000));
+    read().then((answer) => { plans.set(key, answer); changed(); }, () => setTimeout(() => plans.delete(key), 5000));
   }
   return plans.get(key);
 }
+
+// planOf says what a deployment does, and which commits it brings.
+const planOf = (d) => readOnce(`${d.id} ${d.digest} ${d.planId}`, () => call('DeploymentService', 'PlanDeployment', { id: d.id }).then(learn));
+
+const planOfCapture = ({ id, revision }) => readOnce(`capture ${id} ${revision}`, () => call('CaptureService', 'GetCapture', { id }))?.plan;
 
 // decision is the entry of one commit. It says what the commit does only if planned is set, because that needs its plan.
 function decision({ list, rollback }, planned) {
@@ -107,6 +117,7 @@ function decision({ list, rollback }, planned) {
   return [badge('AwaitingApproval'),
     rollback ? ['The rollback of ', deploymentLink(first), ` in ${first.environment}`]
       : [inAll ? h('a', { href: `/ui/commits/${first.commit}` }, title(first)) : deploymentLink(first), inAll ? ` in ${count(list.length, 'environment')}` : ` for ${first.environment}`, ' ', riskBadge(riskOf(first.risk)),
+        answer && mainReason(answer.plan),
         earlier.length > 0 && h('small', `with ${count(earlier.length, 'earlier commit')}: ${earlier.slice(0, 3).map((c) => c.message).join(', ')}${earlier.length > 3 ? ' …' : ''}`),
         answer && h('small', summary(answer) && `It ${summary(answer)}.`),
         inAll && h('small', list.map((d, i) => [i ? ', ' : '', h('a', { href: `/ui/deployments/${encodeURIComponent(d.id)}` }, d.environment)]))]];
@@ -116,7 +127,7 @@ function decision({ list, rollback }, planned) {
 // then what waits for approval.
 function attention() {
   const items = [...attentionEntries().filter((entry) => !entry.informational).map(attentionItem), ...decisions().map((one, i) => decision(one, i < mostItems)),
-    ...awaitingCaptures().map(captureItem)];
+    ...awaitingCaptures().map((capture, i) => captureItem(capture, i < mostItems ? planOfCapture(capture) : undefined))];
   if (!items.length) return null;
   const entries = (list) => h('ul', list.map((item) => h('li', item[0], h('span', item.slice(1)))));
   return h('section.attention', { 'data-key': 'attention', 'aria-label': 'Needs attention' }, h('h2', 'Needs attention'),
@@ -135,18 +146,22 @@ const link = (e) => h('a', { href: `/ui/environments/${encodeURIComponent(e.name
 
 const behind = (e, waiting) => !waiting.length && !e.pause && (e.syncStatus === 'SYNC_STATUS_OUT_OF_SYNC' || Boolean(e.pollError));
 
-function card(e, waiting) {
+// card draws an environment. risky has the deployments whose risk it explains, because they start without a decision.
+function card(e, waiting, risky) {
   const active = activeOf(e);
   return h('article.card', { 'data-key': e.name },
-    h('header', h('h2', link(e)), healthBadge(e)),
+    h('header', h('h2', link(e)), h('span', healthBadge(e), ' ', syncBadge(e))),
     e.deployedCommit
       ? h('p.deployed', commit(e.deployedCommit), ' ', active ? h('span', title(active)) : null,
         h('small', [active?.author, active && when(active.completedAt || active.updatedAt)].filter(Boolean).map((part, i) => [i ? ' · ' : '', part])))
       : h('p.deployed.soft', 'Nothing is deployed yet.'),
     broken(e) && h('div.next', { 'data-key': 'outage' }, outages(e).slice(0, 2).map((c) => h('p', causeText(outageText(c))))),
-    waiting.map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', commit(d.commit), ' ', deploymentLink(d)), h('p.soft', stateOf(d) === 'AwaitingApproval' ? `${given(d)} approvals given` : d.waitingCode?.startsWith('gate') ? 'at the gate' : waits(d)))),
+    waiting.map((d) => h('div.next', { 'data-key': d.id }, stateBadge(d), h('p', commit(d.commit), ' ', deploymentLink(d)),
+      risky.includes(d) && h('p', riskBadge(riskOf(d.risk)), mainReason(planOf(d)?.plan)),
+      h('p.soft', stateOf(d) === 'AwaitingApproval' ? `${given(d)} approvals given` : d.waitingCode?.startsWith('gate') ? 'at the gate' : waits(d)))),
     e.pause && h('div.next', { 'data-key': 'pause' }, badge('Paused', 'wait'), h('p', `by ${e.pause.actor}: ${e.pause.reason}`)),
-    behind(e, waiting) && h('div.next', { 'data-key': 'behind' }, h('p', nothingNewer(e, waiting))));
+    behind(e, waiting) && h('div.next', { 'data-key': 'behind' }, h('p', nothingNewer(e, waiting))),
+    syncButton(e, 'small'));
 }
 
 function nodes() {

@@ -109,12 +109,12 @@ function repository(branch) {
   const followers = [...live.environments.values()].filter((e) => e.branch === branch);
   const polled = (/** @type {Environment} */ e) => new Date(e.lastUpdated ?? 0).getTime();
   const head = followers.reduce((newest, e) => (polled(e) > polled(newest) ? e : newest));
-  const session = /** @type {{commitPage?: string} | null} */ (live.session);
+  const session = /** @type {{commitPage?: string, repository?: string} | null} */ (live.session);
   const url = session?.commitPage?.replace(/(\/-)?\/commits?\/\{commit\}$/, '');
   const followed = branch.startsWith('tag:') ? `tag ${branch.slice('tag:'.length)}` : branch;
   return h('article.step.repository',
     h('header', h('h2', 'Repository'), head.pollError && badge('Unreadable', 'bad')),
-    url && h('a', { href: url, rel: 'noreferrer', target: '_blank' }, url.replace(/^https?:\/\//, '')),
+    session?.repository && (url ? h('a', { href: url, rel: 'noreferrer', target: '_blank' }, session.repository) : h('span', session.repository)),
     h('p', commit(head.latestCommit), ' ', followed),
     h('small', head.lastUpdated ? ['Polled ', when(head.lastUpdated)] : 'Waits for the first poll'));
 }

@@ -16,6 +16,7 @@ import { count, number, riskOf } from '../text.js';
 
 const KINDS = innerWidth > 640 ? 4 : 2; // kinds of reasons that are visible without a click
 const CONTACT_COLUMNS = 10; // columns with contact details that are visible without a click
+const SIGNS_HELP = 'https://github.com/honua-io/honua-gitops/blob/main/docs/guides/data-checks.md#signs-of-a-broken-export';
 // Nobody is urged to expect these signs, because they guard private data.
 const guards = ['hidden-rows-appear', 'definition-changed', 'columns-shifted', 'contact-details'];
 
@@ -38,12 +39,23 @@ export function riskReasons(plan, showRows) {
   const omitted = Number(plan.omittedReasons ?? 0);
   const more = rest.length + omitted;
   return h('div.reasons', { 'data-key': 'risk reasons' },
-    h('p', riskBadge(riskOf(plan.risk)), ' because'),
+    h('p', riskBadge(riskOf(plan.risk)), ' because',
+      signs.size > 0 && [' ', h('a.help', { href: SIGNS_HELP, rel: 'noreferrer', target: '_blank' }, 'Help on signs')]),
     h('ul', byCode.map(([first, ...similar]) => h('li', reasonText(first, plan, signs), rowsLink(first, showRows),
       similar.length > 0 && h('span.soft', `, and ${number(similar.length)} similar`)))),
     more > 0 && h('details', h('summary', count(more, 'more reason')),
       h('ul', rest.map((reason) => h('li', reasonText(reason, plan, signs), rowsLink(reason, showRows))),
         omitted > 0 && h('li.soft', `and ${count(omitted, 'more reason')}`))));
+}
+
+/**
+ * Says in one line why a plan has its risk: the most serious reason, and how many others there are.
+ * @param {Plan | undefined} plan
+ */
+export function mainReason(plan) {
+  if (!plan?.reasons?.length) return null;
+  const more = plan.reasons.length - 1 + Number(plan.omittedReasons ?? 0);
+  return h('span.reason', reasonText(plan.reasons[0], plan, raisedSigns(plan)), more > 0 && h('span.soft', `, and ${count(more, 'more reason')}`));
 }
 
 /**

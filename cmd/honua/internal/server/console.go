@@ -34,7 +34,7 @@ func (srv *Server) openConsole() (web.Console, error) {
 		BaseMap:    console.BaseMap{URL: srv.config.UI.BaseMap.URL, Attribution: srv.config.UI.BaseMap.Attribution},
 		StreetsURL: srv.config.UI.StreetsURL(),
 		Hosts:      srv.consoleHosts(), PublicURL: srv.config.UI.PublicURL, LayersURL: srv.layersURL(),
-		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Build(),
+		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Build(), RepositoryName: srv.repositoryName,
 	}
 	if srv.config.AuthEnabled() {
 		c.Joining = func() bool { return srv.credentials.leaderSeen.Load() == 0 && !srv.cluster.Status().CaughtUp }
@@ -78,6 +78,13 @@ func (srv *Server) history() string {
 func (srv *Server) commitPage() string {
 	if settings := srv.cluster.Store().State().Settings(); settings != nil {
 		return githost.CommitPage(settings.RepositoryURL)
+	}
+	return ""
+}
+
+func (srv *Server) repositoryName() string {
+	if settings := srv.cluster.Store().State().Settings(); settings != nil {
+		return githost.Name(settings.RepositoryURL)
 	}
 	return ""
 }
