@@ -29,7 +29,7 @@ func TestRecordHasAllOfACommit(t *testing.T) {
 	id := l.ok(l.lead(m)).DeploymentID
 	nothingIsLost(t, filled.Differences(m, l.deployment(id), filled.Names{
 		"expected_sequence": filled.Other, "id_stem": filled.Other, "earlier_begins_ms": filled.Other, "feeds": filled.Other, "voters": filled.Other,
-		"corrections": filled.Other,
+		"corrections": filled.Other, "form": filled.Other,
 	}))
 }
 

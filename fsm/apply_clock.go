@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -21,9 +22,7 @@ func (c *change) correctTime(command *pb.CorrectTime) (Result, error) {
 		return Result{}, refuse(ClassExists, "time_right", "the replicated clock is not ahead of this time by more than a minute")
 	}
 	c.meta.Now, c.meta.RequestHorizon = now, now
-	if freeze := c.meta.Freeze; freeze != nil {
-		c.meta.Freeze = freeze.notAfter(now)
-	}
+	c.pausesNotAfter(c.meta.pauses(), now)
 	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
 		if d.Updated <= now {
 			return nil
@@ -83,10 +82,26 @@ func notAfter[T any](in *table[T], now int64, stamps func(*T) []*int64) {
 	}
 }
 
-func (p *Pause) notAfter(now int64) *Pause {
-	updated := *p
-	updated.Since = min(p.Since, now)
-	return &updated
+// pausesNotAfter clamps the times at which pauses began and ended. Before format 12, it changes only the pause in effect.
+func (c *change) pausesNotAfter(scope pauseScope, now int64) {
+	if known := *scope.inEffect; known != nil {
+		pause := *known
+		pause.Since = min(pause.Since, now)
+		if pause.all != nil && c.meta.Format >= format.OwnResumes {
+			pause.all = &pauseList{known.list()}
+			for i, own := range pause.all.Pauses {
+				pause.all.Pauses[i].Since = min(own.Since, now)
+			}
+		}
+		*scope.inEffect = &pause
+	}
+	if known := *scope.ended; known != nil {
+		ended := slices.Clone(known.Pauses)
+		for i := range ended {
+			ended[i].At = min(ended[i].At, now)
+		}
+		*scope.ended = &endedPauses{ended}
+	}
 }
 
 // environmentNotAfter stores an environment with its timestamps clamped to now. A running phase gets its full timeout again.
@@ -94,9 +109,7 @@ func (c *change) environmentNotAfter(env Environment, now int64) {
 	env.Changed = c.entry.Index
 	env.LastPoll, env.NextPoll, env.TurnedAt = min(env.LastPoll, now), min(env.NextPoll, now), min(env.TurnedAt, now)
 	env.HealthySince, env.AilingSince = min(env.HealthySince, now), min(env.AilingSince, now)
-	if env.Pause != nil {
-		env.Pause = env.Pause.notAfter(now)
-	}
+	c.pausesNotAfter(env.pauses(), now)
 	if env.Active != nil {
 		active := *env.Active
 		active.At = min(active.At, now)

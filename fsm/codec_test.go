@@ -353,4 +353,4 @@ func BenchmarkEncodeEnvironment(b *testing.B) {
 }
 
 // allFields makes a comparison of records include their unexported fields.
-var allFields = cmp.AllowUnexported(Pause{}, Activation{})
+var allFields = cmp.AllowUnexported(Pause{}, Activation{}, Deployment{}, Environment{}, Meta{})

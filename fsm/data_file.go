@@ -342,6 +342,7 @@ func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	}
 	for b := range c.bundles.all("") {
 		if has(b) {
+			c.markDataRemoved(b.Digest)
 			c.forgetBundle(b.Digest)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -305,5 +306,19 @@ func TestSecondRemovalRemembersTheBundles(t *testing.T) {
 	entry, err := fsm.Encode(fsm.Header{}, wrap(&pb.UploadChunk{Digest: digest}))
 	if err != nil || !l.state.RemovedData().In(entry) {
 		t.Errorf("an entry with the bundle is not recognised: %v", err)
+	}
+}
+
+func TestVersionWithRemovedDataIsNotLost(t *testing.T) {
+	l := storeLab(t, 100)
+	l.raise(format.RemovedVersions)
+	l.deployFiles("production", "private")
+	l.deployFiles("production", "public")
+	for _, hash := range l.state.Bundle(l.state.PreviousVersion(l.env("production")).Digest).Data {
+		l.ok(l.submit("admin", &pb.RemoveData{Sha256: hash, Reason: "personal data"}))
+	}
+	env := l.env("production")
+	if target, lost := l.state.PreviousVersion(env), l.state.LostPreviousVersion(env); target != nil || lost != nil {
+		t.Errorf("the target is %v, and %v counts as lost", target, lost)
 	}
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -68,4 +69,18 @@ func (r RemovedData) Strip(s *State) *State {
 		return s
 	}
 	return c.commit()
+}
+
+// markDataRemoved records in the deployments of a bundle that it is dropped on purpose.
+func (c *change) markDataRemoved(digest string) {
+	if c.meta.Format < format.RemovedVersions {
+		return
+	}
+	for known := range c.deployments.all("") {
+		if known.Digest == digest {
+			d := *known
+			d.dataRemoved = true
+			c.deployments.put(&d)
+		}
+	}
 }

@@ -294,6 +294,7 @@ func (s *State) BundlesAtHand(env *Environment) []*Bundle {
 }
 
 // LostPreviousVersion returns the completed deployment before the active one if its files are not retained, or else nil.
+// A version whose data an operator removed is not lost.
 func (s *State) LostPreviousVersion(env *Environment) *Deployment {
 	if env.Active == nil {
 		return nil
@@ -301,7 +302,7 @@ func (s *State) LostPreviousVersion(env *Environment) *Deployment {
 	for a := range tablesOf(s).activations.back(env.Name+"\x00", join(env.Name, number(env.LastActivation))) {
 		d := tablesOf(s).deployments.get(a.DeploymentID)
 		switch {
-		case d == nil || d.State != Completed || d.Imported || d.Digest == env.Active.Digest:
+		case d == nil || d.State != Completed || d.Imported || d.dataRemoved || d.Digest == env.Active.Digest:
 		case tablesOf(s).bundles.get(d.Digest) == nil:
 			return d
 		default:

@@ -77,7 +77,7 @@ func (c *change) bundleDigests(env *Environment) []string {
 		}
 	}
 	if c.meta.Format >= format.RetainedTarget {
-		if target := c.previousVersion(env); target != nil {
+		for _, target := range c.rollbackTargets(env) {
 			add(target.Digest, true)
 		}
 	}
@@ -99,19 +99,29 @@ func (c *change) bundleDigests(env *Environment) []string {
 	return retained
 }
 
+// rollbackTargets returns the activations to which a rollback without a named target can go. They may be the same.
+func (c *change) rollbackTargets(env *Environment) []*Activation {
+	previous := c.previousActivation(env)
+	if previous == nil {
+		return nil
+	}
+	return []*Activation{previous, c.lastGoodActivation(env)}
+}
+
 // trimHistory drops the oldest records over the limit. It retains those of deployments that are active, under way,
 // waiting, the last that completed, or the rollback target.
 func (c *change) trimHistory(env *Environment) {
 	limit := c.meta.Settings.historyLimit()
-	var targetID string
-	if target := c.previousVersion(env); target != nil && c.meta.Format >= format.RetainedTargetRecord {
-		targetID = target.ID
+	var targets []*Activation
+	if c.meta.Format >= format.RetainedTargetRecord {
+		targets = c.rollbackTargets(env)
 	}
 	var drop []*Deployment
 	seen := 0
 	for d := range c.deployments.by(byAge).back(env.Name+"\x00", join(env.Name, number(^uint64(0)))) {
 		seen++
-		if seen > limit && !inUse(env, d.ID) && d.ID != targetID {
+		isTarget := func(a *Activation) bool { return a.DeploymentID == d.ID }
+		if seen > limit && !inUse(env, d.ID) && !slices.ContainsFunc(targets, isTarget) {
 			drop = append(drop, d)
 		}
 	}
@@ -151,6 +161,9 @@ func (c *change) trimActivations(env *Environment, limit int) {
 	keepFrom := ^uint64(0)
 	if previous := c.previousActivation(env); previous != nil && c.meta.Format >= format.ServedTargets {
 		keepFrom = previous.Index // the later ones say why they are not the target
+	}
+	if env.Active != nil && env.Active.Kind == Rollback && c.meta.Format >= format.RollingForward {
+		keepFrom = min(keepFrom, env.Active.Index-1) // it says which version the rollback has left
 	}
 	var drop []*Activation
 	seen := 0

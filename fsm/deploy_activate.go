@@ -33,7 +33,8 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	c.stampLayers(env.Name, command.GetLayers())
 	before := env.Active
 	c.setActive(env, op, target, retained)
-	c.adoptTarget(env, op)
+	c.adoptTarget(env, op, command.GetSameFiles()...)
+	c.noteWithdrawnLayers(env, op, command)
 	c.carryChangeLimits(before, env.Active, op, command.GetChangeLimits())
 	if c.meta.Format >= format.RollbackRestrictions {
 		env.Active.Reexposed = shorten(command.GetReexposed())
@@ -57,6 +58,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 // applies instead of the bundle's, or nil.
 func (c *change) setActive(env *Environment, op *Operation, target *Deployment, retained *PreviousPolicy) {
 	before := env.Active
+	rolledForward := c.takesBackRollback(env, op)
 	env.Removed = false
 	env.LastActivation++
 	op.ActivationIndex = env.LastActivation
@@ -76,7 +78,7 @@ func (c *change) setActive(env *Environment, op *Operation, target *Deployment, 
 	c.activations.put(&Activation{
 		Environment: env.Name, Index: op.ActivationIndex, Epoch: c.meta.Epoch, Kind: op.Kind,
 		DeploymentID: target.ID, Commit: target.Commit, Digest: target.Digest, At: c.now(),
-		Reason: op.Reason, Actor: op.Actor, RaftIndex: c.entry.Index,
+		Reason: op.Reason, Actor: op.Actor, RaftIndex: c.entry.Index, form: target.form, rolledForward: rolledForward,
 	})
 	d := *target
 	d.Activation = op.ActivationIndex

@@ -99,6 +99,9 @@ func (c *change) record(env *Environment, command *pb.CreateDeployment) (*Deploy
 		return d, nil
 	}
 	d.HasContent = true
+	if c.meta.Format >= format.VisibleTargets {
+		d.form = command.GetForm()
+	}
 	c.notePlan(env, d, command)
 	return d, c.move(d, Pending, origin(d))
 }

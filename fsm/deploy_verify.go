@@ -79,6 +79,9 @@ func (c *change) complete(env *Environment, op *Operation, degraded string) erro
 	}
 	c.deployments.put(&d)
 	env.CurrentID = d.ID
+	if c.rolledForward(env) { // the deployment that was left has not moved
+		env.CurrentID = op.TargetID
+	}
 	c.close(env, op, true, firstNonEmpty(degraded, strings.Join(c.overruledProblems(op), "; ")))
 	if degraded != "" {
 		env.Health, env.HealthMessage = Degraded, degraded
@@ -115,7 +118,7 @@ func (c *change) verificationFailed(env *Environment, op *Operation, problems []
 	}
 	d.Problems, d.Error, d.ReasonCode = problems, problems[0], "verification_failed"
 	c.hold(env, &d, d.ReasonCode)
-	target := c.previousVersion(env)
+	target := c.deploymentOf(c.lastGoodActivation(env))
 	if d.Policy.AutoRollback && target != nil {
 		c.enter(&d, RollingBack, "verification failed, rolling back to "+target.ID)
 		c.deployments.put(&d)

@@ -98,7 +98,8 @@ func (c *change) newCorrection(d *Deployment) *pb.CorrectionValue {
 	return nil
 }
 
-// correct requests a new approval of each waiting deployment that exposes something which the newest commit withholds (I21).
+// correct requests a new approval of each waiting deployment that has something which the newest commit withholds or
+// reverts (I21).
 func (c *change) correct(env *Environment) error {
 	for known := range c.waiting(env) {
 		if correction := c.newCorrection(known); correction != nil {

@@ -97,7 +97,7 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 			}
 		}
 		for _, p := range t.Periods {
-			if a.Kind == Rollback && p.Since >= undone {
+			if a.undoes() && p.Since >= undone {
 				t.reject(t.component(p).Brings(next))
 			}
 		}

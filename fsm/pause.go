@@ -3,6 +3,7 @@ package fsm
 import (
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -15,11 +16,11 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	if until := command.GetUntilMs(); until != 0 && until <= c.now() {
 		return Result{}, refuse(ClassInvalid, "until_past", "the end of the pause is in the past")
 	}
-	pause := &Pause{Reason: reason, Actor: c.actor(), Since: c.now(), Until: command.GetUntilMs()}
+	pause := ownPause{Reason: reason, Actor: c.actor(), Since: c.now(), Until: command.GetUntilMs()}
 	if command.GetAll() {
 		c.audit("cluster.freeze", "", "", reason, "")
 		c.emitPause("", c.meta.Freeze, pause)
-		c.meta.Freeze = c.addPause(c.meta.Freeze, pause)
+		c.addPause(c.meta.pauses(), pause)
 		return Result{}, nil
 	}
 	env, err := c.environment(command.GetEnvironment())
@@ -28,7 +29,7 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	}
 	c.audit("environment.pause", env.Name, env.Name, reason, c.nextFormatDetail())
 	c.emitPause(env.Name, env.Pause, pause)
-	env.Pause = c.addPause(env.Pause, pause)
+	c.addPause(env.pauses(), pause)
 	c.decide(env)
 	return result(env, ""), nil
 }
@@ -41,31 +42,34 @@ const StartPausedReason = "the cluster was created with GitOps.StartPaused, and 
 const pauseExpiredReason = "the time of the pause is over"
 
 // emitPause emits the event of a new pause. A change of its expiry or reason is no event.
-func (c *change) emitPause(environment string, before, pause *Pause) {
+func (c *change) emitPause(environment string, before *Pause, pause ownPause) {
 	if before == nil {
 		c.emit(Event{Kind: EventPaused, Environment: environment, Reason: pause.Reason, Until: pause.Until})
 	}
 }
 
-// resume ends a pause. It succeeds if there is none.
+// resume ends pauses. It succeeds if there is none. Message has the owners of those that it ended, one on each line.
 func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
+	var owners []string
 	if command.GetAll() {
 		if c.meta.Freeze != nil {
-			c.meta.Freeze = c.afterResume(c.meta.Freeze)
+			owners = c.resumePauses(c.meta.pauses(), command.GetForce())
 			c.recordResume("cluster.unfreeze", "", command.GetReason(), c.meta.Freeze)
 		}
-		return Result{}, nil
+		return Result{Message: strings.Join(owners, "\n")}, nil
 	}
 	env, err := c.environment(command.GetEnvironment())
 	if err != nil {
 		return Result{}, err
 	}
 	if env.Pause != nil {
-		env.Pause = c.afterResume(env.Pause)
+		owners = c.resumePauses(env.pauses(), command.GetForce())
 		c.recordResume("environment.resume", env.Name, command.GetReason(), env.Pause)
 		c.decide(env)
 	}
-	return result(env, ""), nil
+	r := result(env, "")
+	r.Message = strings.Join(owners, "\n")
+	return r, nil
 }
 
 // recordResume writes the audit record of a resume. It notifies people only if no pause remains.
@@ -78,28 +82,37 @@ func (c *change) recordResume(action, environment, reason string, remaining *Pau
 	c.emit(Event{Kind: EventResumed, Environment: environment, Reason: reason})
 }
 
-// expirePause lifts a pause that has expired, by the replicated clock.
+// expirePause ends the pauses that have expired, by the replicated clock.
 func (c *change) expirePause(command *pb.ExpirePause) (Result, error) {
-	over := func(p *Pause) bool { return p != nil && p.Until != 0 && c.now() >= p.Until }
 	if command.GetEnvironment() == "" {
-		if !over(c.meta.Freeze) {
+		if !c.expirePauses(c.meta.pauses(), "cluster.unfreeze", "") {
 			return Result{}, refuse(ClassAborted, "not_expired", "the freeze is not over")
 		}
-		c.meta.Freeze = nil
-		c.audit("cluster.unfreeze", "", "", "expired", "")
-		c.emit(Event{Kind: EventResumed, Reason: pauseExpiredReason})
 		return Result{}, nil
 	}
 	env, err := c.environment(command.GetEnvironment())
 	if err != nil {
 		return Result{}, err
 	}
-	if !over(env.Pause) {
+	if !c.expirePauses(env.pauses(), "environment.resume", env.Name) {
 		return Result{}, refuse(ClassAborted, "not_expired", "the pause of environment %q is not over", env.Name)
 	}
-	env.Pause = nil
-	c.audit("environment.resume", env.Name, env.Name, "expired", "")
-	c.emit(Event{Kind: EventResumed, Environment: env.Name, Reason: pauseExpiredReason})
 	c.decide(env)
 	return result(env, ""), nil
+}
+
+// expirePauses reports whether a pause has ended. Before format 12, they all end with the longest one.
+func (c *change) expirePauses(scope pauseScope, action, environment string) bool {
+	ended := c.endPauses(scope, c.hasExpired)
+	remaining := *scope.inEffect
+	switch {
+	case len(ended) == 0, remaining != nil && c.meta.Format < format.OwnResumes:
+		return false
+	case remaining != nil:
+		c.audit(action, environment, environment, "expired", "the pause of "+remaining.Actor+" stays")
+	default:
+		c.audit(action, environment, environment, "expired", "")
+		c.emit(Event{Kind: EventResumed, Environment: environment, Reason: pauseExpiredReason})
+	}
+	return true
 }

@@ -1,54 +1,151 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// addPause returns the pause that is in effect once the caller has paused. A person replaces only their own pause, so that
-// a job's short pause cannot end an admin's.
-func (c *change) addPause(before, added *Pause) *Pause {
-	if before == nil || before.Reason == StartPausedReason || c.meta.Format < format.PersonalPauses {
-		return added
+// pauseMemory is how long somebody still counts as the owner of a pause that has ended, in milliseconds. A job that
+// outlasts its pause, or resumes twice, must not resume for everybody.
+const pauseMemory = 24 * 60 * 60 * 1000
+
+// All returns the pause of each person, in the order in which they began. p may be nil.
+func (p *Pause) All() []Pause {
+	var all []Pause
+	for _, own := range p.list() {
+		all = append(all, Pause{Reason: own.Reason, Actor: own.Actor, Since: own.Since, Until: own.Until})
 	}
-	pauses, own := c.unexpiredPauses(before)
-	if own < 0 {
-		return longestPause(append(pauses, added.own()))
-	}
-	pauses[own] = added.own()
-	return longestPause(pauses)
+	return all
 }
 
-// afterResume returns the pause that remains once the caller has resumed, or nil.
-func (c *change) afterResume(before *Pause) *Pause {
-	pauses, own := c.unexpiredPauses(before)
+// list returns a copy of each person's pause. p may be nil.
+func (p *Pause) list() []ownPause {
 	switch {
-	case own < 0: // they can only mean other people's pauses
+	case p == nil:
 		return nil
-	case own > 0: // they paused on top of another's pause
-		return longestPause(slices.Delete(pauses, own, own+1))
-	default: // the shorter pauses never took effect
-		return longestPause(slices.DeleteFunc(pauses[1:], pauses[0].outlasts))
+	case p.all != nil:
+		return slices.Clone(p.all.Pauses)
+	}
+	return []ownPause{{Reason: p.Reason, Actor: p.Actor, Since: p.Since, Until: p.Until}}
+}
+
+// pauseScope has the pauses of one environment, or those of all environments.
+type pauseScope struct {
+	inEffect **Pause
+	ended    **endedPauses
+}
+
+func (e *Environment) pauses() pauseScope { return pauseScope{&e.Pause, &e.endedPauses} }
+func (m *Meta) pauses() pauseScope        { return pauseScope{&m.Freeze, &m.endedFreezes} }
+
+// addPause adds the caller's pause. A person replaces only their own, so that a job's short pause cannot end an admin's.
+func (c *change) addPause(scope pauseScope, added ownPause) {
+	if before := *scope.inEffect; before == nil || before.Reason == StartPausedReason || c.meta.Format < format.PersonalPauses {
+		*scope.inEffect = longestPause([]ownPause{added})
+		return
+	}
+	c.endPauses(scope, func(p ownPause) bool { return c.hasExpired(p) && !c.isOwn(p) })
+	pauses := (*scope.inEffect).list()
+	if own := slices.IndexFunc(pauses, c.isOwn); own >= 0 {
+		pauses[own] = added
+	} else {
+		pauses = append(pauses, added)
+	}
+	*scope.inEffect = longestPause(pauses)
+}
+
+// resumePauses ends the pauses that the caller means, and returns their owners. Whoever has a pause, or had one lately,
+// means only their own. Anybody else can only mean other people's.
+func (c *change) resumePauses(scope pauseScope, force bool) (owners []string) {
+	if c.meta.Format < format.OwnResumes {
+		c.resumePausesBeforeFormat12(scope)
+		return nil
+	}
+	c.endPauses(scope, c.hasExpired)
+	hasPause := slices.ContainsFunc((*scope.inEffect).list(), c.isOwn)
+	hadPause := slices.ContainsFunc(c.recent(*scope.ended), func(p endedPause) bool { return c.isCaller(p.Actor) })
+	endsAll := force || (!hasPause && !hadPause)
+	return c.endPauses(scope, func(p ownPause) bool { return endsAll || c.isOwn(p) })
+}
+
+// resumePausesBeforeFormat12 decides by the order in which people paused.
+func (c *change) resumePausesBeforeFormat12(scope pauseScope) {
+	c.endPauses(scope, func(p ownPause) bool { return c.hasExpired(p) && !c.isOwn(p) })
+	pauses := (*scope.inEffect).list()
+	switch own := slices.IndexFunc(pauses, c.isOwn); {
+	case own < 0:
+		pauses = nil
+	case own > 0:
+		pauses = slices.Delete(pauses, own, own+1)
+	default:
+		pauses = slices.DeleteFunc(pauses[1:], pauses[0].outlasts)
+	}
+	*scope.inEffect = longestPause(pauses)
+}
+
+// endPauses ends the selected pauses, remembers their owners, and returns them.
+func (c *change) endPauses(scope pauseScope, selected func(ownPause) bool) (owners []string) {
+	var remaining []ownPause
+	for _, p := range (*scope.inEffect).list() {
+		if !selected(p) {
+			remaining = append(remaining, p)
+			continue
+		}
+		owners = append(owners, p.Actor)
+		c.rememberPause(scope, endedPause{Actor: p.Actor, At: min(c.now(), cmp.Or(p.Until, c.now()))})
+	}
+	*scope.inEffect = longestPause(remaining)
+	return owners
+}
+
+// rememberPause records the end of a pause, in place of an earlier one of the same person.
+func (c *change) rememberPause(scope pauseScope, ended endedPause) {
+	if c.meta.Format < format.OwnResumes {
+		return
+	}
+	list := c.recent(*scope.ended)
+	if i := slices.IndexFunc(list, func(p endedPause) bool { return strings.EqualFold(p.Actor, ended.Actor) }); i >= 0 {
+		list[i].At = max(list[i].At, ended.At)
+	} else {
+		list = append(list, ended)
+	}
+	*scope.ended = &endedPauses{list}
+}
+
+// recent returns a copy of the pauses that ended within pauseMemory. ended may be nil.
+func (c *change) recent(ended *endedPauses) []endedPause {
+	if ended == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(ended.Pauses), func(p endedPause) bool { return c.now()-p.At >= pauseMemory })
+}
+
+// keepPauses adds the pauses that a cluster had before a restore to those of the backup. Of one person's two pauses, the
+// longer one stays.
+func (c *change) keepPauses(restored, before pauseScope) {
+	pauses := slices.DeleteFunc((*before.inEffect).list(), func(p ownPause) bool { return p.Reason == StartPausedReason })
+	for _, saved := range (*restored.inEffect).list() {
+		i := slices.IndexFunc(pauses, func(p ownPause) bool { return strings.EqualFold(p.Actor, saved.Actor) })
+		switch {
+		case saved.Reason == StartPausedReason && len(pauses) > 0: // a person's pause replaces it
+		case i < 0:
+			pauses = append(pauses, saved)
+		case saved.outlasts(pauses[i]):
+			pauses[i] = saved
+		}
+	}
+	*restored.inEffect = longestPause(pauses)
+	for _, ended := range c.recent(*before.ended) {
+		c.rememberPause(restored, ended)
 	}
 }
 
-// unexpiredPauses returns a copy of each person's pause, and the index of the caller's, or -1.
-func (c *change) unexpiredPauses(p *Pause) (pauses []ownPause, own int) {
-	pauses = []ownPause{p.own()}
-	if p.all != nil {
-		pauses = slices.Clone(p.all.Pauses)
-	}
-	isOwn := func(p ownPause) bool { return strings.EqualFold(p.Actor, c.actor()) }
-	// The caller's own stays in the list, or a job that outlasts its pause would resume for everybody.
-	pauses = slices.DeleteFunc(pauses, func(p ownPause) bool { return p.Until != 0 && p.Until <= c.now() && !isOwn(p) })
-	return pauses, slices.IndexFunc(pauses, isOwn)
-}
-
-func (p *Pause) own() ownPause {
-	return ownPause{Reason: p.Reason, Actor: p.Actor, Since: p.Since, Until: p.Until}
-}
+func (c *change) isCaller(actor string) bool { return strings.EqualFold(actor, c.actor()) }
+func (c *change) isOwn(p ownPause) bool      { return c.isCaller(p.Actor) }
+func (c *change) hasExpired(p ownPause) bool { return p.Until != 0 && p.Until <= c.now() }
 
 func (p ownPause) outlasts(other ownPause) bool {
 	return other.Until != 0 && (p.Until == 0 || p.Until > other.Until)

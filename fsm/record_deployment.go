@@ -85,8 +85,8 @@ type Deployment struct {
 	AfterReplaced bool
 	// Head is the newest head of the branch that is known not to have dropped its commit.
 	Head string
-	// Corrected identifies what it exposes to an audience and a newer commit withholds. If it is set, it needs an approval
-	// (I21).
+	// Corrected identifies what it would publish, and a newer commit withholds or reverts. If it is set, it needs an
+	// approval (I21).
 	Corrected string
 	// DecidedRisk replaces Risk in the decision about approvals, if a new plan was riskier only by narrowing exposure.
 	DecidedRisk Risk
@@ -94,6 +94,10 @@ type Deployment struct {
 	// so. Formats before 6 have neither.
 	InTrial    bool
 	TrialEnded int64
+	// form is equal for versions that readers cannot tell apart. It is empty if that is unknown, as before format 12.
+	form string
+	// dataRemoved means that its bundle is gone because an operator removed one of its data files.
+	dataRemoved bool
 }
 
 var deploymentCodec = codec[Deployment]{
@@ -161,6 +165,8 @@ var deploymentCodec = codec[Deployment]{
 	enumField(62, len(riskNames), func(d *Deployment) *Risk { return &d.DecidedRisk }),
 	flagField(63, func(d *Deployment) *bool { return &d.InTrial }),
 	numberField(64, func(d *Deployment) *int64 { return &d.TrialEnded }),
+	textField(65, func(d *Deployment) *string { return &d.form }),
+	flagField(66, func(d *Deployment) *bool { return &d.dataRemoved }),
 }
 
 // Base is the activation against which a plan was computed. It is zero if nothing was active.
@@ -228,6 +234,10 @@ type Activation struct {
 	RaftIndex uint64
 	// failed means that its verification failed.
 	failed bool
+	// form is that of its deployment, whose record may be gone.
+	form string
+	// rolledForward means that it is a rollback which took back the rollback before it, and so undid nothing.
+	rolledForward bool
 }
 
 var activationCodec = codec[Activation]{
@@ -243,6 +253,8 @@ var activationCodec = codec[Activation]{
 	textField(10, func(a *Activation) *string { return &a.Actor }),
 	numberField(11, func(a *Activation) *uint64 { return &a.RaftIndex }),
 	flagField(12, func(a *Activation) *bool { return &a.failed }),
+	textField(13, func(a *Activation) *string { return &a.form }),
+	flagField(14, func(a *Activation) *bool { return &a.rolledForward }),
 }
 
 // Hold keeps a bundle from being deployed.

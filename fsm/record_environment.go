@@ -76,6 +76,10 @@ type Environment struct {
 	AwaitedPoll uint64
 	// Removed means that an admin has told the nodes to stop serving the environment. The next activation clears it.
 	Removed bool
+	// endedPauses may be nil. Formats before 12 have none.
+	endedPauses *endedPauses
+	// withdrawals are those of earlier rollbacks, the oldest first. Formats before 12 have none.
+	withdrawals []withdrawal
 }
 
 var environmentCodec = codec[Environment]{
@@ -121,6 +125,20 @@ var environmentCodec = codec[Environment]{
 	textsField(52, func(e *Environment) *[]string { return &e.Skipped }),
 	numberField(53, func(e *Environment) *uint64 { return &e.AwaitedPoll }),
 	flagField(54, func(e *Environment) *bool { return &e.Removed }),
+	optionalField(55, endedPausesCodec, func(e *Environment) **endedPauses { return &e.endedPauses }),
+	listField(56, withdrawalCodec, func(e *Environment) *[]withdrawal { return &e.withdrawals }),
+}
+
+// withdrawal has the forms of layers that the rollback of one deployment took from readers, and that were not served since.
+type withdrawal struct {
+	DeploymentID string
+	// Forms has formSize bytes for each form. Only the leader interprets them.
+	Forms []byte
+}
+
+var withdrawalCodec = codec[withdrawal]{
+	textField(1, func(w *withdrawal) *string { return &w.DeploymentID }),
+	blobField(2, func(w *withdrawal) *[]byte { return &w.Forms }),
 }
 
 var faultCodec = codec[Fault]{
@@ -252,4 +270,21 @@ var ownPauseCodec = codec[ownPause]{
 	textField(2, func(p *ownPause) *string { return &p.Actor }),
 	numberField(3, func(p *ownPause) *int64 { return &p.Since }),
 	numberField(4, func(p *ownPause) *int64 { return &p.Until }),
+}
+
+// endedPauses says whose pauses have ended lately, and when.
+type endedPauses struct{ Pauses []endedPause }
+
+var endedPausesCodec = codec[endedPauses]{
+	listField(1, endedPauseCodec, func(l *endedPauses) *[]endedPause { return &l.Pauses }),
+}
+
+type endedPause struct {
+	Actor string
+	At    int64
+}
+
+var endedPauseCodec = codec[endedPause]{
+	textField(1, func(p *endedPause) *string { return &p.Actor }),
+	numberField(2, func(p *endedPause) *int64 { return &p.At }),
 }

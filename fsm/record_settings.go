@@ -24,6 +24,7 @@ var metaCodec = codec[Meta]{
 	numberField(19, func(m *Meta) *uint32 { return &m.ShortTerms }),
 	numberField(20, func(m *Meta) *uint64 { return &m.SettingsRevision }),
 	numberField(21, func(m *Meta) *uint64 { return &m.LastWithdrawal }),
+	optionalField(22, endedPausesCodec, func(m *Meta) **endedPauses { return &m.endedFreezes }),
 }
 
 // Settings are the shared settings, which are the same on all nodes.

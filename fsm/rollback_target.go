@@ -2,18 +2,65 @@ package fsm
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // RollbackTarget returns the deployment to which a rollback would go now, or its *Refusal. id names the target, or is "".
 func (s *State) RollbackTarget(env *Environment, id string) (*Deployment, error) {
-	return newChange(s, Entry{}, nil).chooseTarget(env, id)
+	return newChange(s, Entry{}, nil).chooseTarget(env, &pb.RollbackCommand{ToDeploymentId: id})
+}
+
+// PlanRollback returns the deployment to which a command would go now, and the versions that it would pass over, or its
+// *Refusal. The command may also name the target of a rollback that awaits approval.
+func (s *State) PlanRollback(env *Environment, command *pb.RollbackCommand) (*Deployment, []*pb.PassedVersion, error) {
+	if op := env.Operation; op != nil && op.Gated && op.TargetID == command.GetToDeploymentId() {
+		idle := *env
+		idle.Operation = nil
+		env = &idle
+	}
+	c := newChange(s, Entry{}, nil)
+	target, err := c.chooseTarget(env, command)
+	if err != nil {
+		return nil, nil, err
+	}
+	var passed []*pb.PassedVersion
+	listed := map[string]bool{env.Active.Digest: true}
+	for a, verdict := range c.pastActivations(env) {
+		if a.Digest == target.Digest {
+			break
+		}
+		if verdict == targetFit && c.looksServed(env, a) {
+			verdict = targetSame
+		}
+		if !listed[a.Digest] {
+			passed = append(passed, &pb.PassedVersion{DeploymentId: a.DeploymentID, Code: verdict.code, Message: verdict.message})
+		}
+		listed[a.Digest] = true
+	}
+	return target, passed, nil
+}
+
+// WasRolledBack reports whether a rollback has undone the last activation of a version, as far as the state remembers.
+// That includes a version that only a restore has brought back since.
+func (s *State) WasRolledBack(env *Environment, digest string) bool {
+	if hold := s.Hold(env.Name, digest); hold != nil && hold.Reason == holdRolledBack {
+		return true
+	}
+	for a, verdict := range newChange(s, Entry{}, nil).pastActivations(env) {
+		if a.Digest == digest {
+			return verdict == targetUndone
+		}
+	}
+	return false
 }
 
 // chooseTarget finds what to roll back to, or refuses (I7).
-func (c *change) chooseTarget(env *Environment, id string) (*Deployment, error) {
+func (c *change) chooseTarget(env *Environment, command *pb.RollbackCommand) (*Deployment, error) {
+	id := command.GetToDeploymentId()
 	if op := env.Operation; op != nil && op.Kind != Deploy {
 		return nil, refuse(ClassAborted, "busy", "environment %q is being rolled back already", env.Name)
 	}
@@ -24,7 +71,11 @@ func (c *change) chooseTarget(env *Environment, id string) (*Deployment, error) 
 		return nil, c.withTargetAdvice(env, refusal)
 	}
 	if id == "" {
-		if target := c.previousVersion(env); target != nil {
+		target := c.previousVersion(env)
+		if command.GetExpectedActiveId() != "" { // the caller means this deployment, whatever it changed
+			target = c.deploymentOf(c.lastGoodActivation(env))
+		}
+		if target != nil {
 			return target, nil
 		}
 		return nil, refuse(ClassPrecondition, "no_target", "environment %q has no earlier completed deployment whose content is kept", env.Name)
@@ -88,58 +139,136 @@ func (c *change) withTargetAdvice(env *Environment, refusal *Refusal) error {
 
 // previousVersion returns the deployment to which a rollback goes by default, or nil.
 func (c *change) previousVersion(env *Environment) *Deployment {
-	if a := c.previousActivation(env); a != nil {
-		return c.deployments.get(a.DeploymentID)
-	}
-	return nil
+	return c.deploymentOf(c.previousActivation(env))
 }
 
-// previousActivation returns the newest activation of another retained version whose latest activation completed, and
-// was not undone (I35). A rollback undoes all activations since its target was last active.
+// previousActivation returns the newest fit activation that readers can tell from the active version (I35). If there is
+// none, it returns the newest fit one, or nil.
 func (c *change) previousActivation(env *Environment) *Activation {
-	if env.Active == nil {
-		return nil
+	for a, verdict := range c.pastActivations(env) {
+		if verdict == targetFit && !c.looksServed(env, a) {
+			return a
+		}
 	}
-	excluded := []string{env.Active.Digest}
-	backTo := "" // the target of the rollback whose undone activations come next
-	for a := range c.activations.back(env.Name+"\x00", join(env.Name, number(env.LastActivation))) {
-		if backTo == a.Digest {
-			backTo = ""
-		}
-		if backTo != "" || a.failed {
-			excluded = append(excluded, a.Digest)
-		}
-		if backTo == "" && a.Kind == Rollback && c.meta.Format >= format.RepeatedRollbacks {
-			backTo = a.Digest
-		}
-		if !slices.Contains(excluded, a.Digest) && c.isDefaultTarget(env, c.deployments.get(a.DeploymentID)) {
+	return c.lastGoodActivation(env)
+}
+
+// lastGoodActivation returns the newest fit activation, or nil.
+func (c *change) lastGoodActivation(env *Environment) *Activation {
+	for a, verdict := range c.pastActivations(env) {
+		if verdict == targetFit {
 			return a
 		}
 	}
 	return nil
 }
 
-func (c *change) isDefaultTarget(env *Environment, d *Deployment) bool {
-	if d == nil || !d.EverCompleted || c.bundles.get(d.Digest) == nil {
-		return false
-	}
-	hold := c.holds.get(join(env.Name, d.Digest))
-	if c.meta.Format < format.ServedTargets {
-		return hold == nil && d.State.Terminal()
-	}
-	// The record's state is that of its newest attempt, which may be a reset that never went live.
-	return hold == nil || !hold.condemnsVersion()
+// looksServed reports whether an activation's version is known to differ from the active one in nothing that is served.
+func (c *change) looksServed(env *Environment, a *Activation) bool {
+	active := c.activation(env, env.Active.Index)
+	return a.form != "" && active != nil && a.form == active.form
 }
 
-// condemnsVersion reports whether a hold says that a version must not be served. The other holds come from attempts that
-// never went live, and only keep polls from repeating these.
+// targetVerdict says whether an earlier activation can be the default target of a rollback. Its fields are those of a
+// pb.PassedVersion.
+type targetVerdict struct{ code, message string }
+
+var (
+	targetFit         = targetVerdict{"newer", "an older target was named"}
+	targetActive      = targetVerdict{"same", "it is served"}
+	targetSame        = targetVerdict{"same", "it differs from the served version in no layer, data source, access right, setting or policy"}
+	targetUndone      = targetVerdict{"rolled_back", "it was rolled back"}
+	targetUnverified  = targetVerdict{"failed", "it did not pass its verification"}
+	targetOnHold      = targetVerdict{"on_hold", "it is on hold"}
+	targetNotRetained = targetVerdict{"not_retained", "its files are no longer retained"}
+)
+
+// pastActivations yields an environment's activations, the newest first. One is fit if it has another retained version
+// than the active one, whose latest activation completed, and was not undone (I35). A rollback undoes all activations
+// since its target was last active.
+func (c *change) pastActivations(env *Environment) iter.Seq2[*Activation, targetVerdict] {
+	return func(yield func(*Activation, targetVerdict) bool) {
+		if env.Active == nil {
+			return
+		}
+		excluded := map[string]targetVerdict{env.Active.Digest: targetActive}
+		backTo := "" // the target of the rollback whose undone activations come next
+		for a := range c.activations.back(env.Name+"\x00", join(env.Name, number(env.LastActivation))) {
+			if backTo == a.Digest {
+				backTo = ""
+			}
+			verdict, known := excluded[a.Digest]
+			switch {
+			case known:
+			case backTo != "":
+				verdict = targetUndone
+				excluded[a.Digest] = verdict
+			case a.failed:
+				verdict = targetUnverified
+				excluded[a.Digest] = verdict
+			default:
+				verdict = c.judgeTarget(env, c.deploymentOf(a))
+			}
+			if backTo == "" && a.undoes() && c.meta.Format >= format.RepeatedRollbacks {
+				backTo = a.Digest
+			}
+			if !yield(a, verdict) {
+				return
+			}
+		}
+	}
+}
+
+// judgeTarget returns the verdict on a deployment whose activation stands. d may be nil.
+func (c *change) judgeTarget(env *Environment, d *Deployment) targetVerdict {
+	if d == nil || c.bundles.get(d.Digest) == nil {
+		return targetNotRetained
+	}
+	if !d.EverCompleted {
+		return targetUnverified
+	}
+	hold := c.holds.get(join(env.Name, d.Digest))
+	held := hold != nil && hold.condemnsVersion() // the record's state may be that of a reset that never went live
+	if c.meta.Format < format.ServedTargets {
+		held = hold != nil || !d.State.Terminal()
+	}
+	if held {
+		return targetOnHold
+	}
+	return targetFit
+}
+
+// undoes reports whether an activation is a rollback that condemned the versions since its target. a may be nil.
+func (a *Activation) undoes() bool { return a != nil && a.Kind == Rollback && !a.rolledForward }
+
+// activation returns nil if the history no longer has the index.
+func (c *change) activation(env *Environment, index uint64) *Activation {
+	return c.activations.get(join(env.Name, number(index)))
+}
+
+// deploymentOf returns nil if a is nil, or if its record is gone.
+func (c *change) deploymentOf(a *Activation) *Deployment {
+	if a == nil {
+		return nil
+	}
+	return c.deployments.get(a.DeploymentID)
+}
+
+// The reasons of the holds that manual rollbacks leave.
+const (
+	holdRolledBack    = "rolled_back"
+	holdRolledForward = "rolled_forward"
+)
+
+// condemnsVersion reports whether a hold says that a version must not be served. The other holds only keep polls from
+// deploying it: they come from attempts that never went live, or from taking back a rollback.
 func (h *Hold) condemnsVersion() bool {
-	return slices.Contains([]string{"rolled_back", "verification_failed", "rollback_failed", "data_removed"}, h.Reason)
+	return slices.Contains([]string{holdRolledBack, "verification_failed", "rollback_failed", "data_removed"}, h.Reason)
 }
 
 // markActivationFailed records that the active version has failed its verification. Unlike a hold, nobody can lift that.
 func (c *change) markActivationFailed(env *Environment) {
-	known := c.activations.get(join(env.Name, number(env.Active.Index)))
+	known := c.activation(env, env.Active.Index)
 	if known == nil || c.meta.Format < format.ServedTargets {
 		return
 	}

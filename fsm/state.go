@@ -48,6 +48,8 @@ type Meta struct {
 	// LastWithdrawal is the log index of the newest rollback of a deployment or a capture, erasure, removal of data, or
 	// restore (I23). It is 0 before format 12.
 	LastWithdrawal uint64
+	// endedFreezes may be nil. Formats before 12 have none.
+	endedFreezes *endedPauses
 }
 
 // State is everything that the cluster has decided. It is immutable.

@@ -3307,7 +3307,9 @@ type CreateDeployment struct {
 	// A majority of these has to hold the data files (I20). From format 4 on.
 	Voters []string `protobuf:"bytes,30,rep,name=voters,proto3" json:"voters,omitempty"`
 	// The waiting deployments that this commit corrects. From format 5 on.
-	Corrections   []*CorrectionValue `protobuf:"bytes,31,rep,name=corrections,proto3" json:"corrections,omitempty"`
+	Corrections []*CorrectionValue `protobuf:"bytes,31,rep,name=corrections,proto3" json:"corrections,omitempty"`
+	// Equal for versions that differ in no layer, data source, access right, setting or policy. From format 12 on.
+	Form          string `protobuf:"bytes,32,opt,name=form,proto3" json:"form,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3557,6 +3559,13 @@ func (x *CreateDeployment) GetCorrections() []*CorrectionValue {
 		return x.Corrections
 	}
 	return nil
+}
+
+func (x *CreateDeployment) GetForm() string {
+	if x != nil {
+		return x.Form
+	}
+	return ""
 }
 
 // CorrectionValue says that a waiting deployment gives an audience something which the newest commit withholds (I21).
@@ -4566,7 +4575,13 @@ type Activate struct {
 	// From format 6 on: required for a manual rollback whose target has another policy than the one in effect (I24).
 	PolicyComparison *PolicyComparison `protobuf:"bytes,8,opt,name=policy_comparison,json=policyComparison,proto3" json:"policy_comparison,omitempty"`
 	// From format 6 on: the withdrawn rows and columns that an automatic rollback makes visible again, in words.
-	Reexposed     string `protobuf:"bytes,9,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
+	Reexposed string `protobuf:"bytes,9,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
+	// From format 12 on: the forms of layers that a rollback withdraws. Only the leader interprets them.
+	Withdrawn []uint64 `protobuf:"fixed64,32,rep,packed,name=withdrawn,proto3" json:"withdrawn,omitempty"`
+	// From format 12 on: the withdrawn forms that the bundle has.
+	ServedAgain []uint64 `protobuf:"fixed64,33,rep,packed,name=served_again,json=servedAgain,proto3" json:"served_again,omitempty"`
+	// From format 12 on: the waiting deployments that have the files of a rollback's target in another dialect.
+	SameFiles     []string `protobuf:"bytes,34,rep,name=same_files,json=sameFiles,proto3" json:"same_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4676,6 +4691,27 @@ func (x *Activate) GetReexposed() string {
 		return x.Reexposed
 	}
 	return ""
+}
+
+func (x *Activate) GetWithdrawn() []uint64 {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return nil
+}
+
+func (x *Activate) GetServedAgain() []uint64 {
+	if x != nil {
+		return x.ServedAgain
+	}
+	return nil
+}
+
+func (x *Activate) GetSameFiles() []string {
+	if x != nil {
+		return x.SameFiles
+	}
+	return nil
 }
 
 // RecordSettingsFile records the shared settings in a voter's file. From format 7 on.
@@ -6046,10 +6082,12 @@ func (x *PauseCommand) GetUntilMs() int64 {
 }
 
 type ResumeCommand struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	All           bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	All         bool                   `protobuf:"varint,2,opt,name=all,proto3" json:"all,omitempty"`
+	Reason      string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// End the pauses of other people too. From format 12 on.
+	Force         bool `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6103,6 +6141,13 @@ func (x *ResumeCommand) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *ResumeCommand) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
 }
 
 // StoreBackup is a part of a snapshot on its way into the state, in order.
@@ -8502,7 +8547,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\x84\t\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\x98\t\n" +
 	"\x10CreateDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x17\n" +
@@ -8537,7 +8582,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x03tag\x18\x1c \x01(\tR\x03tag\x12\x14\n" +
 	"\x05risks\x18\x1d \x01(\fR\x05risks\x12\x16\n" +
 	"\x06voters\x18\x1e \x03(\tR\x06voters\x12B\n" +
-	"\vcorrections\x18\x1f \x03(\v2 .honua.gitops.v1.CorrectionValueR\vcorrections\"h\n" +
+	"\vcorrections\x18\x1f \x03(\v2 .honua.gitops.v1.CorrectionValueR\vcorrections\x12\x12\n" +
+	"\x04form\x18  \x01(\tR\x04form\"h\n" +
 	"\x0fCorrectionValue\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x18\n" +
@@ -8620,7 +8666,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
 	"\bservices\x18\x06 \x01(\rR\bservices\x12#\n" +
 	"\rfailed_checks\x18\a \x03(\tR\ffailedChecks\x12\x18\n" +
-	"\alagging\x18\b \x03(\tR\alagging\"\xcc\x03\n" +
+	"\alagging\x18\b \x03(\tR\alagging\"\xac\x04\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -8632,7 +8678,11 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bcaptures\x18\x1e \x03(\v2\x1b.honua.gitops.v1.CaptureUseR\bcaptures\x12#\n" +
 	"\rchange_limits\x18\x1f \x03(\tR\fchangeLimits\x12N\n" +
 	"\x11policy_comparison\x18\b \x01(\v2!.honua.gitops.v1.PolicyComparisonR\x10policyComparison\x12\x1c\n" +
-	"\treexposed\x18\t \x01(\tR\treexposed\"\xb4\x02\n" +
+	"\treexposed\x18\t \x01(\tR\treexposed\x12\x1c\n" +
+	"\twithdrawn\x18  \x03(\x06R\twithdrawn\x12!\n" +
+	"\fserved_again\x18! \x03(\x06R\vservedAgain\x12\x1d\n" +
+	"\n" +
+	"same_files\x18\" \x03(\tR\tsameFiles\"\xb4\x02\n" +
 	"\x12RecordSettingsFile\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x16\n" +
@@ -8741,11 +8791,12 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x10\n" +
 	"\x03all\x18\x02 \x01(\bR\x03all\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x19\n" +
-	"\buntil_ms\x18\x04 \x01(\x03R\auntilMs\"[\n" +
+	"\buntil_ms\x18\x04 \x01(\x03R\auntilMs\"q\n" +
 	"\rResumeCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x10\n" +
 	"\x03all\x18\x02 \x01(\bR\x03all\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x88\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\"\x88\x01\n" +
 	"\vStoreBackup\x12\x1b\n" +
 	"\tupload_id\x18\x01 \x01(\tR\buploadId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x1a\n" +

@@ -451,9 +451,11 @@ type PlanDeploymentRequest struct {
 	// commit, as honua plan --between does. It needs an id.
 	ConfigurationOf string `protobuf:"bytes,6,opt,name=configuration_of,json=configurationOf,proto3" json:"configuration_of,omitempty"`
 	// Say instead what a rollback of the environment changes: to the deployment id, or to the default target.
-	Rollback      bool `protobuf:"varint,7,opt,name=rollback,proto3" json:"rollback,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Rollback bool `protobuf:"varint,7,opt,name=rollback,proto3" json:"rollback,omitempty"`
+	// For a rollback: as in RollbackDeploymentRequest.
+	ExpectedActiveId string `protobuf:"bytes,8,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PlanDeploymentRequest) Reset() {
@@ -535,6 +537,13 @@ func (x *PlanDeploymentRequest) GetRollback() bool {
 	return false
 }
 
+func (x *PlanDeploymentRequest) GetExpectedActiveId() string {
+	if x != nil {
+		return x.ExpectedActiveId
+	}
+	return ""
+}
+
 type PlanDeploymentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Plan         *Plan                  `protobuf:"bytes,1,opt,name=plan,proto3" json:"plan,omitempty"`
@@ -552,8 +561,10 @@ type PlanDeploymentResponse struct {
 	Rollback bool `protobuf:"varint,8,opt,name=rollback,proto3" json:"rollback,omitempty"`
 	// For a rollback: the newest commit, if that failed before it went live. The rollback undoes an earlier one.
 	NeverLiveCommit string `protobuf:"bytes,40,opt,name=never_live_commit,json=neverLiveCommit,proto3" json:"never_live_commit,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// For a rollback: the other versions that were served since its target, the newest first.
+	PassedOver    []*PassedVersion `protobuf:"bytes,41,rep,name=passed_over,json=passedOver,proto3" json:"passed_over,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PlanDeploymentResponse) Reset() {
@@ -649,6 +660,76 @@ func (x *PlanDeploymentResponse) GetNeverLiveCommit() string {
 	return ""
 }
 
+func (x *PlanDeploymentResponse) GetPassedOver() []*PassedVersion {
+	if x != nil {
+		return x.PassedOver
+	}
+	return nil
+}
+
+// PassedVersion is a version that a rollback passes over.
+type PassedVersion struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// A stable code: same, rolled_back, failed, on_hold, not_retained or newer.
+	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
+	// The reason in words.
+	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PassedVersion) Reset() {
+	*x = PassedVersion{}
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PassedVersion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PassedVersion) ProtoMessage() {}
+
+func (x *PassedVersion) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PassedVersion.ProtoReflect.Descriptor instead.
+func (*PassedVersion) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PassedVersion) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *PassedVersion) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *PassedVersion) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
 // ChangedValue is a value of one line of a plan. Secrets are replaced by ***.
 type ChangedValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -666,7 +747,7 @@ type ChangedValue struct {
 
 func (x *ChangedValue) Reset() {
 	*x = ChangedValue{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -678,7 +759,7 @@ func (x *ChangedValue) String() string {
 func (*ChangedValue) ProtoMessage() {}
 
 func (x *ChangedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -691,7 +772,7 @@ func (x *ChangedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangedValue.ProtoReflect.Descriptor instead.
 func (*ChangedValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ChangedValue) GetKind() string {
@@ -749,7 +830,7 @@ type PlannedCommit struct {
 
 func (x *PlannedCommit) Reset() {
 	*x = PlannedCommit{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -761,7 +842,7 @@ func (x *PlannedCommit) String() string {
 func (*PlannedCommit) ProtoMessage() {}
 
 func (x *PlannedCommit) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -774,7 +855,7 @@ func (x *PlannedCommit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlannedCommit.ProtoReflect.Descriptor instead.
 func (*PlannedCommit) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PlannedCommit) GetCommit() string {
@@ -812,7 +893,7 @@ type FileDifference struct {
 
 func (x *FileDifference) Reset() {
 	*x = FileDifference{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -824,7 +905,7 @@ func (x *FileDifference) String() string {
 func (*FileDifference) ProtoMessage() {}
 
 func (x *FileDifference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -837,7 +918,7 @@ func (x *FileDifference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileDifference.ProtoReflect.Descriptor instead.
 func (*FileDifference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FileDifference) GetPath() string {
@@ -867,7 +948,7 @@ type ApproveDeploymentRequest struct {
 	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	Comment   string                 `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
 	// What the approver saw; refused with FAILED_PRECONDITION if it is not so.
-	// Empty fields are not compared.
+	// Empty fields are not compared. An approval that names the commit, digest or plan never counts for a rollback.
 	ExpectedCommit       string `protobuf:"bytes,4,opt,name=expected_commit,json=expectedCommit,proto3" json:"expected_commit,omitempty"`
 	ExpectedDigest       string `protobuf:"bytes,5,opt,name=expected_digest,json=expectedDigest,proto3" json:"expected_digest,omitempty"`
 	ExpectedPolicyDigest string `protobuf:"bytes,6,opt,name=expected_policy_digest,json=expectedPolicyDigest,proto3" json:"expected_policy_digest,omitempty"`
@@ -884,7 +965,7 @@ type ApproveDeploymentRequest struct {
 
 func (x *ApproveDeploymentRequest) Reset() {
 	*x = ApproveDeploymentRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +977,7 @@ func (x *ApproveDeploymentRequest) String() string {
 func (*ApproveDeploymentRequest) ProtoMessage() {}
 
 func (x *ApproveDeploymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +990,7 @@ func (x *ApproveDeploymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveDeploymentRequest.ProtoReflect.Descriptor instead.
 func (*ApproveDeploymentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ApproveDeploymentRequest) GetRequestId() string {
@@ -983,16 +1064,19 @@ func (x *ApproveDeploymentRequest) GetExpectedPlanId() string {
 }
 
 type ApproveDeploymentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Deployment    *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// Set from format 12 on if the approval was for the deployment's rollback: as in RollbackDeploymentResponse.
+	RollbackTargetId    string `protobuf:"bytes,3,opt,name=rollback_target_id,json=rollbackTargetId,proto3" json:"rollback_target_id,omitempty"`
+	RollbackOperationId uint64 `protobuf:"varint,4,opt,name=rollback_operation_id,json=rollbackOperationId,proto3" json:"rollback_operation_id,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *ApproveDeploymentResponse) Reset() {
 	*x = ApproveDeploymentResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1004,7 +1088,7 @@ func (x *ApproveDeploymentResponse) String() string {
 func (*ApproveDeploymentResponse) ProtoMessage() {}
 
 func (x *ApproveDeploymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1017,7 +1101,7 @@ func (x *ApproveDeploymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveDeploymentResponse.ProtoReflect.Descriptor instead.
 func (*ApproveDeploymentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ApproveDeploymentResponse) GetDeployment() *Deployment {
@@ -1034,6 +1118,20 @@ func (x *ApproveDeploymentResponse) GetAppliedIndex() uint64 {
 	return 0
 }
 
+func (x *ApproveDeploymentResponse) GetRollbackTargetId() string {
+	if x != nil {
+		return x.RollbackTargetId
+	}
+	return ""
+}
+
+func (x *ApproveDeploymentResponse) GetRollbackOperationId() uint64 {
+	if x != nil {
+		return x.RollbackOperationId
+	}
+	return 0
+}
+
 type RejectDeploymentRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1046,7 +1144,7 @@ type RejectDeploymentRequest struct {
 
 func (x *RejectDeploymentRequest) Reset() {
 	*x = RejectDeploymentRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1058,7 +1156,7 @@ func (x *RejectDeploymentRequest) String() string {
 func (*RejectDeploymentRequest) ProtoMessage() {}
 
 func (x *RejectDeploymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1071,7 +1169,7 @@ func (x *RejectDeploymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectDeploymentRequest.ProtoReflect.Descriptor instead.
 func (*RejectDeploymentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RejectDeploymentRequest) GetRequestId() string {
@@ -1114,7 +1212,7 @@ type RejectDeploymentResponse struct {
 
 func (x *RejectDeploymentResponse) Reset() {
 	*x = RejectDeploymentResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1224,7 @@ func (x *RejectDeploymentResponse) String() string {
 func (*RejectDeploymentResponse) ProtoMessage() {}
 
 func (x *RejectDeploymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1237,7 @@ func (x *RejectDeploymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectDeploymentResponse.ProtoReflect.Descriptor instead.
 func (*RejectDeploymentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RejectDeploymentResponse) GetDeployment() *Deployment {
@@ -1175,7 +1273,7 @@ type CancelDeploymentRequest struct {
 
 func (x *CancelDeploymentRequest) Reset() {
 	*x = CancelDeploymentRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1187,7 +1285,7 @@ func (x *CancelDeploymentRequest) String() string {
 func (*CancelDeploymentRequest) ProtoMessage() {}
 
 func (x *CancelDeploymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1200,7 +1298,7 @@ func (x *CancelDeploymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelDeploymentRequest.ProtoReflect.Descriptor instead.
 func (*CancelDeploymentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CancelDeploymentRequest) GetRequestId() string {
@@ -1243,7 +1341,7 @@ type CancelDeploymentResponse struct {
 
 func (x *CancelDeploymentResponse) Reset() {
 	*x = CancelDeploymentResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1353,7 @@ func (x *CancelDeploymentResponse) String() string {
 func (*CancelDeploymentResponse) ProtoMessage() {}
 
 func (x *CancelDeploymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1366,7 @@ func (x *CancelDeploymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelDeploymentResponse.ProtoReflect.Descriptor instead.
 func (*CancelDeploymentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CancelDeploymentResponse) GetDeployment() *Deployment {
@@ -1305,7 +1403,7 @@ type RetryDeploymentRequest struct {
 
 func (x *RetryDeploymentRequest) Reset() {
 	*x = RetryDeploymentRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1317,7 +1415,7 @@ func (x *RetryDeploymentRequest) String() string {
 func (*RetryDeploymentRequest) ProtoMessage() {}
 
 func (x *RetryDeploymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1330,7 +1428,7 @@ func (x *RetryDeploymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryDeploymentRequest.ProtoReflect.Descriptor instead.
 func (*RetryDeploymentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RetryDeploymentRequest) GetRequestId() string {
@@ -1378,7 +1476,7 @@ type RetryDeploymentResponse struct {
 
 func (x *RetryDeploymentResponse) Reset() {
 	*x = RetryDeploymentResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1488,7 @@ func (x *RetryDeploymentResponse) String() string {
 func (*RetryDeploymentResponse) ProtoMessage() {}
 
 func (x *RetryDeploymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1501,7 @@ func (x *RetryDeploymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryDeploymentResponse.ProtoReflect.Descriptor instead.
 func (*RetryDeploymentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RetryDeploymentResponse) GetDeployment() *Deployment {
@@ -1424,7 +1522,8 @@ type RollbackDeploymentRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	// Empty: the completed deployment that was active before the present one.
+	// Empty: the version that readers had before. Without expected_active_id, that is the newest one that they can tell
+	// from the active one.
 	ToId   string `protobuf:"bytes,3,opt,name=to_id,json=toId,proto3" json:"to_id,omitempty"`
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Actor  string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
@@ -1437,7 +1536,7 @@ type RollbackDeploymentRequest struct {
 
 func (x *RollbackDeploymentRequest) Reset() {
 	*x = RollbackDeploymentRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1449,7 +1548,7 @@ func (x *RollbackDeploymentRequest) String() string {
 func (*RollbackDeploymentRequest) ProtoMessage() {}
 
 func (x *RollbackDeploymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1462,7 +1561,7 @@ func (x *RollbackDeploymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackDeploymentRequest.ProtoReflect.Descriptor instead.
 func (*RollbackDeploymentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RollbackDeploymentRequest) GetRequestId() string {
@@ -1521,7 +1620,7 @@ type RollbackDeploymentResponse struct {
 
 func (x *RollbackDeploymentResponse) Reset() {
 	*x = RollbackDeploymentResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1533,7 +1632,7 @@ func (x *RollbackDeploymentResponse) String() string {
 func (*RollbackDeploymentResponse) ProtoMessage() {}
 
 func (x *RollbackDeploymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1546,7 +1645,7 @@ func (x *RollbackDeploymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackDeploymentResponse.ProtoReflect.Descriptor instead.
 func (*RollbackDeploymentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RollbackDeploymentResponse) GetDeployment() *Deployment {
@@ -1591,7 +1690,7 @@ type OpenDataSourceRequest struct {
 
 func (x *OpenDataSourceRequest) Reset() {
 	*x = OpenDataSourceRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1603,7 +1702,7 @@ func (x *OpenDataSourceRequest) String() string {
 func (*OpenDataSourceRequest) ProtoMessage() {}
 
 func (x *OpenDataSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1616,7 +1715,7 @@ func (x *OpenDataSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDataSourceRequest.ProtoReflect.Descriptor instead.
 func (*OpenDataSourceRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *OpenDataSourceRequest) GetRequestId() string {
@@ -1656,7 +1755,7 @@ type OpenDataSourceResponse struct {
 
 func (x *OpenDataSourceResponse) Reset() {
 	*x = OpenDataSourceResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1767,7 @@ func (x *OpenDataSourceResponse) String() string {
 func (*OpenDataSourceResponse) ProtoMessage() {}
 
 func (x *OpenDataSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1780,7 @@ func (x *OpenDataSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDataSourceResponse.ProtoReflect.Descriptor instead.
 func (*OpenDataSourceResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OpenDataSourceResponse) GetAppliedIndex() uint64 {
@@ -1732,7 +1831,7 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x05event\x18\x03 \x01(\v2\x1c.honua.gitops.v1.AuditRecordR\x05event\x129\n" +
 	"\btransfer\x18\x04 \x01(\v2\x1d.honua.gitops.v1.DataTransferR\btransfer\x12\x1c\n" +
 	"\theartbeat\x18\x05 \x01(\bR\theartbeat\x12!\n" +
-	"\fresume_token\x18\x06 \x01(\tR\vresumeToken\"\x8f\x02\n" +
+	"\fresume_token\x18\x06 \x01(\tR\vresumeToken\"\xbd\x02\n" +
 	"\x15PlanDeploymentRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12>\n" +
@@ -1740,7 +1839,8 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\rinclude_files\x18\x04 \x01(\bR\fincludeFiles\x12\x18\n" +
 	"\aagainst\x18\x05 \x01(\tR\aagainst\x12)\n" +
 	"\x10configuration_of\x18\x06 \x01(\tR\x0fconfigurationOf\x12\x1a\n" +
-	"\brollback\x18\a \x01(\bR\brollback\"\xce\x03\n" +
+	"\brollback\x18\a \x01(\bR\brollback\x12,\n" +
+	"\x12expected_active_id\x18\b \x01(\tR\x10expectedActiveId\"\x8f\x04\n" +
 	"\x16PlanDeploymentResponse\x12)\n" +
 	"\x04plan\x18\x01 \x01(\v2\x15.honua.gitops.v1.PlanR\x04plan\x12;\n" +
 	"\n" +
@@ -1752,7 +1852,13 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x06values\x18\x06 \x03(\v2\x1d.honua.gitops.v1.ChangedValueR\x06values\x128\n" +
 	"\acommits\x18\a \x03(\v2\x1e.honua.gitops.v1.PlannedCommitR\acommits\x12\x1a\n" +
 	"\brollback\x18\b \x01(\bR\brollback\x12*\n" +
-	"\x11never_live_commit\x18( \x01(\tR\x0fneverLiveCommit\"\x8e\x01\n" +
+	"\x11never_live_commit\x18( \x01(\tR\x0fneverLiveCommit\x12?\n" +
+	"\vpassed_over\x18) \x03(\v2\x1e.honua.gitops.v1.PassedVersionR\n" +
+	"passedOver\"b\n" +
+	"\rPassedVersion\x12#\n" +
+	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x12\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\x8e\x01\n" +
 	"\fChangedValue\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
@@ -1782,12 +1888,14 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12\x1a\n" +
 	"\bapprover\x18\t \x01(\tR\bapprover\x12(\n" +
 	"\x10expected_plan_id\x18\n" +
-	" \x01(\tR\x0eexpectedPlanId\"}\n" +
+	" \x01(\tR\x0eexpectedPlanId\"\xdf\x01\n" +
 	"\x19ApproveDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"|\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12,\n" +
+	"\x12rollback_target_id\x18\x03 \x01(\tR\x10rollbackTargetId\x122\n" +
+	"\x15rollback_operation_id\x18\x04 \x01(\x04R\x13rollbackOperationId\"|\n" +
 	"\x17RejectDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -1872,7 +1980,7 @@ func file_honua_gitops_v1_deployment_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_deployment_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_deployment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_honua_gitops_v1_deployment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_honua_gitops_v1_deployment_service_proto_goTypes = []any{
 	(*ListDeploymentsRequest)(nil),     // 0: honua.gitops.v1.ListDeploymentsRequest
 	(*ListDeploymentsResponse)(nil),    // 1: honua.gitops.v1.ListDeploymentsResponse
@@ -1882,73 +1990,75 @@ var file_honua_gitops_v1_deployment_service_proto_goTypes = []any{
 	(*WatchDeploymentsResponse)(nil),   // 5: honua.gitops.v1.WatchDeploymentsResponse
 	(*PlanDeploymentRequest)(nil),      // 6: honua.gitops.v1.PlanDeploymentRequest
 	(*PlanDeploymentResponse)(nil),     // 7: honua.gitops.v1.PlanDeploymentResponse
-	(*ChangedValue)(nil),               // 8: honua.gitops.v1.ChangedValue
-	(*PlannedCommit)(nil),              // 9: honua.gitops.v1.PlannedCommit
-	(*FileDifference)(nil),             // 10: honua.gitops.v1.FileDifference
-	(*ApproveDeploymentRequest)(nil),   // 11: honua.gitops.v1.ApproveDeploymentRequest
-	(*ApproveDeploymentResponse)(nil),  // 12: honua.gitops.v1.ApproveDeploymentResponse
-	(*RejectDeploymentRequest)(nil),    // 13: honua.gitops.v1.RejectDeploymentRequest
-	(*RejectDeploymentResponse)(nil),   // 14: honua.gitops.v1.RejectDeploymentResponse
-	(*CancelDeploymentRequest)(nil),    // 15: honua.gitops.v1.CancelDeploymentRequest
-	(*CancelDeploymentResponse)(nil),   // 16: honua.gitops.v1.CancelDeploymentResponse
-	(*RetryDeploymentRequest)(nil),     // 17: honua.gitops.v1.RetryDeploymentRequest
-	(*RetryDeploymentResponse)(nil),    // 18: honua.gitops.v1.RetryDeploymentResponse
-	(*RollbackDeploymentRequest)(nil),  // 19: honua.gitops.v1.RollbackDeploymentRequest
-	(*RollbackDeploymentResponse)(nil), // 20: honua.gitops.v1.RollbackDeploymentResponse
-	(*OpenDataSourceRequest)(nil),      // 21: honua.gitops.v1.OpenDataSourceRequest
-	(*OpenDataSourceResponse)(nil),     // 22: honua.gitops.v1.OpenDataSourceResponse
-	(Consistency)(0),                   // 23: honua.gitops.v1.Consistency
-	(*Deployment)(nil),                 // 24: honua.gitops.v1.Deployment
-	(*AuditRecord)(nil),                // 25: honua.gitops.v1.AuditRecord
-	(*DataTransfer)(nil),               // 26: honua.gitops.v1.DataTransfer
-	(*Plan)(nil),                       // 27: honua.gitops.v1.Plan
-	(*Activation)(nil),                 // 28: honua.gitops.v1.Activation
+	(*PassedVersion)(nil),              // 8: honua.gitops.v1.PassedVersion
+	(*ChangedValue)(nil),               // 9: honua.gitops.v1.ChangedValue
+	(*PlannedCommit)(nil),              // 10: honua.gitops.v1.PlannedCommit
+	(*FileDifference)(nil),             // 11: honua.gitops.v1.FileDifference
+	(*ApproveDeploymentRequest)(nil),   // 12: honua.gitops.v1.ApproveDeploymentRequest
+	(*ApproveDeploymentResponse)(nil),  // 13: honua.gitops.v1.ApproveDeploymentResponse
+	(*RejectDeploymentRequest)(nil),    // 14: honua.gitops.v1.RejectDeploymentRequest
+	(*RejectDeploymentResponse)(nil),   // 15: honua.gitops.v1.RejectDeploymentResponse
+	(*CancelDeploymentRequest)(nil),    // 16: honua.gitops.v1.CancelDeploymentRequest
+	(*CancelDeploymentResponse)(nil),   // 17: honua.gitops.v1.CancelDeploymentResponse
+	(*RetryDeploymentRequest)(nil),     // 18: honua.gitops.v1.RetryDeploymentRequest
+	(*RetryDeploymentResponse)(nil),    // 19: honua.gitops.v1.RetryDeploymentResponse
+	(*RollbackDeploymentRequest)(nil),  // 20: honua.gitops.v1.RollbackDeploymentRequest
+	(*RollbackDeploymentResponse)(nil), // 21: honua.gitops.v1.RollbackDeploymentResponse
+	(*OpenDataSourceRequest)(nil),      // 22: honua.gitops.v1.OpenDataSourceRequest
+	(*OpenDataSourceResponse)(nil),     // 23: honua.gitops.v1.OpenDataSourceResponse
+	(Consistency)(0),                   // 24: honua.gitops.v1.Consistency
+	(*Deployment)(nil),                 // 25: honua.gitops.v1.Deployment
+	(*AuditRecord)(nil),                // 26: honua.gitops.v1.AuditRecord
+	(*DataTransfer)(nil),               // 27: honua.gitops.v1.DataTransfer
+	(*Plan)(nil),                       // 28: honua.gitops.v1.Plan
+	(*Activation)(nil),                 // 29: honua.gitops.v1.Activation
 }
 var file_honua_gitops_v1_deployment_service_proto_depIdxs = []int32{
-	23, // 0: honua.gitops.v1.ListDeploymentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	24, // 1: honua.gitops.v1.ListDeploymentsResponse.deployments:type_name -> honua.gitops.v1.Deployment
-	23, // 2: honua.gitops.v1.GetDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	24, // 3: honua.gitops.v1.GetDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 4: honua.gitops.v1.WatchDeploymentsResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	25, // 5: honua.gitops.v1.WatchDeploymentsResponse.event:type_name -> honua.gitops.v1.AuditRecord
-	26, // 6: honua.gitops.v1.WatchDeploymentsResponse.transfer:type_name -> honua.gitops.v1.DataTransfer
-	23, // 7: honua.gitops.v1.PlanDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	27, // 8: honua.gitops.v1.PlanDeploymentResponse.plan:type_name -> honua.gitops.v1.Plan
-	24, // 9: honua.gitops.v1.PlanDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	10, // 10: honua.gitops.v1.PlanDeploymentResponse.files:type_name -> honua.gitops.v1.FileDifference
-	28, // 11: honua.gitops.v1.PlanDeploymentResponse.replaces:type_name -> honua.gitops.v1.Activation
-	8,  // 12: honua.gitops.v1.PlanDeploymentResponse.values:type_name -> honua.gitops.v1.ChangedValue
-	9,  // 13: honua.gitops.v1.PlanDeploymentResponse.commits:type_name -> honua.gitops.v1.PlannedCommit
-	24, // 14: honua.gitops.v1.ApproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 15: honua.gitops.v1.RejectDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 16: honua.gitops.v1.CancelDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 17: honua.gitops.v1.RetryDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	24, // 18: honua.gitops.v1.RollbackDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	0,  // 19: honua.gitops.v1.DeploymentService.ListDeployments:input_type -> honua.gitops.v1.ListDeploymentsRequest
-	2,  // 20: honua.gitops.v1.DeploymentService.GetDeployment:input_type -> honua.gitops.v1.GetDeploymentRequest
-	4,  // 21: honua.gitops.v1.DeploymentService.WatchDeployments:input_type -> honua.gitops.v1.WatchDeploymentsRequest
-	6,  // 22: honua.gitops.v1.DeploymentService.PlanDeployment:input_type -> honua.gitops.v1.PlanDeploymentRequest
-	11, // 23: honua.gitops.v1.DeploymentService.ApproveDeployment:input_type -> honua.gitops.v1.ApproveDeploymentRequest
-	13, // 24: honua.gitops.v1.DeploymentService.RejectDeployment:input_type -> honua.gitops.v1.RejectDeploymentRequest
-	15, // 25: honua.gitops.v1.DeploymentService.CancelDeployment:input_type -> honua.gitops.v1.CancelDeploymentRequest
-	17, // 26: honua.gitops.v1.DeploymentService.RetryDeployment:input_type -> honua.gitops.v1.RetryDeploymentRequest
-	19, // 27: honua.gitops.v1.DeploymentService.RollbackDeployment:input_type -> honua.gitops.v1.RollbackDeploymentRequest
-	21, // 28: honua.gitops.v1.DeploymentService.OpenDataSource:input_type -> honua.gitops.v1.OpenDataSourceRequest
-	1,  // 29: honua.gitops.v1.DeploymentService.ListDeployments:output_type -> honua.gitops.v1.ListDeploymentsResponse
-	3,  // 30: honua.gitops.v1.DeploymentService.GetDeployment:output_type -> honua.gitops.v1.GetDeploymentResponse
-	5,  // 31: honua.gitops.v1.DeploymentService.WatchDeployments:output_type -> honua.gitops.v1.WatchDeploymentsResponse
-	7,  // 32: honua.gitops.v1.DeploymentService.PlanDeployment:output_type -> honua.gitops.v1.PlanDeploymentResponse
-	12, // 33: honua.gitops.v1.DeploymentService.ApproveDeployment:output_type -> honua.gitops.v1.ApproveDeploymentResponse
-	14, // 34: honua.gitops.v1.DeploymentService.RejectDeployment:output_type -> honua.gitops.v1.RejectDeploymentResponse
-	16, // 35: honua.gitops.v1.DeploymentService.CancelDeployment:output_type -> honua.gitops.v1.CancelDeploymentResponse
-	18, // 36: honua.gitops.v1.DeploymentService.RetryDeployment:output_type -> honua.gitops.v1.RetryDeploymentResponse
-	20, // 37: honua.gitops.v1.DeploymentService.RollbackDeployment:output_type -> honua.gitops.v1.RollbackDeploymentResponse
-	22, // 38: honua.gitops.v1.DeploymentService.OpenDataSource:output_type -> honua.gitops.v1.OpenDataSourceResponse
-	29, // [29:39] is the sub-list for method output_type
-	19, // [19:29] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	24, // 0: honua.gitops.v1.ListDeploymentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	25, // 1: honua.gitops.v1.ListDeploymentsResponse.deployments:type_name -> honua.gitops.v1.Deployment
+	24, // 2: honua.gitops.v1.GetDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	25, // 3: honua.gitops.v1.GetDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	25, // 4: honua.gitops.v1.WatchDeploymentsResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	26, // 5: honua.gitops.v1.WatchDeploymentsResponse.event:type_name -> honua.gitops.v1.AuditRecord
+	27, // 6: honua.gitops.v1.WatchDeploymentsResponse.transfer:type_name -> honua.gitops.v1.DataTransfer
+	24, // 7: honua.gitops.v1.PlanDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	28, // 8: honua.gitops.v1.PlanDeploymentResponse.plan:type_name -> honua.gitops.v1.Plan
+	25, // 9: honua.gitops.v1.PlanDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	11, // 10: honua.gitops.v1.PlanDeploymentResponse.files:type_name -> honua.gitops.v1.FileDifference
+	29, // 11: honua.gitops.v1.PlanDeploymentResponse.replaces:type_name -> honua.gitops.v1.Activation
+	9,  // 12: honua.gitops.v1.PlanDeploymentResponse.values:type_name -> honua.gitops.v1.ChangedValue
+	10, // 13: honua.gitops.v1.PlanDeploymentResponse.commits:type_name -> honua.gitops.v1.PlannedCommit
+	8,  // 14: honua.gitops.v1.PlanDeploymentResponse.passed_over:type_name -> honua.gitops.v1.PassedVersion
+	25, // 15: honua.gitops.v1.ApproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	25, // 16: honua.gitops.v1.RejectDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	25, // 17: honua.gitops.v1.CancelDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	25, // 18: honua.gitops.v1.RetryDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	25, // 19: honua.gitops.v1.RollbackDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	0,  // 20: honua.gitops.v1.DeploymentService.ListDeployments:input_type -> honua.gitops.v1.ListDeploymentsRequest
+	2,  // 21: honua.gitops.v1.DeploymentService.GetDeployment:input_type -> honua.gitops.v1.GetDeploymentRequest
+	4,  // 22: honua.gitops.v1.DeploymentService.WatchDeployments:input_type -> honua.gitops.v1.WatchDeploymentsRequest
+	6,  // 23: honua.gitops.v1.DeploymentService.PlanDeployment:input_type -> honua.gitops.v1.PlanDeploymentRequest
+	12, // 24: honua.gitops.v1.DeploymentService.ApproveDeployment:input_type -> honua.gitops.v1.ApproveDeploymentRequest
+	14, // 25: honua.gitops.v1.DeploymentService.RejectDeployment:input_type -> honua.gitops.v1.RejectDeploymentRequest
+	16, // 26: honua.gitops.v1.DeploymentService.CancelDeployment:input_type -> honua.gitops.v1.CancelDeploymentRequest
+	18, // 27: honua.gitops.v1.DeploymentService.RetryDeployment:input_type -> honua.gitops.v1.RetryDeploymentRequest
+	20, // 28: honua.gitops.v1.DeploymentService.RollbackDeployment:input_type -> honua.gitops.v1.RollbackDeploymentRequest
+	22, // 29: honua.gitops.v1.DeploymentService.OpenDataSource:input_type -> honua.gitops.v1.OpenDataSourceRequest
+	1,  // 30: honua.gitops.v1.DeploymentService.ListDeployments:output_type -> honua.gitops.v1.ListDeploymentsResponse
+	3,  // 31: honua.gitops.v1.DeploymentService.GetDeployment:output_type -> honua.gitops.v1.GetDeploymentResponse
+	5,  // 32: honua.gitops.v1.DeploymentService.WatchDeployments:output_type -> honua.gitops.v1.WatchDeploymentsResponse
+	7,  // 33: honua.gitops.v1.DeploymentService.PlanDeployment:output_type -> honua.gitops.v1.PlanDeploymentResponse
+	13, // 34: honua.gitops.v1.DeploymentService.ApproveDeployment:output_type -> honua.gitops.v1.ApproveDeploymentResponse
+	15, // 35: honua.gitops.v1.DeploymentService.RejectDeployment:output_type -> honua.gitops.v1.RejectDeploymentResponse
+	17, // 36: honua.gitops.v1.DeploymentService.CancelDeployment:output_type -> honua.gitops.v1.CancelDeploymentResponse
+	19, // 37: honua.gitops.v1.DeploymentService.RetryDeployment:output_type -> honua.gitops.v1.RetryDeploymentResponse
+	21, // 38: honua.gitops.v1.DeploymentService.RollbackDeployment:output_type -> honua.gitops.v1.RollbackDeploymentResponse
+	23, // 39: honua.gitops.v1.DeploymentService.OpenDataSource:output_type -> honua.gitops.v1.OpenDataSourceResponse
+	30, // [30:40] is the sub-list for method output_type
+	20, // [20:30] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_deployment_service_proto_init() }
@@ -1963,7 +2073,7 @@ func file_honua_gitops_v1_deployment_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_deployment_service_proto_rawDesc), len(file_honua_gitops_v1_deployment_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -145,8 +145,10 @@ type GetEnvironmentRequest struct {
 	Commit string `protobuf:"bytes,4,opt,name=commit,proto3" json:"commit,omitempty"`
 	// Also list the nodes that are ready and serve an earlier activation than this one.
 	ReplicasBehindActivation uint64 `protobuf:"varint,5,opt,name=replicas_behind_activation,json=replicasBehindActivation,proto3" json:"replicas_behind_activation,omitempty"`
-	unknownFields            protoimpl.UnknownFields
-	sizeCache                protoimpl.SizeCache
+	// Say also whether the version with this digest was rolled back.
+	Digest        string `protobuf:"bytes,6,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetEnvironmentRequest) Reset() {
@@ -214,6 +216,13 @@ func (x *GetEnvironmentRequest) GetReplicasBehindActivation() uint64 {
 	return 0
 }
 
+func (x *GetEnvironmentRequest) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
 type GetEnvironmentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Environment  *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -229,6 +238,8 @@ type GetEnvironmentResponse struct {
 	VotersBehind []string `protobuf:"bytes,7,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
 	// All members that may still serve an earlier activation, including those that are unavailable or not ready.
 	NodesUnconfirmed []string `protobuf:"bytes,8,rep,name=nodes_unconfirmed,json=nodesUnconfirmed,proto3" json:"nodes_unconfirmed,omitempty"`
+	// A rollback has undone the last activation of the requested digest. Nodes before 0.12.0 never set it.
+	DigestRolledBack bool `protobuf:"varint,9,opt,name=digest_rolled_back,json=digestRolledBack,proto3" json:"digest_rolled_back,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -317,6 +328,13 @@ func (x *GetEnvironmentResponse) GetNodesUnconfirmed() []string {
 		return x.NodesUnconfirmed
 	}
 	return nil
+}
+
+func (x *GetEnvironmentResponse) GetDigestRolledBack() bool {
+	if x != nil {
+		return x.DigestRolledBack
+	}
+	return false
 }
 
 // Configuration is what the files of the active content come to together.
@@ -1123,12 +1141,15 @@ func (x *PauseEnvironmentResponse) GetAppliedIndex() uint64 {
 }
 
 type ResumeEnvironmentRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Environment   string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	All           bool                   `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	All         bool                   `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
+	Reason      string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor       string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	// End the pauses of other people too. Without it, a caller who has a pause, or had one within the last day, ends only
+	// their own. It needs format 12.
+	Force         bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1198,10 +1219,19 @@ func (x *ResumeEnvironmentRequest) GetActor() string {
 	return ""
 }
 
+func (x *ResumeEnvironmentRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
 type ResumeEnvironmentResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Environment   *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Environment  *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// The people whose pauses the call has ended. Empty before format 12.
+	EndedPausesOf []string `protobuf:"bytes,3,rep,name=ended_pauses_of,json=endedPausesOf,proto3" json:"ended_pauses_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1248,6 +1278,13 @@ func (x *ResumeEnvironmentResponse) GetAppliedIndex() uint64 {
 		return x.AppliedIndex
 	}
 	return 0
+}
+
+func (x *ResumeEnvironmentResponse) GetEndedPausesOf() []string {
+	if x != nil {
+		return x.EndedPausesOf
+	}
+	return nil
 }
 
 type ImportEnvironmentRequest struct {
@@ -1569,13 +1606,14 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\fenvironments\x18\x01 \x03(\v2\x1c.honua.gitops.v1.EnvironmentR\fenvironments\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
 	"\x06freeze\x18\x03 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\x12O\n" +
-	"\x14retired_environments\x18\x04 \x03(\v2\x1c.honua.gitops.v1.EnvironmentR\x13retiredEnvironments\"\xf6\x01\n" +
+	"\x14retired_environments\x18\x04 \x03(\v2\x1c.honua.gitops.v1.EnvironmentR\x13retiredEnvironments\"\x8e\x02\n" +
 	"\x15GetEnvironmentRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12>\n" +
 	"\vconsistency\x18\x02 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x123\n" +
 	"\x15include_configuration\x18\x03 \x01(\bR\x14includeConfiguration\x12\x16\n" +
 	"\x06commit\x18\x04 \x01(\tR\x06commit\x12<\n" +
-	"\x1areplicas_behind_activation\x18\x05 \x01(\x04R\x18replicasBehindActivation\"\xaa\x03\n" +
+	"\x1areplicas_behind_activation\x18\x05 \x01(\x04R\x18replicasBehindActivation\x12\x16\n" +
+	"\x06digest\x18\x06 \x01(\tR\x06digest\"\xd8\x03\n" +
 	"\x16GetEnvironmentResponse\x12>\n" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12.\n" +
@@ -1585,7 +1623,8 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"brought_by\x18\x05 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\tbroughtBy\x12'\n" +
 	"\x0freplicas_behind\x18\x06 \x03(\tR\x0ereplicasBehind\x12#\n" +
 	"\rvoters_behind\x18\a \x03(\tR\fvotersBehind\x12+\n" +
-	"\x11nodes_unconfirmed\x18\b \x03(\tR\x10nodesUnconfirmed\"\xb7\x01\n" +
+	"\x11nodes_unconfirmed\x18\b \x03(\tR\x10nodesUnconfirmed\x12,\n" +
+	"\x12digest_rolled_back\x18\t \x01(\bR\x10digestRolledBack\"\xb7\x01\n" +
 	"\rConfiguration\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12A\n" +
 	"\bsettings\x18\x02 \x03(\v2%.honua.gitops.v1.ConfigurationSettingR\bsettings\x12K\n" +
@@ -1647,17 +1686,19 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\"\x7f\n" +
 	"\x18PauseEnvironmentResponse\x12>\n" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x9b\x01\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xb1\x01\n" +
 	"\x18ResumeEnvironmentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
 	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x10\n" +
 	"\x03all\x18\x03 \x01(\bR\x03all\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x05 \x01(\tR\x05actor\"\x80\x01\n" +
+	"\x05actor\x18\x05 \x01(\tR\x05actor\x12\x14\n" +
+	"\x05force\x18\x06 \x01(\bR\x05force\"\xa8\x01\n" +
 	"\x19ResumeEnvironmentResponse\x12>\n" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x96\x02\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12&\n" +
+	"\x0fended_pauses_of\x18\x03 \x03(\tR\rendedPausesOf\"\x96\x02\n" +
 	"\x18ImportEnvironmentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +

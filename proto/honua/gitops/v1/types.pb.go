@@ -1630,7 +1630,9 @@ type Pause struct {
 	Actor  string                 `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
 	Since  *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=since,proto3" json:"since,omitempty"`
 	// Absent: until it is resumed.
-	Until         *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=until,proto3" json:"until,omitempty"`
+	Until *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=until,proto3" json:"until,omitempty"`
+	// The pauses of other people. None of them ends later than this one.
+	Others        []*Pause `protobuf:"bytes,5,rep,name=others,proto3" json:"others,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1693,6 +1695,13 @@ func (x *Pause) GetUntil() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Pause) GetOthers() []*Pause {
+	if x != nil {
+		return x.Others
+	}
+	return nil
+}
+
 // Environment is what one environment serves and is asked to serve.
 type Environment struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -1751,8 +1760,10 @@ type Environment struct {
 	// The number of captured tables, and those among them whose capture waits or has failed.
 	CapturedTables uint32           `protobuf:"varint,60,opt,name=captured_tables,json=capturedTables,proto3" json:"captured_tables,omitempty"`
 	HeldTables     []*CapturedTable `protobuf:"bytes,61,rep,name=held_tables,json=heldTables,proto3" json:"held_tables,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The deployment to which a rollback goes by default; empty if there is none.
+	RollbackTargetId string `protobuf:"bytes,62,opt,name=rollback_target_id,json=rollbackTargetId,proto3" json:"rollback_target_id,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Environment) Reset() {
@@ -2049,6 +2060,13 @@ func (x *Environment) GetHeldTables() []*CapturedTable {
 		return x.HeldTables
 	}
 	return nil
+}
+
+func (x *Environment) GetRollbackTargetId() string {
+	if x != nil {
+		return x.RollbackTargetId
+	}
+	return ""
 }
 
 // EffectivePolicy is the policy in effect for an environment, and where it comes from.
@@ -5343,12 +5361,13 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12#\n" +
 	"\rdeployment_id\x18\x04 \x01(\tR\fdeploymentId\x120\n" +
-	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\x99\x01\n" +
+	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xc9\x01\n" +
 	"\x05Pause\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
-	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\"\xf4\r\n" +
+	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12.\n" +
+	"\x06others\x18\x05 \x03(\v2\x16.honua.gitops.v1.PauseR\x06others\"\xa2\x0e\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -5391,7 +5410,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\frow_findings\x183 \x03(\v2\x1b.honua.gitops.v1.RowFindingR\vrowFindings\x12'\n" +
 	"\x0fcaptured_tables\x18< \x01(\rR\x0ecapturedTables\x12?\n" +
 	"\vheld_tables\x18= \x03(\v2\x1e.honua.gitops.v1.CapturedTableR\n" +
-	"heldTables\"~\n" +
+	"heldTables\x12,\n" +
+	"\x12rollback_target_id\x18> \x01(\tR\x10rollbackTargetId\"~\n" +
 	"\x0fEffectivePolicy\x12\x1f\n" +
 	"\vpolicy_json\x18\x01 \x01(\tR\n" +
 	"policyJson\x12\x16\n" +
@@ -5860,69 +5880,70 @@ var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	49, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
 	49, // 26: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
 	49, // 27: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	10, // 28: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
-	2,  // 29: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
-	3,  // 30: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	49, // 31: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	16, // 32: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	15, // 33: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	22, // 34: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	20, // 35: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	21, // 36: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	10, // 37: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	35, // 38: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	19, // 39: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
-	18, // 40: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	36, // 41: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
-	37, // 42: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
-	39, // 43: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
-	49, // 44: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 45: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	8,  // 46: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	49, // 47: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	49, // 48: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	49, // 49: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	27, // 50: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	25, // 51: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	45, // 52: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	46, // 53: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	47, // 54: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 55: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	26, // 56: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	28, // 57: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	49, // 58: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
-	4,  // 59: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	24, // 60: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	24, // 61: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	24, // 62: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	31, // 63: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	30, // 64: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
-	4,  // 65: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	49, // 66: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	34, // 67: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	49, // 68: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
-	37, // 69: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
-	40, // 70: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
-	40, // 71: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
-	40, // 72: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
-	49, // 73: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
-	49, // 74: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
-	40, // 75: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
-	49, // 76: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
-	6,  // 77: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
-	49, // 78: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
-	49, // 79: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
-	49, // 80: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
-	4,  // 81: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
-	8,  // 82: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
-	41, // 83: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
-	48, // 84: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
-	43, // 85: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	16, // 28: honua.gitops.v1.Pause.others:type_name -> honua.gitops.v1.Pause
+	10, // 29: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	2,  // 30: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
+	3,  // 31: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	49, // 32: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	16, // 33: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	15, // 34: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	22, // 35: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	20, // 36: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	21, // 37: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	10, // 38: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	35, // 39: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	19, // 40: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	18, // 41: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
+	36, // 42: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	37, // 43: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	39, // 44: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
+	49, // 45: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 46: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	8,  // 47: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	49, // 48: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	49, // 49: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	49, // 50: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	27, // 51: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	25, // 52: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	45, // 53: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	46, // 54: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	47, // 55: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 56: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	26, // 57: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	28, // 58: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	49, // 59: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	4,  // 60: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	24, // 61: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	24, // 62: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	24, // 63: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	31, // 64: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	30, // 65: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
+	4,  // 66: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	49, // 67: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	34, // 68: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	49, // 69: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	37, // 70: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	40, // 71: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
+	40, // 72: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
+	40, // 73: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
+	49, // 74: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
+	49, // 75: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
+	40, // 76: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
+	49, // 77: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
+	6,  // 78: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
+	49, // 79: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	49, // 80: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	49, // 81: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	4,  // 82: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
+	8,  // 83: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
+	41, // 84: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
+	48, // 85: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
+	43, // 86: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
+	87, // [87:87] is the sub-list for method output_type
+	87, // [87:87] is the sub-list for method input_type
+	87, // [87:87] is the sub-list for extension type_name
+	87, // [87:87] is the sub-list for extension extendee
+	0,  // [0:87] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
