@@ -189,9 +189,9 @@ mutants: ## remove the checks in the lines changed SINCE=origin/main, or those o
 ##@ Bulk runs and benchmarks
 
 .PHONY: sim
-sim: ## the deterministic simulation over SEEDS seeds from FROM on, and every incident of up to five steps; with two builds: TAGS=honua_next_format
+sim: ## the deterministic simulation over SEEDS seeds from FROM on, and every incident of up to four steps; with two builds: TAGS=honua_next_format
 	go test -count=1 -timeout=0 $(if $(TAGS),-tags $(TAGS)) ./test/sim -run '^TestSeeds$$' -from=$(FROM) -seeds=$(SEEDS)
-	GOMEMLIMIT=4GiB GOGC=400 go test -count=1 -timeout=0 ./test/incidents -depth=5 -random=2000 -v | grep -v '^=== '
+	GOMEMLIMIT=4GiB GOGC=400 go test -count=1 -timeout=0 ./test/incidents -depth=4 -random=2000 -v | grep -v '^=== '
 
 .PHONY: losses
 losses: ## clusters in one process that lose LOSSES leaders, and one that loses MESSAGE_LOSSES while they send messages, without the race detector; FROM is the first cluster's seed

@@ -158,6 +158,9 @@ func inUse(env *Environment, id string) bool {
 }
 
 func (c *change) trimActivations(env *Environment, limit int) {
+	if op := env.Operation; op != nil && op.Kind == Rollback && c.meta.Format >= format.VisibleTargets {
+		return // its completion holds the versions that it has passed over
+	}
 	keepFrom := ^uint64(0)
 	if previous := c.previousActivation(env); previous != nil && c.meta.Format >= format.ServedTargets {
 		keepFrom = previous.Index // the later ones say why they are not the target

@@ -3,8 +3,8 @@ package fsm
 import "github.com/honua-io/honua-gitops/internal/format"
 
 // keepDecisions keeps what people decided about each environment in an emergency: its pauses, and the layers that
-// rollbacks withdrew. A restore serves the backup's version even if that was rolled back. It then holds that version, so
-// that the status names it, and no later rollback returns to it.
+// rollbacks withdrew. A restore serves the backup's version even if that was rolled back. It holds that version and any
+// earlier one that was rolled back, so that the status names the served one, and no later rollback returns to them.
 func (c *change) keepDecisions(before *State) {
 	if before.meta.Format < format.RestoredDecisions {
 		return
@@ -19,8 +19,11 @@ func (c *change) keepDecisions(before *State) {
 		for _, w := range present.withdrawals {
 			env.withdraw(w.DeploymentID, w.forms())
 		}
-		if a := env.Active; a != nil && before.WasRolledBack(present, a.Digest) {
-			c.hold(&env, &Deployment{ID: a.DeploymentID, Commit: a.Commit, Digest: a.Digest}, holdRolledBack)
+		for a, verdict := range c.pastActivations(&env) {
+			mayBeServed := verdict == targetFit || a.Index == env.Active.Index
+			if mayBeServed && before.WasRolledBack(present, a.Digest) {
+				c.holdAsRolledBack(&env, a)
+			}
 		}
 		c.environments.put(&env)
 	}

@@ -76,6 +76,28 @@ func TestFailedRollbackNeedsAttentionUntilSomethingSucceeds(t *testing.T) {
 	}
 }
 
+func TestExpiredRollbackRequestNeedsNoAttentionAfterANewOne(t *testing.T) {
+	a := serve(t)
+	a.node.Raise(fsm.FormatVersion)
+	a.node.Deploy("first")
+	second := a.node.Deploy("second")
+	fsm.PolicyInForce(a.state(), "development").RollbackRequiresApproval = true
+	a.startRollback()
+	a.node.Advance(48 * time.Hour)
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_ExpireApproval{ExpireApproval: &pb.ExpireApproval{
+		Environment: "development", ExpectedSequence: a.node.Environment("development").Sequence, DeploymentId: second,
+	}}})
+	if a.entry(t, health.RollbackFailed.Code) == nil {
+		t.Fatal("the expired request is not reported")
+	}
+
+	a.startRollback()
+	a.node.Call(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: second, Reason: "false alarm"}}})
+	if got := a.entry(t, health.RollbackFailed.Code); got != nil {
+		t.Errorf("after a cancelled request: %v", got)
+	}
+}
+
 // The audit log is searched back to the oldest activation of any environment whose last operation failed. That must not bring
 // back a failure that another environment has resolved since.
 func TestResolvedRollbackFailureStaysResolved(t *testing.T) {

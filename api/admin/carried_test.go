@@ -32,7 +32,7 @@ func (n *noted) Propose(_ context.Context, requestID string, _ int64, caller *pb
 func TestCommandsAreWhole(t *testing.T) {
 	proposed := &noted{}
 	a := serve(t, func(c *Config) { c.Proposer = proposed })
-	a.node.Raise(fsm.SixthFormat)
+	a.node.Raise(fsm.FormatVersion)
 	id := a.node.Create("production", "roads")
 	const other = filled.Other
 	ofDeployment := filled.Names{"deployment_id": "Id"}
@@ -125,6 +125,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"policy_digest": other, "kind": other, "waiting": other, "kept_private": other, "feeds_notice": other, "transfer": other, "data_warnings": other,
 			"done_bytes": "Done", "total_bytes": "Total", "description": other, "policy": other, "reexposed": other,
 			"faults": other, "row_findings": other, "newer_head": other, "captured_tables": other, "held_tables": other, "poll_pending": other,
+			"others": other, "rollback_target_id": other,
 		}},
 		"audit record": {auditMessage(audited), audited, filled.Names{"hash": other}},
 		"activation":   {activationMessage(activation), activation, filled.Names{"kind": other}},

@@ -25,6 +25,9 @@ const (
 
 	minCommitDigits = 4
 	maxCommitDigits = 64
+
+	// tagNotFound is the code of a poll that found the deployed tag, or every tag of the range, to be gone.
+	tagNotFound = "tag_not_found"
 )
 
 // commits implements the CommitService.
@@ -144,6 +147,11 @@ func (s *commits) commitResponse(ctx context.Context, state *fsm.State, env *fsm
 		response.Commit = matches[0]
 	}
 	response.State, response.Reasons = judgeCommit(state, env, visible, response.GetCommit())
+	if response.GetState() == pb.CommitState_COMMIT_STATE_SERVED && env.PollErrorCode == tagNotFound && restsOnLastPoll(state, env, response) {
+		// Git has responded: the later release that vouches for the commit was withdrawn, and no poll will replace it.
+		response.State = pb.CommitState_COMMIT_STATE_FAILED
+		response.Reasons = commitReason(tagNotFound, "", "%s", env.PollError)
+	}
 	if response.GetState() != pb.CommitState_COMMIT_STATE_SERVED {
 		return response, nil
 	}

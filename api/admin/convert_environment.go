@@ -36,6 +36,9 @@ func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning
 		m.ActivationIndex, m.ActiveDeploymentId = a.Index, a.DeploymentID
 		m.Reexposed = a.Reexposed
 	}
+	if target := state.PreviousVersion(e); target != nil {
+		m.RollbackTargetId = target.ID
+	}
 	for h := range state.Holds(e.Name) {
 		if h.Reviewable() && e.Active != nil && h.Commit == e.Active.Commit {
 			continue // an earlier build refused the commit, and left this behind
@@ -71,7 +74,13 @@ func pauseMessage(p *fsm.Pause) *pb.Pause {
 	if p == nil {
 		return nil
 	}
-	return &pb.Pause{Reason: p.Reason, Actor: p.Actor, Since: timestamp(p.Since), Until: timestamp(p.Until)}
+	m := &pb.Pause{Reason: p.Reason, Actor: p.Actor, Since: timestamp(p.Since), Until: timestamp(p.Until)}
+	for _, other := range p.All() {
+		if other.Actor != p.Actor {
+			m.Others = append(m.Others, pauseMessage(&other))
+		}
+	}
+	return m
 }
 
 func activationMessage(a *fsm.Activation) *pb.Activation {

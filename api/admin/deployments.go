@@ -95,6 +95,7 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 		c.optionalName("environment", r.GetEnvironment())
 	}
 	c.optionalName("against", r.GetAgainst())
+	c.optionalName("expected_active_id", r.GetExpectedActiveId())
 	c.optionalName("configuration_of", r.GetConfigurationOf())
 	if err := c.err(); err != nil {
 		return nil, err

@@ -37,6 +37,7 @@ func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentR
 	var c check
 	c.name("name", r.GetName())
 	c.optionalName("commit", r.GetCommit())
+	c.optionalName("digest", r.GetDigest())
 	if err := c.err(); err != nil {
 		return nil, err
 	}
@@ -55,6 +56,7 @@ func (s *environments) GetEnvironment(ctx context.Context, r *pb.GetEnvironmentR
 		Environment: s.environmentStatus(state, e), AppliedIndex: state.Index(), Freeze: pauseMessage(state.Meta().Freeze),
 	}
 	response.BroughtBy = deploymentMessage(state, broughtBy(state, e, r.GetCommit()))
+	response.DigestRolledBack = r.GetDigest() != "" && state.WasRolledBack(e, r.GetDigest())
 	behind := s.nodesBehind(ctx, state, e, r.GetReplicasBehindActivation())
 	response.VotersBehind = behind.voters
 	response.ReplicasBehind = behind.replicas

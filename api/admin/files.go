@@ -108,6 +108,7 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 		request.Signs.Undone = undoneSigns(other, d)
 	}
 	if response.GetRollback() {
+		request.Withdrawn = planning.NewVersions(nil).Withdrawn(state, state.Environment(d.Environment))
 		keepPolicy(&request, state, d)
 		keepRestrictions(&request, state, d)
 		keepChangeLimits(&request, state)

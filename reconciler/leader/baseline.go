@@ -40,6 +40,8 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b := *known
 	b.policy = planning.ActivePolicy(env.Active, known.policy)
 	b.retained = retainedPolicy(env)
+	b.withdrawn = w.versions.Withdrawn(state, env)
+	b.activation = env.Active.Index
 	b.model = b.model.Restricted(state.Restrictions(env.Name)).WithLimits(planning.RetainedLimits(env))
 	b.model = capture.InEffect(b.model, state, env)
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare

@@ -185,7 +185,7 @@ var approvalReasons = map[string]string{
 	fsm.ReasonRisk:          "The policy asks for an approval at this level of risk.",
 	fsm.ReasonRewritten:     "The branch was rewritten.",
 	fsm.ReasonAfterRollback: "It is the first change after a rollback.",
-	fsm.ReasonCorrected:     "A newer commit withholds something that this one would publish: better approve the newer commit.",
+	fsm.ReasonCorrected:     "A newer commit withholds or reverts something that this one would publish: better approve the newer commit.",
 	fsm.ReasonAfterReplaced: "The environment that it waited for has replaced this change: better wait for the newer commit.",
 }
 

@@ -2,6 +2,8 @@ package incidents
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
@@ -17,6 +20,8 @@ const (
 	production, staging = "production", "staging"
 	branch              = "main"
 	node                = "node1"
+	// onCall is the admin who handles the incident, and job a pipeline.
+	onCall, job = "admin", "job"
 )
 
 // setup is one kind of policy and settings.
@@ -24,7 +29,9 @@ type setup struct {
 	name                         string
 	approvals, rollbackApprovals bool
 	// trusting needs no approval after a force push or a rollback.
-	trusting       bool
+	trusting bool
+	// cautious needs approval from the risk High on, and the others only for Critical.
+	cautious       bool
 	noAutoRollback bool
 	gated, tags    bool
 	historyLimit   uint32
@@ -35,6 +42,9 @@ func (s setup) environment(name string) *pb.EnvironmentValue {
 	p.RequiresApproval = s.approvals
 	p.MinimumApprovers = 1
 	p.MinimumRiskLevelForApproval = model.RiskCritical
+	if s.cautious {
+		p.MinimumRiskLevelForApproval = model.RiskHigh
+	}
 	p.ApprovalTimeout = time.Hour
 	p.RollbackRequiresApproval = s.rollbackApprovals
 	p.AutoRollback = !s.noAutoRollback
@@ -59,8 +69,10 @@ func must[T any](value T, err error) T {
 type incident struct {
 	operator
 	repository
-	state *fsm.State
-	now   int64
+	state  *fsm.State
+	now    int64
+	api    *statusNode
+	backup *backup
 	// stalled means that the node does not finish staging in production.
 	stalled bool
 	// planner and watcher are the leader's memory. They are nil after a failover.
@@ -69,9 +81,9 @@ type incident struct {
 	steps   []string
 }
 
-// newIncident returns a cluster whose readers have had v1 and v2, and now get v3.
-func newIncident(s setup, enabled uint32) *incident {
-	i := &incident{operator: operator{rules: s}, state: fsm.New(), now: 1_790_000_000_000}
+// newIncident returns a cluster whose readers have had v1 and v2, and now get v3. It has just been backed up.
+func newIncident(s setup, enabled uint32, api *statusNode) *incident {
+	i := &incident{operator: operator{rules: s}, state: fsm.New(), now: 1_790_000_000_000, api: api}
 	settings := &pb.SettingsValue{
 		PollIntervalMs: 30_000, HistoryLimit: s.historyLimit, Environments: []*pb.EnvironmentValue{setup{}.environment(production)},
 	}
@@ -88,7 +100,8 @@ func newIncident(s setup, enabled uint32) *incident {
 		i.take("commit")
 		i.take("approve")
 	}
-	expect(i.served.number == 3, "the first deployments end with %s", i.served)
+	expect(i.served.revisions[data] == 3, "the first deployments end with %s", i.served)
+	i.take("backup")
 	i.steps = nil
 	return i
 }
@@ -111,12 +124,16 @@ func (i *incident) mustLead(payload *pb.Payload) {
 	expect(refusal == nil, "%v is refused: %v", payload, refusal)
 }
 
-func (i *incident) request(payload *pb.Payload) *fsm.Refusal {
-	return i.apply(fsm.Header{Caller: &pb.Caller{Identity: "operator", Authentication: "token"}}, payload).Refusal
+func (i *incident) request(payload *pb.Payload) *fsm.Refusal { return i.requestAs(onCall, payload) }
+
+func (i *incident) requestAs(caller string, payload *pb.Payload) *fsm.Refusal {
+	return i.apply(fsm.Header{Caller: &pb.Caller{Identity: caller, Authentication: "token"}}, payload).Refusal
 }
 
-func (i *incident) decide(payload *pb.Payload) {
-	refusal := i.request(payload)
+func (i *incident) decide(payload *pb.Payload) { i.decideAs(onCall, payload) }
+
+func (i *incident) decideAs(caller string, payload *pb.Payload) {
+	refusal := i.requestAs(caller, payload)
 	expect(refusal == nil, "%v is refused: %v", payload, refusal)
 }
 
@@ -131,17 +148,49 @@ func (i *incident) apply(header fsm.Header, payload *pb.Payload) fsm.Result {
 	i.state = next
 	after := i.env()
 	switch {
-	case before == nil:
+	case before == nil, payload.GetRestoreBackup() != nil:
 	case after.LastActivation != before.LastActivation:
 		i.seesReadersGet(i.lookup(after.Active.Commit).version)
 	case before.Operation == nil && after.Operation != nil && after.Operation.Kind == fsm.Deploy:
-		i.seesDeploymentStart(i.commitOf(after.Operation.TargetID))
+		id := after.Operation.TargetID
+		i.seesDeploymentStart(i.commitOf(id), i.planOf(id), i.head.version)
 	}
 	return result
 }
 
 func (i *incident) commitOf(deployment string) *commit {
 	return i.lookup(i.state.Deployment(deployment).Commit)
+}
+
+// plan is what the plan of a deployment tells an approver about rollbacks.
+type plan struct {
+	risk       model.Risk
+	rolledBack []string
+}
+
+func (p plan) warnsOf(layer string) bool {
+	return p.risk >= model.RiskHigh && slices.Contains(p.rolledBack, layer)
+}
+
+func (i *incident) planOf(deployment string) plan {
+	d := i.state.Deployment(deployment)
+	p := plan{risk: model.Risk(d.Risk)}
+	if p.risk < model.RiskHigh { // decoding takes time
+		return p
+	}
+	for _, reason := range must(content.DecodePlan(d.Plan)).Reasons {
+		if strings.Contains(reason.Message, "was rolled back with "+production) {
+			p.rolledBack = append(p.rolledBack, reason.Subject)
+		}
+	}
+	return p
+}
+
+// wait lets time pass. Only a new leader accepts that its clock jumps.
+func (i *incident) wait(d time.Duration) {
+	i.now += d.Milliseconds()
+	i.failover()
+	i.settle()
 }
 
 // settle lets the leader work until a poll changes nothing.
@@ -217,11 +266,26 @@ func (i *incident) work() (reread bool) {
 			progressed = i.execute(action) || progressed
 			i.planner.Finish(action.Key, 0, true)
 		}
-		if !progressed {
+		if !progressed && !i.approveInStaging() {
 			return len(actions.Reread) > 0
 		}
 	}
 	panic(surprise("the leader repeats itself"))
+}
+
+// approveInStaging approves what waits there, because publishing a private layer needs that under any policy.
+func (i *incident) approveInStaging() bool {
+	env := i.state.Environment(staging)
+	if env == nil {
+		return false
+	}
+	for _, id := range env.Waiting {
+		if i.state.Deployment(id).State == fsm.AwaitingApproval {
+			i.decide(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+			return true
+		}
+	}
+	return false
 }
 
 // execute returns false if the action hangs.
@@ -230,9 +294,7 @@ func (i *incident) execute(action leader.Action) bool {
 	case action.Question != nil:
 		return i.respond(*action.Question)
 	case action.Upload != nil:
-		for chunk := range leader.Chunks(action.Upload, action.Upload.Digest, compressed(action.Upload), fsm.MaxChunk) {
-			i.mustLead(chunk)
-		}
+		i.upload(action.Upload)
 	case action.Review != nil:
 		for _, command := range must(i.watcher.Review(i.state, *action.Review, i.read)) {
 			_ = i.lead(command) // after a refusal, the leader plans again
@@ -266,14 +328,25 @@ func (i *incident) respond(q leader.Question) bool {
 	return true
 }
 
-// bundles caches the compressed versions by digest. All incidents use the same few.
-var bundles sync.Map
-
-func compressed(c *leader.Candidate) []byte {
-	data, ok := bundles.Load(c.Digest)
-	if !ok {
-		data = bundle.Compress(c.Encoded)
-		bundles.Store(c.Digest, data)
+func (i *incident) upload(c *leader.Candidate) {
+	for _, file := range c.Data {
+		if i.state.DataFile(file.SHA256) == nil {
+			i.mustLead(leader.DataPart(c, file, 0, compress))
+		}
 	}
-	return data.([]byte)
+	for chunk := range leader.Chunks(c, c.Digest, compress(c.Encoded), fsm.MaxChunk) {
+		i.mustLead(chunk)
+	}
+}
+
+// compressed caches the results of compress. All incidents use the same few files.
+var compressed sync.Map
+
+func compress(raw []byte) []byte {
+	packed, ok := compressed.Load(string(raw))
+	if !ok {
+		packed = bundle.Compress(raw)
+		compressed.Store(string(raw), packed)
+	}
+	return packed.([]byte)
 }

@@ -7,29 +7,56 @@ import (
 
 // operator is what the person on call knows and expects. Its methods panic with a surprise if the cluster disappoints them.
 type operator struct {
+	history
 	rules setup
-	// served is what readers get, and had is what they got so far, less what rollbacks have undone.
-	served version
-	had    []version
-	// bad has the versions that were rolled back or failed, and were not served since.
-	bad versions
-	// refused has those that somebody stopped, and reverted the commits that Git took back. Neither may start automatically.
-	refused  versions
-	reverted []*commit
-	approved versions
-	paused   bool
+	// withdrawn has the forms of layers that rollbacks took from readers, and that nobody has brought back.
+	withdrawn set[form]
+	// hidden means that layer b was private, and that no deployment has published it since.
+	hidden bool
+	// reverted has the commits that Git took back. They must not start automatically.
+	reverted set[*commit]
+	// everPaused has the callers who have or had a pause.
+	everPaused set[string]
 	// rollback is the version that a requested or automatic rollback should serve, or the zero value.
 	rollback version
 	// rollbackApproved means that somebody approved it, or that it needs no approval.
 	rollbackApproved bool
+	rollbackKind     rollbackKind
 }
 
-// versions is a set. A copy of it is independent.
-type versions uint64
+// history is the part of the operator's knowledge that a backup has too.
+type history struct {
+	// served is what readers get, and had is what they got so far, less what rollbacks have undone.
+	served version
+	had    []version
+	// left is the version that a rollback has just undone, or the zero value.
+	left version
+	// bad has the versions that were rolled back or failed, and were not served since.
+	bad set[version]
+	// restored has those that were rolled back after the backup that was restored. Lifting the holds clears them.
+	restored set[version]
+	// refused has those that somebody stopped. They must not start automatically.
+	refused set[version]
+	// approved has the approved versions, and warned those layers of theirs that the plan called rolled back.
+	approved set[version]
+	warned   set[warning]
+	// paused has the callers whose pauses are in effect.
+	paused set[string]
+}
 
-func (s *versions) add(v version)      { *s |= 1 << v.number }
-func (s *versions) remove(v version)   { *s &^= 1 << v.number }
-func (s *versions) has(v version) bool { return *s&(1<<v.number) != 0 }
+type warning struct {
+	version version
+	layer   string
+}
+
+type rollbackKind int
+
+const (
+	manual rollbackKind = iota
+	automatic
+	// forward takes back a rollback.
+	forward
+)
 
 type surprise string
 
@@ -39,14 +66,26 @@ func expect(holds bool, format string, args ...any) {
 	}
 }
 
+func (h *history) condemned(v version) bool { return h.bad.has(v) || h.restored.has(v) }
+
 // previousGood returns the zero value if readers never had another good version.
 func (o *operator) previousGood() version {
 	for _, v := range slices.Backward(o.had) {
-		if v != o.served && !o.bad.has(v) {
+		if v != o.served && !o.condemned(v) {
 			return v
 		}
 	}
 	return version{}
+}
+
+// rollbackTarget is what a person expects of a rollback: that readers notice it, if any good version allows that.
+func (o *operator) rollbackTarget() version {
+	for _, v := range slices.Backward(o.had) {
+		if !v.looksLike(o.served) && !o.condemned(v) {
+			return v
+		}
+	}
+	return o.previousGood()
 }
 
 func (o *operator) stops(v version) {
@@ -55,33 +94,88 @@ func (o *operator) stops(v version) {
 	}
 }
 
-func (o *operator) seesDeploymentStart(c *commit) {
+func (o *operator) approves(v version, p plan) {
+	o.approved.add(v)
+	o.warned.removeFunc(func(w warning) bool { return w.version == v })
+	for _, layer := range p.rolledBack {
+		o.warned.add(warning{v, layer})
+	}
+}
+
+// takenBack reports whether a version changes a part of a layer that the head has as it is served. Nobody can tell what an
+// invalid head has.
+func (o *operator) takenBack(v, head version) bool {
+	for p := range part(len(layerOf)) {
+		if v.form(p) != o.served.form(p) && head.form(p) == o.served.form(p) && head.flaw != invalid {
+			return true
+		}
+	}
+	return false
+}
+
+// seesHeadMove forgets the approvals that were given before Git took a change back.
+func (o *operator) seesHeadMove(from, to version) {
+	o.approved.removeFunc(func(v version) bool { return o.takenBack(v, to) && !o.takenBack(v, from) && from.flaw != invalid })
+	o.reverted.removeFunc(func(c *commit) bool { return c.version == to })
+}
+
+func (o *operator) seesDeploymentStart(c *commit, p plan, head version) {
 	v := c.version
+	approved := o.approved.has(v)
 	expect(!o.refused.has(v), "%s was refused, and starts without a decision", v)
-	expect(!slices.Contains(o.reverted, c), "%s starts after Git has taken it back", v)
-	expect(!o.paused, "%s starts during a pause", v)
-	expect(o.approved.has(v) || !o.rules.approvals, "%s starts without an approval", v)
+	expect(!o.reverted.has(c), "%s starts after Git has taken it back", v)
+	expect(approved || !o.takenBack(v, head), "%s starts after Git has taken back one of its layers", v)
+	expect(len(o.paused) == 0, "%s starts during a pause", v)
+	expect(approved || !o.rules.approvals, "%s starts without an approval", v)
+	expect(approved || !o.hidden || v.private(), "%s publishes a private layer without an approval", v)
 	rewritten := len(o.had) > 0 && !c.finds(func(ancestor *commit) bool { return ancestor.version == o.served })
-	expect(o.approved.has(v) || !rewritten || o.rules.trusting, "%s starts after a force push, without an approval", v)
+	expect(approved || !rewritten || o.rules.trusting, "%s starts after a force push, without an approval", v)
+	for _, layer := range o.withdrawnLayers(v) {
+		expect(p.warnsOf(layer), "%s brings back the rolled-back layer %s, and its plan does not say so", v, layer)
+		needsApproval := o.rules.approvals || o.rules.cautious
+		informed := approved && o.warned.has(warning{v, layer})
+		expect(informed || !needsApproval, "%s brings back the rolled-back layer %s, and nobody approved that", v, layer)
+	}
 	o.approved.remove(v)
 }
 
+// withdrawnLayers returns the layers that a version would bring back in a withdrawn form.
+func (o *operator) withdrawnLayers(v version) (layers []string) {
+	for p, layer := range layerOf {
+		if f := v.form(part(p)); f != o.served.form(part(p)) && o.withdrawn.has(f) {
+			layers = append(layers, layer)
+		}
+	}
+	return layers
+}
+
 func (o *operator) seesReadersGet(v version) {
+	o.withdrawn.removeFunc(func(f form) bool { return f == v.form(f.part) && f != o.served.form(f.part) })
+	o.left = version{}
 	if o.rollback != (version{}) {
 		o.seesRollback(v)
+	} else {
+		o.hidden = false
 	}
+	o.hidden = o.hidden || v.private()
 	o.served = v
 	o.had = append(slices.Clip(o.had), v)
 	o.bad.remove(v)
+	o.restored.remove(v)
 	o.refused.remove(v)
 	if v.flaw != failing {
 		return
 	}
 	o.bad.add(v)
 	if !o.rules.noAutoRollback {
-		o.rollback = o.previousGood()
-		o.rollbackApproved = true
+		o.expectsRollback(o.previousGood(), automatic)
 	}
+}
+
+func (o *operator) expectsRollback(to version, kind rollbackKind) {
+	o.rollback = to
+	o.rollbackKind = kind
+	o.rollbackApproved = kind == automatic || !o.rules.rollbackApprovals
 }
 
 func (o *operator) seesRollback(to version) {
@@ -89,8 +183,55 @@ func (o *operator) seesRollback(to version) {
 	expect(o.rollbackApproved, "the rollback had no approval")
 	o.refused.add(o.served)
 	o.rollback = version{}
+	if o.rollbackKind == forward {
+		return
+	}
+	o.left = o.served
+	o.withdraws(to)
 	for o.had[len(o.had)-1] != to {
-		o.bad.add(o.had[len(o.had)-1])
+		undone := o.had[len(o.had)-1]
+		if o.rollbackKind == manual && undone.looksLike(o.served) {
+			o.refused.add(undone)
+		}
+		o.bad.add(undone)
 		o.had = o.had[:len(o.had)-1]
 	}
+}
+
+// withdraws notes what a rollback takes from readers. A change of access counts only if nothing else of its layer changes.
+// A private layer stays private, so the rollback does not withdraw that.
+func (o *operator) withdraws(to version) {
+	var layers []string
+	for p, layer := range layerOf {
+		staysPrivate := part(p) == access && o.served.private()
+		if f := o.served.form(part(p)); f != to.form(part(p)) && !staysPrivate && !slices.Contains(layers, layer) {
+			o.withdrawn.add(f)
+			layers = append(layers, layer)
+		}
+	}
+}
+
+// seesRestore returns to what a backup has, except for pauses and for the verdicts on versions that readers had then.
+func (o *operator) seesRestore(backup history) {
+	before := o.history
+	o.history = backup
+	o.left = version{}
+	o.rollback = version{}
+	o.hidden = o.hidden || o.served.private()
+	o.paused.add(before.paused...)
+	for _, v := range backup.had {
+		if before.condemned(v) && !backup.bad.has(v) {
+			o.restored.add(v)
+		}
+	}
+}
+
+func (o *operator) pauses(caller string) {
+	o.paused.add(caller)
+	o.everPaused.add(caller)
+}
+
+// resumes ends the caller's pause. Somebody who never had one can only mean those of the others.
+func (o *operator) resumes(caller string) {
+	o.paused.removeFunc(func(owner string) bool { return owner == caller || !o.everPaused.has(caller) })
 }

@@ -7,36 +7,6 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 )
 
-// flaw says what is wrong with a version, apart from its data.
-type flaw string
-
-const (
-	invalid  flaw = "invalid"  // it cannot be parsed
-	rejected flaw = "rejected" // the nodes cannot stage it
-	failing  flaw = "failing"  // it fails its verification
-)
-
-// version is one set of files.
-type version struct {
-	number int
-	flaw   flaw
-}
-
-func (v version) String() string { return fmt.Sprintf("v%d%s", v.number, v.flaw) }
-
-func (v version) files(environment string) []gitsync.File {
-	metadata := fmt.Sprintf(`{"services":[{"id":"s","title":"S","layers":[`+
-		`{"id":"a","title":%q,"datasource":"a","geometryType":"Point","srid":4326}]}]}`, v)
-	if v.flaw == invalid {
-		metadata += "}"
-	}
-	folder := "environments/" + environment
-	return []gitsync.File{
-		{Path: folder + "/datasources.json", Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","connectionString":"a.geojson"}]}`)},
-		{Path: folder + "/metadata.json", Content: []byte(metadata)},
-	}
-}
-
 type commit struct {
 	id      string
 	parent  *commit
@@ -64,6 +34,14 @@ func (r *repository) commit(v version) {
 	c := &commit{id: fmt.Sprintf("%07x%033d", 0xa000001+len(r.commits), 0), parent: r.head, version: v}
 	r.commits = append(slices.Clip(r.commits), c)
 	r.moveTo(c)
+}
+
+// headVersion returns the zero value before the first commit.
+func (r *repository) headVersion() version {
+	if r.head == nil {
+		return version{}
+	}
+	return r.head.version
 }
 
 func (r *repository) moveTo(c *commit) {

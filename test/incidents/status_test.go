@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/test/bufconn"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/fsm"
@@ -22,15 +23,16 @@ import (
 // statusNode serves the admin API from any state. Status uses none of the embedded interfaces' other methods.
 type statusNode struct {
 	admin.Proposer
-	admin.Reader
 	admin.Store
 	admin.Membership
-	t      *testing.T
-	state  atomic.Pointer[fsm.State]
-	client pb.ClusterServiceClient
+	t     *testing.T
+	state atomic.Pointer[fsm.State]
+	conn  *grpc.ClientConn
 }
 
 func (n *statusNode) State() *fsm.State { return n.state.Load() }
+
+func (n *statusNode) Linearize(context.Context) (*fsm.State, error) { return n.State(), nil }
 
 func (*statusNode) Status() admin.Status {
 	return admin.Status{NodeID: node, LeaderID: node, HasQuorum: true, Servers: []admin.RaftServer{{ID: node, Voter: true}}}
@@ -51,21 +53,33 @@ func newStatusNode(t *testing.T) *statusNode {
 		_ = conn.Close()
 		server.Drain(t.Context())
 	})
-	n.client = pb.NewClusterServiceClient(conn)
+	n.conn = conn
 	return n
 }
 
-// advice returns the entries of `honua status` that need attention. It checks the rollbacks that any entry suggests.
+// callsServed reports whether `honua environment wait` would succeed for a commit.
+func (n *statusNode) callsServed(i *incident, c *commit) bool {
+	n.state.Store(i.state)
+	request := &pb.WaitForCommitRequest{Environment: production, Commit: c.id, Timeout: durationpb.New(0)}
+	return must(pb.NewCommitServiceClient(n.conn).WaitForCommit(n.t.Context(), request)).GetState() == pb.CommitState_COMMIT_STATE_SERVED
+}
+
+// advice returns the entries of `honua status` that need attention. It checks the rollbacks that any entry suggests, and
+// that each pause is listed.
 func (n *statusNode) advice(i *incident) (text string) {
 	n.state.Store(i.state)
-	for _, entry := range must(n.client.GetStatus(n.t.Context(), &pb.GetStatusRequest{})).GetAttention().GetEntries() {
+	status := must(pb.NewClusterServiceClient(n.conn).GetStatus(n.t.Context(), &pb.GetStatusRequest{}))
+	for _, entry := range status.GetAttention().GetEntries() {
 		if match := advisedTarget.FindStringSubmatch(entry.GetRemedy()); match != nil {
 			v := i.commitOf(match[1]).version
-			expect(!i.bad.has(v), "status recommends %s, which was rolled back", v)
+			expect(!i.condemned(v), "status recommends %s, which was rolled back", v)
 		}
 		if !entry.GetInformational() {
-			text += entry.GetCode() + ": " + entry.GetRemedy() + "\n"
+			text += entry.GetCode() + ": " + entry.GetMessage() + ": " + entry.GetRemedy() + "\n"
 		}
+	}
+	for _, owner := range i.paused {
+		expect(strings.Contains(text, "by "+owner), "status does not list the pause of %s: %s", owner, text)
 	}
 	return text
 }
@@ -79,17 +93,24 @@ func (n *statusNode) followAdvice(i *incident) {
 	if i.head.version.flaw != "" {
 		i.take("commit")
 	}
-	for range 8 {
+	for range 10 {
 		advice := n.advice(i)
 		switch {
 		case i.awaitsRollbackApproval():
 			i.take("approve")
+		case strings.Contains(advice, "rollback_undone"):
+			expect(i.restored.has(i.served), "%s was not rolled back, and status says %s", i.served, advice)
+			i.take("lift")
 		case i.served == i.head.version:
 			expect(len(i.env().Waiting) == 0, "the head is served, and a deployment waits")
 			expect(!strings.Contains(advice, "--lift-hold"), "the head is served, and status says %s", advice)
 			return
 		case strings.Contains(advice, "honua environment resume production"):
-			i.take("pause")
+			if i.paused.has(onCall) {
+				i.take("pause")
+			} else {
+				i.take("job-resume")
+			}
 		case strings.Contains(advice, "honua environment sync production --lift-hold"):
 			i.take("lift")
 		default:

@@ -1,12 +1,18 @@
 package incidents
 
 import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/gitsync"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/leader"
 )
 
 // step is something that happens during an incident. do returns false if it does not apply now.
@@ -18,15 +24,18 @@ type step struct {
 // commonSteps are played in every order, and rareSteps only in random sequences.
 var (
 	commonSteps = []step{
-		{"commit", commits("")}, {"failing", commits(failing)},
-		{"revert", (*incident).revert}, {"reset", (*incident).reset},
-		{"approve", (*incident).approve}, {"stop", (*incident).stop}, {"expire", (*incident).expire},
-		{"rollback", (*incident).rollBack}, {"lift", (*incident).liftHolds},
-		{"pause", (*incident).togglePause}, {"stall", (*incident).toggleStall},
+		{"commit", commits("")}, {"failing", commits(failing)}, {"title", edits(title)}, {"readme", edits(readme)},
+		{"access", (*incident).toggleAccess},
+		{"revert", (*incident).revert}, {"revert-earlier", (*incident).revertEarlier}, {"reset", (*incident).reset},
+		{"approve", (*incident).approve}, {"rerun", (*incident).rerun}, {"stop", (*incident).stop}, {"expire", (*incident).expire},
+		{"rollback", (*incident).rollBack}, {"forward", (*incident).rollForward}, {"lift", (*incident).liftHolds},
+		{"pause", (*incident).togglePause}, {"job-pause", (*incident).jobPauses}, {"job-resume", (*incident).jobResumes},
+		{"stall", (*incident).toggleStall}, {"restore", (*incident).restore}, {"untag", (*incident).deleteTag},
 	}
 	rareSteps = []step{
-		{"invalid", commits(invalid)}, {"rejected", commits(rejected)}, {"readme", (*incident).readme},
-		{"failover", (*incident).failover},
+		{"invalid", commits(invalid)}, {"rejected", commits(rejected)}, {"elsewhere", (*incident).commitElsewhere},
+		{"job-overrun", (*incident).jobOutlastsItsPause}, {"backup", (*incident).backUp}, {"failover", (*incident).failover},
+		{"retry", (*incident).retry},
 	}
 	allSteps = slices.Concat(commonSteps, rareSteps)
 )
@@ -34,26 +43,74 @@ var (
 // take plays a step, and lets the cluster react. It returns false if the step does not apply.
 func (i *incident) take(name string) bool {
 	before := i.steps
+	head := i.headVersion()
 	i.steps = append(slices.Clip(before), name)
 	if !allSteps[slices.IndexFunc(allSteps, func(s step) bool { return s.name == name })].do(i) {
 		i.steps = before
 		return false
 	}
-	i.reverted = slices.DeleteFunc(slices.Clone(i.reverted), func(c *commit) bool { return c.version == i.head.version })
+	i.seesHeadMove(head, i.head.version)
 	i.settle()
+	expect((i.env().Pause != nil) == (len(i.paused) > 0), "the pause is %v, and should be that of %q", i.env().Pause, i.paused)
 	expect(i.rollback == version{} || i.stalled || !i.rollbackApproved, "the rollback to %s has not happened", i.rollback)
 	return true
 }
 
+// edited returns the head's version with a new revision of one part.
+func (i *incident) edited(p part) version {
+	v := i.headVersion()
+	v.revisions[p] = len(i.commits) + 1
+	return v
+}
+
 func commits(with flaw) func(*incident) bool {
 	return func(i *incident) bool {
-		i.commit(version{number: len(i.commits) + 1, flaw: with})
+		v := i.edited(data)
+		v.flaw = with
+		i.commit(v)
 		return true
 	}
 }
 
-func (i *incident) readme() bool {
+func edits(p part) func(*incident) bool {
+	return func(i *incident) bool {
+		i.commit(i.edited(p))
+		return true
+	}
+}
+
+func (i *incident) toggleAccess() bool {
+	v := i.head.version
+	v.revisions[access] = 1 - v.revisions[access]
+	i.commit(v)
+	return true
+}
+
+func (i *incident) commitElsewhere() bool {
 	i.commit(i.head.version)
+	return true
+}
+
+// revertEarlier reverts the commit before the head, unless that changed nothing, or the head conflicts with it.
+func (i *incident) revertEarlier() bool {
+	mistake := i.head.parent
+	if mistake == nil || mistake.parent == nil {
+		return false
+	}
+	v := i.head.version
+	for p := range partCount {
+		switch changed := mistake.version.form(p); {
+		case changed == mistake.parent.version.form(p):
+		case changed != v.form(p):
+			return false
+		default:
+			v = v.with(p, mistake.parent.version)
+		}
+	}
+	if v == i.head.version {
+		return false
+	}
+	i.commit(v)
 	return true
 }
 
@@ -61,7 +118,7 @@ func (i *incident) revert() bool {
 	if i.head.parent == nil {
 		return false
 	}
-	i.reverted = append(slices.Clip(i.reverted), i.head)
+	i.reverted.add(i.head)
 	i.commit(i.head.parent.version)
 	return true
 }
@@ -70,7 +127,7 @@ func (i *incident) reset() bool {
 	if i.head.parent == nil {
 		return false
 	}
-	i.reverted = append(slices.Clip(i.reverted), i.head)
+	i.reverted.add(i.head)
 	i.moveTo(i.head.parent)
 	return true
 }
@@ -93,11 +150,22 @@ func (i *incident) approve() bool {
 		i.rollbackApproved = true
 	case len(awaiting) > 0:
 		id = awaiting[len(awaiting)-1]
-		i.approved.add(i.commitOf(id).version)
+		i.approves(i.commitOf(id).version, i.planOf(id))
 	default:
 		return false
 	}
 	i.decide(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+	return true
+}
+
+// rerun repeats the approval of the served commit, as its release pipeline would. That matters only beside a rollback.
+func (i *incident) rerun() bool {
+	if !i.awaitsRollbackApproval() {
+		return false
+	}
+	served := i.env().Active
+	command := &pb.ApproveCommand{DeploymentId: served.DeploymentID, ExpectedCommit: served.Commit}
+	_ = i.requestAs(job, &pb.Payload{Command: &pb.Payload_Approve{Approve: command}}) // only its effect matters
 	return true
 }
 
@@ -136,19 +204,21 @@ func (i *incident) expire() bool {
 			i.stops(i.commitOf(id).version)
 		}
 	}
-	i.now += (2 * time.Hour).Milliseconds()
-	i.failover()
-	i.settle()
+	i.wait(2 * time.Hour)
 	expect(i.env().Operation == nil, "the request for a rollback has not expired")
 	return true
 }
 
 var advisedTarget = regexp.MustCompile(`honua deployment rollback -e production --to (\S+)`)
 
+func (i *incident) mayRollBack() bool {
+	deploying := i.env().Operation != nil
+	return i.rollback == version{} && (!deploying || !i.rules.rollbackApprovals)
+}
+
 // rollBack requests a rollback. If that is refused with a command, it runs that command.
 func (i *incident) rollBack() bool {
-	deploying := i.env().Operation != nil
-	if i.rollback != (version{}) || (deploying && i.rules.rollbackApprovals) {
+	if !i.mayRollBack() {
 		return false
 	}
 	command := &pb.RollbackCommand{Environment: production, Reason: "wrong"}
@@ -158,7 +228,7 @@ func (i *incident) rollBack() bool {
 		command.ToDeploymentId = advisedTarget.FindStringSubmatch(refusal.Message)[1]
 		refusal = i.request(payload)
 	}
-	want := i.previousGood()
+	want := i.rollbackTarget()
 	// A short history promises one step back, and a rollback has used that.
 	forgotten := i.rules.historyLimit > 0 && i.env().Active.Kind == fsm.Rollback
 	if refusal != nil {
@@ -166,16 +236,46 @@ func (i *incident) rollBack() bool {
 		return false
 	}
 	expect(want != version{}, "a rollback is accepted, although readers never had another good version")
-	i.rollback = want
-	i.rollbackApproved = !i.rules.rollbackApprovals
+	i.expectsRollback(want, manual)
 	return true
+}
+
+// rollForward takes back a rollback after a false alarm, by naming the deployment that it undid.
+func (i *incident) rollForward() bool {
+	if !i.mayRollBack() || i.left == (version{}) || i.left.flaw != "" {
+		return false
+	}
+	for d := range i.state.Deployments(production) {
+		if d.EverCompleted && i.lookup(d.Commit).version == i.left {
+			command := &pb.RollbackCommand{Environment: production, ToDeploymentId: d.ID, Reason: "false alarm"}
+			if refusal := i.request(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: command}}); refusal != nil {
+				expect(i.rules.historyLimit > 0, "the return to %s is refused: %s", i.left, refusal.Message)
+				return false
+			}
+			i.expectsRollback(i.left, forward)
+			return true
+		}
+	}
+	expect(i.rules.historyLimit > 0, "the history lacks %s", i.left)
+	return false
+}
+
+// retry deploys the head again after its rollback.
+func (i *incident) retry() bool {
+	d := i.state.Deployment(i.env().CurrentID)
+	if d.State != fsm.RolledBack || d.Commit != i.head.id || i.env().Operation != nil {
+		return false
+	}
+	i.refused.remove(i.head.version)
+	return i.request(&pb.Payload{Command: &pb.Payload_Retry{Retry: &pb.RetryCommand{DeploymentId: d.ID}}}) == nil
 }
 
 func (i *incident) liftHolds() bool {
 	if len(slices.Collect(i.state.Holds(production))) == 0 {
 		return false
 	}
-	i.refused = 0
+	i.refused = nil
+	i.restored = nil
 	for _, id := range i.awaitingApproval() {
 		if i.state.Deployment(id).Rewritten && !i.rules.approvals { // as documented, this approves a force push
 			i.approved.add(i.commitOf(id).version)
@@ -185,13 +285,97 @@ func (i *incident) liftHolds() bool {
 	return true
 }
 
+// togglePause pauses for longer than any incident lasts, or ends that pause.
 func (i *incident) togglePause() bool {
-	i.paused = !i.paused
-	if i.paused {
-		i.decide(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: production, Reason: "incident"}}})
+	if i.paused.has(onCall) {
+		i.resume(onCall)
 	} else {
-		i.decide(&pb.Payload{Command: &pb.Payload_Resume{Resume: &pb.ResumeCommand{Environment: production}}})
+		i.pause(onCall, i.now+(1000*time.Hour).Milliseconds())
 	}
+	return true
+}
+
+func (i *incident) jobPauses() bool {
+	if i.paused.has(job) {
+		return false
+	}
+	i.pause(job, 0)
+	return true
+}
+
+// jobResumes also applies if the job has no pause, as in a cleanup trap.
+func (i *incident) jobResumes() bool {
+	if len(i.paused) == 0 {
+		return false
+	}
+	i.resume(job)
+	return true
+}
+
+func (i *incident) jobOutlastsItsPause() bool {
+	if i.stalled { // staging would time out
+		return false
+	}
+	i.pause(job, i.now+time.Minute.Milliseconds())
+	i.paused.remove(job)
+	i.wait(2 * time.Minute)
+	return true
+}
+
+func (i *incident) pause(caller string, until int64) {
+	i.pauses(caller)
+	i.decideAs(caller, &pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: production, Reason: "work", UntilMs: until}}})
+}
+
+func (i *incident) resume(caller string) {
+	i.resumes(caller)
+	i.decideAs(caller, &pb.Payload{Command: &pb.Payload_Resume{Resume: &pb.ResumeCommand{Environment: production}}})
+}
+
+// backup is a state, with what the operator knew at its time.
+type backup struct {
+	state   *fsm.State
+	history history
+}
+
+func (i *incident) backUp() bool {
+	if i.env().Operation != nil {
+		return false
+	}
+	i.backup = &backup{i.state, i.history}
+	return true
+}
+
+func (i *incident) restore() bool {
+	var file bytes.Buffer
+	expect(fsm.WriteSnapshot(&file, i.backup.state) == nil, "the backup cannot be written")
+	digest := fmt.Sprintf("%x", sha256.Sum256(file.Bytes()))
+	upload := &pb.StoreBackup{UploadId: "backup", Digest: digest, Total: 1, Data: file.Bytes()}
+	i.decide(&pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: upload}})
+	command := &pb.RestoreBackup{UploadId: "backup", Digest: digest, Reason: "lost"}
+	i.decide(&pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: command}})
+	i.seesRestore(i.backup.history)
+	if i.restored.has(i.served) {
+		expect(strings.Contains(i.api.advice(i), "rollback_undone"), "%s returns after its rollback, and status does not say so", i.served)
+	}
+	return true
+}
+
+// deleteTag withdraws the served release, waits for the one before it, and then pushes the tag again.
+func (i *incident) deleteTag() bool {
+	earlier := i.head.parent
+	if !i.rules.tags || earlier == nil || i.env().Active.Commit != i.head.id || earlier.version == i.served {
+		return false
+	}
+	i.settle() // a fork has no leader yet
+	poll := i.watcher.Begin(i.state)
+	poll.Head = earlier.id
+	i.planner.Polled(poll, []*leader.Candidate{{
+		Environment: production, Branch: branch, Commit: earlier.id, BasedOn: i.env().Active.Digest,
+		Code: gitsync.Code(gitsync.ErrTagNotFound), Err: "the deployed tag is gone",
+	}})
+	i.work()
+	expect(!i.api.callsServed(i, earlier), "waiting for %s succeeds, while readers get the withdrawn %s", earlier.version, i.served)
 	return true
 }
 

@@ -176,7 +176,7 @@ function actor(method) {
 }
 
 // paused says who paused an environment, why and until when.
-export const paused = ({ pause }) => [`Paused by ${pause.actor}: ${pause.reason}`, pause.until && ['. The pause expires ', when(pause.until), '.']];
+export const paused = ({ pause }) => [`Paused by ${pause.actor}: ${pause.reason}`, pause.until && ['. The pause expires ', when(pause.until), '.'], (pause.others || []).map((other) => [h('br'), paused({ pause: other })])];
 
 // productionFirst orders the names of environments. Most questions are about production.
 const alphabet = new Intl.Collator();

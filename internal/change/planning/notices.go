@@ -87,7 +87,7 @@ func (n *Notices) rollbackTarget(env *fsm.Environment, d *fsm.Deployment) *fsm.D
 	if env.Operation != nil || fsm.PolicyInForce(n.state, env.Name).RollbackRequiresApproval || len(n.versions.LostFiles(n.state, d.Digest)) > 0 {
 		return nil
 	}
-	if n.wasRolledBack(env, d.Digest) {
+	if n.mayBeRolledBack(env, d.Digest) {
 		return nil
 	}
 	for earlier := range n.state.Deployments(env.Name) {
@@ -101,16 +101,14 @@ func (n *Notices) rollbackTarget(env *fsm.Environment, d *fsm.Deployment) *fsm.D
 	return nil
 }
 
-// wasRolledBack reports whether a rollback ended the last activation of a version. Lifting its hold does not change that.
-func (n *Notices) wasRolledBack(env *fsm.Environment, digest string) bool {
-	endedByRollback := false
-	for a := range n.state.ActivationsBefore(env.Name, env.LastActivation+1) {
+// mayBeRolledBack reports whether a rollback undid the last activation of a version, or the history no longer says.
+func (n *Notices) mayBeRolledBack(env *fsm.Environment, digest string) bool {
+	for a := range n.state.Activations(env.Name) {
 		if a.Digest == digest {
-			return endedByRollback
+			return n.state.WasRolledBack(env, digest)
 		}
-		endedByRollback = a.Kind == fsm.Rollback
 	}
-	return true // the history no longer says
+	return true
 }
 
 // alreadyPublic returns the other environments that serve some of the publications to the public, and their layers.

@@ -57,6 +57,8 @@ type Request struct {
 	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
 	Compare Compare
+	// Withdrawn is what earlier rollbacks took from readers. A plan that brings it back is High at least.
+	Withdrawn Withdrawn
 
 	// capturing means that the plan is for a capture, and not for a commit.
 	capturing bool
@@ -94,6 +96,7 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	r.announceReassignedIDs(&plan, changes)
 	r.announceCorrections(&plan, changes)
 	plan, errs := r.complete(plan, changes)
+	r.addWithdrawn(&plan)
 	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
 

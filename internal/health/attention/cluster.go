@@ -149,22 +149,30 @@ func unfinishedUpgrade(c Cluster) []*pb.AttentionEntry {
 	})
 }
 
-func freeze(c Cluster) []*pb.AttentionEntry {
-	if c.Freeze == nil {
-		return nil
-	}
+func freeze(c Cluster) (entries []*pb.AttentionEntry) {
 	if c.AwaitsRestore {
 		return clusterEntry(health.AwaitsRestore.With())
 	}
-	return clusterEntry(health.Frozen.With(describePause(c.Freeze)))
+	for _, pause := range describePauses(c.Freeze) {
+		entries = append(entries, clusterEntry(health.Frozen.With(pause))...)
+	}
+	return entries
 }
 
-func describePause(p *pb.Pause) string {
+// describePauses returns a text for each person's pause. p may be nil.
+func describePauses(p *pb.Pause) []string {
+	if p == nil {
+		return nil
+	}
 	var until time.Time
 	if p.GetUntil() != nil {
 		until = p.GetUntil().AsTime()
 	}
-	return health.DescribePause(p.GetActor(), p.GetReason(), p.GetSince().AsTime(), until)
+	texts := []string{health.DescribePause(p.GetActor(), p.GetReason(), p.GetSince().AsTime(), until)}
+	for _, other := range p.GetOthers() {
+		texts = append(texts, describePauses(other)...)
+	}
+	return texts
 }
 
 // notificationEntries reports the targets that do not get their messages.

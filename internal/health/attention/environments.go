@@ -20,6 +20,8 @@ type Environment struct {
 	DataProblems []health.Finding
 	// FailedRollback is the last rollback if it failed and nothing has succeeded since, or nil.
 	FailedRollback *FailedRollback
+	// RestoredRollback means that a restore serves a version that was rolled back.
+	RestoredRollback bool
 	// UnrestoredControls are the keys in which the policy in effect is weaker than the active version's.
 	UnrestoredControls []string
 	// Notices are about the waiting deployments.
@@ -39,7 +41,7 @@ type environmentRule func(Environment) []health.Finding
 // environmentRules returns the rules for environments, the most urgent first.
 func environmentRules() []environmentRule {
 	return []environmentRule{
-		failedRollback, reexposedData, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
+		failedRollback, undoneRollback, reexposedData, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
 		pendingErasures, uncapturedSources, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
 		closedGates, onHold, stoppedCommit, notices, planning,
 	}
@@ -173,11 +175,11 @@ func unlistedChanges(e Environment) []health.Finding {
 	return []health.Finding{health.UnlistedChanges.With(e.GetFeedsNotice())}
 }
 
-func paused(e Environment) []health.Finding {
-	if e.GetPause() == nil {
-		return nil
+func paused(e Environment) (findings []health.Finding) {
+	for _, pause := range describePauses(e.GetPause()) {
+		findings = append(findings, health.Paused.With(pause, e.GetName()))
 	}
-	return []health.Finding{health.Paused.With(describePause(e.GetPause()), e.GetName())}
+	return findings
 }
 
 func failedDeployment(e Environment) []health.Finding {
@@ -246,7 +248,8 @@ func Replaced(d *pb.Deployment) bool {
 
 func onHold(e Environment) []health.Finding {
 	hold := e.holdOfLatest()
-	if hold == nil || e.latestFailed() || isDecision(hold.GetReason()) {
+	explained := e.RestoredRollback && hold.GetDigest() == e.GetActiveDigest()
+	if hold == nil || explained || e.latestFailed() || isDecision(hold.GetReason()) {
 		return nil
 	}
 	because := ""

@@ -36,6 +36,15 @@ func failedRollback(e Environment) []health.Finding {
 	}}
 }
 
+func undoneRollback(e Environment) []health.Finding {
+	if !e.RestoredRollback {
+		return nil
+	}
+	f := health.RollbackUndone.With(e.GetActiveDeploymentId(), e.GetName())
+	f.DeploymentID = e.GetActiveDeploymentId()
+	return []health.Finding{f}
+}
+
 func reexposedData(e Environment) []health.Finding {
 	if e.GetReexposed() == "" {
 		return nil

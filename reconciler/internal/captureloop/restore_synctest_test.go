@@ -28,6 +28,27 @@ func TestRestoreKeepsTheFileThatAPendingCaptureShares(t *testing.T) {
 	})
 }
 
+func TestDeploymentReadsItsTableAgainAtOnceAfterARestore(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.db.load("a", nil) // an empty table awaits approval
+		c.commit(hourly(), false)
+		backup := c.backup()
+		c.settle()
+		time.Sleep(time.Minute)
+		if c.waiting("a") == nil {
+			t.Fatal("no capture waits before the restore")
+		}
+
+		c.must(c.restore(backup).Err())
+		c.settle()
+		time.Sleep(time.Minute)
+
+		if c.waiting("a") == nil {
+			t.Error("the deployment has no capture a minute after the restore")
+		}
+	})
+}
+
 // advanceTo stops a deployment in a phase.
 func (c *cluster) advanceTo(phase fsm.Phase) {
 	c.t.Helper()

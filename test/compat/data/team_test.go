@@ -4,6 +4,7 @@ package data_test
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,6 +22,12 @@ func TestTeamOfTheReleasedBuildContinues(t *testing.T) {
 	c.AwaitHealthy()
 	c.CLI("cluster", "finish-upgrade").Expect(t, 0)
 	wantFeatures(t, c, "kiosks", 40)
+	status := c.CLI("status").Out
+	for _, want := range []string{"an incident", "a migration", "honua deployment approve staging-"} {
+		if !strings.Contains(status, want) {
+			t.Errorf("the status lacks %q:\n%s", want, status)
+		}
+	}
 
 	c.CLI("deployment", "approve", c.ReplicatedState().Environment("staging").CurrentID, "--approver", "reviewer").Expect(t, 0)
 	c.AwaitServed("staging", c.Repo.Git("rev-list", "--max-parents=0", "HEAD"))

@@ -149,8 +149,8 @@ function promotions(d) {
   return links.length < 3 ? h('ul.links', { 'data-key': 'promotions' }, links) : h('details.diff', { 'data-key': 'promotions' }, h('summary', 'Compare with another environment'), h('ul.links', links));
 }
 
-// seen names what the person saw, so that nothing else is approved.
-export const seen = (d) => ({ id: d.id, expectedCommit: d.commit, expectedDigest: d.digest, expectedPolicyDigest: d.policyDigest, expectedPlanId: d.planId });
+// seen names what the person saw, so that nothing else is approved. Such an approval would not count for a rollback.
+export const seen = (d) => (gated(d) ? { id: d.id } : { id: d.id, expectedCommit: d.commit, expectedDigest: d.digest, expectedPolicyDigest: d.policyDigest, expectedPlanId: d.planId });
 
 // approved says what came of an approval: others may have to approve too, and the same person does not count twice.
 export function approved(before, after) {

@@ -91,7 +91,9 @@ export function rollBack(e, activations, known, { label, name, kind, to }) {
   const current = activations[0];
   const targets = [...new Map(activations.filter((a) => a.deploymentId && a.digest !== current?.digest).map((a) => [a.deploymentId, a])).values()];
   const rolledBack = undone(activations);
-  const proposed = to || targets.find((a) => !rolledBack.has(a.digest) && !e.holds?.some((hold) => hold.digest === a.digest))?.deploymentId;
+  const preferred = targets.find((a) => a.deploymentId === e.rollbackTargetId);
+  rolledBack.delete(preferred?.digest); // taking back a rollback condemns nothing
+  const proposed = to || preferred?.deploymentId || targets.find((a) => !rolledBack.has(a.digest) && !e.holds?.some((hold) => hold.digest === a.digest))?.deploymentId;
   const none = proposed ? [] : [{ value: '', label: 'Choose a version' }];
   const what = (a, d = known.get(a.deploymentId)) => [rolledBack.has(a.digest) && 'was rolled back', short(a.commit), d && title(d).slice(0, 60), `served since ${moment(a.at)}`].filter(Boolean).join(', ');
   // The page knows only recent deployments. The list can be used while the messages of the others are loading.
@@ -121,16 +123,26 @@ function ends() {
   return [{ value: '', label: 'when somebody resumes' }, ...times.filter(([, t]) => t > now).map(([label, t]) => ({ value: t.toISOString(), label }))];
 }
 
+/**
+ * Says whose pauses a resume has ended, and whose stay.
+ * @param {{endedPausesOf?: string[], environment: {pause?: {actor: string, others?: {actor: string}[]}}}} response
+ */
+function resumed({ endedPausesOf = [], environment: { pause } }) {
+  const ended = endedPausesOf.map((owner) => `Ended the pause of ${owner}. `).join('');
+  return ended + (pause ? `Still paused by ${[pause, ...pause.others || []].map((p) => p.actor).join(', ')}.` : 'New commits are deployed again.');
+}
+
 function buttons(e, activations, known) {
   const common = { environment: e.name, service: 'EnvironmentService' };
   const all = [
     syncButton(e),
     e.pause
-      ? action({ ...common, label: 'Resume', role: 'deployer', method: 'ResumeEnvironment', request: () => ({ environment: e.name }), done: 'New commits are deployed again.' })
+      ? action({ ...common, label: 'Resume', role: 'deployer', method: 'ResumeEnvironment', request: () => ({ environment: e.name }), done: resumed })
       : action({
         ...common, label: 'Pause', title: `Pause ${e.name}`, submit: 'Pause', role: 'deployer', reason: 'required', method: 'PauseEnvironment', fields: () => [{ name: 'until', label: 'Until', options: ends() }],
         request: ({ reason, until }) => ({ environment: e.name, reason, ...(until && { until }) }), done: 'Nothing new is deployed until the environment is resumed.',
       }),
+    e.pause && action({ ...common, label: 'End all pauses', role: 'deployer', method: 'ResumeEnvironment', confirm: 'This also ends the pauses of other people.', request: () => ({ environment: e.name, force: true }), done: resumed }),
     rollBack(e, activations, known, { label: 'Roll back' }),
     activations.length > 1 && h('a.button', { href: `/ui/environments/${encodeURIComponent(e.name)}/compare` }, 'Compare'),
   ].filter(Boolean);

@@ -31,7 +31,7 @@ var approvalTexts = map[string]string{
 	"force_push":        "the branch was rewritten",
 	"after_rollback":    "it follows a rollback",
 	"after_replaced":    "a newer commit replaced one of its changes during the trial",
-	"corrected":         "it would publish data that a newer commit hides again",
+	"corrected":         "it would publish data that a newer commit hides again or reverts",
 	"approval_always":   "the data source requires approval for every change",
 	"after_rejection":   "an earlier capture was rejected",
 	"after_removal":     "it may have the rows of a removed capture, which an earlier release took",

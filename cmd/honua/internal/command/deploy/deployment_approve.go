@@ -3,6 +3,7 @@ package deploy
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -23,7 +24,9 @@ func newDeploymentApproveCommand(s *cli.Session) *cobra.Command {
 		Short: "Approve a deployment, and wait until it is done",
 		Long: `Approve a deployment, and wait for its outcome. With -e, the command prints the plan of the deployment that awaits
 approval in that environment, and asks for confirmation. Without a terminal, -e needs --commit or --plan, so that a
-script cannot approve a commit that arrived a second ago.`,
+script cannot approve a commit that arrived a second ago.
+
+To approve a rollback, name the deployment that it undoes. An approval with --commit or --plan never counts for it.`,
 		Example: `  honua deployment approve -e production
   honua deployment approve production-20261121-143022
   honua deployment approve production-20261121-143022 --override --reason "fixes the outage"`,
@@ -43,10 +46,7 @@ script cannot approve a commit that arrived a second ago.`,
 				return err
 			}
 			request.RequestId = write.ID()
-			return decide(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (decided, error) {
-				answer, err := c.Deployments().ApproveDeployment(ctx, request)
-				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
-			})
+			return approve(cmd.Context(), s, &write, request)
 		},
 	}
 	command.Flags().StringVar(&choice.commit, "commit", "", "approve only if the deployment is of this commit (40 digits; with -e, 7 are enough)")
@@ -56,14 +56,45 @@ script cannot approve a commit that arrived a second ago.`,
 	return command
 }
 
+// approve sends an approval, and follows the deployment or the rollback that it was for.
+func approve(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.ApproveDeploymentRequest) error {
+	var answer *pb.ApproveDeploymentResponse
+	after, err := requestChange(ctx, s, func(ctx context.Context, c *client.Client) (_ decided, err error) {
+		answer, err = c.Deployments().ApproveDeployment(ctx, request)
+		return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
+	})
+	if err != nil {
+		return err
+	}
+	if answer.GetRollbackOperationId() == 0 {
+		return followDeployment(ctx, s, write, after)
+	}
+	err = followRollback(ctx, s, write, &pb.RollbackDeploymentResponse{
+		Deployment: answer.GetDeployment(), TargetId: answer.GetRollbackTargetId(), OperationId: answer.GetRollbackOperationId(),
+	})
+	if errors.Is(err, errRollbackAwaitsApproval) { // the approval counts, so this is no failure
+		d := answer.GetDeployment()
+		fmt.Fprintf(s.Err, "%d of %d approvals; %v\n", len(d.GetApprovals()), d.GetRequiredApprovers(), err)
+		if s.Structured() {
+			return printDeployment(s, d)
+		}
+		return nil
+	}
+	return err
+}
+
 // chooseApproval makes a request name the deployment that waits in an environment, and what the person has seen of it.
 func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice, request *pb.ApproveDeploymentRequest) error {
 	if choice.commit != "" && len(choice.commit) < 7 {
 		return errors.New("--commit needs at least 7 digits")
 	}
-	first, err := decidedBefore(ctx, s, choice)
+	first, wasRollback, err := decidedBefore(ctx, s, choice)
 	if err != nil {
 		return err
+	}
+	if wasRollback && choice.commit == "" {
+		request.Id = first.GetId()
+		return nil
 	}
 	if first != nil {
 		request.Id, request.ExpectedCommit = first.GetId(), first.GetCommit()
@@ -76,18 +107,27 @@ func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice
 	if err != nil {
 		return err
 	}
-	request.Id, request.ExpectedCommit = d.GetId(), d.GetCommit()
+	request.Id = d.GetId()
+	isRollback := awaitsRollback(e, d.GetId())
+	if !isRollback {
+		request.ExpectedCommit = d.GetCommit()
+	}
 	switch {
 	case choice.commit != "" || choice.plan != "":
 		return nil
+	case !s.Interactive && isRollback:
+		return fmt.Errorf("a rollback waits in %s; without a terminal, name it: honua deployment approve %s", e.GetName(), d.GetId())
 	case !s.Interactive:
 		return listWaiting(s, "without a terminal, -e needs --commit or --plan", []*pb.Deployment{d})
 	}
-	asked, question := &pb.PlanDeploymentRequest{Id: d.GetId()}, "Approve "+d.GetId()+"?"
-	if op := e.GetOperation(); op.GetAwaitingApproval() && op.GetDeploymentId() == d.GetId() {
-		asked, question = &pb.PlanDeploymentRequest{Id: op.GetTargetId(), Against: d.GetId()}, "Approve the rollback to "+op.GetTargetId()+"?"
+	var answer *pb.PlanDeploymentResponse
+	question := "Approve " + d.GetId() + "?"
+	if isRollback {
+		question = "Approve the rollback to " + e.GetOperation().GetTargetId() + "?"
+		answer, err = requestedRollbackPlan(ctx, s, e)
+	} else {
+		answer, err = planOf(ctx, s, &pb.PlanDeploymentRequest{Id: d.GetId()})
 	}
-	answer, err := planOf(ctx, s, asked)
 	if err != nil {
 		return err
 	}
@@ -99,7 +139,9 @@ func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice
 	if s.Confirm(question) != nil {
 		return cli.ErrNotConfirmed
 	}
-	request.ExpectedPlanId = answer.GetDeployment().GetPlanId()
+	if !isRollback {
+		request.ExpectedPlanId = answer.GetDeployment().GetPlanId()
+	}
 	return nil
 }
 

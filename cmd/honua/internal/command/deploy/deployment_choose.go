@@ -49,27 +49,28 @@ func chosenID(ctx context.Context, s *cli.Session, c deploymentChoice, args []st
 	if len(args) > 0 {
 		return args[0], nil
 	}
-	d, err := decidedBefore(ctx, s, c)
+	d, _, err := decidedBefore(ctx, s, c)
 	if d == nil && err == nil {
 		d, _, err = waitingDeployment(ctx, s, c, read)
 	}
 	return d.GetId(), err
 }
 
-// decidedBefore returns the deployment that the first attempt of a request chose, or nil.
-func decidedBefore(ctx context.Context, s *cli.Session, c deploymentChoice) (*pb.Deployment, error) {
+// decidedBefore returns the deployment that the first attempt of a request chose, or nil. rollback reports whether the
+// decision was about that deployment's rollback.
+func decidedBefore(ctx context.Context, s *cli.Session, c deploymentChoice) (d *pb.Deployment, rollback bool, err error) {
 	first, err := s.FirstAttempt(ctx, c.requestID, "deployment.approve", "deployment.override", "deployment.reject")
 	if first == nil {
-		return nil, err
+		return nil, false, err
 	}
-	d, err := getDeployment(ctx, s, first.GetObject(), pb.Consistency_CONSISTENCY_LINEARIZABLE)
+	d, err = getDeployment(ctx, s, first.GetObject(), pb.Consistency_CONSISTENCY_LINEARIZABLE)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if d.GetEnvironment() != c.environment || !strings.HasPrefix(d.GetCommit(), strings.ToLower(c.commit)) {
-		return nil, fmt.Errorf("request id %s was used for %s: use a new id", c.requestID, d.GetId())
+		return nil, false, fmt.Errorf("request id %s was used for %s: use a new id", c.requestID, d.GetId())
 	}
-	return d, nil
+	return d, first.GetDetail() != "", nil // only such a record has a detail, which names the target
 }
 
 // waitingDeployment returns the one deployment that fits a choice, with its environment. Otherwise its error lists those that wait.
@@ -80,7 +81,9 @@ func waitingDeployment(ctx context.Context, s *cli.Session, c deploymentChoice, 
 	}
 	e := answer.GetEnvironment()
 	waiting := e.GetWaiting()
-	if op := e.GetOperation(); op.GetAwaitingApproval() {
+	op := e.GetOperation()
+	namesContent := c.commit != "" || c.plan != "" // which is to be published, and not rolled back
+	if op.GetAwaitingApproval() && !namesContent {
 		rolledBack, err := getDeployment(ctx, s, op.GetDeploymentId(), read.Consistency())
 		if err != nil {
 			return nil, nil, err
@@ -99,6 +102,9 @@ func waitingDeployment(ctx context.Context, s *cli.Session, c deploymentChoice, 
 	switch {
 	case len(fits) == 1:
 		return fits[0], e, nil
+	case len(waiting) == 0 && op.GetAwaitingApproval():
+		return nil, nil, fmt.Errorf("no deployment waits in %s, but the rollback of %s does: to approve that, run honua deployment approve %[2]s",
+			c.environment, op.GetDeploymentId())
 	case len(waiting) == 0:
 		return nil, nil, fmt.Errorf("no deployment waits in %s", c.environment)
 	case len(fits) == 0:

@@ -35,6 +35,11 @@ func decide(ctx context.Context, s *cli.Session, write *cli.WriteFlags, change d
 	if err != nil {
 		return err
 	}
+	return followDeployment(ctx, s, write, after)
+}
+
+// followDeployment waits for the outcome of a deployment that a change lets continue.
+func followDeployment(ctx context.Context, s *cli.Session, write *cli.WriteFlags, after decided) error {
 	if write.Async || settled(after.deployment) {
 		return deploymentOutcome(ctx, s, after.deployment, write.ExitCode, write.Async)
 	}

@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,9 +20,10 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 	var environment, id string
 	var exitCode bool
 	command := &cobra.Command{
-		Use:     "plan [ID | ENVIRONMENT | COMMIT] [-e ENVIRONMENT]",
-		Short:   "Show what the waiting deployment would change",
-		Long:    "Show what the waiting deployment would change. With an id or a commit, show the plan of any deployment.\n\n" + namingHelp,
+		Use:   "plan [ID | ENVIRONMENT | COMMIT] [-e ENVIRONMENT]",
+		Short: "Show what the waiting deployment would change",
+		Long: "Show what the waiting deployment would change. With an id or a commit, show the plan of any deployment.\n" +
+			"While a rollback awaits approval, its environment and the deployment that it undoes show the plan of that rollback.\n\n" + namingHelp,
 		Example: "  honua deployment plan\n  honua deployment plan production-20261121-143022\n  honua deployment plan -e production -o markdown",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -46,6 +48,13 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			rollback, err := rollbackInsteadOf(cmd.Context(), s, answer.GetPlan().GetEnvironment(), id, read)
+			if err != nil {
+				return err
+			}
+			if rollback != nil {
+				return s.PrintPlan(view.NewPlan(rollback.GetPlan()), exitCode)
+			}
 			plan := view.NewPlan(answer.GetPlan())
 			if answer.GetDeployment() == nil && plan.Empty() && !s.Structured() {
 				_, err := fmt.Fprintf(s.Out, "No deployment waits in %s, which serves %s.\n", plan.Environment, view.Short(plan.FromCommit))
@@ -67,6 +76,34 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 	command.PreRunE = defaultEnvironment(s)
 	read.Register(command.Flags())
 	return command
+}
+
+// rollbackInsteadOf returns the plan of the rollback that awaits approval in an environment, or nil if there is none, or if
+// id names another deployment than the one that it undoes.
+func rollbackInsteadOf(ctx context.Context, s *cli.Session, environment, id string, read cli.ReadFlags) (*pb.PlanDeploymentResponse, error) {
+	answer, err := environmentWith(ctx, s, &pb.GetEnvironmentRequest{Name: environment, Consistency: read.Consistency()})
+	e := answer.GetEnvironment()
+	if err != nil || !awaitsRollback(e, cmp.Or(id, e.GetActiveDeploymentId())) {
+		return nil, err
+	}
+	op := e.GetOperation()
+	fmt.Fprintf(s.Err, "The rollback of %s to %s awaits approval, and this is its plan.\n", op.GetDeploymentId(), op.GetTargetId())
+	return requestedRollbackPlan(ctx, s, e)
+}
+
+// awaitsRollback reports whether the rollback of a deployment awaits approval.
+func awaitsRollback(e *pb.Environment, id string) bool {
+	return e.GetOperation().GetAwaitingApproval() && e.GetOperation().GetDeploymentId() == id
+}
+
+// requestedRollbackPlan returns the plan of the rollback that awaits approval in an environment.
+func requestedRollbackPlan(ctx context.Context, s *cli.Session, e *pb.Environment) (*pb.PlanDeploymentResponse, error) {
+	op := e.GetOperation()
+	answer, err := planOf(ctx, s, &pb.PlanDeploymentRequest{Environment: e.GetName(), Id: op.GetTargetId(), Rollback: true})
+	if client.ReasonOf(err) == "busy" { // nodes before 0.12.0 can only compare the two versions
+		return planOf(ctx, s, &pb.PlanDeploymentRequest{Id: op.GetTargetId(), Against: op.GetDeploymentId()})
+	}
+	return answer, err
 }
 
 func planOf(ctx context.Context, s *cli.Session, request *pb.PlanDeploymentRequest) (answer *pb.PlanDeploymentResponse, err error) {

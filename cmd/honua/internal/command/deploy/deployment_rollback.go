@@ -26,12 +26,12 @@ func newDeploymentRollbackCommand(s *cli.Session) *cobra.Command {
 		Use:   "rollback -e ENVIRONMENT --reason WHY",
 		Short: "Roll back to an earlier deployment, and wait until it is served",
 		Long: `Roll back to an earlier completed deployment, and wait until it is served. Without --to, the target is the version
-that readers had before, unless that was rolled back or failed its verification. Commits that never went live make no
-difference: even after an invalid commit, the served version is undone. Its files are then on hold: they are not deployed
-again until someone retries that deployment or syncs with --lift-hold.
+that readers had before, unless that was rolled back, failed its verification, or differs only in files that nothing
+reads. Commits that never went live make no difference: even after an invalid commit, the served version is undone. Its
+files are then on hold: they are not deployed again until someone retries that deployment or syncs with --lift-hold.
 
-Use --from in scripts: if another deployment is active by then, the rollback is refused and changes nothing. At a
-terminal, --from defaults to the deployment that the displayed plan undoes. A rollback never weakens the policy.`,
+Use --from in scripts: it undoes exactly that deployment, and if another one is active by then, the rollback is refused
+and changes nothing. At a terminal, the displayed plan is binding in the same way. A rollback never weakens the policy.`,
 		Example: `  honua deployment rollback -e production --dry-run
   honua deployment rollback -e production --reason "tiles are empty"
   honua deployment rollback -e production --from production-20261121-143000 --reason "tiles are empty"
@@ -90,7 +90,7 @@ func rollbackPlan(ctx context.Context, s *cli.Session, request *pb.RollbackDeplo
 		return nil, err
 	}
 	answer, err := c.Deployments().PlanDeployment(ctx, &pb.PlanDeploymentRequest{
-		Environment: request.GetEnvironment(), Id: request.GetToId(), Rollback: true,
+		Environment: request.GetEnvironment(), Id: request.GetToId(), ExpectedActiveId: request.GetExpectedActiveId(), Rollback: true,
 	})
 	if err != nil {
 		return nil, err
@@ -119,16 +119,28 @@ func checkActive(request *pb.RollbackDeploymentRequest, active string) error {
 	return nil
 }
 
-// showRollbackPlan prints the plan if it arrives in time, and returns the deployment that it undoes, or "".
-func showRollbackPlan(ctx context.Context, s *cli.Session, request *pb.RollbackDeploymentRequest) string {
+// showRollbackPlan prints the plan and returns it, if it arrives in time. A repeated request has none, because the plan
+// would be that of a further rollback.
+func showRollbackPlan(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.RollbackDeploymentRequest) *pb.PlanDeploymentResponse {
 	ctx, cancel := context.WithTimeout(ctx, rollbackPlanWait)
 	defer cancel()
+	if first, _ := s.FirstAttempt(ctx, write.RequestID, "environment.rollback"); first != nil {
+		return nil
+	}
 	answer, err := rollbackPlan(ctx, s, request)
 	if err != nil {
-		return "" // the rollback says what is wrong
+		return nil // the rollback says what is wrong
 	}
 	_ = s.WritePlan(s.Err, view.NewPlan(answer.GetPlan()))
-	return answer.GetReplaces().GetDeploymentId()
+	return answer
+}
+
+// bindTo makes a request do what a plan has shown, or nothing. plan may be nil.
+func bindTo(plan *pb.PlanDeploymentResponse, request *pb.RollbackDeploymentRequest) {
+	request.ExpectedActiveId = plan.GetReplaces().GetDeploymentId()
+	if len(plan.GetPassedOver()) > 0 { // with only the active deployment named, the target could be another one
+		request.ToId = plan.GetDeployment().GetId()
+	}
 }
 
 // checkActiveOnOldNode checks --from if the node is older than 0.6.0, and would ignore it. Such a node reports no policy.
@@ -176,9 +188,9 @@ func startRollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, r
 	switch {
 	case s.Structured():
 	case !defaultsFrom:
-		showRollbackPlan(ctx, s, request)
+		showRollbackPlan(ctx, s, write, request)
 	case write.RequestID == "": // else it may be a retry, which has to equal the first attempt
-		request.ExpectedActiveId = showRollbackPlan(ctx, s, request)
+		bindTo(showRollbackPlan(ctx, s, write, request), request)
 	}
 	request.RequestId = write.ID()
 	var answer *pb.RollbackDeploymentResponse
@@ -190,7 +202,11 @@ func startRollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, r
 		return err
 	})
 	if err != nil && !errors.Is(err, client.ErrRefused) && defaultsFrom && request.GetExpectedActiveId() != "" {
-		fmt.Fprintf(s.Err, "If you repeat this rollback, add --from %s\n", request.GetExpectedActiveId())
+		flags := "--from " + request.GetExpectedActiveId()
+		if request.GetToId() != "" {
+			flags += " --to " + request.GetToId()
+		}
+		fmt.Fprintf(s.Err, "If you repeat this rollback, add %s\n", flags)
 	}
 	return answer, err
 }
@@ -203,12 +219,17 @@ func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, reques
 	if err != nil {
 		return err
 	}
+	return followRollback(ctx, s, write, answer)
+}
+
+// followRollback waits for the outcome of a rollback that the cluster has accepted.
+func followRollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, answer *pb.RollbackDeploymentResponse) (err error) {
 	if write.Async && !s.Structured() { // the target's state is still that of its earlier deployment
 		_, err := fmt.Fprintf(s.Out, "the rollback to %s is requested; to follow it: honua status\n", answer.GetTargetId())
 		return err
 	}
 	if !write.Async {
-		err = untilRolledBack(ctx, s, request.GetEnvironment(), answer)
+		err = untilRolledBack(ctx, s, answer.GetDeployment().GetEnvironment(), answer)
 	}
 	if errors.Is(err, errRollbackAwaitsApproval) && write.ExitCode {
 		fmt.Fprintln(s.Err, err)

@@ -31,7 +31,7 @@ func newEnvironmentListCommand(s *cli.Session) *cobra.Command {
 				return err
 			}
 			return s.Print(list, func(w io.Writer) error {
-				freezeLine(w, list.Freeze)
+				freezeLines(w, list.Freezes)
 				err := environmentTable(s, w, list.Environments)
 				for _, e := range list.RetiredEnvironments {
 					fmt.Fprintf(s.Err, "%s %s\n", e.Name, health.EnvironmentRetired.With(e.Name))
@@ -56,9 +56,9 @@ func environmentTable(s *cli.Session, w io.Writer, list []view.Environment) erro
 	return t.Flush()
 }
 
-func freezeLine(w io.Writer, freeze *view.Pause) {
-	if freeze != nil {
-		fmt.Fprintf(w, "All environments are paused%s\n\n", pauseText(*freeze))
+func freezeLines(w io.Writer, freezes []view.Pause) {
+	for _, freeze := range freezes {
+		fmt.Fprintf(w, "All environments are paused%s\n\n", pauseText(freeze))
 	}
 }
 
@@ -92,7 +92,7 @@ line that set it and the value that it overrides. The table omits defaults.`,
 			}
 			e := shownEnvironment{view.NewEnvironment(answer.GetEnvironment()), view.NewConfiguration(answer.GetConfiguration())}
 			return s.Print(e, func(w io.Writer) error {
-				freezeLine(w, view.NewPause(answer.GetFreeze()))
+				freezeLines(w, view.NewEnvironmentList(nil, answer.GetFreeze(), 0).Freezes)
 				why := explain(cmd.Context(), s, read, undecided(e.Environment)...)
 				if err := environmentDetails(s, w, e.Environment, why); err != nil {
 					return err
@@ -179,8 +179,8 @@ func environmentDetails(s *cli.Session, w io.Writer, e view.Environment, why exp
 	cli.PrintField(w, "Poll error", e.PollError)
 	cli.PrintField(w, "Kept private", strings.Join(e.KeptPrivate, ", "))
 	cli.PrintField(w, "Visible again", e.Reexposed)
-	if e.Pause != nil {
-		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s\n", pauseText(*e.Pause), e.Name)
+	for _, pause := range e.Pauses {
+		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s\n", pauseText(pause), e.Name)
 	}
 	for _, hold := range e.Holds {
 		fmt.Fprintf(w, "On hold: %s: %s\n", view.Short(hold.Commit), terminal.Sanitize(hold.Reason))

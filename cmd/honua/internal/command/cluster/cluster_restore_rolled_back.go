@@ -1,0 +1,51 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// warnOfRolledBack names the active versions of a backup that the cluster has rolled back. If it cannot find out, it says so.
+func warnOfRolledBack(ctx context.Context, s *cli.Session, path string) {
+	if err := findRolledBack(ctx, s, path); err != nil {
+		fmt.Fprintf(s.Err, "Warning: not checked whether a version of the backup was rolled back: %s\n", terminal.Sanitize(err.Error()))
+	}
+}
+
+func findRolledBack(ctx context.Context, s *cli.Session, path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close() //nolint:errcheck // it is only read
+	saved, err := fsm.ReadBackup(file, func(string, int64, io.Reader) error { return nil })
+	if err != nil {
+		return err
+	}
+	for env := range saved.Environments() {
+		if env.Active == nil {
+			continue
+		}
+		var response *pb.GetEnvironmentResponse
+		err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
+			response, err = c.Environments().GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: env.Name, Digest: env.Active.Digest})
+			return err
+		})
+		if err != nil && client.ReasonOf(err) != "unknown_environment" {
+			return err
+		}
+		if response.GetDigestRolledBack() {
+			warning := fmt.Sprintf("%s will serve %s (commit %.7s) again, although it was rolled back", env.Name, env.Active.DeploymentID, env.Active.Commit)
+			fmt.Fprintf(s.Err, "Warning: %s\n", terminal.Sanitize(warning))
+		}
+	}
+	return nil
+}

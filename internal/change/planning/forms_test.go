@@ -1,0 +1,102 @@
+package planning
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/content"
+)
+
+// withLayers returns a version with layers such as "a:1" or "a:1:Title:private": the id, the digit of which the hash of its
+// data file consists, its title and its access.
+func withLayers(t *testing.T, text string, others ...catalog.File) Version {
+	t.Helper()
+	b := content.Bundle{Dialect: model.NewestDialect}
+	var layers, sources []string
+	for layer := range strings.FieldsSeq(text) {
+		fields := strings.Split(layer, ":")
+		fields = append(fields, []string{"", "", "Title", "public"}[len(fields):]...)
+		id := fields[0]
+		layers = append(layers, fmt.Sprintf(`{"id":%q,"datasource":%[1]q,"title":%q,"access":%q,"geometryType":"Point","srid":4326}`, id, fields[2], fields[3]))
+		sources = append(sources, fmt.Sprintf(`{"id":%q,"type":"GeoJSON","path":"data/%[1]s.geojson"}`, id))
+		b.Data = append(b.Data, model.DataFile{Path: "environments/production/data/" + id + ".geojson", SHA256: strings.Repeat(fields[1], 64), Size: 1})
+	}
+	b.Files = slices.Concat(others, []catalog.File{
+		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[` + strings.Join(sources, ",") + `]}`)},
+		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
+	})
+	v, err := NewVersions(nil).Parse("production", b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+// I35
+func TestFormIgnoresOnlyFilesThatNothingReads(t *testing.T) {
+	base := withLayers(t, "a:1")
+	readme := catalog.File{Path: "environments/common/README.md", Content: []byte("text")}
+	if withLayers(t, "a:1", readme).Form() != base.Form() {
+		t.Error("a README changes the form")
+	}
+	settings := catalog.File{Path: catalog.AppSettingsPath("production"), Content: []byte(`{"ResponseCaching":{"MaxAgeSeconds":30}}`)}
+	withPolicy := base
+	withPolicy.Policy = []byte("{}")
+	for name, other := range map[string]Version{
+		"data": withLayers(t, "a:2"), "a title": withLayers(t, "a:1:Other"), "access": withLayers(t, "a:1:Title:private"),
+		"a layer": withLayers(t, "a:1 b:1"), "a setting": withLayers(t, "a:1", settings), "a policy": withPolicy,
+	} {
+		if other.Form() == base.Form() {
+			t.Errorf("%s does not change the form", name)
+		}
+	}
+}
+
+// I21
+func TestRevertedLayers(t *testing.T) {
+	for name, test := range map[string]struct{ served, between, waiting, newest, want string }{
+		"behind another commit":       {"a:1 b:1", "", "a:2 b:1", "a:1 b:2", "a"},
+		"another layer changes":       {"a:1 b:1", "", "a:2 b:1", "a:2 b:2", ""},
+		"newer data":                  {"a:1", "", "a:2", "a:3", ""},
+		"under another title":         {"a:1", "", "a:2", "a:1:Other", "a"},
+		"access":                      {"a:1 b:1", "", "a:1:Title:private b:1", "a:1 b:2", "a"},
+		"a new layer":                 {"b:1", "", "a:1 b:1", "b:2", "a"},
+		"a removed layer":             {"a:1 b:1", "", "b:1", "a:1 b:2", "a"},
+		"to data that were not live":  {"a:1 b:1", "a:2 b:1", "a:3 b:1", "a:2 b:2", "a"},
+		"a layer that it leaves":      {"a:1 b:1", "a:2 b:1", "a:1 b:2", "a:2 b:2", ""},
+		"a feed returns to its value": {"feed:1 b:1", "", "feed:2 b:1", "feed:1 b:2", ""},
+	} {
+		var between []*model.Model
+		if test.between != "" {
+			between = append(between, withLayers(t, test.between).Model)
+		}
+		got := RevertedLayers(withLayers(t, test.served).Model, withLayers(t, test.waiting).Model, withLayers(t, test.newest).Model,
+			slices.Values(between), func(layer string) bool { return layer == "feed" })
+		if strings.Join(got, " ") != test.want {
+			t.Errorf("%s: %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+// Clusters store these numbers. If they change, a rollback of an earlier release is forgotten.
+func TestFormsOfLayersAreStable(t *testing.T) {
+	got := newFormIndex(withLayers(t, "a:1").Model).form("a").parts
+	if want := [partCount]uint64{0, 0, 0}; got != want {
+		t.Errorf("got %#x, want %#x", got, want)
+	}
+}
+
+func TestPlanNamesWithdrawnDataUnderAnyTitle(t *testing.T) {
+	withdrawn := Withdrawn{newFormIndex(withLayers(t, "a:2").Model).form("a").parts[dataPart]: "production-1"}
+	for after, want := range map[string]bool{"a:2 b:2": true, "a:2:Other b:1": true, "a:3 b:1": false, "a:1 b:2": false} {
+		plan, _ := Make(Request{Environment: "production", Before: withLayers(t, "a:1 b:1"), After: withLayers(t, after), Withdrawn: withdrawn})
+		named := slices.Contains(plan.RiskReasons, "Layer a: brings back what was rolled back with production-1")
+		if named != want || (plan.Risk >= model.RiskHigh) != want {
+			t.Errorf("%s: %s, because of %q", after, plan.Risk, plan.RiskReasons)
+		}
+	}
+}
