@@ -86,6 +86,8 @@ type Config struct {
 	// InitialSettings returns the settings that this node's own file holds and
 	// the file's digest; the first leader of a new cluster replicates them.
 	InitialSettings func() (*pb.SettingsValue, string)
+	// FoundingTime returns the time of a new cluster's first entries. If it is nil, they get that of the leader's clock.
+	FoundingTime func(ctx context.Context) time.Time
 	// StartPaused pauses all environments of a new cluster that this node leads first.
 	StartPaused bool
 	// SettingsIn is like InitialSettings, but includes the settings that need the state's enabled format. It may be nil.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/task"
-	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -28,13 +27,22 @@ type leaderTime struct {
 	known chan struct{}
 }
 
-// begin begins a term. replicated is 0 in a new cluster, in which nothing can expire yet.
+// termStartTime returns the time with which a term begins, in Unix milliseconds, or 0 if there is none.
+func (n *Node) termStartTime(ctx context.Context) int64 {
+	replicated := n.store.State().Now()
+	if replicated == 0 && n.cfg.FoundingTime != nil {
+		return n.cfg.FoundingTime(ctx).UnixMilli()
+	}
+	return replicated
+}
+
+// begin begins a term. If replicated is 0, it takes this node's clock.
 func (t *leaderTime) begin(replicated int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.unix, t.read, t.known = replicated, time.Now(), make(chan struct{})
 	if replicated == 0 {
-		t.unix = clock.Now().UnixMilli()
+		t.unix = time.Now().UnixMilli()
 	}
 }
 
@@ -61,7 +69,7 @@ func (t *leaderTime) now() int64 {
 // await waits for the right time after a long standstill of the cluster. Otherwise a command that was just given would
 // seem to come from the future.
 func (t *leaderTime) await(ctx context.Context) {
-	if time.Duration(clock.Now().UnixMilli()-t.now())*time.Millisecond < staleTime {
+	if time.Duration(time.Now().UnixMilli()-t.now())*time.Millisecond < staleTime {
 		return
 	}
 	t.mu.Lock()

@@ -89,3 +89,21 @@ func TestDeploymentsBeginAtTheRightTime(t *testing.T) {
 		}
 	})
 }
+
+// I38: the first entries of a cluster do not get the time of the leader's own clock.
+func TestNewClusterBeginsAtItsFoundingTime(t *testing.T) {
+	bubble(t, func(l *lab) {
+		founded := time.Now().AddDate(-1, 0, 0)
+		l.machine("a", func(c *Config) {
+			c.BootstrapExpect, c.Join = 1, nil
+			c.FoundingTime = func(context.Context) time.Time { return founded }
+		}).start()
+		store := l.awaitLeader().node.Store()
+		for store.State().Meta().ClusterID == "" {
+			time.Sleep(time.Second)
+		}
+		if now := time.UnixMilli(store.State().Now()); now.Before(founded.Truncate(time.Millisecond)) || now.Sub(founded) > time.Hour {
+			t.Errorf("a cluster that was founded at %s has the time %s", founded, now)
+		}
+	})
+}

@@ -12,59 +12,161 @@ import (
 // resolves itself as time passes.
 const ClockTolerance = 60 * 1000
 
-// correctTime sets the replicated clock back, because a leader with a wrong clock moved it ahead. Everything that
-// happened since gets the present time, so that it expires after its full time. Expiry times that users chose, those of
-// pauses and tokens, are unchanged. Requests from before are refused unless their results are remembered, so that
-// nothing is done twice (I3).
+// correctTime sets the replicated clock back, because wrong clocks moved it ahead. Timers that began since then begin
+// now, so that they expire after their full time. Expiry times that users chose, those of pauses and tokens, are
+// unchanged. Requests from before are refused unless their results are remembered, so that nothing is done twice (I3).
+//
+// The correction itself may come from wrong clocks, so from format 12 it keeps the dates of the history (I38).
 func (c *change) correctTime(command *pb.CorrectTime) (Result, error) {
 	now, ahead := command.GetTimeMs(), c.now()-command.GetTimeMs()
 	if ahead <= ClockTolerance {
 		return Result{}, refuse(ClassExists, "time_right", "the replicated clock is not ahead of this time by more than a minute")
 	}
 	c.meta.Now, c.meta.RequestHorizon = now, now
+	c.timersNotAfter(now)
+	reason := "the cluster's time was ahead of the clocks of a majority"
+	if c.meta.Format >= format.KeptHistory {
+		c.workNotAfter(now)
+		c.capturesNotAfter(now)
+	} else {
+		c.historyNotAfter(now)
+		reason = "the clocks of a majority show that a leader's clock was ahead"
+	}
+	c.audit("cluster.time", "", "time", reason, fmt.Sprintf("set back by %d seconds", ahead/1000))
+	return Result{Value: uint64(now)}, nil
+}
+
+// timersNotAfter clamps the times that a correction sets back in every format.
+func (c *change) timersNotAfter(now int64) {
+	c.meta.TermBegan = min(c.meta.TermBegan, now)
 	c.pausesNotAfter(c.meta.pauses(), now)
 	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
-		if d.Updated <= now {
-			return nil
-		}
-		stamps := []*int64{&d.Created, &d.Started, &d.Updated, &d.CompletedAt, &d.AwaitingSince}
-		d.History = slices.Clone(d.History)
-		for i := range d.History {
-			stamps = append(stamps, &d.History[i].At)
-		}
-		d.Approvals = slices.Clone(d.Approvals)
-		for i := range d.Approvals {
-			stamps = append(stamps, &d.Approvals[i].At)
-		}
-		return stamps
-	})
-	// A deployment does not change when its commit is served elsewhere, so its own times do not tell.
-	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
-		if d.Crossing == nil || d.Crossing.Served <= now {
-			return nil
+		if d.Crossing == nil {
+			return []*int64{&d.TrialEnded}
 		}
 		crossing := *d.Crossing
 		d.Crossing = &crossing
-		return []*int64{&crossing.Served}
+		return []*int64{&d.TrialEnded, &crossing.Served}
 	})
-	notAfter(&c.deployments, now, func(d *Deployment) []*int64 { return []*int64{&d.TrialEnded} })
-	notAfter(&c.rollbacks, now, func(r *rollbackRecord) []*int64 { return []*int64{&r.Outcome.At} })
 	c.trialsNotAfter(now)
-	c.meta.TermBegan = min(c.meta.TermBegan, now)
-	c.layerTimesNotAfter(now)
-	notAfter(&c.activations, now, func(a *Activation) []*int64 { return []*int64{&a.At} })
+	notAfter(&c.layerRows, now, func(r *LayerRows) []*int64 { return []*int64{&r.DataChangedAt} })
 	notAfter(&c.holds, now, func(h *Hold) []*int64 { return []*int64{&h.Since} })
 	notAfter(&c.nodes, now, func(n *Node) []*int64 { return []*int64{&n.Since} })
 	notAfter(&c.requests, now, func(r *Request) []*int64 { return []*int64{&r.IssuedAt, &r.At} })
 	notAfter(&c.events, now, func(e *Event) []*int64 { return []*int64{&e.At} })
 	notAfter(&c.deliveries, now, func(d *Delivery) []*int64 { return []*int64{&d.ProblemSince, &d.LastDelivered} })
-	notAfter(&c.tokens, now, func(t *Token) []*int64 { return []*int64{&t.Created} })
 	for env := range c.environments.all("") {
 		c.environmentNotAfter(*env, now)
 	}
-	c.audit("cluster.time", "", "time", "the clocks of a majority show that a leader's clock was ahead",
-		fmt.Sprintf("set back by %d seconds", ahead/1000))
-	return Result{Value: uint64(now)}, nil
+}
+
+// workNotAfter clamps the times by which unfinished deployments, gates and the rotation of session keys are scheduled.
+func (c *change) workNotAfter(now int64) {
+	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
+		switch {
+		case d.waits():
+			return []*int64{&d.Created, &d.AwaitingSince}
+		case d.State == Applying:
+			return []*int64{&d.Started}
+		}
+		return nil
+	})
+	notAfter(&c.activations, now, func(a *Activation) []*int64 {
+		a.setBackTo = a.trialTime()
+		return []*int64{&a.setBackTo}
+	})
+	notAfter(&c.reservations, now, func(r *Reservation) []*int64 {
+		r.Progress = slices.Clone(r.Progress)
+		return append(progressTimes(r.Progress), &r.At)
+	})
+	notAfter(&c.environments, now, func(env *Environment) (stamps []*int64) {
+		if env.Operation != nil {
+			op := *env.Operation
+			op.Progress = slices.Clone(op.Progress)
+			env.Operation = &op
+			stamps = progressTimes(op.Progress)
+		}
+		if env.Planning != nil {
+			planning := *env.Planning
+			env.Planning = &planning
+			stamps = append(stamps, &planning.Since)
+		}
+		return stamps
+	})
+	notAfter(&c.sessions, now, func(r *SessionRecord) []*int64 {
+		if len(r.Key) == 0 { // a revoked session, whose time is its expiry
+			return nil
+		}
+		return []*int64{&r.At}
+	})
+}
+
+func progressTimes(reports []Progress) (stamps []*int64) {
+	for i := range reports {
+		stamps = append(stamps, &reports[i].Since, &reports[i].Updated)
+	}
+	return stamps
+}
+
+// capturesNotAfter clamps the timers of captured tables, and of the captures that wait. Capture.Taken must stay, because
+// erasures are compared with it (I30).
+func (c *change) capturesNotAfter(now int64) {
+	notAfter(&c.capturedTables, now, func(t *CapturedTable) []*int64 {
+		return []*int64{&t.FailedSince, &t.LockedSince, &t.RejectedAt}
+	})
+	notAfter(&c.captures, now, func(capture *Capture) []*int64 {
+		if capture.State != CapturePending && capture.State != CaptureAwaitingApproval {
+			return nil
+		}
+		return []*int64{&capture.Created, &capture.HeldSince}
+	})
+	notAfter(&c.captures, now+captureDay, func(capture *Capture) []*int64 { return []*int64{&capture.MutedUntil} })
+}
+
+// historyNotAfter overwrites the dates of the history, as corrections do before format 12.
+func (c *change) historyNotAfter(now int64) {
+	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
+		if d.Updated <= now {
+			return nil
+		}
+		d.Approvals = slices.Clone(d.Approvals)
+		stamps := append(approvalTimes(d.Approvals), &d.Created, &d.Started, &d.Updated, &d.CompletedAt, &d.AwaitingSince)
+		d.History = slices.Clone(d.History)
+		for i := range d.History {
+			stamps = append(stamps, &d.History[i].At)
+		}
+		return stamps
+	})
+	notAfter(&c.rollbacks, now, func(r *rollbackRecord) []*int64 { return []*int64{&r.Outcome.At} })
+	notAfter(&c.activations, now, func(a *Activation) []*int64 { return []*int64{&a.At} })
+	notAfter(&c.tokens, now, func(t *Token) []*int64 { return []*int64{&t.Created} })
+	c.layerTimesNotAfter(now)
+	notAfter(&c.environments, now, func(env *Environment) (stamps []*int64) {
+		if env.Active != nil {
+			active := *env.Active
+			env.Active = &active
+			stamps = append(stamps, &active.At)
+		}
+		if env.LastOutcome != nil {
+			outcome := *env.LastOutcome
+			env.LastOutcome = &outcome
+			stamps = append(stamps, &outcome.At)
+		}
+		if env.Operation != nil {
+			op := *env.Operation
+			op.Approvals = slices.Clone(op.Approvals)
+			env.Operation = &op
+			stamps = append(stamps, approvalTimes(op.Approvals)...)
+		}
+		return stamps
+	})
+}
+
+func approvalTimes(approvals []Approval) (stamps []*int64) {
+	for i := range approvals {
+		stamps = append(stamps, &approvals[i].At)
+	}
+	return stamps
 }
 
 // notAfter clamps the timestamps of a table's records to now.
@@ -104,22 +206,12 @@ func (c *change) pausesNotAfter(scope pauseScope, now int64) {
 	}
 }
 
-// environmentNotAfter stores an environment with its timestamps clamped to now. A running phase gets its full timeout again.
+// environmentNotAfter stores an environment with its timers clamped to now. A running phase gets its full timeout again.
 func (c *change) environmentNotAfter(env Environment, now int64) {
 	env.Changed = c.entry.Index
 	env.LastPoll, env.NextPoll, env.TurnedAt = min(env.LastPoll, now), min(env.NextPoll, now), min(env.TurnedAt, now)
 	env.HealthySince, env.AilingSince = min(env.HealthySince, now), min(env.AilingSince, now)
 	c.pausesNotAfter(env.pauses(), now)
-	if env.Active != nil {
-		active := *env.Active
-		active.At = min(active.At, now)
-		env.Active = &active
-	}
-	if env.LastOutcome != nil {
-		outcome := *env.LastOutcome
-		outcome.At = min(outcome.At, now)
-		env.LastOutcome = &outcome
-	}
 	env.LayerOutages = slices.Clone(env.LayerOutages)
 	for i := range env.LayerOutages {
 		o := &env.LayerOutages[i]
@@ -132,10 +224,6 @@ func (c *change) environmentNotAfter(env Environment, now int64) {
 	if env.Operation != nil {
 		op := *env.Operation
 		op.Begun = min(op.Begun, now)
-		op.Approvals = slices.Clone(op.Approvals)
-		for i := range op.Approvals {
-			op.Approvals[i].At = min(op.Approvals[i].At, now)
-		}
 		if target := c.deployments.get(op.TargetID); target != nil && op.Deadline > 0 {
 			op.Deadline = now + c.policyOf(&env, target).stagingTimeout()
 			if op.Phase == Verifying {

@@ -1,10 +1,13 @@
 package fsm_test
 
 import (
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -150,5 +153,85 @@ func TestCorrectionReachesPausesAndOperations(t *testing.T) {
 	env := l.env("production")
 	if env.Pause.Since != right || l.state.Meta().Freeze.Since != right || env.Operation.Approvals[0].At != right || env.Operation.Deadline != right+left {
 		t.Errorf("%+v, %+v, %+v", env.Pause, l.state.Meta().Freeze, env.Operation)
+	}
+}
+
+// setBack corrects the clock by some milliseconds.
+func (l *lab) setBack(ms int64) {
+	l.t.Helper()
+	l.advance(-ms)
+	l.ok(l.lead(&pb.CorrectTime{TimeMs: l.now}))
+	if l.state.Now() != l.now {
+		l.t.Fatalf("the clock shows %d, want %d", l.state.Now(), l.now)
+	}
+	l.advance(second)
+}
+
+// I38: the clocks that cause a correction may be the wrong ones, so it keeps the history and restarts only the timers.
+func TestCorrectionKeepsTheHistory(t *testing.T) {
+	l := newLab(t, environment("production", approvers(1)))
+	l.raise(format.KeptHistory)
+	finished := l.commit("production", "c1")
+	l.ok(l.submit("ann", &pb.ApproveCommand{DeploymentId: finished}))
+	l.run("production", finished)
+	waiting := l.commit("production", "c2")
+	left := l.deployment(waiting).ApprovalExpires() - l.now
+	history := func() []any {
+		env := l.env("production")
+		return []any{*l.deployment(finished), l.state.Activation("production", 1).At, env.Active.At, env.LastOutcome.At}
+	}
+	before := history()
+
+	l.setBack(3 * month)
+	if after := history(); !reflect.DeepEqual(after, before) {
+		t.Errorf("the history was %+v, and is %+v", before, after)
+	}
+	if got := l.deployment(waiting).ApprovalExpires() - l.state.Now(); got != left {
+		t.Errorf("the waiting deployment expires in %d ms, want %d", got, left)
+	}
+}
+
+func TestRetriedDeploymentIsNotFromTheFuture(t *testing.T) {
+	l := newLab(t)
+	l.raise(format.KeptHistory)
+	id := l.commit("production", "c1")
+	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: id, Reason: "not now"}))
+	l.setBack(month)
+	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: id, Reason: "now"}))
+	if created := l.deployment(id).Created; created != l.now {
+		t.Errorf("it was created at %d, and it is %d", created, l.now)
+	}
+}
+
+// Activations keep their dates while trials are set back. A rollback must still find the trials that it undoes.
+func TestGateStopsChangeThatIsRolledBackAfterCorrection(t *testing.T) {
+	g := newLayered(t)
+	g.raise(format.KeptHistory)
+	g.advance(month)
+	_, staging := g.record(firstLayers, mistake)
+	g.serve(staging)
+	g.setBack(month)
+	g.watch(hour)
+	g.rollBackStaging("")
+	id := g.push("roads:own:x2 wells:d1:y1", firstLayers)
+	g.watch(hour)
+	g.closed(id)
+	if e := g.deployment(id).Evidence; !slices.Equal(e.Rejected, []string{"roads"}) {
+		t.Errorf("%+v", e)
+	}
+}
+
+func TestRollbackAfterCorrectionClearsCrossing(t *testing.T) {
+	g := newLayered(t)
+	g.raise(format.KeptHistory)
+	g.advance(month)
+	id := g.both(mistake)
+	g.setBack(month)
+	if served := g.deployment(id).Crossing.Served; served != g.state.Now() {
+		t.Fatalf("staging has served it since %d, and the time was set back to %d", served, g.state.Now())
+	}
+	g.rollBackStaging("")
+	if crossing := g.deployment(id).Crossing; crossing.Served != 0 {
+		t.Errorf("the commit still counts as served: %+v", crossing)
 	}
 }

@@ -89,7 +89,6 @@ func (c *change) stampRestoredLayers(before *State) {
 
 // layerTimesNotAfter corrects the times that a wrong clock gave to layers.
 func (c *change) layerTimesNotAfter(now int64) {
-	notAfter(&c.layerRows, now, func(r *LayerRows) []*int64 { return []*int64{&r.DataChangedAt} })
 	notAfter(&c.layerTimes, now, func(t *layerTimes) (stamps []*int64) {
 		t.Layers = slices.Clone(t.Layers)
 		for i := range t.Layers {

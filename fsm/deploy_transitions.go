@@ -3,6 +3,8 @@ package fsm
 import (
 	"iter"
 	"slices"
+
+	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // move takes a deployment to another state, with a line of history and an audit
@@ -19,6 +21,9 @@ func (c *change) move(d *Deployment, to DeploymentState, message string) error {
 		d.CompletedAt = c.now()
 	} else {
 		d.CompletedAt = 0
+	}
+	if d.waits() && c.meta.Format >= format.KeptHistory {
+		d.Created = min(d.Created, c.now()) // it was finished when the clock was set back, and gates compare this with polls
 	}
 	d.Health = healthOf(to)
 	c.audit("deployment."+actionOf(to), d.Environment, d.ID, d.ReasonCode, message)

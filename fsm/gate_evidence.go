@@ -103,7 +103,7 @@ func (r *trialReader) madePrivate(layer string, after, before int64) (by string,
 		return "", false
 	}
 	for a := range r.c.activations.all(r.environment + "\x00") {
-		if a.At == since {
+		if a.trialTime() == since {
 			by = a.DeploymentID
 		}
 	}

@@ -82,15 +82,15 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 	for t := range c.trials.all(env.Name + "\x00") {
 		served = append(served, t.current())
 	}
-	undone := c.undoneSince(a)
+	at, undone := a.trialTime(), c.undoneSince(a)
 	outages := env.outagesByComponent()
 	for previous, next := range ChangedComponents(served, m.Components) {
 		t := c.editTrial(env.Name, next.Name)
 		if n := len(t.Periods); n > 0 {
 			last := &t.Periods[n-1]
-			last.Until, last.ReplacedBy = a.At, a.DeploymentID
-			if since := env.healthyDespite(outages[next.Name], a.At); since > 0 {
-				last.Healthy = max(0, a.At-max(since, last.Since))
+			last.Until, last.ReplacedBy = at, a.DeploymentID
+			if since := env.healthyDespite(outages[next.Name], at); since > 0 {
+				last.Healthy = max(0, at-max(since, last.Since))
 			}
 			if last.Healthy > 0 {
 				t.Rejected = slices.DeleteFunc(t.Rejected, previous.Has)
@@ -101,7 +101,7 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 				t.reject(t.component(p).Brings(next))
 			}
 		}
-		t.Periods = append(t.Periods, Period{Definition: next.Definition, Data: next.Data, Since: a.At})
+		t.Periods = append(t.Periods, Period{Definition: next.Definition, Data: next.Data, Since: at})
 		c.trials.put(t)
 	}
 }
@@ -112,7 +112,7 @@ func (c *change) undoneSince(back *Activation) (since int64) {
 		if a.Digest == back.Digest {
 			return since
 		}
-		since = a.At
+		since = a.trialTime()
 	}
 	return 0
 }

@@ -238,7 +238,13 @@ type Activation struct {
 	form string
 	// rolledForward means that it is a rollback which took back the rollback before it, and so undid nothing.
 	rolledForward bool
+	// setBackTo is the time to which a correction of the clock has set it back for the gates, or 0.
+	setBackTo int64
 }
+
+// trialTime returns the time of an activation as trials and crossings count it. A correction sets that back with them,
+// and keeps At.
+func (a *Activation) trialTime() int64 { return orDefault(a.setBackTo, a.At) }
 
 var activationCodec = codec[Activation]{
 	textField(1, func(a *Activation) *string { return &a.Environment }),
@@ -255,6 +261,7 @@ var activationCodec = codec[Activation]{
 	flagField(12, func(a *Activation) *bool { return &a.failed }),
 	textField(13, func(a *Activation) *string { return &a.form }),
 	flagField(14, func(a *Activation) *bool { return &a.rolledForward }),
+	numberField(15, func(a *Activation) *int64 { return &a.setBackTo }),
 }
 
 // Hold keeps a bundle from being deployed.

@@ -76,11 +76,17 @@ func (f *farAhead) number(limit uint64) uint64 {
 // numbersIn returns the largest value of each uint64 field in a state, by its path from the record.
 func numbersIn(s *State) map[string]uint64 {
 	largest := map[string]uint64{}
+	eachField(s, reflect.Uint64, func(path string, v reflect.Value) { largest[path] = max(largest[path], v.Uint()) })
+	return largest
+}
+
+// eachField visits the values of one kind in all records of a state.
+func eachField(s *State, kind reflect.Kind, visit func(path string, v reflect.Value)) {
 	var walk func(path string, v reflect.Value)
 	walk = func(path string, v reflect.Value) {
 		switch v.Kind() {
-		case reflect.Uint64:
-			largest[path] = max(largest[path], v.Uint())
+		case kind:
+			visit(path, v)
 		case reflect.Pointer:
 			walk(path, v.Elem())
 		case reflect.Struct:
@@ -104,7 +110,6 @@ func numbersIn(s *State) map[string]uint64 {
 			return true
 		})
 	}
-	return largest
 }
 
 func (t *table[T]) ascend(visit btree.ItemIteratorG[row]) { t.rows.Ascend(visit) }

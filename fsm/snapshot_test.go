@@ -208,7 +208,7 @@ var goldenHashes = map[string]string{
 	"v9.snap":  "150b6866d1bc0f37d646fa2b44359842dcc3dcf32e501a92c56efa8d595faa5e",
 	"v10.snap": "2c80e07b54fc599840dff4f3adfe07ac2e206886822cb678b04a4b8b1c2d8af7",
 	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
-	"v12.snap": "d55b7f5ac6593a0dd77ac02bc4ca7c90c9202542931b1cf6130134e6d630f159",
+	"v12.snap": "cca7f485970b7206e139944c809674c4d9c2efbe3d16265b98473b46baf7380e",
 }
 
 func TestSnapshotInfo(t *testing.T) {

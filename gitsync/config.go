@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
@@ -30,6 +31,8 @@ type Config struct {
 	Keys Keys
 	// Limits of one fetch and read; zero values mean defaults.
 	Limits Limits
+	// ClusterTime is the cluster clock, by which signatures and their keys are valid. Default time.Now.
+	ClusterTime func() time.Time
 	// Logger receives what an operator may want to know; nil discards it.
 	Logger *slog.Logger
 	// Executable is the binary that is started as "<Executable> git-worker" to fetch and read,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/go-git/go-git/v5/plumbing"
 
@@ -29,6 +30,8 @@ type job struct {
 	CAFile     string
 	Limits     Limits
 	Keys       Keys
+	// Now is the time at which signatures must be valid.
+	Now time.Time
 	// Server is what polls found out about the server, or nil.
 	Server *protocol.Discovery
 	// Pause is the server's last Retry-After. While it is active, the job can only read what the mirror already has.
@@ -55,10 +58,14 @@ func tasks(requests ...Request) []task {
 }
 
 func newJob(c Config, login protocol.Login, requests []Request) job {
+	now := time.Now
+	if c.ClusterTime != nil {
+		now = c.ClusterTime
+	}
 	return job{
 		URL: c.URL, Branch: c.Branch, Directory: c.Directory, MirrorDir: c.MirrorDir,
 		Username: login.Username, Password: login.Password, KeyFile: login.KeyFile, KnownHosts: login.KnownHostsFile, CAFile: login.CAFile,
-		Limits: c.Limits, Keys: c.Keys, Requests: tasks(requests...),
+		Limits: c.Limits, Keys: c.Keys, Requests: tasks(requests...), Now: now(),
 	}
 }
 
@@ -193,7 +200,7 @@ func (j job) read(ctx context.Context, store *objects, request task, h host) (re
 			reading, err = nil, fmt.Errorf("%w: %v", ErrDamaged, p)
 		}
 	}()
-	return readCommit(ctx, store, newCollector(store, request, h, j.Limits), j.Keys)
+	return readCommit(ctx, store, newCollector(store, request, h, j.Limits), j.Keys, j.Now)
 }
 
 // localObjects reads a local repository in place. A repack that runs at the same time may remove a pack that was just

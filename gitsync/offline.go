@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"time"
 
 	"github.com/go-git/go-git/v5/plumbing"
 
@@ -184,7 +185,7 @@ func readRevision(ctx context.Context, dir string, request Request, limits Limit
 	if err := request.validate(); err != nil {
 		return nil, err
 	}
-	j := job{Directory: directory, Limits: limits, Requests: tasks(request)}
+	j := job{Directory: directory, Limits: limits, Requests: tasks(request), Now: time.Now()}
 	to := &caller{requests: []Request{request}, results: func(_ int, r *Reading, e error) { reading, err = r, e }}
 	to.failRest(j.each(ctx, clone.objects(commit), isStale, to))
 	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(dir, environmentsFolder)) { // the configuration is newer

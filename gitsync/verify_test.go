@@ -229,3 +229,19 @@ func TestKeyFiles(t *testing.T) {
 		t.Errorf("anybody may write it: %v", err)
 	}
 }
+
+// I38: keys are valid by the cluster clock, also in the child process.
+func TestKeysExpireByTheClusterClock(t *testing.T) {
+	grace, s := newSSHKey(t), newSite(t)
+	sha := s.repo.Commit(gitserver.Change{Files: sample(nil), Sign: grace.sign})
+	keys := keyFiles(t, "", `grace@example.com valid-before="20200101Z" `+grace.line(), "")
+	for year, want := range map[int]SignatureStatus{2019: SignatureGood, 2021: SignerExpired} {
+		m := s.open(s.fileURL(), inChild(t), func(c *Config) {
+			c.Keys = keys
+			c.ClusterTime = func() time.Time { return time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC) }
+		})
+		if got := read(t, m, Request{Commit: sha, Verification: required}).Signature; got.Status != want {
+			t.Errorf("in %d: %+v", year, got)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -95,6 +96,23 @@ func TestExpiredRollbackRequestNeedsNoAttentionAfterANewOne(t *testing.T) {
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: second, Reason: "false alarm"}}})
 	if got := a.entry(t, health.RollbackFailed.Code); got != nil {
 		t.Errorf("after a cancelled request: %v", got)
+	}
+}
+
+// A correction of the clock keeps the date of the activation, which is then after that of the failure.
+func TestFailedRollbackNeedsAttentionAfterTheClockIsSetBack(t *testing.T) {
+	a := serve(t)
+	a.node.Raise(format.KeptHistory)
+	a.node.Advance(time.Hour)
+	a.node.Deploy("first")
+	second := a.node.Deploy("second")
+	right := a.state().Now() - time.Hour.Milliseconds()
+	a.node.Advance(-time.Hour)
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_CorrectTime{CorrectTime: &pb.CorrectTime{TimeMs: right}}})
+	a.startRollback()
+	a.rejectStaging(second, "the table is gone")
+	if got := a.entry(t, health.RollbackFailed.Code); got.GetDeploymentId() != second {
+		t.Errorf("a failed rollback: %v", got)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -163,20 +164,23 @@ func TestTransferLeadership(t *testing.T) {
 // differs.
 func TestDifferencesBetweenNodes(t *testing.T) {
 	status := Status{NodeID: "n2", LeaderID: "n1"}
+	for _, id := range []string{"n1", "n2", "n3", "n4", "n5"} {
+		status.Servers = append(status.Servers, RaftServer{ID: id, Voter: true})
+	}
 	own := func(identities string) map[string]string {
 		return map[string]string{"Auth.Identities": identities, "Auth.Oidc": "same", "Auth.Enabled": "yes"}
 	}
 	responses := map[string]*pb.GetNodeStatusResponse{
 		"n1": {OwnSettings: own("a"), NowMs: epoch.UnixMilli()},
-		"n2": {OwnSettings: own("a"), NowMs: epoch.Add(time.Hour).UnixMilli()}, // the clocks of the others are compared with this one
+		"n2": {OwnSettings: own("a"), NowMs: epoch.Add(time.Hour).UnixMilli()}, // it handles the call
 		"n3": {OwnSettings: own("b"), NowMs: epoch.Add(-3 * time.Second).UnixMilli()},
 		"n4": {OwnSettings: map[string]string{"Auth.Identities": "b", "Auth.Oidc": "other", "Auth.New": "x"}, NowMs: epoch.Add(2 * time.Second).UnixMilli()},
 		"n5": {},
 	}
-	core := &clusters{core: &core{Config: Config{Now: func() time.Time { return epoch }}}}
+	core := &clusters{core: &core{Config: Config{ClusterTime: func() time.Time { return epoch }}}}
 	for id, want := range map[string]string{
-		"n1": "", "n2": "",
-		"n3": "its Auth.Identities is not that of n1, so that they let in different people: make the settings files equal and restart it; its clock is -3s from that of n2: let both follow NTP",
+		"n1": "", "n2": "its clock is 1h0m0s from that of the other voters: let all nodes follow NTP",
+		"n3": "its Auth.Identities is not that of n1, so that they let in different people: make the settings files equal and restart it; its clock is -3s from that of the other voters: let all nodes follow NTP",
 		"n4": "its Auth.Identities and Auth.Oidc is not that of n1, so that they let in different people: make the settings files equal and restart it",
 		"n5": "", "n6": "",
 	} {
@@ -194,15 +198,46 @@ func TestDifferencesBetweenNodes(t *testing.T) {
 	}
 }
 
+// comparisonOfClocks compares nodes n1, n2 and so on, whose clocks are wrong by the given offsets. n1 handles the call.
+func comparisonOfClocks(voters, replicas []time.Duration) comparison {
+	status, responses := Status{NodeID: "n1"}, map[string]*pb.GetNodeStatusResponse{}
+	for i, offset := range slices.Concat(voters, replicas) {
+		id := fmt.Sprint("n", i+1)
+		status.Servers = append(status.Servers, RaftServer{ID: id, Voter: i < len(voters)})
+		responses[id] = &pb.GetNodeStatusResponse{NowMs: epoch.Add(offset).UnixMilli()}
+	}
+	return (&clusters{core: &core{Config: Config{ClusterTime: func() time.Time { return epoch }}}}).comparison(responses, status)
+}
+
+func TestStatusNamesTheWrongClock(t *testing.T) {
+	type offsets = []time.Duration
+	for name, test := range map[string]struct {
+		voters, replicas offsets
+		want             []string
+	}{
+		"the node that is asked":       {offsets{time.Hour, 0, 0}, nil, []string{"n1"}},
+		"another node":                 {offsets{0, -time.Hour, 0}, nil, []string{"n2"}},
+		"one of two that is ahead":     {offsets{time.Hour, 0}, nil, []string{"n1"}},
+		"one of two that is behind":    {offsets{-time.Hour, 0}, nil, []string{"n1"}},
+		"read replicas have no vote":   {offsets{0}, offsets{time.Hour, time.Hour}, []string{"n2", "n3"}},
+		"the cluster clock has no say": {offsets{time.Hour, time.Hour, 0}, nil, []string{"n3"}},
+	} {
+		c := comparisonOfClocks(test.voters, test.replicas)
+		named := slices.DeleteFunc(slices.Sorted(maps.Keys(c.responses)), func(id string) bool { return len(c.differences(id)) == 0 })
+		if !slices.Equal(named, test.want) {
+			t.Errorf("%s: %q are named, want %q", name, named, test.want)
+		}
+	}
+}
+
 // A replicated time that is ahead is named once, with what makes it right. One node whose clock is behind is not a reason.
 func TestStatusOfAClusterWhoseTimeIsAhead(t *testing.T) {
 	n := newOneNode(t)
 	clocks := func(offsets ...time.Duration) comparison {
-		c := comparison{responses: map[string]*pb.GetNodeStatusResponse{}, now: epoch}
-		for i, offset := range offsets {
-			c.responses[fmt.Sprint("n", i+1)] = &pb.GetNodeStatusResponse{NowMs: epoch.Add(offset).UnixMilli()}
-		}
-		return c
+		return comparisonOfClocks(offsets, nil)
+	}
+	if got := clocks(time.Unix(600, 0).Sub(epoch)).replicatedTime(n.Store().State()); !strings.Contains(got, "show 1970-01-01") {
+		t.Errorf("a server that has booted without the time: %q", got)
 	}
 	if got := clocks(0, 0, -time.Hour).replicatedTime(n.Store().State()); got != "" {
 		t.Errorf("one clock is behind: %q", got)

@@ -81,8 +81,10 @@ type Config struct {
 	Debug Collect
 	// Denied is called for each denied call. known says whether the caller was identified. It may be nil.
 	Denied func(known bool)
-	// Now is the time at which requests arrive. Default time.Now.
+	// Now measures durations. Default time.Now.
 	Now func() time.Time
+	// ClusterTime is the cluster clock, by which requests arrive and replicated times are judged. Default Now.
+	ClusterTime func() time.Time
 	// Limits bound what one client may use. A field that is zero has its default value.
 	Limits Limits
 }
@@ -150,6 +152,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.ClusterTime == nil {
+		c.ClusterTime = c.Now
 	}
 	c.Limits = c.Limits.withDefaults()
 	return c

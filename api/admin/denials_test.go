@@ -40,7 +40,7 @@ func (r *recorded) Propose(_ context.Context, id string, _ int64, _ *pb.Caller, 
 
 func denialsFor(t *testing.T, r *recorded) (*denials, func()) {
 	t.Helper()
-	d := newDenials(Config{Proposer: r, Membership: newOneNode(t), Now: time.Now, Logger: slog.New(slog.DiscardHandler)})
+	d := newDenials(Config{Proposer: r, Membership: newOneNode(t), Now: time.Now, ClusterTime: time.Now, Logger: slog.New(slog.DiscardHandler)})
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); d.run(ctx) }()
@@ -193,7 +193,7 @@ func TestDenialsAtTheEnd(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	log := &recorded{fail: 1000}
-	d := &denials{proposer: log, nodeID: func() string { return "n1" }, now: time.Now, logger: slog.New(slog.DiscardHandler)}
+	d := &denials{proposer: log, nodeID: func() string { return "n1" }, now: time.Now, clusterTime: time.Now, logger: slog.New(slog.DiscardHandler)}
 	d.record(over, &pb.DenialValue{})
 	if len(log.ids) != 1 {
 		t.Errorf("%d proposals", len(log.ids))

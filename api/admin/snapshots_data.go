@@ -156,7 +156,7 @@ func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Le
 // replicate reserves files that this node has, and returns the voters once a majority of them has the files.
 func (s *clusters) replicate(ctx context.Context, digest string, files []bundle.Reference) ([]string, error) {
 	for _, payload := range fsm.ReserveData("", digest, "", files) {
-		if _, _, err := s.execute(ctx, change{requestID: uuid.NewV7(s.Now()), payload: payload}); err != nil {
+		if _, _, err := s.execute(ctx, change{requestID: uuid.NewV7(s.ClusterTime()), payload: payload}); err != nil {
 			return nil, err
 		}
 	}
@@ -196,7 +196,7 @@ func (s *clusters) releaseBackup(ctx context.Context, digest string) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
-	if _, _, err := s.execute(ctx, change{requestID: uuid.NewV7(s.Now()), payload: fsm.ReserveData("", digest, "", nil)[0]}); err != nil {
+	if _, _, err := s.execute(ctx, change{requestID: uuid.NewV7(s.ClusterTime()), payload: fsm.ReserveData("", digest, "", nil)[0]}); err != nil {
 		s.Logger.Warn("the data files of a backup that was not restored stay until the leader changes", "error", err)
 	}
 }

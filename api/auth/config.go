@@ -76,7 +76,7 @@ type Config struct {
 	Workloads []Workload
 	// Sessions verifies the sessions of people who signed in with a browser. If it is nil, no session is accepted.
 	Sessions *Sessions
-	// Now is the clock; default time.Now.
+	// Now is the time by which tokens and certificates expire: the later of the cluster clock and the machine's. Default time.Now.
 	Now    func() time.Time
 	Logger *slog.Logger
 }

@@ -53,8 +53,10 @@ type OIDCConfig struct {
 	// KeysFile is a JSON Web Key Set. If it is set, the provider is never contacted, and the file is read again as its
 	// keys would be fetched again.
 	KeysFile string
-	// Now is the clock; default time.Now.
+	// Now measures the ages of cached responses. Default time.Now.
 	Now func() time.Time
+	// ExpiryTime is the time by which tokens expire: the later of the cluster clock and the machine's. Default Now.
+	ExpiryTime func() time.Time
 	// Logger gets the reason if the issuer's keys cannot be fetched. It may be nil.
 	Logger *slog.Logger
 }
@@ -109,6 +111,9 @@ func NewOIDC(c OIDCConfig) (*OIDC, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+	if c.ExpiryTime == nil {
+		c.ExpiryTime = c.Now
+	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
@@ -162,7 +167,7 @@ func (o *OIDC) verify(ctx context.Context, token string) (*oidc.IDToken, error) 
 		return nil, fmt.Errorf("%w: %w", ErrJWT, err)
 	}
 	verifier := oidc.NewVerifier(o.config.Issuer, proven(payload), &oidc.Config{
-		SkipClientIDCheck: true, SupportedSigningAlgs: o.config.Algorithms, Now: o.config.Now,
+		SkipClientIDCheck: true, SupportedSigningAlgs: o.config.Algorithms, Now: o.config.ExpiryTime,
 	})
 	verified, err := verifier.Verify(ctx, token)
 	if err != nil {

@@ -590,3 +590,16 @@ func TestUserInfoIsNotAskedWithoutTLSOrForOmittedGroups(t *testing.T) {
 		t.Errorf("an email that names nobody need not be verified: %+v, %v", got, err)
 	}
 }
+
+// I38: a node whose own clock is behind accepts no expired token.
+func TestOIDCTokenExpiresByExpiryTime(t *testing.T) {
+	p, own := newProvider(t), moment.AddDate(0, 0, -1)
+	key := p.newKey("k1", "RS256")
+	p.publish(key)
+	for age, valid := range map[time.Duration]bool{0: true, 2 * time.Hour: false} {
+		o := p.verifier(&own, func(c *OIDCConfig) { c.ExpiryTime = func() time.Time { return moment.Add(age) } })
+		if _, err := o.Verify(t.Context(), p.sign(key, p.claims(nil))); (err == nil) != valid {
+			t.Errorf("a token for an hour, after %s: %v", age, err)
+		}
+	}
+}

@@ -246,3 +246,20 @@ func TestSignOutLastsAsLongAsTheSession(t *testing.T) {
 		t.Errorf("the renewed cookie after the sign-out: got %v, want %v", err, auth.ErrSession)
 	}
 }
+
+// I38: a node whose own clock is behind accepts no expired session.
+func TestSessionExpiresByExpiryTime(t *testing.T) {
+	o := newOffice(t, authtest.Products()["Keycloak"])
+	cookie := o.signIn(0)
+	slow := auth.NewSessions(auth.SessionsConfig{
+		Keys: func() [][]byte { return [][]byte{make([]byte, 32)} }, Ended: func(string) bool { return false },
+		Now: func() time.Time { return o.now().AddDate(0, 0, -1) }, ExpiryTime: o.now,
+	})
+	if _, err := slow.Verify(cookie); err != nil {
+		t.Fatal(err)
+	}
+	o.pass(time.Hour)
+	if _, err := slow.Verify(cookie); !errors.Is(err, auth.ErrSession) {
+		t.Errorf("an hour without a renewal: %v", err)
+	}
+}

@@ -21,7 +21,7 @@ type gitopsComponents struct {
 
 // gitops answers 200 unless a component is Unhealthy.
 func (h *Health) gitops(w http.ResponseWriter, _ *http.Request) {
-	document := gitopsHealth(look(h.node), h.now())
+	document := gitopsHealth(look(h.node), h.clusterTime())
 	answer(w, codeOf(document.Status), document)
 }
 

@@ -27,8 +27,9 @@ type Health struct {
 	node Node
 	// member is Config.Member, which New sets. It may be nil.
 	member clusterMember
-	now    func() time.Time
-	last   atomic.Pointer[staleCache]
+	// now measures durations. clusterTime is Config.ClusterTime, for what is compared with a replicated time.
+	now, clusterTime func() time.Time
+	last             atomic.Pointer[staleCache]
 	// started is when the process began.
 	started time.Time
 	// created is when the node had loaded its state, and began to probe its peers.
@@ -51,7 +52,7 @@ func NewHealth(node Node, now func() time.Time) *Health {
 	if now == nil {
 		now = time.Now
 	}
-	return &Health{node: node, now: now, started: now(), created: now()}
+	return &Health{node: node, now: now, clusterTime: now, started: now(), created: now()}
 }
 
 // Since sets when the process began, if that was earlier than the health.
@@ -80,10 +81,10 @@ func (h *Health) Stale(environment string) string {
 	now := h.now()
 	g := h.last.Load()
 	if g == nil || now.Sub(g.at) > staleFor || now.Before(g.at) {
-		v := look(h.node)
+		v, clusterTime := look(h.node), h.clusterTime()
 		g = &staleCache{at: now, codes: make(map[string]string, len(v.environments))}
 		for _, e := range v.environments {
-			g.codes[e.name] = staleCodes(v.stale(e, now))
+			g.codes[e.name] = staleCodes(v.stale(e, clusterTime))
 		}
 		h.last.Store(g)
 	}

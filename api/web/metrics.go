@@ -22,8 +22,10 @@ type MetricsConfig struct {
 	Node Node
 	// Version, Commit and Go describe the build.
 	Version, Commit, Go string
-	// Now is the node's clock. Default time.Now.
+	// Now is the cluster clock, for the ages of replicated records. Default time.Now.
 	Now func() time.Time
+	// HasLayer reports whether the node serves a layer. The series of other layers are deleted. If it is nil, they stay.
+	HasLayer func(environment, id string) bool
 	// Share, if set, is called once with the source of all that a scrape returns, for another exporter.
 	Share func(prometheus.Gatherer)
 }
@@ -50,7 +52,7 @@ func NewMetrics(cfg MetricsConfig) (*Metrics, error) {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	m := &Metrics{node: cfg.Node, registry: prometheus.NewRegistry(), requests: newRequestMetrics(), git: newGitMetrics(), denied: newDenied(), webhooks: newWebhooks()}
+	m := &Metrics{node: cfg.Node, registry: prometheus.NewRegistry(), requests: newRequestMetrics(cfg.HasLayer), git: newGitMetrics(), denied: newDenied(), webhooks: newWebhooks()}
 	parts := []prometheus.Collector{
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		newDeploymentCounters(cfg.Node), newDeploymentCollector(cfg.Node, cfg.Now), newCaptureCollector(cfg.Node, cfg.Now),

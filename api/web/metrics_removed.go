@@ -10,6 +10,7 @@ import (
 // and the last status report of a peer that is down. gather filters the registry's output, so the filter also covers
 // the collectors of other packages.
 func (m *Metrics) gather() ([]*dto.MetricFamily, error) {
+	m.requests.forgetDeletedLayers()
 	removed := map[string]bool{}
 	for env := range m.node.State().Environments() {
 		if env.Removed && env.Retired {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -38,11 +39,15 @@ type requestMetrics struct {
 	collection *prometheus.CounterVec
 	aborted    *prometheus.CounterVec
 
-	mu    sync.Mutex
-	known map[string]struct{}
+	// hasLayer is MetricsConfig.HasLayer.
+	hasLayer func(environment, id string) bool
+
+	mu sync.Mutex
+	// known has, by collection, the environments in which it has series.
+	known map[string][]string
 }
 
-func newRequestMetrics() *requestMetrics {
+func newRequestMetrics(hasLayer func(environment, id string) bool) *requestMetrics {
 	return &requestMetrics{
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "honua_ogc_request_duration_seconds", Help: "Duration of OGC API requests.",
@@ -54,7 +59,7 @@ func newRequestMetrics() *requestMetrics {
 		aborted: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "honua_ogc_aborted_responses_total", Help: "Responses that were aborted after their status code had been sent.",
 		}, []string{"environment", "route"}),
-		known: map[string]struct{}{},
+		hasLayer: hasLayer, known: map[string][]string{},
 	}
 }
 
@@ -78,22 +83,43 @@ func (m *Metrics) ObserveRequest(r Request) {
 	code := strconv.Itoa(r.Status)
 	m.requests.duration.WithLabelValues(r.Environment, r.Route, r.Method, code).Observe(r.Duration.Seconds())
 	if r.Collection != "" {
-		m.requests.collection.WithLabelValues(r.Environment, m.requests.label(r.Collection), code).Inc()
+		m.requests.collectionCounter(r.Environment, r.Collection, code).Inc()
 	}
 	if r.Aborted {
 		m.requests.aborted.WithLabelValues(r.Environment, r.Route).Inc()
 	}
 }
 
-func (r *requestMetrics) label(collection string) string {
+func (r *requestMetrics) collectionCounter(environment, collection, code string) prometheus.Counter {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if _, ok := r.known[collection]; ok {
-		return collection
+	environments, isKnown := r.known[collection]
+	switch {
+	case !isKnown && len(r.known) >= countedCollections:
+		collection = otherCollections
+	case !slices.Contains(environments, environment):
+		r.known[collection] = append(environments, environment)
 	}
-	if len(r.known) >= countedCollections {
-		return otherCollections
+	return r.collection.WithLabelValues(environment, collection, code)
+}
+
+// forgetDeletedLayers deletes the series of layers that are no longer served, which makes room for new ones.
+func (r *requestMetrics) forgetDeletedLayers() {
+	if r.hasLayer == nil {
+		return
 	}
-	r.known[collection] = struct{}{}
-	return collection
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for collection, environments := range r.known {
+		r.known[collection] = slices.DeleteFunc(environments, func(environment string) bool {
+			if r.hasLayer(environment, collection) {
+				return false
+			}
+			r.collection.DeletePartialMatch(prometheus.Labels{"environment": environment, "collection": collection})
+			return true
+		})
+		if len(r.known[collection]) == 0 {
+			delete(r.known, collection)
+		}
+	}
 }

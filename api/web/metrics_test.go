@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"sort"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -338,6 +339,36 @@ func TestCollectionsAreBounded(t *testing.T) {
 	}
 	if n := testutil.CollectAndCount(metrics.requests.collection); n != countedCollections+1 {
 		t.Errorf("%d series", n)
+	}
+}
+
+func TestSeriesOfDeletedLayersMakeRoomForNewOnes(t *testing.T) {
+	node, _ := serving(t)
+	deleted := false
+	metrics, err := NewMetrics(MetricsConfig{
+		Node: node, HasLayer: func(environment, id string) bool { return !deleted || (environment == "production" && id == "0") },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range countedCollections {
+		metrics.ObserveRequest(Request{Environment: "production", Collection: strconv.Itoa(i), Status: 200})
+	}
+	metrics.ObserveRequest(Request{Environment: "staging", Collection: "0", Status: 404})
+	for _, want := range []int{countedCollections + 1, 1} {
+		if _, err := metrics.gather(); err != nil {
+			t.Fatal(err)
+		}
+		if n := testutil.CollectAndCount(metrics.requests.collection); n != want {
+			t.Errorf("%d series, want %d", n, want)
+		}
+		deleted = true
+	}
+	metrics.ObserveRequest(Request{Environment: "production", Collection: "new", Status: 200})
+	for _, id := range []string{"0", "new"} {
+		if n := testutil.ToFloat64(metrics.requests.collection.WithLabelValues("production", id, "200")); n != 1 {
+			t.Errorf("layer %s has %v requests, want 1", id, n)
+		}
 	}
 }
 

@@ -49,7 +49,7 @@ func (h *Health) readinessFacts(v view, own *pb.PeerReport, now time.Time) readi
 			evidence.Recorded = recordedReports(h.node.State(), own)
 		}
 		if e.behind() && isDefault {
-			facts.Lag = v.lag(e, now)
+			facts.Lag = v.lag(e, h.clusterTime())
 		}
 	}
 	facts.Standing = evidence.Rank(own)

@@ -60,16 +60,15 @@ func (h *Health) Ready() bool {
 
 // check is like readyDocumentOf, and adds the reasons that depend on the peers and on the process.
 func (h *Health) check(v view, purpose readiness.Purpose) (document readyDocument, stale string) {
-	now := h.now()
 	var own *pb.PeerReport
 	if h.member != nil {
 		own = h.member.Served()
 	}
-	facts := h.readinessFacts(v, own, now)
+	facts := h.readinessFacts(v, own, h.now())
 	if !facts.PeerServesMore {
 		v.onlyRequired = own.GetEnvironment()
 	}
-	document, stale = readyDocumentOf(v, now)
+	document, stale = readyDocumentOf(v, h.clusterTime())
 	h.wasReady.Store(document.Ready && len(readiness.Check(facts, readiness.Ordinary)) == 0)
 	for _, reason := range readiness.Check(facts, purpose) {
 		document.Reasons = append(document.Reasons, noticeOf(readinessConditions[reason].With()))

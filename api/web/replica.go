@@ -6,6 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/health/readiness"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // Replica is what readiness needs to know about a read replica.
@@ -44,9 +45,12 @@ func (v view) replicaNotReady(now time.Time) []notice {
 }
 
 // lag returns the age of the oldest activation that the node does not serve yet. The replicated clock is a lower bound for the
-// time, in case the node's own clock is behind.
+// time, because it is ahead of the cluster clock until it is corrected.
 func (v view) lag(e environmentView, now time.Time) time.Duration {
-	return max(now.Sub(e.behindSince), v.replicatedNow.Sub(e.behindSince))
+	if now.Before(v.replicatedNow) {
+		now = v.replicatedNow
+	}
+	return clock.Age(e.behindSince, now)
 }
 
 // behindSince returns the time of the first activation after the served one. It is the zero time, and so long ago, if that

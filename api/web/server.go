@@ -30,6 +30,8 @@ type Config struct {
 
 	// Member gives Health the reports of the node's peers. If it is nil, readiness depends on the node's own state alone.
 	Member clusterMember
+	// ClusterTime is the cluster clock, with which Health compares replicated times. If it is nil, Health uses its own clock.
+	ClusterTime func() time.Time
 	// Features answers /ogc, /ogc/… and /environments/…. If it is nil, they are not found.
 	Features http.Handler
 	// Webhook answers /webhooks/git. If it is nil, the path is not found, and the response says how to turn webhooks
@@ -102,6 +104,9 @@ func New(cfg Config) (*Server, error) {
 	}
 	if cfg.Member != nil {
 		cfg.Health.member = cfg.Member
+	}
+	if cfg.ClusterTime != nil {
+		cfg.Health.clusterTime = cfg.ClusterTime
 	}
 	budget := cpubudget.Get()
 	gate := admission.NewGate(budget.Readers, min(budget.CPUs, budget.Readers), &cfg.Metrics.queues)

@@ -9,7 +9,7 @@ import (
 // and what to do, or else what it serves and who leads.
 func (h *Health) Summary() string {
 	v := look(h.node)
-	document, stale := readyDocumentOf(v, h.now())
+	document, stale := readyDocumentOf(v, h.clusterTime())
 	if !document.Ready {
 		first := document.Reasons[0]
 		return fmt.Sprintf("not ready: %s; %s", first.Message, first.Remedy)

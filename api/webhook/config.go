@@ -35,8 +35,10 @@ type Config struct {
 	Branches func() []string
 	// Logger gets the reason why a delivery was refused. Required.
 	Logger *slog.Logger
-	// Now is the node's clock. Default time.Now.
+	// Now measures the rates of deliveries. Default time.Now.
 	Now func() time.Time
+	// ClusterTime is the cluster clock, for the timestamps of signatures and requests. Default Now.
+	ClusterTime func() time.Time
 	// Observe counts one delivery by provider and result. Default: nothing does.
 	Observe func(provider, result string)
 	// Limits bound the number of deliveries. The default is DefaultLimits.
@@ -61,6 +63,9 @@ func New(c Config) (*Handler, error) {
 	}
 	if c.Now == nil {
 		c.Now = time.Now
+	}
+	if c.ClusterTime == nil {
+		c.ClusterTime = c.Now
 	}
 	if c.Observe == nil {
 		c.Observe = func(string, string) {}

@@ -97,7 +97,7 @@ func (h *Handler) deliver(w http.ResponseWriter, r *http.Request) outcome {
 	if err != nil {
 		return outcome{provider: sender.name, status: http.StatusServiceUnavailable, result: ResultUnavailable, err: err, detail: errSecret.Error()}
 	}
-	err = sender.verify(unverifiedDelivery{header: r.Header, body: sender.signed(r.Header, body), now: h.Now()}, secret)
+	err = sender.verify(unverifiedDelivery{header: r.Header, body: sender.signed(r.Header, body), now: h.ClusterTime()}, secret)
 	if _, ping := sender.kind(r.Header); ping && sender.barePings && errors.Is(err, errUnsigned) {
 		return outcome{provider: sender.name, status: http.StatusOK, result: ResultPing} // answering a test without a signature is safe, because it changes nothing
 	}
@@ -188,7 +188,7 @@ func (h *Handler) store(r *http.Request, sender *provider, body []byte, branches
 	o := outcome{provider: sender.name, status: http.StatusAccepted, result: ResultDuplicate}
 	for _, branch := range branches {
 		payload := &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Branch: branch}}}
-		result, err := h.Proposer.Propose(ctx, requestID(sender.name, number, branch, body), h.Now().UnixMilli(), caller, payload)
+		result, err := h.Proposer.Propose(ctx, requestID(sender.name, number, branch, body), h.ClusterTime().UnixMilli(), caller, payload)
 		refused := result.Refusal
 		switch {
 		case err != nil:

@@ -443,3 +443,21 @@ func TestAddressesOfOneClientShareItsRateLimit(t *testing.T) {
 		}
 	}
 }
+
+// I38: timestamps are judged by the cluster clock, but a step of that clock neither refills nor drains a rate limit.
+func TestClusterClockDatesDeliveriesAndLimitsNoRate(t *testing.T) {
+	clusterTime := admintest.Epoch
+	r := newRig(t, func(c *Config) {
+		c.ClusterTime = func() time.Time { return clusterTime }
+		c.Limits = Limits{SourceRate: 1, SourceBurst: 1, AcceptedRate: 1, AcceptedBurst: 1, AtOnce: 1}
+	})
+	r.now = r.now.AddDate(1, 0, 0)
+	signed := standardDelivery(gitlab, admintest.Epoch)
+	if code, _ := r.send(signed); code != http.StatusAccepted || r.generation() != 1 {
+		t.Errorf("a node whose clock is a year ahead responds with %d, and has requested %d polls", code, r.generation())
+	}
+	clusterTime = clusterTime.Add(time.Minute)
+	if code, _ := r.send(signed); code != http.StatusTooManyRequests {
+		t.Errorf("after a step of the cluster clock: %d", code)
+	}
+}

@@ -31,8 +31,9 @@ type Config struct {
 	// Postpone reports whether there is nothing worth saving yet. It delays only the directory's first backup, and is
 	// optional.
 	Postpone func() bool
-	Now      func() time.Time
-	Logger   *slog.Logger
+	// Now is the cluster clock, so that nodes which share a directory agree on the age of its backups.
+	Now    func() time.Time
+	Logger *slog.Logger
 }
 
 // MinInterval is the shortest interval.

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 const (
@@ -63,12 +65,14 @@ func list(directory, cluster string) ([]backupFile, error) {
 	return found, nil
 }
 
-// madeBy leaves out the backups with a time after now, because a clock was wrong when they were made.
-func madeBy(backups []backupFile, now time.Time) []backupFile {
-	for len(backups) > 0 && backups[0].at.After(now) {
-		backups = backups[1:]
+// byRecency moves the backups whose time is in the future to the end of a list, because they were made before the clock
+// was set back. Retention deletes from the end.
+func byRecency(backups []backupFile, now time.Time) []backupFile {
+	future := 0
+	for future < len(backups) && clock.InFuture(backups[future].at, now) {
+		future++
 	}
-	return backups
+	return slices.Concat(backups[future:], backups[:future])
 }
 
 // removeLeftovers removes the unfinished files of processes that were killed.

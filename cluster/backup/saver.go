@@ -23,6 +23,8 @@ const (
 	readTimeout = 10 * time.Second
 	// busyPause is the backoff while another node saves a backup, or the first one is postponed.
 	busyPause = time.Second
+	// maxSleep limits the time between two checks, because the clock can be set, and timers stop while a machine is suspended.
+	maxSleep = time.Minute
 )
 
 // errBusy: another process is saving to the directory just now.
@@ -30,6 +32,9 @@ var errBusy = errors.New("another process is saving to the directory")
 
 // errPostponed means that the first backup would be empty.
 var errPostponed = errors.New("there is nothing to save yet")
+
+// errClockSet means that the clock was set after a backup was found to be due.
+var errClockSet = errors.New("the clock was set")
 
 // Saver makes the backups of one node.
 type Saver struct {
@@ -91,7 +96,7 @@ func (s *Saver) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			s.cfg.Logger.ErrorContext(ctx, "backup failed", "directory", s.cfg.Directory, "retry_in", wait.String(), "error", err)
 		}
-		if !clock.Sleep(ctx, wait) {
+		if !clock.Sleep(ctx, min(wait, maxSleep)) {
 			return nil
 		}
 	}
@@ -103,7 +108,7 @@ func (s *Saver) once(ctx context.Context) (time.Duration, error) {
 	if ctx.Err() != nil {
 		return 0, err
 	}
-	if errors.Is(err, errBusy) {
+	if errors.Is(err, errBusy) || errors.Is(err, errClockSet) {
 		return busyPause, nil
 	}
 	if errors.Is(err, errPostponed) {
@@ -127,7 +132,7 @@ func (s *Saver) once(ctx context.Context) (time.Duration, error) {
 		s.status.Saved++
 		s.status.Size = size
 	}
-	return max(at.Add(s.cfg.Interval).Sub(s.cfg.Now()), 0), nil
+	return clock.UntilDue(at, s.cfg.Interval, s.cfg.Now()), nil
 }
 
 // saveIfDue returns when the newest backup was made, and the size of the one
@@ -146,14 +151,14 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 		return newest, 0, err
 	}
 	now := s.cfg.Now()
-	kept = madeBy(kept, now)
-	if len(kept) > 0 {
+	kept = byRecency(kept, now)
+	if len(kept) > 0 && !clock.InFuture(kept[0].at, now) {
 		newest = kept[0].at
 	}
 	if newest.IsZero() && s.cfg.Postpone != nil && s.cfg.Postpone() {
 		return newest, 0, errPostponed
 	}
-	if !newest.IsZero() && now.Sub(newest) < s.cfg.Interval {
+	if !newest.IsZero() && clock.UntilDue(newest, s.cfg.Interval, now) > 0 {
 		return newest, 0, nil
 	}
 	leftoverErr := removeLeftovers(s.cfg.Directory, s.cfg.ClusterName) // first, because they take room
@@ -172,6 +177,10 @@ func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (
 	state, err := s.cfg.Read(bounded)
 	if err != nil {
 		return 0, fmt.Errorf("the state is not known to be the newest: %w", err)
+	}
+	// A node that has just started learns the cluster's time only from a leader, for which Read has waited.
+	if s.cfg.Now().Sub(now).Abs() > clock.Tolerance {
+		return 0, errClockSet
 	}
 	path := filepath.Join(s.cfg.Directory, fileName(s.cfg.ClusterName, s.cfg.NodeID, now, state.Index()))
 	err = durable.Write(path, func(file durable.File) error {
@@ -196,12 +205,14 @@ func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (
 	return size, nil
 }
 
-// retain removes the oldest backups that exceed Keep or the disk's budget.
+// retain removes the oldest backups that exceed Keep or the disk's budget. It keeps the one that was made at now: that is
+// the first by recency, because a later one would have kept it from being due.
 func (s *Saver) retain(now time.Time) error {
 	all, err := list(s.cfg.Directory, s.cfg.ClusterName)
 	if err != nil {
 		return err
 	}
+	all = byRecency(all, now)
 	budget, keep := s.budget(), min(s.cfg.Keep, len(all))
 	for _, old := range all[keep:] {
 		if err := os.Remove(old.path); err != nil {
@@ -209,7 +220,7 @@ func (s *Saver) retain(now time.Time) error {
 		}
 		budget += old.size
 	}
-	_, _, err = s.evict(budget, madeBy(all[:keep], now))
+	_, _, err = s.evict(budget, all[:keep])
 	return err
 }
 

@@ -4,9 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -191,6 +193,76 @@ func TestClockThatWasWrong(t *testing.T) {
 	b.once(b.saver("node1"), time.Hour)
 	if got := b.files(); len(got) != 2 {
 		t.Errorf("there are %v", got)
+	}
+}
+
+// Backups that were made while the clock was ahead are deleted before any later one.
+func TestFutureBackupsDoNotPushOutNewOnes(t *testing.T) {
+	for _, keep := range []int{1, 3} {
+		b := newBench(t)
+		s := b.saver("node1", func(c *Config) { c.Keep = keep })
+		right := b.now
+		b.now = b.now.AddDate(0, 0, 90)
+		for range keep {
+			b.now = b.now.Add(time.Hour)
+			b.once(s, time.Hour)
+		}
+		var want []string
+		for i := range keep {
+			b.now = right.Add(time.Duration(i) * time.Hour)
+			b.once(s, time.Hour)
+			want = slices.Insert(want, 0, fmt.Sprintf("honua_lab_20261121T%d0000.000Z_node1_0.snap", 14+i))
+			if got := b.files(); len(got) != keep || !slices.Equal(got[keep-len(want):], want) {
+				t.Fatalf("keep %d: there are %v, which should end with %v", keep, got, want)
+			}
+		}
+	}
+}
+
+// Two nodes share a directory, and their cluster clocks differ a little. Whichever looks first, and however often, no
+// two backups are dated within one interval.
+func TestNodesWithUnequalClocksKeepTheInterval(t *testing.T) {
+	for _, skew := range []time.Duration{time.Microsecond, 2 * time.Millisecond, -2 * time.Millisecond, 700 * time.Millisecond, 10 * time.Second} {
+		b := newBench(t)
+		often := func(c *Config) { c.Interval, c.Keep = time.Second, 100 }
+		savers := []*Saver{b.saver("node1", often), b.saver("node2", often, func(c *Config) { c.Now = func() time.Time { return b.now.Add(skew) } })}
+		for step := range 24 {
+			for _, i := range []int{step % 2, 1 - step%2} {
+				if _, err := savers[i].once(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+			}
+			b.now = b.now.Add(333300 * time.Microsecond)
+		}
+		found, err := list(b.dir, "lab")
+		if err != nil || len(found) < 6 {
+			t.Fatalf("skew %s: there are %v: %v", skew, b.files(), err)
+		}
+		for i, older := range found[1:] {
+			if found[i].at.Sub(older.at) < time.Second {
+				t.Errorf("skew %s: %s follows %s", skew, found[i].path, older.path)
+			}
+		}
+	}
+}
+
+// A node that starts with a wrong clock learns the time while it waits for a leader. Its peer's backup is then fresh.
+func TestClockThatIsSetDuringReadSavesNothing(t *testing.T) {
+	for _, wrong := range []time.Duration{24 * time.Hour, -24 * time.Hour} {
+		b := newBench(t)
+		b.once(b.saver("node1"), time.Hour)
+		s := b.saver("node2", func(c *Config) {
+			c.Now = func() time.Time { return b.now.Add(wrong) }
+			c.Read = func(context.Context) (*fsm.State, error) {
+				wrong = 0
+				return fsm.New(), nil
+			}
+		})
+		b.once(s, busyPause)
+		b.once(s, time.Hour)
+		if got := b.files(); len(got) != 1 || s.Status().Failed != 0 {
+			t.Errorf("there are %v, and the status is %+v", got, s.Status())
+		}
 	}
 }
 

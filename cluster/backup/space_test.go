@@ -112,7 +112,7 @@ func TestYoungDirectoryIsNotLimitedByTheDisk(t *testing.T) {
 	}
 }
 
-// On a full disk the backup fails. The newest two stay, and one with a wrong time does not count as such.
+// On a full disk the backup fails. The newest two stay, and one that is dated in the future is deleted instead.
 func TestNewestTwoBackupsSurviveAFullDisk(t *testing.T) {
 	d := newSmallDisk(t)
 	s := d.start(28)
@@ -125,7 +125,7 @@ func TestNewestTwoBackupsSurviveAFullDisk(t *testing.T) {
 	if _, err := s.once(t.Context()); !errors.Is(err, errNoRoom) {
 		t.Errorf("the backup ended with %v", err)
 	}
-	if got, want := d.files(), []string{future, saved[0], saved[1]}; !slices.Equal(got, want) {
+	if got, want := d.files(), saved[:2]; !slices.Equal(got, want) {
 		t.Errorf("kept %q, want %q", got, want)
 	}
 

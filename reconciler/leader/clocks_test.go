@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -182,6 +183,43 @@ func TestJumpOfAllClocksHasToLastWithoutABreak(t *testing.T) {
 	for i, own := range []int64{start + 2*hour, start, start} {
 		if _, lost := c.compare(own); lost != (i == 1) {
 			t.Errorf("comparison %d: %t", i, lost)
+		}
+	}
+}
+
+// Voters that have all booted in 1970 agree with each other, but their time is neither used nor sent.
+func TestClocksBefore2026DoNotSetTheTimeBack(t *testing.T) {
+	newYear := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	for shown, wantCorrection := range map[time.Time]bool{time.Unix(600, 0): false, newYear.Add(-time.Hour): false, newYear: true} {
+		r := newRig(t)
+		r.in.Now = newYear.AddDate(0, 3, 0).UnixMilli()
+		for _, id := range r.in.Voters {
+			r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.ThirdFormat}))
+		}
+		r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
+		d := newDials(t)
+		d.state = r.store.State()
+		for _, id := range r.in.Voters {
+			d.ahead[id] = shown.Sub(time.UnixMilli(start))
+		}
+		d.look("a", "b", "c")
+		d.uptime += 2 * jumpPause
+		got := d.look("a", "b", "c")
+		corrects := slices.ContainsFunc(got.Begin, func(a Action) bool { return a.Proposal.GetCorrectTime() != nil })
+		if corrects != wantCorrection || (got.Time != 0) != wantCorrection {
+			t.Errorf("the clocks show %s: corrects %t, and sends the time %d", shown, corrects, got.Time)
+		}
+	}
+}
+
+// A member reports its start by its own clock, which must neither hasten nor delay the end of an upgrade.
+func TestReadingsOfWrongClocksAreConverted(t *testing.T) {
+	d := newDials(t)
+	d.ahead["b"] = 365 * 24 * time.Hour
+	d.look("a", "b", "c")
+	for _, id := range []string{"a", "b"} {
+		if got := d.planner.peers[id].clusterTime(d.clock(id) - 1000); got != d.right()-1000 {
+			t.Errorf("a second ago by the clock of %s is %d, want %d", id, got, d.right()-1000)
 		}
 	}
 }

@@ -50,7 +50,7 @@ type Repository interface {
 	Close()
 }
 
-// Config is what a Leader needs. All of it but SetTime, Data, the Comparer and the Tracer is required.
+// Config is what a Leader needs. All of it but ClusterTime, SetTime, Data, the Comparer and the Tracer is required.
 type Config struct {
 	NodeID   string
 	Store    *fsm.Store
@@ -59,7 +59,10 @@ type Config struct {
 	Nodes    Nodes
 	// Open opens a branch of the repository that the settings name.
 	Open func(settings *fsm.Settings, branch string) (Repository, error)
-	Now  func() time.Time
+	// Now is the machine's clock. It measures durations, and is compared with the other voters' clocks.
+	Now func() time.Time
+	// ClusterTime is the cluster clock, for what is compared with a replicated time. Default Now.
+	ClusterTime func() time.Time
 	// SetTime receives the time of a majority of the voters' clocks, in Unix milliseconds. It may be nil.
 	SetTime func(at int64)
 	// Random returns a number in [0, 1), for jitter.
@@ -127,6 +130,9 @@ type Leader struct {
 func New(config Config) (*Leader, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
+	}
+	if config.ClusterTime == nil {
+		config.ClusterTime = config.Now
 	}
 	if config.Tracer == nil {
 		config.Tracer = tracing.None()

@@ -3,6 +3,7 @@ package leader
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -90,6 +91,8 @@ type controlLoop struct {
 	planner *Planner
 	events  chan func()
 	workers sync.WaitGroup
+	// agreedBegun is when the term began by the clocks of a majority, in Unix milliseconds, or 0 while they do not agree.
+	agreedBegun atomic.Int64
 
 	pollers  map[string]*poller
 	watched  map[string]context.CancelFunc
@@ -154,12 +157,7 @@ func (l *controlLoop) reconcile(ctx context.Context) time.Duration {
 		State: state, Format: fsm.FormatVersion, Now: now.UnixMilli(), Uptime: now.Sub(l.begun),
 		Voters: l.Group.Voters(), Members: members, Silence: l.Group.Silence,
 	})
-	if l.SetTime != nil && actions.Time > 0 {
-		l.SetTime(actions.Time)
-	}
-	if actions.ClockLost {
-		l.Logger.ErrorContext(ctx, msgClockSkew, "skew", actions.Skew)
-	}
+	l.publishTime(ctx, actions, now.Sub(l.begun))
 	if l.captures != nil {
 		l.captures.SetUpcoming(actions.upcoming)
 	}

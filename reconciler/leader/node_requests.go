@@ -171,5 +171,5 @@ func (l *controlLoop) status(ctx context.Context, id string) (*pb.GetNodeStatusR
 	if err != nil {
 		return nil, err
 	}
-	return node.GetNodeStatus(ctx, &pb.GetNodeStatusRequest{SettingsDigest: knownFile(l.Store.State(), id)})
+	return node.GetNodeStatus(ctx, &pb.GetNodeStatusRequest{SettingsDigest: knownFile(l.Store.State(), id), ClusterTimeMs: l.agreedTime()})
 }

@@ -23,12 +23,12 @@ const (
 )
 
 // overtakenBy records which pipelines have small work left when a head arrives, and returns those that are busy.
-func (p *Pipelines) overtakenBy(head string, now time.Time) (busy []*pipeline) {
+func (p *Pipelines) overtakenBy(head string, now, clusterTime time.Time) (busy []*pipeline) {
 	state := p.executor.State()
 	for _, env := range p.watcher.Watched(state) {
 		line := p.pipeline(env.Name)
 		isNew := head != line.poll.Head && head != env.Head
-		if !isNew || !p.hasSmallWork(state, line, now) {
+		if !isNew || !p.hasSmallWork(state, line, clusterTime) {
 			continue
 		}
 		if now.Sub(line.overtakenAt) < busyWindow {
@@ -134,7 +134,7 @@ func (p *poller) finishSmallWork(ctx context.Context, poll Poll, busy []*pipelin
 	defer progress.Stop()
 	for {
 		changed := p.Store.Changed()
-		state, now := p.State(), p.Now()
+		state, now := p.State(), p.ClusterTime()
 		busy = slices.DeleteFunc(busy, func(line *pipeline) bool {
 			return !p.pipelines.hasSmallWork(state, line, now) && !aboutToActivate(state.Environment(line.name), now)
 		})

@@ -18,7 +18,7 @@ func (l *Leader) openCaptures() error {
 	}
 	controller, err := captureloop.New(captureloop.Config{
 		Store: c.Store, Proposer: c.Proposer, Voters: c.Group.Voters, Files: c.Data, Comparer: c.Comparer, Versions: c.Versions,
-		Now: c.Now, Logger: c.Logger,
+		Now: c.Now, ClusterTime: c.ClusterTime, Logger: c.Logger,
 	})
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrConfig, err)

@@ -33,9 +33,9 @@ func stageOnReplicas(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Deci
 // outOfService reports whether a replica lags and gets no requests, so that it need not switch with the others. A status
 // from before the operation does not count, because the replica may have become ready since.
 func outOfService(in Inputs, env *fsm.Environment, op *fsm.Operation, n *fsm.Node) bool {
-	status := in.Peers[n.ID].Status
+	peer := in.Peers[n.ID]
 	lags := nodecondition.Recorded(n, env.Name, env.Active).Condition().Lags()
-	return lags && status.GetNotReady() && status.GetNowMs() > op.Begun
+	return lags && peer.Status.GetNotReady() && peer.clusterTime(peer.Status.GetNowMs()) > op.Begun
 }
 
 // awaitsReplicas reports whether an activation that the voters allow still waits for read replicas. A rollback never does.

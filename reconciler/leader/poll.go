@@ -114,8 +114,9 @@ func (p *poller) run(ctx context.Context) {
 			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		}
 		p.recordPollResult(ctx, poll, err)
-		next := p.Now().Add(backoff.Next(p.watcher.Failures(poll, candidates), p.Random()))
-		poll.NextPoll = next.UnixMilli()
+		pause := backoff.Next(p.watcher.Failures(poll, candidates), p.Random())
+		next := p.Now().Add(pause)
+		poll.NextPoll = p.ClusterTime().Add(pause).UnixMilli()
 		pinned := p.pipelines.Pinned()
 		p.notify(ctx, func() {
 			p.planner.Pin(poll.Branch, pinned)
@@ -198,7 +199,7 @@ func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candid
 		return nil, err
 	}
 	p.watcher.tag = tag
-	busy := p.pipelines.overtakenBy(head, p.Now())
+	busy := p.pipelines.overtakenBy(head, p.Now(), p.ClusterTime())
 	if err := p.reportHead(ctx, head); err != nil {
 		return nil, err
 	}

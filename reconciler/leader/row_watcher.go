@@ -12,7 +12,7 @@ func (l *Leader) openRowWatcher() error {
 	c := &l.config
 	watcher, err := rows.New(rows.Config{
 		Store: c.Store, Proposer: c.Proposer, Registry: c.Comparer.Registry, Versions: c.Versions,
-		Interval: c.RowInterval, Logger: c.Logger,
+		Interval: c.RowInterval, ClusterTime: c.ClusterTime, Logger: c.Logger,
 	})
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrConfig, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -98,8 +99,11 @@ type Config struct {
 	FreeBytes func() int64
 	// DiskHealth returns the latency of that disk; optional.
 	DiskHealth func() health.Disk
-	Now        func() time.Time
-	Logger     *slog.Logger
+	// Now is the machine's clock. It measures durations, and is this node's vote on the time.
+	Now func() time.Time
+	// Clock is the cluster clock, which the leader's status calls set. If it is nil, the node creates its own.
+	Clock  *clock.Cluster
+	Logger *slog.Logger
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
 	// IdentifiesReaders means that readers can sign in to read private layers. Otherwise the node rejects such layers.

@@ -171,3 +171,26 @@ func TestStagingClassifiesMissingFiles(t *testing.T) {
 		}
 	}
 }
+
+// I38: a node has the policy's time for its checks, whatever its clock shows, also before the leader has sent the time.
+func TestWrongClockDoesNotChangeTheTimeForChecks(t *testing.T) {
+	for _, wrong := range []time.Duration{2 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
+		l := newLab(t)
+		l.begin("points.geojson", "cities")
+		op, begun := l.environment().Operation, time.UnixMilli(l.store.State().Now())
+		l.alter = func(c *Config) { c.Now = func() time.Time { return begun.Add(wrong) } }
+		n := l.open()
+		full := time.UnixMilli(op.Deadline).Sub(begun)
+		if got := n.timeLeft(op); got != full || n.verificationTime(labEnvironment) != min(probeTimeout, full/2) {
+			t.Errorf("wrong by %s: %s are left, want %s", wrong, got, full)
+		}
+		status, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{ClusterTimeMs: begun.Add(5 * time.Second).UnixMilli()})
+		if got := n.timeLeft(op); got != full-5*time.Second {
+			t.Errorf("wrong by %s: five seconds later %s are left, of %s", wrong, got, full)
+		}
+		if err != nil || status.GetNowMs() != begun.Add(wrong).UnixMilli() {
+			t.Errorf("wrong by %s: the node's vote on the time is %d, and not its own clock: %v", wrong, status.GetNowMs(), err)
+		}
+		_ = n.Close()
+	}
+}

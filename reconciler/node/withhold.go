@@ -8,6 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
@@ -71,11 +72,10 @@ func (n *Node) withholds(state *fsm.State, served serving) bool {
 
 // lag returns for how long this process has run since the first activation that it has missed.
 func (n *Node) lag(state *fsm.State, served serving) time.Duration {
-	now := n.config.Now()
-	lag := now.Sub(n.started)
+	lag := n.config.Now().Sub(n.started)
 	if missed := state.Activation(served.Environment, served.ActivationIndex+1); missed != nil {
-		latest := max(now.UnixMilli(), state.Now()) // this node's clock may be behind
-		lag = min(lag, time.Duration(latest-missed.At)*time.Millisecond)
+		latest := max(n.config.Clock.Now().UnixMilli(), state.Now()) // the replicated time is ahead until it is corrected
+		lag = min(lag, clock.Age(time.UnixMilli(missed.At), time.UnixMilli(latest)))
 	}
 	return lag
 }

@@ -46,8 +46,9 @@ func newRig(t *testing.T, targets ...*pb.NotificationValue) *rig {
 	r.Notify(targets...)
 	r.config = Config{
 		Store: r.Store(), Proposer: r, Console: "https://honua.example.org/ui/", Random: func() float64 { return 0 },
-		Logger: slog.New(slog.DiscardHandler),
-		Now:    func() time.Time { return admintest.Epoch.Add(time.Since(began)) }, // the log has this clock, too
+		Logger:      slog.New(slog.DiscardHandler),
+		Now:         func() time.Time { return time.Now().AddDate(1, 0, 0) },            // the machine's clock is wrong
+		ClusterTime: func() time.Time { return admintest.Epoch.Add(time.Since(began)) }, // the log has this clock, too
 		Expand: func(reference string) (string, error) {
 			return "https://" + strings.Trim(reference, "${}") + ".example.org/hook", nil
 		},

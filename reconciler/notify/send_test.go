@@ -313,8 +313,8 @@ func TestTooManyRequests(t *testing.T) {
 	}{
 		{"secondary limit", map[string]string{"Retry-After": "90"}, "{}", 90 * time.Second},
 		{"no header", nil, `{"message":"You have exceeded a secondary rate limit."}`, time.Minute},
-		{"primary limit", map[string]string{"X-RateLimit-Remaining": "0", "X-RateLimit-Reset": fmt.Sprint(r.config.Now().Add(10 * time.Minute).Unix())}, "{}", 10 * time.Minute},
-		{"GitLab's limit", map[string]string{"RateLimit-Remaining": "0", "RateLimit-Reset": fmt.Sprint(r.config.Now().Add(5 * time.Minute).Unix())}, "rate limit", 5 * time.Minute},
+		{"primary limit", map[string]string{"X-RateLimit-Remaining": "0", "X-RateLimit-Reset": fmt.Sprint(r.config.ClusterTime().Add(10 * time.Minute).Unix())}, "{}", 10 * time.Minute},
+		{"GitLab's limit", map[string]string{"RateLimit-Remaining": "0", "RateLimit-Reset": fmt.Sprint(r.config.ClusterTime().Add(5 * time.Minute).Unix())}, "rate limit", 5 * time.Minute},
 	} {
 		for _, code := range []int{http.StatusForbidden, http.StatusTooManyRequests} {
 			r.config.Transport = transport(func(*http.Request) (*http.Response, error) {

@@ -91,7 +91,7 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 	if err != nil {
 		return err
 	}
-	at := strconv.FormatInt(s.Now().Unix(), 10)
+	at := strconv.FormatInt(s.ClusterTime().Unix(), 10)
 	header := map[string]string{"webhook-id": m.id, "webhook-timestamp": at}
 	if to.Secret != "" {
 		secret, err := s.secret("Secret", to.Secret)

@@ -25,6 +25,8 @@ type Config struct {
 	Stored func(sha256 string) bool
 	// QuoteFeatures lets findings quote the values, ids and positions of features. It is for local commands only.
 	QuoteFeatures bool
+	// ClusterTime is the cluster clock, by which rows are fresh or stale. Default time.Now.
+	ClusterTime func() time.Time
 	// Logger logs events of the data sources. Required.
 	Logger *slog.Logger
 
@@ -57,6 +59,9 @@ func (c Config) Validate() error {
 func (c Config) withDefaults() Config {
 	if c.Private == nil {
 		c.Private = func(string) bool { return false }
+	}
+	if c.ClusterTime == nil {
+		c.ClusterTime = time.Now
 	}
 	if c.OpenTimeout == 0 {
 		c.OpenTimeout = 5 * time.Second

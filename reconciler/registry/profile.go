@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -200,7 +199,7 @@ func (r *Rows) Evaluate(ctx context.Context, check model.Check) (RowCounts, erro
 }
 
 func (r *Rows) evaluateFresh(ctx context.Context, whole *model.Layer, fresh *model.Freshness) (RowCounts, error) {
-	condition, err := checks.FreshCondition(fresh, whole.Properties, time.Now())
+	condition, err := checks.FreshCondition(fresh, whole.Properties, r.layer.binding.registry.config.ClusterTime())
 	if err != nil {
 		return RowCounts{}, err
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
-// A binary that is built as releases are has no code of the chaos tests, which can end a node in a window of the code
-// and set its clock wrong: the binary does not contain any of the names that control it.
+// A binary that is built as releases are has no code of the chaos tests, which can end a node in a window of the code:
+// the binary does not contain any of the names that control it.
 func TestTheReleaseHasNothingOfTheChaosTests(t *testing.T) {
 	content, err := os.ReadFile(harness.Binary(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	names := []string{"HONUA_FAILPOINT_FILE", "HONUA_CLOCK_FILE"}
+	names := []string{"HONUA_FAILPOINT_FILE"}
 	for _, window := range failpoint.Windows() {
 		names = append(names, string(window))
 	}

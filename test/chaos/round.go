@@ -165,13 +165,17 @@ func (r *round) start(ctx context.Context) (err error) {
 	}
 	r.table.define(r.cluster.Repo)
 	r.repo.CommitData() // so that every later version has one to be compared with
+	clocks := harness.NewClocks(r.t)
 	for _, n := range r.cluster.Nodes {
+		if slices.Contains(r.Kinds, plan.Clock) {
+			clocks.Give(n, nil)
+		}
 		n.Start()
 	}
 	r.leaders = newLeaders(r.cluster.Nodes, r.begun)
 	r.doer = faults.New(faults.Config{
 		Cluster: r.cluster, Network: r.network, Git: r.git, Repository: r.repo, Leader: r.leaders.newest,
-		Disks: r.disks, WebhookSecret: webhookSecret, Applied: r.applied, Begun: r.begun,
+		Disks: r.disks, Clocks: clocks, WebhookSecret: webhookSecret, Applied: r.applied, Begun: r.begun,
 		AdjustReplica: adjustSettings, PollReplica: r.pollReplica, Environment: development, ApproveUntil: r.approveUntil,
 		PatientEnvironment: "staging",
 	})

@@ -1,4 +1,4 @@
-//go:build slow
+//go:build slow && linux && amd64
 
 package security
 
@@ -7,16 +7,13 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/cookiejar"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/auth/authtest"
+	"github.com/honua-io/honua-gitops/test/lib/clockshift"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
@@ -25,31 +22,23 @@ import (
 // nodes. Five minutes after the issuer blocks the person, no node accepts the session.
 func TestAWorkingDayOfTwoTabs(t *testing.T) {
 	t.Parallel()
-	clock := filepath.Join(t.TempDir(), "clock")
+	clock := clockshift.New(t, harness.Binary(t))
 	var ahead atomic.Int64 // seconds
 	pass := func(d time.Duration) {
 		seconds := ahead.Add(int64(d / time.Second))
-		next := clock + ".next" // the nodes read the file at any time
-		if err := os.WriteFile(next, []byte(strconv.FormatInt(seconds, 10)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.Rename(next, clock); err != nil {
+		if err := clock.Set(time.Duration(seconds) * time.Second); err != nil {
 			t.Fatal(err)
 		}
 	}
 	issuer := authtest.New(t, authtest.Products()["Keycloak"], func() time.Time { return time.Now().Add(time.Duration(ahead.Load()) * time.Second) })
 	c := harness.Start(t, harness.Options{
-		Program: harness.Build(t, "-tags", "chaos"), // its clock can be set
+		Program: clock.Program,
 		Secure:  true,
 		Adjust: func(_ *harness.Node, settings harness.Section) {
 			settings["Auth"] = harness.Section{"Oidc": harness.Section{
 				"Issuer": issuer.URL, "ClientId": authtest.ClientID, "ClientSecret": authtest.ClientSecret,
 				"Groups": harness.Section{"gis": harness.Section{"Roles": []string{"deployer"}}},
 			}}
-		},
-		Launch: func(_ *harness.Node, command *exec.Cmd) *exec.Cmd {
-			command.Env = append(os.Environ(), "HONUA_CLOCK_FILE="+clock)
-			return command
 		},
 	})
 	cookies, err := cookiejar.New(nil)

@@ -335,7 +335,7 @@ func (c *cluster) elect() {
 	}
 	var err error
 	c.controller, err = captureloop.New(captureloop.Config{
-		Store: c.store, Proposer: c, Voters: voters, Files: c, Comparer: c.comparer, Versions: c.versions, Now: time.Now,
+		Store: c.store, Proposer: c, Voters: voters, Files: c, Comparer: c.comparer, Versions: c.versions, Now: time.Now, ClusterTime: time.Now,
 		Logger: slog.New(slog.DiscardHandler),
 	})
 	c.must(err)

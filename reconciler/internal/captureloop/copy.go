@@ -45,7 +45,7 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 	if on.limitsIndex(state) {
 		request.MaxIndexBytes = indexFactor * limit
 	}
-	rows := rowSet{taken: t.config.Now()}
+	rows := rowSet{taken: t.config.ClusterTime()}
 	var result capturefile.Result
 	write := func(to io.Writer) (err error) {
 		result, err = layers[on.Layers[0].ID].Capture(ctx, request, &limitedWriter{to: to, limit: limit})

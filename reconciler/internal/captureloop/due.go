@@ -5,6 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // dueReason says why a table is read, or why it is not.
@@ -66,13 +67,10 @@ func (t *target) replicated(state *fsm.State) tableState {
 }
 
 // nextRead returns when and why a table is read next. It is pure. The first rule that applies decides.
-func nextRead(on *target, s tableState, table *tracked) due {
+// now is a reading of the machine's clock, as are the times of table and of the result.
+func nextRead(on *target, s tableState, table *tracked, now, clusterTime time.Time) due {
 	// alreadyRead is false for a new leader, and for a version that reads the table in another way.
 	alreadyRead := table.last != nil && table.last.sameRead(on)
-	lastRead := time.UnixMilli(s.record.ReadAt)
-	if table.last != nil { // a read that finds no change is not replicated
-		lastRead = table.started
-	}
 	forDeployment := on.owner != ""
 	waitsForTarget := s.waiting != nil && s.waiting.DeploymentID == on.owner
 	lacksCapture := forDeployment || (s.published == nil && s.waiting == nil)
@@ -94,7 +92,7 @@ func nextRead(on *target, s tableState, table *tracked) due {
 		return dueAt(table.started.Add(maxRetry), dueNoCapture)
 	case lacksCapture:
 		return dueNow(dueNoCapture)
-	case approvedSince(s.published, lastRead):
+	case approvedSinceLastRead(s, table):
 		return dueNow(dueApproved)
 	case s.older && (!alreadyRead || table.served != s.record.Published()):
 		return dueNow(dueRolledBack)
@@ -102,13 +100,23 @@ func nextRead(on *target, s tableState, table *tracked) due {
 		return dueNow(dueAfterError)
 	case !alreadyRead && s.published != nil && on.Moved(s.published):
 		return dueNow(dueMoved)
-	case on.Settings.Every > 0:
-		return dueAt(lastRead.Add(on.Settings.Every), dueInterval)
+	case on.Settings.Every <= 0:
+		return notDue(idleNoInterval)
+	case table.last != nil: // a read that finds no change is not replicated
+		return dueAt(table.started.Add(on.Settings.Every), dueInterval)
 	}
-	return notDue(idleNoInterval)
+	return dueAt(now.Add(clock.UntilDue(time.UnixMilli(s.record.ReadAt), on.Settings.Every, clusterTime)), dueInterval)
 }
 
-// approvedSince reports whether a capture needed approval for its rows, and was published after a time. c may be nil.
-func approvedSince(c *fsm.Capture, at time.Time) bool {
-	return c != nil && c.Required > 0 && c.RollbackTo == "" && c.PublishedAt > at.UnixMilli()
+// approvedSinceLastRead reports whether the published capture needed approval for its rows, and was published after the
+// last read began.
+func approvedSinceLastRead(s tableState, table *tracked) bool {
+	c := s.published
+	if c == nil || c.Required == 0 || c.RollbackTo != "" {
+		return false
+	}
+	if table.last != nil {
+		return table.served != c.ID
+	}
+	return c.PublishedAt > s.record.ReadAt
 }

@@ -17,6 +17,8 @@ type dueCase struct {
 
 	on    *target
 	table *tracked
+	// now is the time of the machine's clock. That of the cluster is minute 20.
+	now time.Time
 }
 
 // newDueCase returns a table that is read hourly. Its capture dates from minute 10, and this leader last read it at minute 70.
@@ -25,10 +27,10 @@ func newDueCase() *dueCase {
 		Name: "db:roads", Source: &model.DataSource{ConnectionString: "Host=db"}, Settings: model.Capture{Every: time.Hour},
 	}}
 	return &dueCase{
-		on: on, table: &tracked{last: on, started: minute(70)},
+		on: on, table: &tracked{last: on, started: minute(70), served: "c1"}, now: minute(20),
 		tableState: tableState{
 			record:    &fsm.CapturedTable{ReadAt: minute(10).UnixMilli()},
-			published: &fsm.Capture{PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capture.Read{})},
+			published: &fsm.Capture{ID: "c1", PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capture.Read{})},
 		},
 	}
 }
@@ -53,7 +55,10 @@ func TestNextRead(t *testing.T) {
 		ofDeployment  = func(c *dueCase) { c.waiting.DeploymentID = "d1" }
 		ofRollback    = func(c *dueCase) { c.waiting.RollbackTo = "earlier" }
 		approved      = func(c *dueCase) { c.published.Required = 1 }
-		justPublished = func(c *dueCase) { c.published.PublishedAt = minute(80).UnixMilli() }
+		justPublished = func(c *dueCase) { c.published.ID, c.published.PublishedAt = "c2", minute(80).UnixMilli() }
+		readInFuture  = func(c *dueCase) { c.record.ReadAt = minute(90 * 24 * 60).UnixMilli() }
+		clockAhead    = func(c *dueCase) { c.now = minute(1020) }
+		clockBehind   = func(c *dueCase) { c.table.started = minute(-50) }
 		rolledBack    = func(c *dueCase) { c.published.RollbackTo = "earlier" }
 	)
 	onSchedule := dueAt(minute(130), dueInterval)
@@ -64,6 +69,11 @@ func TestNextRead(t *testing.T) {
 		"an hour after the last read":          {nil, onSchedule},
 		"a new leader knows the recorded read": {edits{newLeader}, dueAt(minute(70), dueInterval)},
 		"no interval":                          {edits{noInterval, newLeader}, notDue(idleNoInterval)},
+
+		"a recorded read in the future":                                 {edits{newLeader, readInFuture}, dueAt(minute(20), dueInterval)},
+		"a new leader's clock is ahead":                                 {edits{newLeader, clockAhead}, dueAt(minute(1070), dueInterval)},
+		"an approval, and read since by a leader whose clock is behind": {edits{approved, clockBehind}, dueAt(minute(10), dueInterval)},
+		"an approval before this leader's term":                         {edits{newLeader, approved, justPublished}, dueNow(dueApproved)},
 
 		"a request":                   {edits{noInterval, requested}, dueNow(dueRequested)},
 		"a request ends a back-off":   {edits{retrying, requested}, dueNow(dueRequested)},
@@ -97,7 +107,7 @@ func TestNextRead(t *testing.T) {
 		for _, edit := range test.edits {
 			edit(c)
 		}
-		if got := nextRead(c.on, c.tableState, c.table); got != test.want {
+		if got := nextRead(c.on, c.tableState, c.table, c.now, minute(20)); got != test.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, test.want)
 		}
 	}

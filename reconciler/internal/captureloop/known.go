@@ -31,7 +31,7 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	case rows.areThoseOf(failed) && failed.Comparison.Definition == on.definition:
 		return failed
 	}
-	return cmp.Or(state.CaptureObstacle(m, t.config.Now().UnixMilli()), t.version1Obstacle(state, m, rows))
+	return cmp.Or(state.CaptureObstacle(m, t.config.ClusterTime().UnixMilli()), t.version1Obstacle(state, m, rows))
 }
 
 // repeats reports whether the read found the same rows and view definition as the published capture, and wrote them in

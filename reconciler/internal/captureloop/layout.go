@@ -123,7 +123,7 @@ func (t *tenure) version1Obstacle(state *fsm.State, m *pb.CreateCapture, rows ro
 	}
 	downgraded := proto.CloneOf(m)
 	downgraded.Sha256 = rows.Version1SHA256
-	return state.CaptureObstacle(downgraded, t.config.Now().UnixMilli())
+	return state.CaptureObstacle(downgraded, t.config.ClusterTime().UnixMilli())
 }
 
 // noteMissingCoordinates warns of the layers whose own coordinates the rows lack. It reports whether the published capture has

@@ -66,7 +66,7 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 	if err != nil {
 		return err
 	}
-	if obstacle := state.CaptureObstacle(m, t.config.Now().UnixMilli()); obstacle != nil {
+	if obstacle := state.CaptureObstacle(m, t.config.ClusterTime().UnixMilli()); obstacle != nil {
 		return t.recordKnown(ctx, state, on, m, rows, obstacle)
 	}
 	failed := len(m.GetComparison().GetProblems()) > 0

@@ -93,7 +93,7 @@ func (w *Watcher) withoutOldFailures(ctx context.Context, environment string, la
 	}
 	defer release()
 	if served, found := current.Layer(layer.ID); found && len(problems) > 0 {
-		if seen, err := read(ctx, served, "", onRequest); err == nil {
+		if seen, err := read(ctx, served, "", onRequest, w.config.ClusterTime()); err == nil {
 			remove(seen.failedChecks)
 		}
 	}
@@ -131,7 +131,7 @@ func (w *Watcher) takeEarlyBaselines(ctx context.Context, active, next *model.Mo
 	baselines := map[string]*observation{}
 	for id, definition := range definitionsOf(next) {
 		if before[id].digest != definition.digest && ctx.Err() == nil {
-			baselines[id], _ = read(ctx, bound[id], definition.digest, forBaseline)
+			baselines[id], _ = read(ctx, bound[id], definition.digest, forBaseline, w.config.ClusterTime())
 		}
 	}
 	w.mu.Lock()

@@ -8,6 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/dataset/checks"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 )
@@ -18,7 +19,7 @@ func hasFreshCheck(layer *model.Layer) bool {
 
 // withDataTime returns a record with the time at which a layer's files last changed. The layer's own time is not enough,
 // because a new title moves it too.
-func withDataTime(ctx context.Context, layer *registry.Layer, record fsm.LayerRows) fsm.LayerRows {
+func withDataTime(ctx context.Context, layer *registry.Layer, record fsm.LayerRows, now time.Time) fsm.LayerRows {
 	if layer.InDatabase() {
 		record.DataVersion = ""
 		record.DataChangedAt = 0
@@ -29,8 +30,8 @@ func withDataTime(ctx context.Context, layer *registry.Layer, record fsm.LayerRo
 		return record
 	}
 	changed := layer.Updated()
-	if changed.IsZero() {
-		changed = time.Now()
+	if changed.IsZero() || clock.InFuture(changed, now) { // such data would stay fresh until then
+		changed = now
 	}
 	record.DataVersion = version
 	record.DataChangedAt = changed.UnixMilli()
@@ -39,13 +40,13 @@ func withDataTime(ctx context.Context, layer *registry.Layer, record fsm.LayerRo
 
 // readFiles looks at a layer that is served from an index. Its other checks passed before it was served, and only time
 // can change the result of its freshness checks. changedAt is as in fsm.LayerRows.
-func readFiles(ctx context.Context, layer *registry.Layer, digest string, changedAt int64) (*observation, error) {
+func readFiles(ctx context.Context, layer *registry.Layer, digest string, changedAt int64, now time.Time) (*observation, error) {
 	x, err := geojson.IndexOf(ctx, layer)
 	if x == nil {
 		return nil, err
 	}
 	defer x.Close()
-	seen := &observation{definition: digest, at: time.Now()}
+	seen := &observation{definition: digest, at: now}
 	definition := layer.Definition()
 	for i, check := range definition.Checks {
 		if check.Fresh == nil {

@@ -33,14 +33,14 @@ type observation struct {
 }
 
 // read looks at a database layer. A check that cannot be evaluated fails, unless the cause is the whole table or its server.
-func read(parent context.Context, layer *registry.Layer, digest string, why purpose) (*observation, error) {
+func read(parent context.Context, layer *registry.Layer, digest string, why purpose, now time.Time) (*observation, error) {
 	ctx, cancel := context.WithTimeout(parent, readTimeout)
 	defer cancel()
 	rows, err := layer.Rows(ctx)
 	if err != nil {
 		return nil, err
 	}
-	seen := &observation{definition: digest, at: time.Now(), rowSecurity: rows.RowSecurity}
+	seen := &observation{definition: digest, at: now, rowSecurity: rows.RowSecurity}
 	seen.hasFeatures, err = rows.HasFeatures(ctx)
 	if err != nil {
 		return nil, err

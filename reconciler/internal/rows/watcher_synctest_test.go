@@ -83,7 +83,7 @@ func newLeader(t *testing.T, d *database, layers ...model.Layer) (*Watcher, *reg
 	}
 	c, _ := r.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: modelOf(layers...)})
 	t.Cleanup(c.Release)
-	w := &Watcher{config: Config{Store: fsm.NewStore(fsm.New()), Registry: r, Interval: 5 * time.Minute, Logger: quiet}, early: map[string]map[string]*observation{}}
+	w := &Watcher{config: Config{Store: fsm.NewStore(fsm.New()), Registry: r, Interval: 5 * time.Minute, ClusterTime: time.Now, Logger: quiet}, early: map[string]map[string]*observation{}}
 	w.reset(map[string]*environment{})
 	return w, c
 }

@@ -55,8 +55,7 @@ func unknownLimitColumns(model *model.Model, v *view) (problems []model.Problem)
 
 // asOf returns the commit time of m's data files or, for a capture, the time at which the table was read. It returns the
 // current time instead if m is nil, or if m.AsOf is unset or in the future. An author can forge the time of a commit.
-func asOf(m *model.Model) time.Time {
-	now := time.Now()
+func asOf(m *model.Model, now time.Time) time.Time {
 	if m == nil || m.AsOf.IsZero() || m.AsOf.After(now) {
 		return now
 	}

@@ -21,7 +21,7 @@ const (
 
 // profile adds the totals of both sides, and the signs that follow from them. The new filter runs only if all that it
 // can reveal is public already.
-func (t *tableChange) profile(ctx context.Context, budget *scanBudget, public catalog.PublicTables, model *model.Model) {
+func (t *tableChange) profile(ctx context.Context, budget *scanBudget, public catalog.PublicTables, model *model.Model, now time.Time) {
 	change := &t.data.Change
 	filtered := t.After.Filter != "" || (t.old != nil && t.Before.Filter != "")
 	change.WholeTable = filtered && !public.CoversLayer(t.NewSource, t.After)
@@ -51,7 +51,7 @@ func (t *tableChange) profile(ctx context.Context, budget *scanBudget, public ca
 		}
 	}
 
-	change.ProfiledAt = time.Now().UTC().Truncate(time.Second)
+	change.ProfiledAt = now.UTC().Truncate(time.Second)
 	change.After = &next.Rows
 	change.Estimated = next.Estimated
 	if oldRows != nil && oldErr == nil {

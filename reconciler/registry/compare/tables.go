@@ -70,7 +70,7 @@ func (c *Comparer) addTables(ctx context.Context, before, after *model.Model, fo
 			continue
 		}
 		if t.rows != nil && !t.data.SameData {
-			t.profile(ctx, budget, public.WithTable(t.data.Table), after)
+			t.profile(ctx, budget, public.WithTable(t.data.Table), after, c.clusterTime())
 		}
 		if t.rows != nil && !c.SkipChecks {
 			t.runChecks(ctx, budget, public.WithTable(t.data.Table))

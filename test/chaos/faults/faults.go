@@ -40,6 +40,8 @@ type Config struct {
 	Leader func() (index int, term uint64)
 	// Disks are the nodes' file systems; empty if nothing is done to them.
 	Disks Disks
+	// Clocks are the nodes' clocks. They can be set only if the schedule has such faults.
+	Clocks *harness.Clocks
 	// WebhookSecret signs deliveries.
 	WebhookSecret string
 	Applied       *history.Writer

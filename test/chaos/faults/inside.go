@@ -19,11 +19,10 @@ import (
 // Environment returns the environment variables that a node needs to take part in faults. Its build needs the tag
 // chaos.
 func Environment(n *harness.Node) []string {
-	return []string{"HONUA_FAILPOINT_FILE=" + failpointFile(n), "HONUA_CLOCK_FILE=" + clockFile(n)}
+	return []string{"HONUA_FAILPOINT_FILE=" + failpointFile(n)}
 }
 
 func failpointFile(n *harness.Node) string { return filepath.Join(n.Dir, "failpoint") }
-func clockFile(n *harness.Node) string     { return filepath.Join(n.Dir, "clock") }
 
 // windowWithin is how long a node may take to reach a window of its code. Only a leader reaches some of them.
 const windowWithin = 6 * time.Second
@@ -106,11 +105,11 @@ func (d *Doer) misset(ctx context.Context, a *history.Applied) error {
 		return err
 	}
 	a.Hit, a.Done = []string{n.ID}, true
-	if err := replace(clockFile(n), fmt.Sprint(int64(off.Seconds()))); err != nil {
+	if err := d.Clocks.Of(n).Set(off); err != nil {
 		return err
 	}
 	lasting(ctx, a)
-	return os.WriteFile(clockFile(n), nil, 0o600)
+	return d.Clocks.Of(n).Set(0)
 }
 
 func replace(path, content string) error {

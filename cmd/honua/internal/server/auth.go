@@ -17,7 +17,6 @@ import (
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -30,7 +29,7 @@ func (srv *Server) authenticator() (admin.Authenticator, error) {
 	}
 	c := auth.Config{
 		Tokens: srv.credentials, Cluster: srv.config.Cluster.Name, Node: srv.isNode, Trusted: srv.trusted,
-		Current: srv.cluster.Linearize, Now: clock.Now, Logger: srv.component("admin"),
+		Current: srv.cluster.Linearize, Now: srv.clock.Latest, Logger: srv.component("admin"),
 	}
 	if srv.config.Auth.AdminToken != "" {
 		c.AdminToken = srv.config.Auth.AdminToken.Expand
@@ -45,14 +44,14 @@ func (srv *Server) authenticator() (admin.Authenticator, error) {
 		if err != nil {
 			return nil, fmt.Errorf("Auth.Oidc.Groups: %w", err)
 		}
-		srv.issuer, err = issuer(srv.config.Auth.OIDC, srv.component("admin"))
+		srv.issuer, err = issuer(srv.config.Auth.OIDC, srv.clock.Latest, srv.component("admin"))
 		if err != nil {
 			return nil, err
 		}
 		c.OIDC, c.Sessions = srv.issuer, srv.openSessions(c.Groups)
 		srv.sessions = c.Sessions
 	}
-	c.Workloads, err = workloads(srv.config.Auth.Workloads, c.Logger)
+	c.Workloads, err = workloads(srv.config.Auth.Workloads, srv.clock.Latest, c.Logger)
 	if err != nil {
 		return nil, err
 	}
@@ -86,25 +85,26 @@ func grants(configured map[string]config.Access) (map[string]auth.Grants, error)
 	return found, nil
 }
 
-func issuer(c config.OIDC, log *slog.Logger) (*auth.OIDC, error) {
+func issuer(c config.OIDC, expiryTime func() time.Time, log *slog.Logger) (*auth.OIDC, error) {
 	authorities, err := auth.Authorities(c.CAFile)
 	if err != nil {
 		return nil, fmt.Errorf("Auth.Oidc.CaFile: %w", err)
 	}
 	return auth.NewOIDC(auth.OIDCConfig{
 		Issuer: c.Issuer, Audience: c.Audience, ClientID: c.ClientID, Algorithms: c.Algorithms, IdentityClaim: c.IdentityClaim,
-		GroupsClaim: c.GroupsClaim, CLIClientID: c.CLIClientID, Scopes: c.Scopes, Authorities: authorities, Now: time.Now, Logger: log,
+		GroupsClaim: c.GroupsClaim, CLIClientID: c.CLIClientID, Scopes: c.Scopes, Authorities: authorities, ExpiryTime: expiryTime, Logger: log,
 	})
 }
 
-func workloads(configured map[string]config.Workload, log *slog.Logger) ([]auth.Workload, error) {
+func workloads(configured map[string]config.Workload, expiryTime func() time.Time, log *slog.Logger) ([]auth.Workload, error) {
 	var found []auth.Workload
 	for _, name := range slices.Sorted(maps.Keys(configured)) {
 		w := configured[name]
 		roles, rolesErr := auth.ParseGrants(w.Roles...)
 		authorities, fileErr := auth.Authorities(w.CAFile)
 		verifier, err := auth.NewOIDC(auth.OIDCConfig{
-			Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), Authorities: authorities, KeysFile: w.KeysFile, Logger: log,
+			Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), Authorities: authorities, KeysFile: w.KeysFile,
+			ExpiryTime: expiryTime, Logger: log,
 		})
 		if err := cmp.Or(rolesErr, fileErr, err); err != nil {
 			return nil, fmt.Errorf("Auth.Workloads.%s: %w", name, err)

@@ -7,6 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/web"
 	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -21,12 +22,23 @@ func (srv *Server) openBackups(context.Context) (err error) {
 	srv.backups, err = backup.New(backup.Config{
 		Directory: c.Directory, Interval: c.Interval, Keep: int(c.Keep),
 		ClusterName: srv.config.Cluster.Name, NodeID: srv.config.Cluster.NodeID,
-		Read:  func(ctx context.Context) (*fsm.State, error) { return srv.cluster.Linearize(ctx) },
+		Read:  srv.stateForBackup,
 		Write: srv.node.Data().WriteBackup, Headroom: srv.backupHeadroom,
 		Postpone: func() bool { return !hasDeployed(srv.cluster.Store().State()) },
-		Now:      time.Now, Logger: srv.component("backup"),
+		Now:      srv.clock.Now, Logger: srv.component("backup"),
 	})
 	return err
+}
+
+// stateForBackup returns the newest state. It also waits for the leader's time, because the backup is named after that.
+func (srv *Server) stateForBackup(ctx context.Context) (*fsm.State, error) {
+	state, err := srv.cluster.Linearize(ctx)
+	if err == nil && state.FormatEnabled(format.ClusterClock) {
+		ctx, cancel := context.WithTimeout(ctx, clockWait)
+		defer cancel()
+		srv.clock.Await(ctx)
+	}
+	return state, err
 }
 
 // hasDeployed reports whether the first deployment of some environment has ended. A backup from its middle would

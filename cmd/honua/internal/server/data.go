@@ -6,7 +6,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
-	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -23,7 +22,7 @@ func (p dataPeers) Download(ctx context.Context, node string, request *pb.FetchB
 }
 
 func (p dataPeers) Propose(ctx context.Context, payload *pb.Payload) error {
-	result, err := p.cluster.Propose(ctx, cluster.Command{IssuedAt: clock.Now().UnixMilli(), Payload: payload, Awaited: true})
+	result, err := p.cluster.Propose(ctx, cluster.Command{Payload: payload, Awaited: true})
 	if err != nil {
 		return err
 	}

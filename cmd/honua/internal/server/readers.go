@@ -11,7 +11,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/ogc"
-	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
@@ -27,7 +26,7 @@ func (srv *Server) files() durable.Files {
 func (srv *Server) openCredentials() {
 	srv.credentials = &credentialStore{
 		store: srv.cluster.Store(), files: srv.files(), path: filepath.Join(srv.config.Cluster.DataDirectory, "credentials.json"),
-		logger: srv.component("admin"), now: clock.Now, limit: srv.config.Auth.ReadersWithoutLeader,
+		logger: srv.component("admin"), now: time.Now, limit: srv.config.Auth.ReadersWithoutLeader,
 		connected: func() bool {
 			status := srv.cluster.Status()
 			return status.CaughtUp && status.HasQuorum && status.Fatal == nil

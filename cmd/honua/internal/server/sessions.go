@@ -9,7 +9,6 @@ import (
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -33,7 +32,7 @@ func (srv *Server) openSessions(groups map[string]auth.Grants) *auth.Sessions {
 			}
 			return result.Err()
 		},
-		Now: clock.Now, Logger: srv.component("console"),
+		Now: time.Now, ExpiryTime: srv.clock.Latest, Logger: srv.component("console"),
 	})
 }
 
@@ -65,7 +64,7 @@ func (srv *Server) keepSessionKey(ctx context.Context, term uint64) {
 	store := srv.cluster.Store()
 	for ctx.Err() == nil {
 		changed, state, wait := store.Changed(), store.State(), sessionKeyCheck
-		if state.NeedsSessionKey(clock.Now().UnixMilli()) {
+		if state.NeedsSessionKey(srv.clock.Now().UnixMilli()) {
 			key := make([]byte, fsm.SessionKeyBytes)
 			_, _ = rand.Read(key) // it never fails
 			if _, err := (proposer{srv.cluster}).Propose(ctx, term, &pb.Payload{Command: &pb.Payload_AddSessionKey{AddSessionKey: &pb.AddSessionKey{Key: key}}}); err != nil {

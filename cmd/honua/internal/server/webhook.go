@@ -14,7 +14,7 @@ func (srv *Server) webhook() (http.Handler, error) {
 	}
 	return webhook.New(webhook.Config{
 		Secret: configured.Secret.Expand, Provider: configured.Provider, Proposer: callers{srv.cluster},
-		Branches: srv.watchedBranches, Logger: srv.component("webhook"), Observe: srv.metrics.ObserveWebhook,
+		Branches: srv.watchedBranches, Logger: srv.component("webhook"), Observe: srv.metrics.ObserveWebhook, ClusterTime: srv.clock.Now,
 	})
 }
 

@@ -1848,8 +1848,11 @@ type GetNodeStatusRequest struct {
 	SettingsDigest       string `protobuf:"bytes,1,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
 	IncludeLayerFiles    bool   `protobuf:"varint,10,opt,name=include_layer_files,json=includeLayerFiles,proto3" json:"include_layer_files,omitempty"`
 	IncludeLeaderChanges bool   `protobuf:"varint,40,opt,name=include_leader_changes,json=includeLeaderChanges,proto3" json:"include_leader_changes,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// The time on which a majority of the voters agree, in Unix milliseconds. It sets the node's cluster clock. Only the
+	// leader sends it, and only while it knows it.
+	ClusterTimeMs int64 `protobuf:"varint,50,opt,name=cluster_time_ms,json=clusterTimeMs,proto3" json:"cluster_time_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetNodeStatusRequest) Reset() {
@@ -1901,6 +1904,13 @@ func (x *GetNodeStatusRequest) GetIncludeLeaderChanges() bool {
 		return x.IncludeLeaderChanges
 	}
 	return false
+}
+
+func (x *GetNodeStatusRequest) GetClusterTimeMs() int64 {
+	if x != nil {
+		return x.ClusterTimeMs
+	}
+	return 0
 }
 
 // ServedContent is what a node serves of one environment.
@@ -2935,12 +2945,13 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x16\n" +
 	"\x06served\x18\x03 \x01(\bR\x06served\x12\x16\n" +
 	"\x06failed\x18\x04 \x01(\bR\x06failed\x12\x1a\n" +
-	"\bproblems\x18\x05 \x03(\tR\bproblems\"\xa5\x01\n" +
+	"\bproblems\x18\x05 \x03(\tR\bproblems\"\xcd\x01\n" +
 	"\x14GetNodeStatusRequest\x12'\n" +
 	"\x0fsettings_digest\x18\x01 \x01(\tR\x0esettingsDigest\x12.\n" +
 	"\x13include_layer_files\x18\n" +
 	" \x01(\bR\x11includeLayerFiles\x124\n" +
-	"\x16include_leader_changes\x18( \x01(\bR\x14includeLeaderChanges\"\x9f\x02\n" +
+	"\x16include_leader_changes\x18( \x01(\bR\x14includeLeaderChanges\x12&\n" +
+	"\x0fcluster_time_ms\x182 \x01(\x03R\rclusterTimeMs\"\x9f\x02\n" +
 	"\rServedContent\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12)\n" +

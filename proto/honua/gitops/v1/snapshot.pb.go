@@ -4920,6 +4920,8 @@ type ActivationRecord struct {
 	Form string `protobuf:"bytes,13,opt,name=form,proto3" json:"form,omitempty"`
 	// It is a rollback that took back the rollback before it. From format 12 on.
 	RolledForward bool `protobuf:"varint,14,opt,name=rolled_forward,json=rolledForward,proto3" json:"rolled_forward,omitempty"`
+	// The time to which a correction of the clock has set it back for the gates. From format 12 on.
+	SetBackTo     int64 `protobuf:"varint,15,opt,name=set_back_to,json=setBackTo,proto3" json:"set_back_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5050,6 +5052,13 @@ func (x *ActivationRecord) GetRolledForward() bool {
 		return x.RolledForward
 	}
 	return false
+}
+
+func (x *ActivationRecord) GetSetBackTo() int64 {
+	if x != nil {
+		return x.SetBackTo
+	}
+	return 0
 }
 
 type BundleRecord struct {
@@ -9484,7 +9493,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eApprovalRecord\x12\x1a\n" +
 	"\bapprover\x18\x01 \x01(\tR\bapprover\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x18\n" +
-	"\acomment\x18\x03 \x01(\tR\acomment\"\x98\x03\n" +
+	"\acomment\x18\x03 \x01(\tR\acomment\"\xb8\x03\n" +
 	"\x10ActivationRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x14\n" +
@@ -9501,7 +9510,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"raft_index\x18\v \x01(\x04R\traftIndex\x12\x16\n" +
 	"\x06failed\x18\f \x01(\bR\x06failed\x12\x12\n" +
 	"\x04form\x18\r \x01(\tR\x04form\x12%\n" +
-	"\x0erolled_forward\x18\x0e \x01(\bR\rrolledForward\"\xde\x01\n" +
+	"\x0erolled_forward\x18\x0e \x01(\bR\rrolledForward\x12\x1e\n" +
+	"\vset_back_to\x18\x0f \x01(\x03R\tsetBackTo\"\xde\x01\n" +
 	"\fBundleRecord\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x1e\n" +
 	"\n" +
