@@ -77,16 +77,19 @@ type Cluster struct {
 	admin     Credentials
 	gossipKey string
 	ports     Ports
+	reader    *reader
 
 	mu       sync.Mutex
 	replicas []*Node
 }
 
 // Start makes a repository and starts a cluster that follows it. It returns when every node serves every environment.
-// The nodes end with the test. If it has failed, the ends of their logs are shown.
+// The nodes end with the test. If it has failed, the ends of their logs are shown. Meanwhile, a reader checks
+// I37: see StopReader.
 func Start(t testing.TB, options Options) *Cluster {
 	t.Helper()
 	c := prepare(t, options)
+	c.startReader()
 	t.Cleanup(c.end)
 	if options.Idle {
 		return c
@@ -213,6 +216,7 @@ func (c *Cluster) settings(node *Node) Section {
 
 // end runs when the test ends.
 func (c *Cluster) end() {
+	c.reader.stop()
 	all := slices.Concat(c.Nodes, c.Replicas())
 	for _, node := range all {
 		node.end()

@@ -49,6 +49,10 @@ func get(ctx context.Context, asker *http.Client, url string) (Response, error) 
 		return Response{}, err
 	}
 	request.Close = true
+	return send(asker, request)
+}
+
+func send(asker *http.Client, request *http.Request) (Response, error) {
 	answer, err := asker.Do(request)
 	if err != nil {
 		return Response{}, err
@@ -68,6 +72,10 @@ func (n *Node) Collections(ctx context.Context, environment string) ([]string, e
 	if r.Code != http.StatusOK {
 		return nil, fmt.Errorf("%s answers %d: %s", n.ID, r.Code, r.Body)
 	}
+	return r.collections()
+}
+
+func (r Response) collections() ([]string, error) {
 	var document struct {
 		Collections []struct {
 			ID string `json:"id"`

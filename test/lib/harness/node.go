@@ -131,6 +131,7 @@ func (n *Node) Signal(signal syscall.Signal) error {
 	if p == nil || !p.Running() {
 		return nil
 	}
+	p.note(signal)
 	if err := syscall.Kill(p.PID, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
 		return fmt.Errorf("%s: signal process %d: %w", n.ID, p.PID, err)
 	}

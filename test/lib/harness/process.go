@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -22,8 +23,11 @@ type Process struct {
 	PID int
 
 	ended chan struct{}
-	mu    sync.Mutex
-	err   error
+	// disturbed means that the test has killed or frozen it.
+	disturbed atomic.Bool
+
+	mu  sync.Mutex
+	err error
 }
 
 // StartProcess starts a command and appends its output to a file. The process ends with the test process, even if
@@ -98,11 +102,21 @@ func (p *Process) Stop(signal syscall.Signal) error {
 	return p.err
 }
 
+// note records a signal that is a fault, and not the action of an operator.
+func (p *Process) note(signal syscall.Signal) {
+	if signal == syscall.SIGKILL || signal == syscall.SIGSTOP {
+		p.disturbed.Store(true)
+	}
+}
+
+func (p *Process) undisturbed() bool { return p.Running() && !p.disturbed.Load() }
+
 // signal does nothing if the process is known to have ended, because another process may have its id by now.
 func (p *Process) signal(signal syscall.Signal) {
 	if !p.Running() {
 		return
 	}
+	p.note(signal)
 	if err := syscall.Kill(p.PID, signal); err != nil && !errors.Is(err, syscall.ESRCH) {
 		panic(fmt.Sprintf("signal process %d: %v", p.PID, err))
 	}

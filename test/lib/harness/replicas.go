@@ -34,6 +34,7 @@ func (c *Cluster) NewReplica(slot int, adjust ...func(settings Section)) *Node {
 		change(settings)
 	}
 	n.writeSettings(settings)
+	c.reader.watch(n)
 	return n
 }
 
