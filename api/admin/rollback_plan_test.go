@@ -27,14 +27,14 @@ func TestPlanOfARollback(t *testing.T) {
 	}
 	a.rollBack(ids[1])
 	for to, want := range map[string]struct{ target, layer, warning string }{
-		"":     {ids[0], "cadastre", ""},
+		"":     {ids[0], "cadastre", "passes over " + ids[2] + ", because it was rolled back"},
 		ids[2]: {ids[2], "roads", ids[2] + " was rolled back itself: "},
 	} {
 		response := a.plan(t, &pb.PlanDeploymentRequest{Environment: "development", Id: to, Rollback: true})
 		plan, warnings := response.GetPlan(), strings.Join(response.GetPlan().GetWarnings(), "\n")
 		if !response.GetRollback() || response.GetDeployment().GetId() != want.target || response.GetAppliedIndex() != a.node.Store().State().Index() ||
 			len(plan.GetModified()) != 1 || plan.GetModified()[0].GetId() != want.layer || !slices.Equal(plan.GetModified()[0].GetFields(), []string{"title"}) ||
-			!strings.HasPrefix(warnings, want.warning) || (warnings == "") != (want.warning == "") {
+			!strings.HasPrefix(warnings, want.warning) {
 			t.Errorf("to %q: %v", to, response)
 		}
 	}

@@ -85,7 +85,7 @@ func TestRevertedLayers(t *testing.T) {
 // Clusters store these numbers. If they change, a rollback of an earlier release is forgotten.
 func TestFormsOfLayersAreStable(t *testing.T) {
 	got := newFormIndex(withLayers(t, "a:1").Model).form("a").parts
-	if want := [partCount]uint64{0, 0, 0}; got != want {
+	if want := [partCount]uint64{0xb45177272c77d4ff, 0xba3c78ef183768e7, 0xc8e047ca323ea0ac}; got != want {
 		t.Errorf("got %#x, want %#x", got, want)
 	}
 }
