@@ -105,10 +105,10 @@ func holdDigest(commit, digest, reason string) string {
 	return digest
 }
 
-func (c *change) hold(env *Environment, d *Deployment, reason string) {
+func (c *change) hold(env *Environment, d *Deployment, code string) {
 	c.holds.put(&Hold{
-		Environment: env.Name, Digest: holdDigest(d.Commit, d.Digest, reason), Commit: d.Commit,
-		Reason: reason, DeploymentID: d.ID, Since: c.now(),
+		Environment: env.Name, Digest: holdDigest(d.Commit, d.Digest, code), Commit: d.Commit,
+		Reason: code, DeploymentID: d.ID, Since: c.now(),
 	})
 	c.trimHolds(env)
 }

@@ -40,7 +40,7 @@ func entriesOfAPoll(t *testing.T, environments int) uint64 {
 	for i := range environments {
 		settings.Environments = append(settings.Environments, &pb.EnvironmentValue{Name: fmt.Sprint("team", i), Branch: "main"})
 	}
-	r := newRig(t)
+	r := newRigInBubble(t)
 	r.store = fsm.NewStore(fsm.New())
 	r.apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
 	for _, id := range r.in.Voters {

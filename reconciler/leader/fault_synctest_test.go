@@ -65,7 +65,7 @@ func TestI16FaultOfThePollIsRecordedOnce(t *testing.T) {
 // The next leader finds the record of the fault, and makes no second one.
 func TestI16NextLeaderRecordsNothingAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fakes{rig: newRig(t), head: "c1", text: emptyCatalog, err: gitsync.ErrRedirect}
+		f := &fakes{rig: newRigInBubble(t), head: "c1", text: emptyCatalog, err: gitsync.ErrRedirect}
 		for term := uint64(1); term <= 3; term++ {
 			f.lead(t, term, func() { sleep(5 * time.Minute) })
 		}

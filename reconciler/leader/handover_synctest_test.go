@@ -153,7 +153,7 @@ func (g *gitLab) withoutGit() (nodes []string) {
 // the second time.
 func inGitLab(t *testing.T, adjust func(*Config), test func(*testing.T, *gitLab)) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &gitLab{fakes: &fakes{rig: newRig(t), head: "c1", text: emptyCatalog}, halves: map[string]*Leader{}, ways: map[string]*gitWay{}}
+		g := &gitLab{fakes: &fakes{rig: newRigInBubble(t), head: "c1", text: emptyCatalog}, halves: map[string]*Leader{}, ways: map[string]*gitWay{}}
 		for _, id := range g.Voters() {
 			way := &gitWay{fakes: g.fakes}
 			config := Config{

@@ -28,7 +28,7 @@ func (n nodeWithDisk) GetNodeStatus(ctx context.Context, r *pb.GetNodeStatusRequ
 
 func TestLeaderWithoutRoomHandsOverOnceForEachCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fakes{rig: newRig(t)}
+		f := &fakes{rig: newRigInBubble(t)}
 		var asked []string
 		l := f.newLeader(t, func(c *Config) {
 			c.Nodes = nodeWithDisk{node{fakes: f}}

@@ -15,8 +15,7 @@ import (
 // accepted now. A read that fails does not use up that chance.
 func TestRejectedTreeIsReadAgainByTheNextLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fakes{rig: newRig(t)}
-		f.rig.in.Now = time.Now().UnixMilli()
+		f := &fakes{rig: newRigInBubble(t)}
 		for _, id := range f.Voters() {
 			f.rig.says(id, fsm.FourthFormat)
 		}

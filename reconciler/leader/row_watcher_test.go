@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"testing"
+	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/reconciler/internal/rows"
@@ -14,7 +15,7 @@ import (
 func TestRowWatcherNeedsARegistry(t *testing.T) {
 	l := &Leader{config: Config{
 		Store: new(fsm.Store), Proposer: struct{ rows.Proposer }{}, Comparer: new(compare.Comparer),
-		Logger: slog.New(slog.DiscardHandler),
+		ClusterTime: time.Now, Logger: slog.New(slog.DiscardHandler),
 	}}
 	if err := l.openRowWatcher(); !errors.Is(err, ErrConfig) {
 		t.Errorf("without a registry: %v", err)

@@ -50,8 +50,7 @@ func leadOneTerm(t *testing.T, l *Leader) {
 // I13, I17. Each step has a leader that knows nothing but the state.
 func TestFollowingTags(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := &fakes{rig: newRig(t)}
-		f.rig.in.Now = time.Now().UnixMilli()
+		f := &fakes{rig: newRigInBubble(t)}
 		follow := func(tags string) {
 			f.rig.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{
 				PollIntervalMs: 30_000, Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: tagrange.AsBranch(tags), Policy: &pb.PolicyValue{}}},
