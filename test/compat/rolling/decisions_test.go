@@ -25,7 +25,10 @@ func TestReleasedCLIRollsBackAndResumesAfterTheUpgrade(t *testing.T) {
 			t.Fatalf("honua %q: %v\n%s", args, err, out)
 		}
 	}
-	good := c.Repo.Commits()[0]
+	c.Repo.WriteCities(env, "Good", 3) // only a version with data files gets the newest dialect
+	good := c.Repo.Commit("Keep the data in the repository")
+	oldCLI("environment", "sync", env)
+	c.AwaitServed(env, good)
 	bad := c.Repo.AddLayer(env, "mistake")
 	oldCLI("environment", "sync", env)
 	id := c.AwaitServed(env, bad).GetActiveDeploymentId()
