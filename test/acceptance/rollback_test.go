@@ -142,6 +142,7 @@ func failVerification(t *testing.T, c *harness.Cluster, commit string) *pb.Deplo
 	if !errors.Is(err, errStaged) || !staged {
 		t.Fatalf("%s did not stage: %v", broken.ID, err)
 	}
+	c.StopReader("a node loses a layer's file")
 	if err := os.Remove(filepath.Join(dataOf(broken), "extra.geojson")); err != nil {
 		t.Fatal(err)
 	}
@@ -168,6 +169,7 @@ func driftAndBack(t *testing.T, c *harness.Cluster, d *pb.Deployment, kinds []st
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.StopReader("a node loses a layer's file")
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}

@@ -115,6 +115,7 @@ func TestRestoreOfARemovedFile(t *testing.T) {
 			t.Errorf("%s: %s", hash, r.Out)
 		}
 	}
+	c.StopReader("the restored version has a removed file")
 	if r := c.CLI("cluster", "snapshot", "restore", backup, "--reason", "a drill", "--yes").Expect(t, 0); !strings.Contains(r.Out, secret.hash) {
 		t.Errorf("the file is not named: %s", r.Out)
 	}

@@ -50,6 +50,7 @@ func TestDamagedIndexIsRebuilt(t *testing.T) {
 		return r.Header.Get("Etag")
 	}
 	before := etag()
+	c.StopReader("the only index is damaged")
 	damageIndex(t, node, "Aosta")
 	harness.Eventually(t, time.Minute, func() error { return showsCity(t, node, "Aosta") })
 	if after := etag(); after == before {

@@ -135,6 +135,7 @@ func TestNodeThatLostItsLogKeepsARollback(t *testing.T) {
 	})
 	awaitStatusText(t, c, "has lost its Raft log")
 
+	c.StopReader("a new cluster serves nothing before the restore")
 	writeFile(t, marker, "")
 	c.Leader()
 	awaitStatusText(t, c, "restore the latest backup: honua cluster snapshot restore")

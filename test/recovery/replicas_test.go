@@ -129,6 +129,7 @@ func TestI23ReplicaThatLacksALayerIsNotReady(t *testing.T) {
 	c.CLI("environment", "wait", development, "--commit", commit).Expect(t, 0)
 	mustSucceed(t, lacksLayer())
 
+	c.StopReader("the nodes lose a layer's file")
 	mustSucceed(t, os.RemoveAll(c.DataDirectory()))
 	replica.AwaitReady() // the voter is no better off
 	mustSucceed(t, c.Nodes[0].Ready(t.Context()), scaffold.WriteCities(c.DataDirectory()))

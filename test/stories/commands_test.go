@@ -108,6 +108,7 @@ func TestRollbackDuringAnUnrelatedOutage(t *testing.T) {
 	first := c.AwaitSettled(name)
 	second := c.AwaitServed(name, c.Repo.AddLayer(name, "leak"))
 	c.AwaitSettled(name) // the deployment is served before its verification, which needs the files
+	c.StopReader("the node loses the layers' files")
 	files, _ := filepath.Glob(filepath.Join(c.DataDirectory(), "*.geojson"))
 	for _, file := range files {
 		if err := os.Remove(file); err != nil {

@@ -124,6 +124,7 @@ func awaitEnd(t *testing.T, c *harness.Cluster, commit string) *pb.Deployment {
 }
 
 func deployGated(c *harness.Cluster) string {
+	c.StopReader("its queries would wait at the gate, and the database stops")
 	c.Repo.Write("environments/development/metadata.json", gatedMetadata)
 	c.Repo.Write("environments/development/datasources.json", gatedSources)
 	return c.Repo.Commit("cities behind a gate")

@@ -52,6 +52,7 @@ func TestPostGISInACluster(t *testing.T) {
 		}
 	}
 	t.Run("wrong table", func(t *testing.T) { refused(t, c, "public.towns", `found no table or view "public.towns"`) })
+	c.StopReader("the database stops")
 	if err := server.Stop(); err != nil {
 		t.Fatal(err)
 	}

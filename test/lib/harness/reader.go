@@ -109,6 +109,7 @@ func (r *reader) readNext(n *Node, process *Process, collections string, layers 
 		result.detail = err.Error()
 	}
 	if result.code != http.StatusOK && (!r.getsReaders(n) || !process.undisturbed()) {
+		layers.excuse(id)
 		return
 	}
 	if outage := layers.record(id, result); outage != nil {

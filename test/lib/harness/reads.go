@@ -73,6 +73,14 @@ func (l *layerReads) record(id string, r read) error {
 	return nil
 }
 
+// excuse ignores the failures of a layer until it is served again, because its node gets no readers. Otherwise a read that
+// fails just before the node becomes ready would count.
+func (l *layerReads) excuse(id string) {
+	if known := l.served[id]; known != nil && len(known.failures) == 0 {
+		delete(l.served, id)
+	}
+}
+
 // outage describes the failed reads, or is nil. s may be nil.
 func (s *servedLayer) outage() error {
 	if s == nil || len(s.failures) == 0 {

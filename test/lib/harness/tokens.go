@@ -25,7 +25,7 @@ func (n *Node) ReaderToken(life time.Duration) string {
 // AnswersToken returns nil if the node answers a reader with a token with the given status code. The cluster must not
 // use TLS.
 func (n *Node) AnswersToken(token string, code int) error {
-	address := url.URL{Scheme: "http", User: url.UserPassword("anybody", token), Host: n.HTTP, Path: "/ogc/collections"}
+	address := url.URL{Scheme: "http", User: url.UserPassword("anybody", token), Host: n.HTTP, Path: "/ogc/collections", RawQuery: "login"}
 	r, err := Get(n.t.Context(), address.String())
 	if err == nil && r.Code != code {
 		err = fmt.Errorf("%s answers the token with %d, want %d: %.200s", n.ID, r.Code, code, r.Body)

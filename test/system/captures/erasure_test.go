@@ -95,6 +95,7 @@ func TestErasureReachesEveryEnvironmentAndDisk(t *testing.T) {
 
 	m.Must(m.Database.Stop())
 	m.Honua(1, "no earlier capture", "capture", "rollback", "places", "-e", production, "--reason", "a bad load")
+	m.StopReader("the restored version has no capture")
 	m.Honua(0, "has no capture that serves", "cluster", "snapshot", "restore", old, "--yes", "--reason", "a drill")
 	m.Honua(0, "", "data", "remove", second.SHA256, "--reason", "it waits for the nodes")
 	if left := m.copies(); len(left) > 0 {
@@ -154,6 +155,7 @@ func TestErasureDoesNotVerifyATableThatItDidNotRead(t *testing.T) {
 	m.SQL("DELETE FROM present WHERE id = 17")
 	m.Honua(0, "Not verified: gis:former", eraseArgs("places", "--where", "id = 17")...)
 
+	m.StopReader("no capture fits the rollback")
 	m.Honua(0, "", "deployment", "rollback", "-e", production, "--reason", "the new table is wrong")
 	m.awaitTable("gis:former", awaitsApproval)
 	for _, n := range m.Nodes {

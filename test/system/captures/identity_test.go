@@ -48,6 +48,7 @@ func TestErasureFollowsTheRowsIntoViews(t *testing.T) {
 	}
 
 	m.Honua(0, "", "environment", "pause", "--all", "--reason", "or the newest commit would disable the layer again")
+	m.StopReader("the restored version has no capture")
 	m.Honua(0, "gis:owners has no capture", "cluster", "snapshot", "restore", old, "--without-captures", "--yes", "--reason", "a drill")
 	read := m.awaitTable("gis:owners", awaitsApproval).Waiting
 	m.Honua(0, "", "capture", "approve", read.ID, "--approver", "ann", "--override", "--reason", "a drill")
