@@ -53,12 +53,12 @@ func startDocumentedHAProxy(t *testing.T, c *harness.Cluster) documentedHAProxy 
 
 // get returns an error unless a path responds with the status.
 func (p documentedHAProxy) get(ctx context.Context, path string, want int) error {
-	_, err := p.digestOf(ctx, path, want)
+	_, err := p.contentOf(ctx, path, want)
 	return err
 }
 
-// digestOf is like get, and returns the digest of the version that responded.
-func (p documentedHAProxy) digestOf(ctx context.Context, path string, want int) (string, error) {
+// contentOf is like get, and returns the digest of the version that responded, followed by the body.
+func (p documentedHAProxy) contentOf(ctx context.Context, path string, want int) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+p.address+path, nil)
 	if err != nil {
 		return "", err
@@ -72,7 +72,7 @@ func (p documentedHAProxy) digestOf(ctx context.Context, path string, want int) 
 	if err == nil && response.StatusCode != want {
 		err = fmt.Errorf("%s: %s: %s", path, response.Status, body)
 	}
-	return response.Header.Get("Honua-Digest"), err
+	return response.Header.Get("Honua-Digest") + " " + string(body), err
 }
 
 // proxiedItems is the path of a layer that every version serves.
@@ -83,15 +83,17 @@ func behindHAProxy(_ *harness.Node, settings harness.Section) {
 	settings["Api"].(harness.Section)["PublicUrl"] = "https://gis.example.org/geo"
 }
 
-// read requests proxiedItems until stop is called. The first failure fails the test, and so does a withdrawn version.
-func (p documentedHAProxy) read(t *testing.T, withdrawnDigests ...string) (stop func()) {
+// read requests proxiedItems until stop is called. The first failure fails the test, and so does a response with a
+// withdrawn digest or value.
+func (p documentedHAProxy) read(t *testing.T, withdrawn ...string) (stop func()) {
 	reading, cancel := context.WithCancel(t.Context())
 	var reader sync.WaitGroup
 	reader.Go(func() {
 		for clock.Sleep(reading, 20*time.Millisecond) {
-			digest, err := p.digestOf(t.Context(), proxiedItems, http.StatusOK)
-			if err != nil || slices.Contains(withdrawnDigests, digest) {
-				t.Errorf("a read failed or got withdrawn data: version %.8s, %v", digest, err)
+			content, err := p.contentOf(t.Context(), proxiedItems, http.StatusOK)
+			isWithdrawn := slices.ContainsFunc(withdrawn, func(text string) bool { return strings.Contains(content, text) })
+			if err != nil || isWithdrawn {
+				t.Errorf("a read failed or got withdrawn data: %.300s, %v", content, err)
 				return
 			}
 		}
