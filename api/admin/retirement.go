@@ -27,11 +27,8 @@ func (s *retirement) RemoveEnvironment(ctx context.Context, r *pb.RemoveEnvironm
 	if err := s.permit(ctx, AllEnvironments, Admin); err != nil {
 		return nil, err
 	}
-	if !s.Store.State().FormatEnabled(format.EnvironmentRemoval) {
-		return nil, &problem{
-			failure: Precondition, reason: "format_not_in_force",
-			message: "removing an environment needs format 7: upgrade every node, then run honua cluster finish-upgrade",
-		}
+	if err := s.requireFormat(ctx, format.EnvironmentRemoval, "removing an environment needs format 7"); err != nil {
+		return nil, err
 	}
 	command := &pb.RemoveEnvironment{Environment: r.GetEnvironment(), Reason: r.GetReason()}
 	_, state, err := s.execute(ctx, change{
