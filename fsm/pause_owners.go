@@ -75,7 +75,8 @@ func (c *change) resumePauses(scope pauseScope, force bool) (owners []string) {
 func (c *change) resumePausesBeforeFormat12(scope pauseScope) {
 	c.endPauses(scope, func(p ownPause) bool { return c.hasExpired(p) && !c.isOwn(p) })
 	pauses := (*scope.inEffect).list()
-	switch own := slices.IndexFunc(pauses, c.isOwn); {
+	own := slices.IndexFunc(pauses, c.isOwn)
+	switch {
 	case own < 0:
 		pauses = nil
 	case own > 0:

@@ -99,7 +99,8 @@ func (i *incident) revertEarlier() bool {
 	}
 	v := i.head.version
 	for p := range partCount {
-		switch changed := mistake.version.form(p); {
+		changed := mistake.version.form(p)
+		switch {
 		case changed == mistake.parent.version.form(p):
 		case changed != v.form(p):
 			return false

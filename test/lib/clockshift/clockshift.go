@@ -51,7 +51,7 @@ func (c *Clock) install(program string) error {
 	// A process that is forked meanwhile would inherit the open file, and the copy could then not be executed.
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
-	return os.WriteFile(c.Program, patched, 0o700) //nolint:gosec // it is a program
+	return os.WriteFile(c.Program, patched, 0o700)
 }
 
 // Set makes the clock wrong by an offset, in whole seconds. That applies at once to running processes, and to later ones.

@@ -127,9 +127,9 @@ func TestOneWrongClockDecidesNothing(t *testing.T) {
 			wrong.Stop() // so that it starts without the cluster's time
 			wrong.Start()
 			wrong.AwaitReady()
-			m.work("following", wrong)
+			m.work("follower", wrong)
 			m.TransferLeader(wrong)
-			m.work("leading", wrong)
+			m.work("leader", wrong)
 
 			for record := range m.ReplicatedState().AuditBack(math.MaxUint64) {
 				if at := time.UnixMilli(record.At); at.Before(begun.Add(-clockSlack)) || time.Until(at) > clockSlack {
