@@ -85,6 +85,9 @@ type Config struct {
 	Now func() time.Time
 	// ClusterTime is the cluster clock, by which requests arrive and replicated times are judged. Default Now.
 	ClusterTime func() time.Time
+	// EarliestTime is like ClusterTime, but is never ahead, even before the node has heard from a leader. It decides
+	// whether a time that a caller has chosen is in the past. Default ClusterTime.
+	EarliestTime func() time.Time
 	// Limits bound what one client may use. A field that is zero has its default value.
 	Limits Limits
 }
@@ -155,6 +158,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.ClusterTime == nil {
 		c.ClusterTime = c.Now
+	}
+	if c.EarliestTime == nil {
+		c.EarliestTime = c.ClusterTime
 	}
 	c.Limits = c.Limits.withDefaults()
 	return c

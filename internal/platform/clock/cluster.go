@@ -63,7 +63,7 @@ func (c *Cluster) Now() time.Time {
 }
 
 // Earliest is like Now, but never relies on the machine's clock. Use it where a time that is too late would fail a
-// deployment: a node can get work before it gets the time.
+// deployment or a request: a node can get work before it gets the time.
 func (c *Cluster) Earliest() time.Time {
 	if now, ok := c.agreed(); ok {
 		return now
