@@ -166,7 +166,7 @@ func (c *change) trimActivations(env *Environment, limit int) {
 		keepFrom = previous.Index // the later ones say why they are not the target
 	}
 	if env.Active != nil && env.Active.Kind == Rollback && c.meta.Format >= format.RollingForward {
-		keepFrom = min(keepFrom, env.Active.Index-1) // it says which version the rollback has left
+		keepFrom = min(keepFrom, c.firstUndone(env)) // they say which versions the rollback has left
 	}
 	var drop []*Activation
 	seen := 0
@@ -179,4 +179,16 @@ func (c *change) trimActivations(env *Environment, limit int) {
 	for _, a := range drop {
 		c.activations.drop(join(a.Environment, number(a.Index)))
 	}
+}
+
+// firstUndone returns the index of the oldest retained activation that the active rollback has undone.
+func (c *change) firstUndone(env *Environment) uint64 {
+	first := env.Active.Index - 1
+	for a := range c.activations.back(env.Name+"\x00", join(env.Name, number(first))) {
+		if a.Digest == env.Active.Digest {
+			break
+		}
+		first = a.Index
+	}
+	return first
 }

@@ -140,6 +140,7 @@ func TestModelFindsTheFaultsOfFormat11(t *testing.T) {
 		"automatic rollback restore":                       "v3 returns after its rollback, and status does not say so",
 		"automatic rollback rollback restore rollback":     "v3 returns after its rollback",
 		"short-history readme reset rollback":              "serves v3, not v2",
+		"short-history readme rollback lift restore":       "serves v3, not v2",
 		"automatic pause restore":                          `should be that of ["admin"]`,
 	})
 }

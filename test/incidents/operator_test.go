@@ -22,6 +22,11 @@ type operator struct {
 	// rollbackApproved means that somebody approved it, or that it needs no approval.
 	rollbackApproved bool
 	rollbackKind     rollbackKind
+	// named is the version that the last request for a rollback named, although it was rolled back, or the zero value.
+	named version
+	// activations counts the versions that readers got since the first rollback, and lifted means that holds were lifted.
+	activations uint32
+	lifted      bool
 }
 
 // history is the part of the operator's knowledge that a backup has too.
@@ -31,6 +36,8 @@ type history struct {
 	had    []version
 	// left is the version that a rollback has just undone, or the zero value.
 	left version
+	// steppedBack means that a rollback has activated the served version.
+	steppedBack bool
 	// bad has the versions that were rolled back or failed, and were not served since.
 	bad set[version]
 	// restored has those that were rolled back after the backup that was restored. Lifting the holds clears them.
@@ -152,7 +159,11 @@ func (o *operator) withdrawnLayers(v version) (layers []string) {
 func (o *operator) seesReadersGet(v version) {
 	o.withdrawn.removeFunc(func(f form) bool { return f == v.form(f.part) && f != o.served.form(f.part) })
 	o.left = version{}
-	if o.rollback != (version{}) {
+	o.steppedBack = o.rollback != version{}
+	if o.steppedBack || o.activations > 0 {
+		o.activations++
+	}
+	if o.steppedBack {
 		o.seesRollback(v)
 	} else {
 		o.hidden = false
@@ -175,6 +186,10 @@ func (o *operator) seesReadersGet(v version) {
 func (o *operator) expectsRollback(to version, kind rollbackKind) {
 	o.rollback = to
 	o.rollbackKind = kind
+	o.named = version{}
+	if kind == forward {
+		o.named = to
+	}
 	o.rollbackApproved = kind == automatic || !o.rules.rollbackApprovals
 }
 
@@ -209,6 +224,11 @@ func (o *operator) withdraws(to version) {
 			layers = append(layers, layer)
 		}
 	}
+}
+
+// mayHaveForgottenRollbacks reports whether neither a hold nor the history need show that a version was rolled back.
+func (o *operator) mayHaveForgottenRollbacks() bool {
+	return o.lifted && o.rules.historyLimit > 0 && o.activations > o.rules.historyLimit
 }
 
 // seesRestore returns to what a backup has, except for pauses and for the verdicts on versions that readers had then.

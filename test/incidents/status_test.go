@@ -72,7 +72,8 @@ func (n *statusNode) advice(i *incident) (text string) {
 	for _, entry := range status.GetAttention().GetEntries() {
 		if match := advisedTarget.FindStringSubmatch(entry.GetRemedy()); match != nil {
 			v := i.commitOf(match[1]).version
-			expect(!i.condemned(v), "status recommends %s, which was rolled back", v)
+			repeatsRequest := entry.GetCode() == "rollback_failed" && v == i.named
+			expect(!i.condemned(v) || repeatsRequest, "status recommends %s, which was rolled back", v)
 		}
 		if !entry.GetInformational() {
 			text += entry.GetCode() + ": " + entry.GetMessage() + ": " + entry.GetRemedy() + "\n"

@@ -230,8 +230,9 @@ func (i *incident) rollBack() bool {
 		refusal = i.request(payload)
 	}
 	want := i.rollbackTarget()
-	// A short history promises one step back, and a rollback has used that.
-	forgotten := i.rules.historyLimit > 0 && i.env().Active.Kind == fsm.Rollback
+	// A short history promises one step back, and a rollback has used that. After a restore, that step can be condemned too.
+	stepIsCondemned := i.restored.has(i.had[len(i.had)-2])
+	forgotten := i.rules.historyLimit > 0 && (i.steppedBack || stepIsCondemned)
 	if refusal != nil {
 		expect(want == version{} || forgotten, "the rollback to %s is refused: %s", want, refusal.Message)
 		return false
@@ -275,6 +276,7 @@ func (i *incident) liftHolds() bool {
 	if len(slices.Collect(i.state.Holds(production))) == 0 {
 		return false
 	}
+	i.lifted = true
 	i.refused = nil
 	i.restored = nil
 	for _, id := range i.awaitingApproval() {
@@ -348,6 +350,9 @@ func (i *incident) backUp() bool {
 }
 
 func (i *incident) restore() bool {
+	if i.mayHaveForgottenRollbacks() {
+		return false
+	}
 	var file bytes.Buffer
 	expect(fsm.WriteSnapshot(&file, i.backup.state) == nil, "the backup cannot be written")
 	digest := fmt.Sprintf("%x", sha256.Sum256(file.Bytes()))
