@@ -46,6 +46,7 @@ func TestPagesAfterARollback(t *testing.T) {
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + id)
 	p.fill("Your name", "grace")
 	p.press("Approve")
+	p.press("Approve anyway") // bringing back a rolled-back layer is a high risk
 	p.shows("This is what production serves.")
 }
 

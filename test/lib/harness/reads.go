@@ -17,9 +17,11 @@ type read struct {
 	detail string
 }
 
-// deniesLayer reports whether the response says that its version has no such public layer.
-func (r read) deniesLayer() bool {
-	return r.digest != "" && slices.Contains([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound}, r.code)
+// deniesLayer reports whether the response says that a layer is no longer public. The version that served it can say so
+// too, because a rollback keeps a layer private.
+func (r read) deniesLayer(servedDigest string) bool {
+	isRemoved := r.code == http.StatusNotFound && r.digest != "" && r.digest != servedDigest
+	return isRemoved || r.code == http.StatusUnauthorized
 }
 
 // layerReads follows the layers of one environment on one process.
@@ -65,7 +67,7 @@ func (l *layerReads) record(id string, r read) error {
 		l.served[id] = &servedLayer{digest: r.digest}
 		return known.outage()
 	case known == nil:
-	case r.deniesLayer() && r.digest != known.digest:
+	case r.deniesLayer(known.digest):
 		delete(l.served, id)
 	default:
 		known.failures = append(known.failures, r)

@@ -22,6 +22,7 @@ func TestWhichFailedReadsAreAnOutage(t *testing.T) {
 		{"missing from no version at all", []read{v1, {code: 404}, v2}, 1},
 		{"removed and added again", []read{v1, {code: 404, digest: "v2"}, v3}, 0},
 		{"withheld before it becomes private", []read{v1, {code: 503, digest: "v1"}, {code: 401, digest: "v2"}, v3}, 0},
+		{"kept private by a rollback", []read{v1, {code: 401, digest: "v1"}, v3}, 0},
 		{"unavailable before it is first served", []read{{code: 503}, v1}, 0},
 		{"unavailable twice", []read{v1, {code: 500}, v1, {code: 503}, v2}, 2},
 	} {

@@ -131,6 +131,7 @@ func TestYearOfCapturedTables(t *testing.T) {
 	m.take("t1", "AwaitingApproval")
 	m.SQL("TRUNCATE t2")
 	m.take("t2", "AwaitingApproval")
+	m.StopReader("the live layers of staging lose a column, and then their database")
 	m.SQL("ALTER TABLE t3 RENAME name TO title; UPDATE t3 SET title = 'HELD'")
 	m.take("t3", "Failed")
 	m.take("t11", "Published")
