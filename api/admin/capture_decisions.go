@@ -19,8 +19,7 @@ func (s *captures) stateForChange(ctx context.Context, environment string, least
 	}
 	state, err := s.readEnvironment(ctx, environment, pb.Consistency_CONSISTENCY_LINEARIZABLE)
 	if err == nil && !state.FormatEnabled(format.Captures) {
-		err = &problem{failure: Precondition, reason: "format_not_in_force",
-			message: "captures need format 7: upgrade every node, then run honua cluster finish-upgrade"}
+		err = errFormatNotEnabled("captures need format 7")
 	}
 	return state, err
 }

@@ -43,16 +43,13 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 		return nil, err
 	}
 	if !state.FormatEnabled(format.Erasures) {
-		return nil, &problem{failure: Precondition, reason: "format_not_in_force",
-			message: "erasures need format 8: upgrade every node, then run honua cluster finish-upgrade"}
+		return nil, errFormatNotEnabled("erasures need format 8")
 	}
 	if (r.GetAllTables() || r.GetConfirmRefreshed()) && !state.FormatEnabled(format.BaseTables) {
-		return nil, &problem{failure: Precondition, reason: "format_not_in_force",
-			message: "these options need format 9: upgrade every node, then run honua cluster finish-upgrade"}
+		return nil, errFormatNotEnabled("these options need format 9")
 	}
 	if r.GetWhere() != "" && !state.FormatEnabled(format.VerifiedErasures) {
-		return nil, &problem{failure: Precondition, reason: "format_not_in_force",
-			message: "a filter needs format 10: upgrade every node, then run honua cluster finish-upgrade"}
+		return nil, errFormatNotEnabled("a filter needs format 10")
 	}
 	subject, err := s.findSubject(state, r.GetEnvironment(), r.GetLayer())
 	if err != nil {
