@@ -123,7 +123,8 @@ func (c *change) capturesNotAfter(now int64) {
 	notAfter(&c.captures, now+captureDay, func(capture *Capture) []*int64 { return []*int64{&capture.MutedUntil} })
 }
 
-// historyNotAfter overwrites the dates of the history, as corrections do before format 12.
+// historyNotAfter clamps the timestamps of past deployments, approvals and activations to now. Only formats before 12
+// do this.
 func (c *change) historyNotAfter(now int64) {
 	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
 		if d.Updated <= now {

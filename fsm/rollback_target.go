@@ -44,8 +44,8 @@ func (s *State) PlanRollback(env *Environment, command *pb.RollbackCommand) (*De
 	return target, passed, nil
 }
 
-// WasRolledBack reports whether a rollback has undone the last activation of a version, as far as the state remembers.
-// That includes a version that only a restore has brought back since.
+// WasRolledBack reports whether the holds or the retained history show that a version's last activation was rolled back.
+// A restore that activates the version again does not change the result.
 func (s *State) WasRolledBack(env *Environment, digest string) bool {
 	if hold := s.Hold(env.Name, digest); hold != nil && hold.Reason == holdRolledBack {
 		return true

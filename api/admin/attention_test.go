@@ -99,7 +99,7 @@ func TestExpiredRollbackRequestNeedsNoAttentionAfterANewOne(t *testing.T) {
 	}
 }
 
-// A correction of the clock keeps the date of the activation, which is then after that of the failure.
+// After the clock is set back, the activation has a later timestamp than the rollback that failed after it.
 func TestFailedRollbackNeedsAttentionAfterTheClockIsSetBack(t *testing.T) {
 	a := serve(t)
 	a.node.Raise(format.KeptHistory)

@@ -226,7 +226,8 @@ func (o *operator) withdraws(to version) {
 	}
 }
 
-// mayHaveForgottenRollbacks reports whether neither a hold nor the history need show that a version was rolled back.
+// mayHaveForgottenRollbacks reports whether the cluster may have lost both records of a rollback: its hold was lifted,
+// and its activations have left the short history.
 func (o *operator) mayHaveForgottenRollbacks() bool {
 	return o.lifted && o.rules.historyLimit > 0 && o.activations > o.rules.historyLimit
 }

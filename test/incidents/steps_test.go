@@ -367,7 +367,8 @@ func (i *incident) restore() bool {
 	return true
 }
 
-// deleteTag withdraws the served release, waits for the one before it, and then pushes the tag again.
+// deleteTag deletes the tag of the served release, and checks that `environment wait` does not succeed for the previous
+// release. The tag is back at the next poll.
 func (i *incident) deleteTag() bool {
 	earlier := i.head.parent
 	if !i.rules.tags || earlier == nil || i.env().Active.Commit != i.head.id || earlier.version == i.served {

@@ -17,7 +17,7 @@ const (
 	failing  flaw = "failing"  // it fails its verification
 )
 
-// part is something that a commit can change by itself.
+// part is a piece of a version that a commit can change independently of the others.
 type part int
 
 const (

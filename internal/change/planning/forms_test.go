@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// withLayers returns a version with layers such as "a:1" or "a:1:Title:private": the id, the digit of which the hash of its
-// data file consists, its title and its access.
+// withLayers builds a version from a space-separated list of layers. Each has the form ID:DATA[:TITLE[:ACCESS]], as in
+// "a:1:Roads:private". DATA is one digit, which is repeated to form the hash of the layer's data file.
 func withLayers(t *testing.T, text string, others ...catalog.File) Version {
 	t.Helper()
 	b := content.Bundle{Dialect: model.NewestDialect}

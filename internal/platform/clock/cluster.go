@@ -16,7 +16,7 @@ const (
 )
 
 // Cluster is a node's cluster clock: the time on which a majority of the voters agree, as the leader last sent it. It can
-// step in both directions, and its readings have no monotonic part. Its methods may be called concurrently.
+// jump forwards or backwards, so do not measure durations with it. It is safe for concurrent use.
 type Cluster struct {
 	machine    func() time.Time
 	replicated func() int64

@@ -17,8 +17,8 @@ type read struct {
 	detail string
 }
 
-// deniesLayer reports whether the response says that a layer is no longer public. The version that served it can say so
-// too, because a rollback keeps a layer private.
+// deniesLayer reports whether the response shows that the layer was removed or made private. A 401 counts whatever its
+// digest is, because a layer stays private after a rollback to a version in which it was public.
 func (r read) deniesLayer(servedDigest string) bool {
 	isRemoved := r.code == http.StatusNotFound && r.digest != "" && r.digest != servedDigest
 	return isRemoved || r.code == http.StatusUnauthorized
