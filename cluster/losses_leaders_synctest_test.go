@@ -13,7 +13,7 @@ import (
 // transfer.
 func (r *lossRun) loseLeader() {
 	duringSnapshot := r.within(r.between(0, time.Second), r.late.snapshotInTransit) && r.chance(0.9)
-	r.net.SetDelay(nil) // or no election would have a bound
+	r.endDelays() // or no election would have a bound
 	if r.late.requestInTransit() && r.chance(0.9) {
 		r.note("the term outlasts the late snapshot") // a later term would refuse it
 		r.awaitLateBytes()
@@ -160,7 +160,7 @@ func (r *lossRun) call(limit time.Duration, request func(context.Context) error)
 		defer cancel()
 		result <- request(ctx)
 	})
-	r.await(limit+10*time.Second, "a call ends at its deadline", func() bool { return len(result) > 0 })
+	r.require(limit+10*time.Second, "a call ends at its deadline", func() bool { return len(result) > 0 })
 	if len(result) == 0 {
 		return errors.New("the run has failed")
 	}

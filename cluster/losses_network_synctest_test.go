@@ -59,6 +59,12 @@ func (r *lossRun) changeWeather() {
 func (r *lossRun) delayWrites() {
 	random := rand.New(rand.NewPCG(r.random.Uint64(), 2))
 	r.net.SetDelay(func(w memnet.Write) time.Duration { return r.delay(random, w) })
+	r.delaying = true
+}
+
+func (r *lossRun) endDelays() {
+	r.net.SetDelay(nil)
+	r.delaying = false
 }
 
 // delay makes a few writes late, half of them beyond the five seconds for which Raft waits.

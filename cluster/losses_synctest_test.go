@@ -127,6 +127,8 @@ type lossRun struct {
 	impaired map[*machine]bool
 	members  memberHistory
 	late     lateBytes
+	// delaying means that further writes may become late.
+	delaying bool
 	// secret is a data file that the cluster has stored, and that a later round erases.
 	secret []byte
 	// background has the operators' calls and the judges' goroutines.
@@ -211,7 +213,7 @@ func (r *lossRun) playRound() {
 	}
 	r.loseLeader()
 
-	r.net.SetDelay(nil)   // the bytes that are late already still arrive, in this round or a later one
+	r.endDelays()         // the bytes that are late already still arrive, in this round or a later one
 	if !r.paused.Load() { // a node that takes seconds for a snapshot catches up only with an idle cluster
 		r.healSnapshots()
 	}
@@ -270,8 +272,22 @@ func (r *lossRun) within(limit time.Duration, holds func() bool) bool {
 
 func (r *lossRun) sleep(d time.Duration) { r.within(d, func() bool { return false }) }
 
-// await waits until a condition holds. If that takes too long, a promise is broken.
+// await waits for progress. That is promised only on a network that delivers in time: random delays can defeat any number
+// of attempts in a row. So if they are still on at the limit, they end, and the limit begins again.
 func (r *lossRun) await(limit time.Duration, what string, holds func() bool) {
+	if r.delaying {
+		if r.within(limit, holds) {
+			return
+		}
+		r.note("the delays end, after %v without: %s", limit, what)
+		r.endDelays()
+		limit += r.late.remaining()
+	}
+	r.require(limit, what, holds)
+}
+
+// require waits until a condition holds, on any network. If that takes too long, a promise is broken.
+func (r *lossRun) require(limit time.Duration, what string, holds func() bool) {
 	if !r.within(limit, holds) && !r.failed() {
 		r.report("not within %s: %s\n%s", limit, what, r.describe())
 	}
@@ -280,5 +296,5 @@ func (r *lossRun) await(limit time.Duration, what string, holds func() bool) {
 // calm ends the network's random faults.
 func (r *lossRun) calm() {
 	r.net.SetWeather(memnet.Weather{})
-	r.net.SetDelay(nil)
+	r.endDelays()
 }
