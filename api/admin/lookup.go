@@ -46,6 +46,9 @@ func findEnvironment(state *fsm.State, name string) (*fsm.Environment, error) {
 	if e := state.Environment(name); e != nil {
 		return e, nil
 	}
+	if state.Settings() == nil {
+		return nil, notInitialised()
+	}
 	names := func(yield func(string) bool) {
 		for e := range state.Environments() {
 			if !yield(e.Name) {
@@ -54,6 +57,11 @@ func findEnvironment(state *fsm.State, name string) (*fsm.Environment, error) {
 		}
 	}
 	return nil, unknown("environment", name, nearest(name, names))
+}
+
+// notInitialised is the response of a new cluster before its first leader has recorded the settings. Clients retry it.
+func notInitialised() error {
+	return &problem{failure: NoQuorum, reason: "not_initialised", message: "the cluster has no settings yet: it is being founded"}
 }
 
 func unknown(kind, name string, near []string) error {
