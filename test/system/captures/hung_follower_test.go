@@ -25,11 +25,14 @@ var withoutCluster = []string{
 	"version",
 }
 
+// overSSH are the commands that need installed machines, which this test's cluster lacks.
+var overSSH = []string{"cluster apply"}
+
 // commandsBelow returns the commands of a group, as the CLI completes them.
 func commandsBelow(t *testing.T, group ...string) (commands []string) {
 	t.Helper()
 	name := strings.Join(group, " ")
-	if slices.Contains(withoutCluster, name) {
+	if slices.Contains(withoutCluster, name) || slices.Contains(overSSH, name) {
 		return nil
 	}
 	help := harness.CLI(t, nil, append(slices.Clone(group), "--help")...).Expect(t, 0).Out

@@ -215,6 +215,16 @@ func number(value any) float64 {
 	return parsed
 }
 
+// continuous counts longitudes on past 180° if a box crosses that meridian, which it states by a west greater than its east
+// (RFC 7946, section 5.2).
+func continuous(side string, coordinate float64, box []any) float64 {
+	west, east := number(box[0]), number(box[2])
+	if strings.HasPrefix(side, "x") && west > east && coordinate < west {
+		return coordinate + 360
+	}
+	return coordinate
+}
+
 // checkMetadata checks that the file's metadata conform to GeoParquet 1.1.0, and agree with the rows of the file.
 func checkMetadata(t *testing.T, file table) {
 	primary := file.column(file.Geo.PrimaryColumn)
@@ -235,6 +245,9 @@ func checkMetadata(t *testing.T, file table) {
 	}
 	covering := map[string]any{}
 	stated, _ := file.Geo.Columns[primary.Name]["bbox"].([]any)
+	if len(stated) != 4 {
+		t.Fatalf("the metadata state the box %v", stated)
+	}
 	for i, side := range []string{"xmin", "ymin", "xmax", "ymax"} {
 		covering[side] = []any{"bbox", side}
 		c := file.Columns[len(file.Columns)-4+i]
@@ -244,10 +257,10 @@ func checkMetadata(t *testing.T, file table) {
 		}
 		for _, value := range c.Values {
 			if isNumber(value) {
-				extreme = pick(extreme, number(value))
+				extreme = pick(extreme, continuous(side, number(value), stated))
 			}
 		}
-		if c.Name != "bbox."+side || c.Optional != primary.Optional || len(stated) != 4 || number(stated[i]) != extreme {
+		if c.Name != "bbox."+side || c.Optional != primary.Optional || continuous(side, number(stated[i]), stated) != extreme {
 			t.Errorf("%s reaches %v, and the metadata state %v", c.Name, extreme, stated)
 		}
 	}
