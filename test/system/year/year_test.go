@@ -28,6 +28,7 @@ func TestYearOnPostGIS(t *testing.T) {
 	if err := m.overwrite("t3", goodExport+"c,\"LINESTRING (0 0, 1 1)\"\n"); err == nil {
 		t.Fatal("the broken export was loaded")
 	}
+	m.StopReader("the tables of two live layers are broken")
 	m.SQL("TRUNCATE t4; ALTER TABLE t5 ADD phone text; UPDATE t6 SET name = NULL WHERE id < 4; ALTER TABLE t7 DROP name")
 	m.SQL("ALTER TABLE t10 ADD phone text") // its layer lists its columns
 	unlock := m.Database.Begin(t, "postgres", "LOCK t8")
