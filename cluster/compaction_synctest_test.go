@@ -228,6 +228,41 @@ func TestPartAfterTheRemovalIsErased(t *testing.T) {
 	})
 }
 
+// I30: a node restarts between a snapshot and its erasure. No further entry arrives, so Raft takes no further snapshot.
+func TestErasureEndsAfterARestartInAnIdleCluster(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		private, hash := dataFile(1, 100)
+		l.storeData(private, hash)
+		l.removeData(hash)
+		follower := l.followers()[0]
+		l.awaitSameState(l.leader(), follower)
+		if err := follower.node.group.Raft().Snapshot().Error(); err != nil {
+			l.t.Fatal(err)
+		}
+		follower.kill()
+		if follower.find(private) == "" {
+			l.t.Fatal("the file is gone before the restart")
+		}
+		last := l.leader().lastIndex()
+		follower.start()
+		for _, m := range ms {
+			l.eventually(time.Minute, m.String()+" has erased the file", func() bool {
+				return m.node.Store().State().DataRemovedAt() > 0 && len(m.node.RemovedData()) == 0
+			})
+		}
+		if places := l.filesWith(private); len(places) > 0 || l.leader().lastIndex() != last {
+			l.t.Errorf("the file is in %v, and the log has grown from %d to %d", places, last, l.leader().lastIndex())
+		}
+
+		follower.kill()
+		follower.start()
+		l.leader().mustPropose("after the erasure")
+		l.settle(ms[:]...)
+		l.awaitSameState(l.leader(), follower)
+	})
+}
+
 func copyTree(t *testing.T, from, to string) {
 	t.Helper()
 	info, err := os.Stat(from)

@@ -190,6 +190,9 @@ func (r *lossRun) describe() string {
 		s, stats := m.node.Status(), m.node.Stats()
 		lines = append(lines, fmt.Sprintf("  %s: %s in term %d, leader %q, applied %d, log %d, members %v; %s",
 			m, s.State, s.Term, s.LeaderID, s.AppliedIndex, stats.LastLogIndex, s.Servers, s.WaitsFor))
+		if places := m.node.RemovedData(); len(places) > 0 {
+			lines = append(lines, fmt.Sprintf("    it has removed data in %q", places))
+		}
 	}
 	return strings.Join(lines, "\n")
 }

@@ -2,6 +2,7 @@ package compaction
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -125,7 +126,11 @@ func (c *Compactor) EraseLog(ctx context.Context, state *fsm.State) error {
 		return err
 	}
 	if !covered {
-		if err := c.Snapshot(ctx, last-min(last, through)); err != nil {
+		err := c.Snapshot(ctx, last-min(last, through))
+		if errors.Is(err, raft.ErrNothingNewToSnapshot) { // after a start, until the next entry, which an idle cluster never sends
+			err = c.cfg.Disk.TrimLog(through)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -22,6 +22,17 @@ func (d *Disk) Covers(index uint64) (bool, error) {
 	return err == nil && inSnapshot && goneFromLog, err
 }
 
+// TrimLog deletes the entries up to an index, as Raft does after a snapshot. It keeps those that the newest snapshot lacks.
+func (d *Disk) TrimLog(index uint64) error {
+	end, _ := d.SnapshotEnd()
+	last := min(index, end)
+	first, err := d.Log.FirstIndex()
+	if err != nil || first == 0 || first > last {
+		return err
+	}
+	return d.Log.DeleteRange(first, last)
+}
+
 // Erase deletes the snapshots that end before an index. Then it replaces the file of the log, because that still has the
 // entries which were deleted. The log must not have entries up to the index any more.
 func (d *Disk) Erase(index uint64) error {

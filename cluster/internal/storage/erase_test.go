@@ -66,11 +66,15 @@ func TestErase(t *testing.T) {
 	if err := d.Erase(4); !errors.Is(err, errNotCovered) {
 		t.Fatalf("no snapshot has the entries that are to go: %v", err)
 	}
+	must(d.TrimLog(6))
+	if first, err := d.Log.FirstIndex(); err != nil || first != 4 {
+		t.Fatalf("the log begins at %d, although the snapshot ends at 3: %v", first, err)
+	}
 	snapshot(5, "the state after it")
 	if err := d.Erase(4); !errors.Is(err, errNotCovered) {
 		t.Fatalf("the log still has them: %v", err)
 	}
-	must(d.Log.DeleteRange(1, 4))
+	must(d.TrimLog(4))
 	if len(found(t, dir, secret)) < 3 {
 		t.Fatal("this test proves nothing: the text is gone before")
 	}
