@@ -153,7 +153,11 @@ func (w *boltWalk) bucket(name string, value []byte) error {
 	if root := binary.NativeEndian.Uint64(value); root != 0 {
 		return w.page(root, keyRange{}, check)
 	}
-	return w.leaf(value[bucketHeader:], keyRange{}, check)
+	inline := value[bucketHeader:]
+	if len(inline) >= pageHeader && binary.NativeEndian.Uint16(inline[8:]) != leafPage {
+		return fmt.Errorf("the page inside the bucket %q is no leaf", name)
+	}
+	return w.leaf(inline, keyRange{}, check)
 }
 
 // keyRange has the keys that bbolt looks for in a page. A nil end is open.
@@ -187,6 +191,9 @@ func (w *boltWalk) page(id uint64, within keyRange, visit func(flags uint32, key
 		return fmt.Errorf("page %d is not what it should be", id)
 	}
 	for i := range more + 1 {
+		if w.seen[id+i] {
+			return fmt.Errorf("page %d overlaps page %d", id, id+i)
+		}
 		w.seen[id+i] = true
 	}
 	raw := make([]byte, int64(more+1)*w.pageSize)
@@ -208,14 +215,24 @@ func (w *boltWalk) page(id uint64, within keyRange, visit func(flags uint32, key
 	return nil
 }
 
+// The offsets of the field in which an element says where its key begins.
+const (
+	branchPosition = 0
+	leafPosition   = 4
+)
+
 // elements returns the elements of a page. Each begins at its header, and includes the data that follow.
-func elements(raw []byte) (each [][]byte, err error) {
+func elements(raw []byte, position int) (each [][]byte, err error) {
 	if len(raw) < pageHeader {
 		return nil, errors.New("it is cut off")
 	}
 	count := int(binary.NativeEndian.Uint16(raw[10:]))
 	if pageHeader+count*pageElement > len(raw) {
 		return nil, errors.New("it is cut off")
+	}
+	// A count that is too low would hide entries. bbolt writes the first key right after the last header, and zeros after the data.
+	if rest := raw[pageHeader:]; len(rest) >= pageElement && int(binary.NativeEndian.Uint32(rest[position:])) != count*pageElement {
+		return nil, errors.New("its number of elements is wrong")
 	}
 	for i := range count {
 		each = append(each, raw[pageHeader+i*pageElement:])
@@ -224,13 +241,13 @@ func elements(raw []byte) (each [][]byte, err error) {
 }
 
 func (w *boltWalk) branch(raw []byte, within keyRange, visit func(flags uint32, key, value []byte) error) error {
-	each, err := elements(raw)
+	each, err := elements(raw, branchPosition)
 	if err != nil {
 		return err
 	}
 	var keys [][]byte
 	for _, e := range each {
-		key, err := part(e, uint64(binary.NativeEndian.Uint32(e)), uint64(binary.NativeEndian.Uint32(e[4:])))
+		key, err := part(e, uint64(binary.NativeEndian.Uint32(e[branchPosition:])), uint64(binary.NativeEndian.Uint32(e[4:])))
 		if err != nil {
 			return err
 		}
@@ -249,14 +266,14 @@ func (w *boltWalk) branch(raw []byte, within keyRange, visit func(flags uint32, 
 }
 
 func (w *boltWalk) leaf(raw []byte, within keyRange, visit func(flags uint32, key, value []byte) error) error {
-	each, err := elements(raw)
+	each, err := elements(raw, leafPosition)
 	if err != nil {
 		return err
 	}
 	order := binary.NativeEndian
 	var keys [][]byte
 	for _, e := range each {
-		at, length := uint64(order.Uint32(e[4:])), uint64(order.Uint32(e[8:]))
+		at, length := uint64(order.Uint32(e[leafPosition:])), uint64(order.Uint32(e[8:]))
 		key, err := part(e, at, length)
 		if err != nil {
 			return err

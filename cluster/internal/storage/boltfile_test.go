@@ -7,12 +7,15 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+	"go.etcd.io/bbolt"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 )
@@ -108,6 +111,58 @@ func TestFlippedBitInAKeyIsFound(t *testing.T) {
 		}
 		return bits
 	})
+}
+
+// A page's header has its kind, and the numbers of its elements and overflow pages. A few more overflow pages still lie
+// inside the file, where they overlap other pages.
+func TestFlippedBitInAPageHeaderIsFound(t *testing.T) {
+	flipEach(t, func(sound []byte) (bits []int) {
+		const kind, elements, overflow = 8, 10, 12
+		for page := 0; page < len(sound); page += os.Getpagesize() {
+			for _, field := range []int{kind, elements, overflow} {
+				lowest := (page + field) * 8
+				bits = append(bits, lowest, lowest+1, lowest+2, lowest+3)
+			}
+		}
+		return bits
+	})
+}
+
+// The check relies on how bbolt lays out its pages. It must accept whatever bbolt writes, also an emptied or reused page.
+func TestSoundLogIsNeverRefused(t *testing.T) {
+	path := filepath.Join(t.TempDir(), LogFile)
+	store, err := raftboltdb.New(raftboltdb.Options{Path: path, NoSync: true, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	random := rand.New(rand.NewPCG(1, 2))
+	first, next := uint64(1), uint64(1)
+	for step := range 1000 {
+		cut := first + random.Uint64N(next-first+1)
+		switch random.IntN(12) {
+		case 0:
+			err = store.DeleteRange(first, cut-1)
+			first = cut
+		case 1:
+			err = store.DeleteRange(cut, next)
+			next = cut
+		case 2:
+			err = errors.Join(store.DeleteRange(first, next), store.SetUint64([]byte(currentTermKey), next))
+			first = next
+		default:
+			var batch []*raft.Log
+			for range 1 + random.IntN(30) {
+				batch = append(batch, command(next, strings.Repeat("x", 1<<random.IntN(14))))
+				next++
+			}
+			err = store.StoreLogs(batch)
+		}
+		file, readErr := os.ReadFile(path)
+		if err := errors.Join(err, readErr, walkBolt(bytes.NewReader(file), int64(len(file)))); err != nil {
+			t.Fatalf("step %d: %v", step, err)
+		}
+	}
 }
 
 // flipEach flips the chosen bits of a used log, one at a time.

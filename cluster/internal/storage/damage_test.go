@@ -77,6 +77,7 @@ func TestDamagedPages(t *testing.T) {
 	votes := element{bucketElement, "conf", bucketOf(0, leafOf(0, element{0, currentTermKey, "7"}))}
 	logs := element{bucketElement, "logs", bucketOf(3, nil)}
 	entry := element{0, "8 bytes.", "an entry"}
+	next := element{0, "9 bytes.", "an entry"}
 	number := func(page []byte, at int, value uint32) []byte {
 		binary.NativeEndian.PutUint32(page[at:], value)
 		return page
@@ -108,8 +109,12 @@ func TestDamagedPages(t *testing.T) {
 		"no page in a bucket": {func(s *smallLog) {
 			s.buckets = leafOf(2, element{bucketElement, "conf", bucketOf(0, []byte("short"))}, logs)
 		}, "cut off"},
+		"no leaf in a bucket": {func(s *smallLog) {
+			s.buckets = leafOf(2, element{bucketElement, "conf", bucketOf(0, number(leafOf(0), 8, branchPage))}, logs)
+		}, "is no leaf"},
 		"too many elements":    {func(s *smallLog) { s.entries = number(leafOf(3, entry), 10, 1000) }, "cut off"},
-		"an element elsewhere": {func(s *smallLog) { s.entries = number(leafOf(3, entry), pageHeader+4, 0) }, "lies outside"},
+		"too few elements":     {func(s *smallLog) { s.entries = number(leafOf(3, entry, next), 10, 1) }, "number of elements is wrong"},
+		"an element elsewhere": {func(s *smallLog) { s.entries = number(leafOf(3, entry, next), pageHeader+pageElement+4, 0) }, "lies outside"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := &smallLog{
