@@ -79,6 +79,7 @@ E
 }
 
 # volumes makes the default StorageClass, and volumes on the nodes' own disks. Each node has five, because the test installs twice and loses volumes three times.
+# Each installation also gets a volume that all nodes share.
 volumes() {
   local n volume
   {
@@ -89,7 +90,7 @@ metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-clas
 provisioner: kubernetes.io/no-provisioner
 volumeBindingMode: WaitForFirstConsumer
 E
-    for n in 1 2 3; do for volume in a b c d e; do
+    for n in 1 2 3 4 5; do for volume in a b c d e; do
       mkdir -p "$work/n$n/volumes/$volume"
       cat <<E
 ---
@@ -105,5 +106,21 @@ spec:
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [n$n]}]}]}}
 E
     done; done
+    for volume in a b; do
+      mkdir -p "$work/shared/$volume"
+      cat <<E
+---
+apiVersion: v1
+kind: PersistentVolume
+metadata: {name: shared-$volume}
+spec:
+  capacity: {storage: 50Gi}
+  accessModes: [ReadWriteMany]
+  storageClassName: local
+  persistentVolumeReclaimPolicy: Retain
+  local: {path: $work/shared/$volume}
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
+E
+    done
   } | kubectl apply -f - >/dev/null
 }

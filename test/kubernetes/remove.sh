@@ -22,7 +22,7 @@ remove() {
     name=${file##*/}
     [[ $name == \* || $name == containerd-* ]] || stop "$name" KILL
   done
-  for n in 1 2 3; do
+  for n in 1 2 3 4 5; do
     pods_end "$n"
     if [[ -e $work/pid/containerd-n$n ]]; then
       stop "containerd-n$n"

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Installs Honua on a real Kubernetes with three nodes, exactly as docs/operations/install-kubernetes.md says. Then it scales the read replicas
-# during a data commit, restarts the voters under writes, upgrades them while one hangs, loses one, two and all volumes, installs
-# again with Secrets from elsewhere, and removes everything. Kubernetes is built from the Go module proxy. Needs root, Docker, Go, git,
-# and the Debian packages that the message below names.
+# during a data commit, restarts the voters under writes, upgrades them while one hangs, loses one, two and all volumes, moves to a
+# new CA, runs five voters, uninstalls, and installs again with Secrets from elsewhere. Kubernetes is built from the Go module proxy.
+# Needs root, Docker, Go, git, and the Debian packages that the message below names.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 exec </dev/null
@@ -13,7 +13,7 @@ programs=${XDG_CACHE_HOME:-$HOME/.cache}/honua-kubernetes
 here=$PWD/test/kubernetes page=docs/operations/install-kubernetes.md
 
 source deploy/testing.sh
-for part in network control node githost registry remove; do source "$here/$part.sh"; done
+for part in network control node githost registry procedures remove; do source "$here/$part.sh"; done
 fail() { echo "test.sh: $*" >&2; return 1; }
 finish() {
   local code=$?
@@ -51,7 +51,9 @@ overlay=$work/checkout/deploy/kubernetes/overlays/example
 account_of_operator=(env HONUA_ADDRESS=honua-admin:7700 HONUA_CA="$overlay/pki/ca.pem" HONUA_CERT="$overlay/pki/alice.pem" HONUA_KEY="$overlay/pki/alice.key")
 operator() { on n1 "${account_of_operator[@]}" "$here/terminal.sh" "$work/operator" "$1"; }
 served() { operator 'curl -fsS http://honua/ogc/collections/cities/items/1' | jq -e '.type == "Feature"'; }
-well() { operator 'honua cluster status -o json' | jq -e '.hasQuorum and ([.servers[] | select(.voter)] | length == 3 and all(.healthy))'; }
+well() { # well [VOTERS]
+  operator 'honua cluster status -o json' | jq -e --argjson voters "${1:-3}" '.hasQuorum and ([.servers[] | select(.voter)] | length == $voters and all(.healthy))'
+}
 # linked: each pod writes links with the address that the Ingress passes on.
 linked() {
   local address
@@ -100,6 +102,7 @@ repository your-org/honua-config.git
 run 'kubernetes repository'
 run 'kubernetes secrets'
 allow read "$(tail -n 1 "$work/said")"
+sed -i -E 's,^# (components:|  - ../../components/backups),\1,' "$overlay/kustomization.yaml"
 run 'kubernetes apply'
 eventually 'Kubernetes has made a pod' kubectl -n honua get pod honua-0
 start reader connection "${account_of_reader[@]}" "$here/terminal.sh" "$work/reader" "$(documented 'kubernetes connect')"
@@ -114,6 +117,8 @@ stop connection
 eventually 'the example is served' served
 rolled_out deployment/honua-readers
 eventually 'the links of all pods begin with the address of the Ingress' linked
+eventually 'a voter has saved a backup' newest_backup
+operator "honua cluster snapshot inspect $(newest_backup)" >/dev/null || fail 'the scheduled backup is not valid'
 
 say 'the read replicas are scaled up and down during a data commit, under requests'
 # scale COUNT: there is no metrics-server, so the test moves both limits of the autoscaler, and does not wait for it.
@@ -133,8 +138,7 @@ ready_pods_serve() {
 }
 scale 2
 eventually 'two replicas are members' replicas 2
-start n1 reads "${account_of_operator[@]}" "$here/terminal.sh" "$work/operator" "$here/reads.sh $work/read-enough $work/read && touch $work/read-complete"
-eventually 'somebody reads' test -s "$work/read"
+begin_reads
 # deploy_while_scaling NAME COUNT: commits a new name for a city, and changes the number of replicas while that is deployed.
 deploy_while_scaling() {
   local config=$work/checkout/config cities=environments/common/data/cities.geojson commit
@@ -152,10 +156,7 @@ deploy_while_scaling() {
 }
 deploy_while_scaling Edo 4
 deploy_while_scaling Tokio 2
-touch "$work/read-enough"
-eventually 'the last request is answered' ended reads
-[[ -e $work/read-complete ]] || { cat "$work/log/reads" >&2; fail 'requests failed'; }
-ok "none of $(wc -l <"$work/read") requests failed"
+end_reads
 
 say 'all voters are restarted under writes, while the DNS keeps its answers for 30 seconds'
 eventually 'all is well' well
@@ -228,8 +229,14 @@ sed -i '/GitOps__StartPaused/d' "$overlay/kustomization.yaml"
 on control ip link set git up
 diff <(sed -n 's/^ *```console //p' $page) "$work/ran" || fail "the test runs the commands of $page in another order than a reader meets them"
 
+say 'a new CA, and five voters, under requests'
+begin_reads
+move_to_new_ca
+run_five_voters
+end_reads
+
 say 'a new cluster, whose Secrets are not in the overlay'
-kubectl delete namespace honua >/dev/null
+uninstall
 sed -i '/^secretGenerator:/,/^patches:/{/^patches:/!d}' "$overlay/kustomization.yaml"
 reader 'kubectl apply -k .' >/dev/null
 reader 'kubectl -n honua create secret generic honua-secrets --from-env-file=secrets.env
