@@ -152,11 +152,16 @@ func (s *busySite) deployAndRollBack() float64 {
 	return milliseconds(time.Since(start))
 }
 
-// timeGet returns the milliseconds of one request, and whether it succeeded.
+// timeGet returns the milliseconds of one request, and whether it succeeded. It prints why one has failed.
 func timeGet(ctx context.Context, n *harness.Node, path string) (float64, bool) {
 	start := time.Now()
 	response, err := n.Get(ctx, path)
-	return milliseconds(time.Since(start)), err == nil && response.Code == http.StatusOK
+	took := milliseconds(time.Since(start))
+	served := err == nil && response.Code == http.StatusOK
+	if !served {
+		fmt.Fprintf(os.Stderr, "  %s failed after %.0f ms: status %d, error %v: %.500s\n", path, took, response.Code, err, response.Body)
+	}
+	return took, served
 }
 
 // loadResult is what the readers got, per second.
