@@ -59,6 +59,7 @@ type activation struct {
 	epoch, index       uint64
 	deployment, digest string
 	commit             string
+	rollback           bool
 }
 
 func newBook(w *world) *book {
@@ -173,6 +174,18 @@ func (b *book) newest(environment string) activation {
 		return list[len(list)-1]
 	}
 	return activation{}
+}
+
+// rolledForwardFrom reports whether a rollback to a version was taken back by the next activation.
+func (b *book) rolledForwardFrom(environment, digest string) bool {
+	list := b.activations[environment]
+	for i := 2; i < len(list); i++ {
+		first, between, last := list[i-2], list[i-1], list[i]
+		if between.digest == digest && between.rollback && last.rollback && last.digest == first.digest {
+			return true
+		}
+	}
+	return false
 }
 
 // before reports whether an activation was decided before another one.

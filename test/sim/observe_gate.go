@@ -190,6 +190,7 @@ func (t *transition) activated(env *fsm.Environment) {
 	a := env.Active
 	t.b.activations[env.Name] = append(t.b.activations[env.Name], activation{
 		epoch: a.Epoch, index: a.Index, deployment: a.DeploymentID, digest: a.Digest, commit: a.Commit,
+		rollback: a.Kind == fsm.Rollback,
 	})
 	t.b.w.count("activated by " + a.Kind.String())
 }

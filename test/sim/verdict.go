@@ -109,6 +109,11 @@ func (w *world) heldRightly(state *fsm.State, env *fsm.Environment, hold *fsm.Ho
 		if nature.fails == "" {
 			w.broken("liveness", "%.7s of %s is held as failing, and it fails nowhere", hold.Digest, env.Name)
 		}
+	case "rolled_forward":
+		if !w.book.rolledForwardFrom(env.Name, hold.Digest) {
+			w.broken("liveness", "%.7s of %s is held as rolled forward, and no rollback to it was taken back", hold.Digest, env.Name)
+		}
+		return // that condemns nothing, so the deployment keeps its state (I35)
 	}
 	// If the branch returns to an earlier commit that now fails validation, its deployment stays superseded or completed.
 	keptState := d.State == fsm.Superseded || d.State == fsm.Completed
