@@ -8,11 +8,7 @@ import (
 )
 
 func TestProductCompilesWithAllDefects(t *testing.T) {
-	together := Defect{Name: "all of them"}
-	for _, d := range All() {
-		together.Edits = append(together.Edits, d.Edits...)
-	}
-	overlay, err := together.overlay(t.Context(), t.TempDir())
+	overlay, err := allTogether().overlay(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

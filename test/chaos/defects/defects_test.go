@@ -15,9 +15,22 @@ func TestDefectsAreWhole(t *testing.T) {
 	}
 }
 
+// allTogether returns a defect with the edits of all others. Two defects may share an edit.
+func allTogether() Defect {
+	together := Defect{Name: "all of them"}
+	for _, d := range All() {
+		for _, edit := range d.Edits {
+			if !slices.Contains(together.Edits, edit) {
+				together.Edits = append(together.Edits, edit)
+			}
+		}
+	}
+	return together
+}
+
 // The product's code changes over time. Each edit still finds its text.
 func TestDefectsFitTheProduct(t *testing.T) {
-	for _, d := range All() {
+	for _, d := range append(All(), allTogether()) {
 		if _, err := d.overlay(t.Context(), t.TempDir()); err != nil {
 			t.Error(err)
 		}

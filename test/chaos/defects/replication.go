@@ -42,7 +42,7 @@ func ofReplication() []Defect {
 			Name: "install a late snapshot", Breaks: []string{"I36", "I14"}, Losses: true,
 			Edits: []Edit{
 				{storageFolder + "snapshot_boundary.go", "return inLog || index <= end, err", "return false && (inLog || index <= end), err"},
-				{storageFolder + "snapshots.go", "before != nil && before.Index > s.meta.Index {", "false {"},
+				{storageFolder + "snapshots.go", "before != nil && before.Index > s.meta.Index", "false"},
 				{"cluster/internal/applier/applier.go", "state.Index() < applied {", "false {"},
 			},
 		},
