@@ -35,7 +35,7 @@ func checkProgramWorks(t *testing.T, source string) {
 	c := harness.Start(t, harness.Options{
 		Unready: true, Policies: map[string]harness.Section{"development": {"RequiresApproval": true}},
 	})
-	c.Leader()
+	c.AwaitSettings()
 	out, err := exec.CommandContext(t.Context(), program, c.Nodes[0].GRPC, c.Repo.Dir, "development").CombinedOutput()
 	if err != nil || !strings.HasSuffix(string(out), "on 3 servers\n") {
 		t.Fatalf("%v: %s", err, out)

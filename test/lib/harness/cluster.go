@@ -310,6 +310,17 @@ func (c *Cluster) Leader() *Node {
 	return leader
 }
 
+// AwaitSettings waits until a new cluster's first leader has recorded the settings. Before that, calls that name an
+// environment fail with Unavailable.
+func (c *Cluster) AwaitSettings() {
+	c.t.Helper()
+	settings := c.Client().Settings()
+	Eventually(c.t, StartWithin, func() error {
+		_, err := settings.GetSettings(c.t.Context(), &pb.GetSettingsRequest{})
+		return err
+	})
+}
+
 // Term returns the current term. If an election is due, it waits for the result.
 func (c *Cluster) Term() uint64 {
 	c.t.Helper()
