@@ -3,6 +3,7 @@ package sim
 import (
 	"bytes"
 	"iter"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	half "github.com/honua-io/honua-gitops/reconciler/node"
@@ -59,7 +60,10 @@ type activation struct {
 	epoch, index       uint64
 	deployment, digest string
 	commit             string
-	rollback           bool
+	// replaced is the digest that was active before.
+	replaced string
+	// A rollback either condemns what it replaces, or takes back the rollback before it (I35).
+	condemns, rollsForward bool
 }
 
 func newBook(w *world) *book {
@@ -176,16 +180,9 @@ func (b *book) newest(environment string) activation {
 	return activation{}
 }
 
-// rolledForwardFrom reports whether a rollback to a version was taken back by the next activation.
+// rolledForwardFrom reports whether a rollback to a version was taken back.
 func (b *book) rolledForwardFrom(environment, digest string) bool {
-	list := b.activations[environment]
-	for i := 2; i < len(list); i++ {
-		first, between, last := list[i-2], list[i-1], list[i]
-		if between.digest == digest && between.rollback && last.rollback && last.digest == first.digest {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(b.activations[environment], func(a activation) bool { return a.rollsForward && a.replaced == digest })
 }
 
 // before reports whether an activation was decided before another one.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -187,12 +188,20 @@ func (t *transition) activation(was, is *fsm.Environment) {
 
 // activated notes an activation.
 func (t *transition) activated(env *fsm.Environment) {
-	a := env.Active
-	t.b.activations[env.Name] = append(t.b.activations[env.Name], activation{
-		epoch: a.Epoch, index: a.Index, deployment: a.DeploymentID, digest: a.Digest, commit: a.Commit,
-		rollback: a.Kind == fsm.Rollback,
-	})
+	a, last := env.Active, t.b.newest(env.Name)
+	noted := activation{epoch: a.Epoch, index: a.Index, deployment: a.DeploymentID, digest: a.Digest, commit: a.Commit, replaced: last.digest}
+	if a.Kind == fsm.Rollback {
+		noted.rollsForward = t.rollsForward(t.prev.Environment(env.Name))
+		noted.condemns = !noted.rollsForward
+	}
+	t.b.activations[env.Name] = append(t.b.activations[env.Name], noted)
 	t.b.w.count("activated by " + a.Kind.String())
+}
+
+// rollsForward reports whether an environment's rollback takes back the last one that was noted.
+func (t *transition) rollsForward(env *fsm.Environment) bool {
+	op, last := env.Operation, t.b.newest(env.Name)
+	return t.prev.FormatEnabled(format.RollingForward) && !op.Automatic && last.condemns && last.replaced == op.Digest
 }
 
 // everyoneStaged checks that every available participant has staged the content,

@@ -92,7 +92,7 @@ func (t *transition) noteLayers(was, is *fsm.Environment) {
 	case is.LastActivation != was.LastActivation:
 		log.activations = append(slices.Clip(log.activations), trial{op.Digest, t.next.Now()})
 		mark(digestOf(was.Active), op.Digest, false)
-		if op.Kind == fsm.Rollback {
+		if op.Kind == fsm.Rollback && !t.rollsForward(was) {
 			mark(op.Digest, was.Active.Digest, true)
 		}
 	case is.Operation == nil && op.Kind == fsm.Deploy && hold != nil && hold.Reason == "staging_rejected":
