@@ -135,7 +135,7 @@ func (n *Node) joinThrough(ctx context.Context, peer *pb.GetPeerStateResponse) e
 // joinRequest describes this node to the leader.
 func (n *Node) joinRequest() *pb.JoinRequest {
 	// After a recovery on a read replica, that node is the only voter. It gives up its vote at a later start or election.
-	onlyVoter := slices.Equal(n.group.Voters(), []string{n.cfg.NodeID})
+	onlyVoter := !n.group.Abstains() && slices.Equal(n.group.Voters(), []string{n.cfg.NodeID})
 	return &pb.JoinRequest{
 		NodeId: n.cfg.NodeID, Incarnation: n.Incarnation(), RaftAddress: n.cfg.RaftAdvertise,
 		GrpcAddress: n.cfg.GRPCAdvertise, HttpAddress: n.cfg.HTTPAdvertise, GossipAddress: n.cfg.GossipAdvertise,

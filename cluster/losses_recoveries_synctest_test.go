@@ -76,6 +76,28 @@ func (r *lossRun) loseMajority(leader *machine) {
 		r.stop(chosen) // as the manual says, so that it is a read replica again
 		r.begin(chosen)
 	}
+	if r.chance(0.5) {
+		r.interruptRejoin(chosen)
+	}
+}
+
+// interruptRejoin empties a node's disk, and cuts the node off for a while once it has installed a snapshot. The members in
+// that snapshot can be older than the node's removal.
+func (r *lossRun) interruptRejoin(m *machine) {
+	r.ready()
+	if r.failed() {
+		return
+	}
+	r.powerOff(m)
+	installed, others := m.snapshots.installed.Load(), addressesOf(r.apart(m))
+	m.snapshots.afterInstall(func() { r.net.Isolate(m.ip, others...) })
+	r.note("the disk of %s is emptied, and it is cut off after its first snapshot", m)
+	m.wipe()
+	r.begin(m)
+	r.within(15*time.Second, func() bool { return m.snapshots.installed.Load() > installed })
+	m.snapshots.afterInstall(nil)
+	r.sleep(4 * time.Second)
+	r.net.Heal()
 }
 
 // depose leaves a leader with the longest log, whose end was never committed. Half of the time, it then installs a snapshot

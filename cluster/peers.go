@@ -172,18 +172,20 @@ func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
 		VotersInContact: uint32(n.group.VotersInContact()), TakesPart: n.group.Enabled(), LostLog: n.lostLog && !stored.Started,
 		Ephemeral: n.cfg.Ephemeral, Copied: n.copied.Load(),
 	}
-	response.LastLogTerm, response.LastLogIndex = n.disk.LastEntry()
 	disk := n.progress.Of(caller, incarnation)
 	response.CallerTerm, response.CallerIndex = disk.Term, disk.Index
-	server, known := n.group.Server(caller)
-	response.KnowsCaller = known
-	n.explainAbsence(response, caller)
-	response.CallerLearns = known && server.Suffrage == raft.Nonvoter && n.leading.Load() != nil
+	// The record is read first, so that the configuration and the log are no older than the caller's registration.
 	if record := n.store.State().Node(caller); record != nil {
 		response.CallerIncarnation = record.Incarnation
 	} else {
 		response.CallerIncarnation = stored.Founders[caller]
 	}
+	server, known := n.group.Server(caller)
+	response.KnowsCaller = known
+	n.explainAbsence(response, caller)
+	response.CallerNonvoter = known && server.Suffrage == raft.Nonvoter
+	response.CallerLearns = response.GetCallerNonvoter() && n.leading.Load() != nil
+	response.LastLogTerm, response.LastLogIndex = n.disk.LastEntry()
 	if id, _ := n.group.Leader(); id != "" {
 		response.LeaderId, response.LeaderGrpcAddress = id, n.grpcAddress(id)
 	}

@@ -314,7 +314,7 @@ func (c *Coordinator) Confirm(ctx context.Context, loss Loss) (Position, bool) {
 // Endorse reports whether this node endorses a candidate as the successor of a lost leader.
 func (c *Coordinator) Endorse(loss Loss, candidate Candidate) bool {
 	view, ok := c.viewAfterLoss(loss)
-	if !ok || !slices.Contains(view.Voters, candidate.ID) || candidate.Log.compare(view.Log) < 0 {
+	if !ok || !slices.Contains(view.Voters, candidate.ID) || candidate.Log.Compare(view.Log) < 0 {
 		return false
 	}
 	c.mu.Lock()
@@ -330,7 +330,7 @@ func isMajority(count int, view View) bool { return 2*count > len(view.Voters) }
 
 // outranks prefers the more complete log, and then the smaller id.
 func outranks(a, b Candidate) bool {
-	if order := a.Log.compare(b.Log); order != 0 {
+	if order := a.Log.Compare(b.Log); order != 0 {
 		return order > 0
 	}
 	return a.ID < b.ID

@@ -31,8 +31,8 @@ type HoldDown interface {
 // Position is the last entry of a log.
 type Position struct{ Term, Index uint64 }
 
-// compare orders logs by completeness, as raft does when it votes.
-func (p Position) compare(other Position) int {
+// Compare orders logs by completeness, as raft does when it votes.
+func (p Position) Compare(other Position) int {
 	return cmp.Or(cmp.Compare(p.Term, other.Term), cmp.Compare(p.Index, other.Index))
 }
 

@@ -23,8 +23,14 @@ const (
 	leaveGrace = 2 * time.Second
 )
 
-// learners has the time since which each non-voter has been up to date in this term.
-type learners map[raft.ServerID]time.Time
+// learners says since when each non-voter has been up to date in this term.
+type learners map[raft.ServerID]moment
+
+// moment is a time, and the end of the leader's log at that time.
+type moment struct {
+	at    time.Time
+	index uint64
+}
 
 // Reconcile keeps the configuration up to date while this node leads. It corrects addresses, promotes learners, removes
 // non-voters that are gone, and deletes the records of nodes that are not in the configuration. Only operators remove
@@ -86,11 +92,15 @@ func (m *Manager) reconcileNonvoter(ctx context.Context, lead *raftgroup.Term, s
 		delete(since, s.ID)
 		return nil
 	}
-	if since[s.ID].IsZero() {
-		since[s.ID] = time.Now()
+	if _, known := since[s.ID]; !known {
+		since[s.ID] = moment{at: time.Now(), index: last}
+	}
+	// A learner abstains until it has the log as it was at its admission, so a majority could not count on its vote (I14).
+	if !m.cfg.Group.HasEntry(s.ID, since[s.ID].index) {
+		return nil
 	}
 	// Raft does not carry the data files, so a vote without them would weaken the majority that has them (I20).
-	if time.Since(since[s.ID]) < m.cfg.PromotionDelay || len(m.cfg.Store.State().DataMissingAt(record.ID)) > 0 {
+	if time.Since(since[s.ID].at) < m.cfg.PromotionDelay || len(m.cfg.Store.State().DataMissingAt(record.ID)) > 0 {
 		return nil
 	}
 	delete(since, s.ID)

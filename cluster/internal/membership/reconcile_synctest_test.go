@@ -61,9 +61,33 @@ func TestLearnerGetsItsVoteOnlyWhileItKeepsUp(t *testing.T) {
 			if heard {
 				m.cfg.Group.Contacts().Update(raft.ServerID(id), func(c *transport.Contact) { c.At, c.LastLog = time.Now(), lead.Raft.LastIndex() })
 			}
-			since := learners{raft.ServerID(id): time.Now().Add(-time.Hour)}
+			since := learners{raft.ServerID(id): {at: time.Now().Add(-time.Hour)}}
 			if err := m.reconcileNonvoter(t.Context(), lead, raft.Server{ID: raft.ServerID(id), Address: "10.0.0.9:7701"}, since); err != nil || len(m.cfg.Group.Voters()) != 3 || len(since) > 0 {
 				t.Errorf("%s: the voters are %q, %v", id, m.cfg.Group.Voters(), err)
+			}
+		}
+	})
+}
+
+// I14: the learner is within the allowed lag, but still abstains.
+func TestLearnerGetsItsVoteOnlyWithTheLogOfItsAdmission(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, lead := leaderOfThree(t)
+		if err := m.Join(t.Context(), &pb.JoinRequest{NodeId: "d", Incarnation: "1", RaftAddress: "d", Voter: true}); err != nil {
+			t.Fatal(err)
+		}
+		learner, _ := m.cfg.Group.Server("d")
+		admission, since := lead.Raft.LastIndex(), learners{}
+		for _, step := range []struct {
+			matched uint64
+			voters  int
+		}{{admission - 1, 3}, {admission - 1, 3}, {admission, 4}} {
+			time.Sleep(m.cfg.PromotionDelay)
+			m.cfg.Group.Contacts().Update("d", func(c *transport.Contact) {
+				c.At, c.Matched.Term, c.Matched.PrevLogEntry = time.Now(), lead.Number, step.matched
+			})
+			if err := m.reconcileNonvoter(t.Context(), lead, learner, since); err != nil || len(m.cfg.Group.Voters()) != step.voters {
+				t.Fatalf("with entry %d of %d, the voters are %q: %v", step.matched, admission, m.cfg.Group.Voters(), err)
 			}
 		}
 	})

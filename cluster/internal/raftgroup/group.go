@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/cluster/internal/task"
@@ -42,6 +43,8 @@ type Group struct {
 	reloading sync.Mutex
 	votes     voteLatency
 	barriers  barriers
+	// admission is the position that the log has yet to reach while this node abstains, and otherwise nil.
+	admission atomic.Pointer[failover.Position]
 }
 
 // New returns a Group whose Raft has not started.

@@ -25,6 +25,9 @@ func (g *Group) Leader() (id string, self bool) {
 	if r == nil {
 		return "", false
 	}
+	if g.Abstains() && time.Since(r.LastContact()) > g.cfg.Timeouts.Heartbeat() { // Raft does not time out meanwhile
+		return "", false
+	}
 	_, server := r.LeaderWithID()
 	return string(server), string(server) == g.cfg.Self
 }

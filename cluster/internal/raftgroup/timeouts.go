@@ -56,7 +56,7 @@ func (g *Group) EnforceHeartbeatTimeout(ctx context.Context) error {
 	base := g.cfg.Timeouts.Base()
 	for clock.Sleep(ctx, remaining()+base+rand.N(base)) { //nolint:gosec // the jitter only avoids split votes
 		overdue := time.Since(r.LastContact()) >= timeout+base // package failover has had the time for an attempt
-		if !overdue || r.State() != raft.Follower || !g.Enabled() {
+		if !overdue || r.State() != raft.Follower || !g.Enabled() || g.Abstains() {
 			continue
 		}
 		// Raft checks at once when its timeout is lowered. The election that may follow begins with a pre-vote.
@@ -127,7 +127,7 @@ func (g *Group) VoteGranted(took time.Duration) {
 
 // AdaptElectionTimeout gives raft the timeout for its next election.
 func (g *Group) AdaptElectionTimeout() {
-	if r := g.raft.Load(); r == nil || r.ReloadableConfig().ElectionTimeout == g.ElectionTimeout() {
+	if r := g.raft.Load(); r == nil || g.Abstains() || r.ReloadableConfig().ElectionTimeout == g.ElectionTimeout() {
 		return
 	}
 	if err := g.Reload(func(c *raft.ReloadableConfig) { c.ElectionTimeout = g.ElectionTimeout() }); err != nil {

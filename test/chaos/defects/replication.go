@@ -101,6 +101,10 @@ func ofReplication() []Defect {
 			Edits: []Edit{{storageFolder + "snapshots.go", "before != nil && before.Index > s.meta.Index", "false"}},
 		},
 		{
+			Name: "campaign before the admission", Breaks: []string{"I3", "I8", "I9", "I15", "I36"}, Losses: true,
+			Edits: []Edit{{"cluster/internal/raftgroup/abstain.go", "if g.hasReached(admission) {", "if true {"}},
+		},
+		{
 			Name: "promote by the length of the log", Breaks: []string{"I14"}, Losses: true,
 			Edits: []Edit{{
 				"cluster/internal/membership/reconcile.go", "m.cfg.Group.HasEntry(s.ID, last-min(last, maxPromotionLag))",

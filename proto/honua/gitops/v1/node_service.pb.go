@@ -696,8 +696,10 @@ type GetPeerStateResponse struct {
 	Copied bool `protobuf:"varint,37,opt,name=copied,proto3" json:"copied,omitempty"`
 	// On request: the nodes that are alive in the peer's gossip, by id.
 	PeerGrpcAddresses map[string]string `protobuf:"bytes,38,rep,name=peer_grpc_addresses,json=peerGrpcAddresses,proto3" json:"peer_grpc_addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Like caller_learns, but also from a peer that does not lead.
+	CallerNonvoter bool `protobuf:"varint,39,opt,name=caller_nonvoter,json=callerNonvoter,proto3" json:"caller_nonvoter,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GetPeerStateResponse) Reset() {
@@ -945,6 +947,13 @@ func (x *GetPeerStateResponse) GetPeerGrpcAddresses() map[string]string {
 		return x.PeerGrpcAddresses
 	}
 	return nil
+}
+
+func (x *GetPeerStateResponse) GetCallerNonvoter() bool {
+	if x != nil {
+		return x.CallerNonvoter
+	}
+	return false
 }
 
 type RaiseFormatRequest struct {
@@ -2845,7 +2854,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\"Z\n" +
 	"\vRaftWelcome\x121\n" +
 	"\x04from\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\x12\x18\n" +
-	"\arefusal\x18\x02 \x01(\tR\arefusal\"\x89\n" +
+	"\arefusal\x18\x02 \x01(\tR\arefusal\"\xb2\n" +
 	"\n" +
 	"\x14GetPeerStateResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
@@ -2882,7 +2891,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\blost_log\x18# \x01(\bR\alostLog\x12\x1c\n" +
 	"\tephemeral\x18$ \x01(\bR\tephemeral\x12\x16\n" +
 	"\x06copied\x18% \x01(\bR\x06copied\x12l\n" +
-	"\x13peer_grpc_addresses\x18& \x03(\v2<.honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntryR\x11peerGrpcAddresses\x1aD\n" +
+	"\x13peer_grpc_addresses\x18& \x03(\v2<.honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntryR\x11peerGrpcAddresses\x12'\n" +
+	"\x0fcaller_nonvoter\x18' \x01(\bR\x0ecallerNonvoter\x1aD\n" +
 	"\x16PeerGrpcAddressesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +

@@ -1,0 +1,65 @@
+package identity
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
+)
+
+// admissionFile is no part of Directory, because earlier releases treat an unknown field there as corruption.
+const admissionFile = "admission.json"
+
+// admission is stored from a node's joining until its log has reached an entry.
+type admission struct {
+	Incarnation string `json:"incarnation"`
+	Term        uint64 `json:"term"`
+	Index       uint64 `json:"index"`
+	Checksum    string `json:"checksum"`
+}
+
+func (a admission) sealed() admission {
+	a.Checksum = ""
+	a.Checksum = checksumOf(a)
+	return a
+}
+
+func (a admission) complete() bool { return a.Incarnation != "" }
+func (a admission) unsealed() bool { return false }
+
+// RecordAdmission stores the end of a log that has admitted an incarnation.
+func RecordAdmission(directory, incarnation string, term, index uint64) error {
+	return write(filepath.Join(directory, admissionFile), admission{Incarnation: incarnation, Term: term, Index: index})
+}
+
+// Admission returns what RecordAdmission has stored for an incarnation, or zeros.
+func Admission(directory, incarnation string) (term, index uint64, err error) {
+	path := filepath.Join(directory, admissionFile)
+	a, found, intact, err := read[admission](path)
+	if found && !intact {
+		return 0, 0, corruptFileError(path)
+	}
+	if err != nil || a.Incarnation != incarnation {
+		return 0, 0, err
+	}
+	return a.Term, a.Index, nil
+}
+
+// ClearAdmission deletes the record, if there is one.
+func ClearAdmission(directory string) error {
+	err := os.Remove(filepath.Join(directory, admissionFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		err = durable.SyncDirectory(directory)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
+	}
+	return nil
+}
