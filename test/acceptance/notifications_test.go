@@ -96,9 +96,20 @@ func TestTargetsHoldUpNobody(t *testing.T) {
 	close(h.open)
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		c.CLI("notification", "retry", "slow")
-		if slow, fine := slices.Compact(h.got("/slow")), h.got("/fine"); !slices.Equal(slow, fine) {
+		if slow, fine := withoutRepeats(h.got("/slow")), h.got("/fine"); !slices.Equal(slow, fine) {
 			return fmt.Errorf("the slow target has %q, the other %q", slow, fine)
 		}
 		return nil
 	})
+}
+
+// withoutRepeats keeps the first of each commit. Delivery is at least once, and the target may finish a request of the former
+// leader after later ones of its successor.
+func withoutRepeats(commits []string) (first []string) {
+	for _, commit := range commits {
+		if !slices.Contains(first, commit) {
+			first = append(first, commit)
+		}
+	}
+	return first
 }
