@@ -198,7 +198,7 @@ func (t *transition) activated(env *fsm.Environment) {
 	t.b.w.count("activated by " + a.Kind.String())
 }
 
-// rollsForward reports whether an environment's rollback takes back the last one that was noted.
+// rollsForward reports whether an environment's rollback reverses the previous rollback.
 func (t *transition) rollsForward(env *fsm.Environment) bool {
 	op, last := env.Operation, t.b.newest(env.Name)
 	return t.prev.FormatEnabled(format.RollingForward) && !op.Automatic && last.condemns && last.replaced == op.Digest

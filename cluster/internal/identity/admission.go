@@ -1,20 +1,16 @@
 package identity
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
-	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
-// admissionFile is no part of Directory, because earlier releases treat an unknown field there as corruption.
+// admissionFile is separate from Directory, because earlier releases treat an unknown field there as corruption.
 const admissionFile = "admission.json"
 
-// admission is stored from a node's joining until its log has reached an entry.
+// admission is the log position that a new learner must reach before it takes part in elections.
 type admission struct {
 	Incarnation string `json:"incarnation"`
 	Term        uint64 `json:"term"`
@@ -31,7 +27,7 @@ func (a admission) sealed() admission {
 func (a admission) complete() bool { return a.Incarnation != "" }
 func (a admission) unsealed() bool { return false }
 
-// RecordAdmission stores the end of a log that has admitted an incarnation.
+// RecordAdmission stores the log position that an incarnation must reach.
 func RecordAdmission(directory, incarnation string, term, index uint64) error {
 	return write(filepath.Join(directory, admissionFile), admission{Incarnation: incarnation, Term: term, Index: index})
 }
@@ -51,14 +47,7 @@ func Admission(directory, incarnation string) (term, index uint64, err error) {
 
 // ClearAdmission deletes the record, if there is one.
 func ClearAdmission(directory string) error {
-	err := os.Remove(filepath.Join(directory, admissionFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err == nil {
-		err = durable.SyncDirectory(directory)
-	}
-	if err != nil {
+	if err := removeIfPresent(directory, admissionFile); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
 	return nil

@@ -33,13 +33,4 @@ func LogLost(directory string) (incarnation string, lost bool) {
 }
 
 // ClearLogLost removes the lost-log marker. It is called once the node belongs to a cluster again.
-func ClearLogLost(directory string) error {
-	err := os.Remove(filepath.Join(directory, lostLogMarker))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return durable.SyncDirectory(directory)
-}
+func ClearLogLost(directory string) error { return removeIfPresent(directory, lostLogMarker) }

@@ -95,7 +95,7 @@ func (m *Manager) reconcileNonvoter(ctx context.Context, lead *raftgroup.Term, s
 	if _, known := since[s.ID]; !known {
 		since[s.ID] = moment{at: time.Now(), index: last}
 	}
-	// A learner abstains until it has the log as it was at its admission, so a majority could not count on its vote (I14).
+	// A learner grants no votes until it has caught up to its admission. Promoting it earlier could block an election (I14).
 	if !m.cfg.Group.HasEntry(s.ID, since[s.ID].index) {
 		return nil
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 )
 
-// A node that joins replays old configurations. Some may give a vote to an earlier node of its name, or even make it the
-// only voter. So it abstains: it neither campaigns nor votes until its log has the entry that admitted it (I15).
+// A node that joins replays old configurations. These can list its id as a voter, or even as the only voter, from before
+// its disk was emptied. It therefore neither campaigns nor votes until its log contains its own registration (I15).
 
 // abstentionTimeout keeps Raft from campaigning, for which it has no switch.
 const abstentionTimeout = 100 * 365 * 24 * time.Hour

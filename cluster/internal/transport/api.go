@@ -68,7 +68,7 @@ type Hooks struct {
 	LeaderHeard func(term uint64)
 	// RefusesEntries reports whether to keep a leader's entries from Raft. It can be nil.
 	RefusesEntries func(term uint64) bool
-	// Abstains reports whether to keep the requests of elections from Raft. It can be nil.
+	// Abstains reports whether to refuse vote, pre-vote and TimeoutNow requests. It can be nil.
 	Abstains func() bool
 	// Prepare returns the command that Raft gets in place of an incoming one, which it must not change. It can be nil.
 	Prepare func(command any) any

@@ -50,8 +50,8 @@
 //     a cluster.
 //   - lost-log: a marker that the Raft log was lost, with the incarnation id that the directory had then. The node
 //     keeps serving the versions that it had, and bootstraps a cluster only if the marker new-cluster exists too.
-//   - admission.json: how far the log of a node that has just joined must come before the node takes part in elections.
-//     It is deleted then.
+//   - admission.json: the log position that a new learner must reach before it takes part in elections. The node
+//     deletes the file when it gets there.
 //   - removed: an empty marker of a removed node (I26).
 //   - skip.json: log entries that an operator chose to skip.
 //   - rejoin, quarantine: markers that make the node move its Raft log aside at the next start.
