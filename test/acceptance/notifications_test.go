@@ -3,8 +3,11 @@
 package acceptance
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -21,15 +24,24 @@ import (
 type hooks struct {
 	mu      sync.Mutex
 	commits map[string][]string
+	slow    []context.Context
 	open    chan struct{}
 }
 
 func (h *hooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// The server only notices that a request was abandoned once its whole body is read.
+	content, err := io.ReadAll(r.Body)
+	if err != nil {
+		return
+	}
 	switch r.URL.Path {
 	case "/wrong":
 		http.NotFound(w, r)
 		return
 	case "/slow":
+		h.mu.Lock()
+		h.slow = append(h.slow, r.Context())
+		h.mu.Unlock()
 		select {
 		case <-h.open:
 		case <-r.Context().Done():
@@ -37,13 +49,20 @@ func (h *hooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	var body struct{ Data struct{ Commit string } }
-	if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
+	if err := json.Unmarshal(content, &body); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.commits[r.URL.Path] = append(h.commits[r.URL.Path], body.Data.Commit)
+}
+
+// slowRequests returns the contexts of the requests to /slow so far.
+func (h *hooks) slowRequests() []context.Context {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return slices.Clone(h.slow)
 }
 
 func (h *hooks) got(path string) []string {
@@ -92,24 +111,22 @@ func TestTargetsHoldUpNobody(t *testing.T) {
 	if slow := h.got("/slow"); len(slow) > 0 {
 		t.Errorf("the slow target has %q", slow)
 	}
+	ofFormerLeader := h.slowRequests()
 	c.CLI("cluster", "transfer-leader").Expect(t, 0)
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		for _, request := range ofFormerLeader {
+			if request.Err() == nil {
+				return errors.New("the former leader still waits for the slow target")
+			}
+		}
+		return nil
+	})
 	close(h.open)
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		c.CLI("notification", "retry", "slow")
-		if slow, fine := withoutRepeats(h.got("/slow")), h.got("/fine"); !slices.Equal(slow, fine) {
+		if slow, fine := slices.Compact(h.got("/slow")), h.got("/fine"); !slices.Equal(slow, fine) {
 			return fmt.Errorf("the slow target has %q, the other %q", slow, fine)
 		}
 		return nil
 	})
-}
-
-// withoutRepeats keeps the first of each commit. Delivery is at least once, and the target may finish a request of the former
-// leader after later ones of its successor.
-func withoutRepeats(commits []string) (first []string) {
-	for _, commit := range commits {
-		if !slices.Contains(first, commit) {
-			first = append(first, commit)
-		}
-	}
-	return first
 }
