@@ -257,12 +257,25 @@ func (t *transition) deployment(id string) {
 		delete(t.b.votes, id)
 		t.again(id)
 	}
+	if before == fsm.Applying && supersededAfterReturning(is) {
+		return
+	}
 	for _, allowed := range transitions[before] {
 		if allowed == is.State {
 			return
 		}
 	}
 	t.broken("states", "deployment %s went from %s to %s", id, before, is.State)
+}
+
+// supersededAfterReturning reports whether a deployment last went from Applying back to Pending, and was superseded there.
+// One entry does both if it ends a dry run of files that are served already.
+func supersededAfterReturning(d *fsm.Deployment) bool {
+	if d.State != fsm.Superseded || len(d.History) < 2 {
+		return false
+	}
+	returned, last := d.History[len(d.History)-2], d.History[len(d.History)-1]
+	return returned.From == fsm.Applying && returned.To == fsm.Pending && last.From == fsm.Pending
 }
 
 // again forgets that a deployment was overridden, when it begins again: an
