@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // admissionFile is separate from Directory, because earlier releases treat an unknown field there as corruption.
@@ -47,7 +48,7 @@ func Admission(directory, incarnation string) (term, index uint64, err error) {
 
 // ClearAdmission deletes the record, if there is one.
 func ClearAdmission(directory string) error {
-	if err := removeIfPresent(directory, admissionFile); err != nil {
+	if err := durable.RemoveIfPresent(filepath.Join(directory, admissionFile)); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)
 	}
 	return nil

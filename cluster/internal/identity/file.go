@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -70,18 +69,6 @@ func write[T content[T]](path string, c T) error {
 		return writeError(err)
 	}
 	return nil
-}
-
-// removeIfPresent durably deletes a file. It succeeds if the file does not exist.
-func removeIfPresent(directory, name string) error {
-	err := os.Remove(filepath.Join(directory, name))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	return durable.SyncDirectory(directory)
 }
 
 // writeError says whether a file was not written because too many are open, or because something is wrong with the directory.

@@ -33,4 +33,6 @@ func LogLost(directory string) (incarnation string, lost bool) {
 }
 
 // ClearLogLost removes the lost-log marker. It is called once the node belongs to a cluster again.
-func ClearLogLost(directory string) error { return removeIfPresent(directory, lostLogMarker) }
+func ClearLogLost(directory string) error {
+	return durable.RemoveIfPresent(filepath.Join(directory, lostLogMarker))
+}

@@ -4,6 +4,7 @@ package durable
 import (
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -20,6 +21,18 @@ func WriteFile(path string, content []byte) error { return Files{Disk{}}.WriteFi
 // SyncDirectory waits until the names in a directory are on disk. Call it after creating, renaming or removing files
 // there.
 func SyncDirectory(path string) error { return Files{Disk{}}.SyncDirectory(path) }
+
+// RemoveIfPresent deletes a file, and syncs its directory. It succeeds if the file does not exist.
+func RemoveIfPresent(path string) error {
+	err := os.Remove(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return SyncDirectory(filepath.Dir(path))
+}
 
 // Files has the functions of this package for any file system.
 type Files struct{ FS }
