@@ -29,7 +29,7 @@ type hooks struct {
 }
 
 func (h *hooks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	// The server only notices that a request was abandoned once its whole body is read.
+	// Read the body first: until then, net/http does not cancel the context when the client disconnects.
 	content, err := io.ReadAll(r.Body)
 	if err != nil {
 		return
