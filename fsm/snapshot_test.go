@@ -29,7 +29,7 @@ var update = flag.Bool("update", false, "write the newest golden files")
 const newestGolden = "v12.snap"
 
 // newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
-const newestReleasedFormat = 11
+const newestReleasedFormat = 12
 
 // populated returns a state in which every field of every record is set.
 func populated(records int) *State { return populatedFrom(&counted{}, records) }

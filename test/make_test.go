@@ -19,7 +19,7 @@ import (
 const standInGo = `#!/bin/sh
 case "$1 $2" in
   "test "*) IFS=';'; echo "$*" >>"$CALLS"; exit 1 ;;
-  "list -test" | "list -deps") exit 0 ;;
+  "list -test" | "list -deps" | "run "*) exit 0 ;;
 esac
 exec "$GO" "$@"
 `

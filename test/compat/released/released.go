@@ -38,16 +38,18 @@ const (
 	Tenth = "e8c674ad3b53bf4f8fd035bd4f8c0d9d6a3c26dc"
 	// Eleventh is 0.11.0, which introduced format 11.
 	Eleventh = "7544740e93f8969559a0645007c972f39029cd7c"
+	// Twelfth is 0.12.0, which introduced format 12.
+	Twelfth = "2893526f4cd7bde28f170b7fdd4dd4a99b660cb5"
 	// Newest is the newest release.
-	Newest = Eleventh
+	Newest = Twelfth
 	// NewestVersion is the version of Newest.
-	NewestVersion = "0.11.0"
+	NewestVersion = "0.12.0"
 )
 
 // Old returns the releases before Newest, the oldest first. Building them is slow, so tests that use any of them have
 // the build tag "oldreleases", and run only in `make test-compat`.
 func Old() []string {
-	return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth}
+	return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh}
 }
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"

@@ -1,3 +1,0 @@
-package old
-
-type Handle struct{}
