@@ -9,7 +9,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -79,7 +78,6 @@ func TestFailedRollbackNeedsAttentionUntilSomethingSucceeds(t *testing.T) {
 
 func TestExpiredRollbackRequestNeedsNoAttentionAfterANewOne(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FormatVersion)
 	a.node.Deploy("first")
 	second := a.node.Deploy("second")
 	fsm.PolicyInForce(a.state(), "development").RollbackRequiresApproval = true
@@ -102,7 +100,6 @@ func TestExpiredRollbackRequestNeedsNoAttentionAfterANewOne(t *testing.T) {
 // After the clock is set back, the activation has a later timestamp than the rollback that failed after it.
 func TestFailedRollbackNeedsAttentionAfterTheClockIsSetBack(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(format.KeptHistory)
 	a.node.Advance(time.Hour)
 	a.node.Deploy("first")
 	second := a.node.Deploy("second")
@@ -147,7 +144,6 @@ func TestResolvedRollbackFailureStaysResolved(t *testing.T) {
 
 func TestLostRollbackTargetNeedsAttention(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	first := a.commitData(t, "development", "first", "roads", "rivers")
 	a.deploy(first)
 	a.deploy(a.commitData(t, "development", "second", "lakes"))

@@ -5,14 +5,12 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
-	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // The API names the deployment that brought a commit, but only while the environment serves that commit.
 func TestWhichDeploymentBroughtACommit(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	create := func(word string) string { return a.commit(t, admintest.Commit(word), titled(word, "Cadastre")) }
 	check := func(when string, want map[string]string) {
 		t.Helper()

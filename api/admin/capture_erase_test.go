@@ -38,7 +38,7 @@ func (l databaseLayer) bundle(environment string) content.Bundle {
 	layer := fmt.Sprintf("{id: %s, title: T, datasource: %s, table: %s, geometryColumn: geom, geometryType: Point, srid: 4326}",
 		cmp.Or(l.id, "owners"), id, cmp.Or(l.table, "people"))
 	folder := "environments/" + environment
-	return content.Bundle{Dialect: format.DialectChangeLimits, Files: []catalog.File{
+	return content.Bundle{Dialect: format.DialectNewest, Files: []catalog.File{
 		{Path: folder + "/datasources.yaml", Content: []byte("datasources: [" + source + "]")},
 		{Path: folder + "/metadata.yaml", Content: []byte("services: [{id: s, title: S, layers: [" + layer + "]}]")},
 	}}
@@ -53,9 +53,7 @@ type erasureAPI struct {
 
 func serveErasures(t *testing.T) erasureAPI {
 	t.Helper()
-	a := erasureAPI{serve(t), t}
-	a.node.Raise(format.Erasures)
-	return a
+	return erasureAPI{serve(t), t}
 }
 
 // deployLayer deploys and activates a version with the given layer. Unless the layer reads a live table, it also records
@@ -118,14 +116,14 @@ func (a erasureAPI) read(environment string, table *capture.Table, owner, rows s
 		DeploymentId: owner, Sha256: hash, Size: 1, Voters: []string{"n1"}, Ordinal: a.state().Meta().Ordinal,
 		Scope: table.Scope(capture.Read{Header: header}), Comparison: &pb.CaptureComparison{Risk: uint32(fsm.Low)},
 	}
-	if a.state().FormatEnabled(format.BaseTables) { // in these tests, a view's name lists its base tables, as in people_and_roads
-		name := table.Layers[0].Table
-		tables := append(strings.Split(name, "_and_"), name)
-		for i := range tables {
-			tables[i] = "public." + tables[i]
-		}
-		m.Identity, m.Relation = table.Identify(capturefile.Source{Database: "gis", Relation: "public." + name, BaseTables: tables})
+	name := table.Layers[0].Table
+	tables := append(strings.Split(name, "_and_"), name) // in these tests, a view's name lists its base tables, as in people_and_roads
+	for i := range tables {
+		tables[i] = "public." + strings.TrimPrefix(tables[i], "public.")
 	}
+	_, database, _ := strings.Cut(table.Source.ConnectionString, "Database=")
+	database, _, _ = strings.Cut(database, ";")
+	m.Identity, m.Relation = table.Identify(capturefile.Source{Database: database, Relation: tables[len(tables)-1], BaseTables: tables})
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: m}})
 }
 
@@ -293,16 +291,11 @@ func TestErasureRefusesInvalidRequests(t *testing.T) {
 	}
 }
 
-func TestErasureNeedsItsFormatAndADatabaseLayer(t *testing.T) {
-	a := erasureAPI{serve(t), t}
-	a.node.Raise(format.Captures)
+func TestErasureNeedsADatabaseLayer(t *testing.T) {
+	a := serveErasures(t)
 	request := eraseRequest("roads")
 	request.DryRun = true // so that the refusal must come from the API, not from the state machine
 	_, err := a.erase(request)
-	wantCode(t, err, codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE")
-
-	a.node.Raise(format.Erasures)
-	_, err = a.erase(request)
 	wantCode(t, err, codes.NotFound, "NOT_CAPTURED")
 
 	a.deploy(a.commit(t, strings.Repeat("01", 20), files("Roads", "a.geojson")))
@@ -331,7 +324,6 @@ func TestErasureCoversSharedBaseTablesAndNamesTheOthers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := serveErasures(t)
-			a.node.Raise(format.BaseTables)
 			a.deployLayer("development", databaseLayer{}, "rows")
 			a.deployLayer("production", databaseLayer{id: "roads", table: "roads"}, "roads")
 			a.deployLayer("production", databaseLayer{id: "map", table: "people_and_roads", connection: "Host=copy;Database=gis"}, "both")
@@ -347,30 +339,27 @@ func TestErasureCoversSharedBaseTablesAndNamesTheOthers(t *testing.T) {
 }
 
 func TestCommandsTakeALayerThatWasRemoved(t *testing.T) {
-	for _, stateFormat := range []uint32{format.Erasures, format.TableIdentities} {
-		a := erasureAPI{serve(t), t}
-		a.node.Raise(stateFormat)
-		a.deployLayer("development", databaseLayer{}, "rows")
-		a.deployLayer("development", databaseLayer{id: "roads", table: "roads"}, "roads")
-		service := pb.NewCaptureServiceClient(a.conn)
+	a := serveErasures(t)
+	a.deployLayer("development", databaseLayer{}, "rows")
+	a.deployLayer("development", databaseLayer{id: "roads", table: "roads"}, "roads")
+	service := pb.NewCaptureServiceClient(a.conn)
 
-		history := must(service.ListCaptures(t.Context(), &pb.ListCapturesRequest{Environment: "development", Layer: "owners"}))(t)
-		if got := history.GetCaptures(); len(got) != 1 || got[0].GetTable() != "db:people" {
-			t.Errorf("format %d: the history is %v", stateFormat, got)
+	history := must(service.ListCaptures(t.Context(), &pb.ListCapturesRequest{Environment: "development", Layer: "owners"}))(t)
+	if got := history.GetCaptures(); len(got) != 1 || got[0].GetTable() != "db:people" {
+		t.Errorf("the history is %v", got)
+	}
+	tables := must(service.ListCapturedTables(t.Context(), &pb.ListCapturedTablesRequest{}))(t).GetTables()
+	if !tables[0].GetUnused() || !slices.Equal(tables[0].GetLayers(), []string{"owners"}) {
+		t.Errorf("the list begins with %v", tables[0])
+	}
+	_, takeErr := service.TakeCaptures(t.Context(), &pb.TakeCapturesRequest{Environment: "development", Layers: []string{"owners"}})
+	_, rollbackErr := service.RollbackCapture(t.Context(), &pb.RollbackCaptureRequest{Environment: "development", Layer: "owners", Reason: "wrong"})
+	for remedy, err := range map[string]error{"a commit that serves it again": takeErr, "honua deployment rollback": rollbackErr} {
+		if err == nil || !strings.Contains(err.Error(), remedy) {
+			t.Errorf("got %v, want %q", err, remedy)
 		}
-		tables := must(service.ListCapturedTables(t.Context(), &pb.ListCapturedTablesRequest{}))(t).GetTables()
-		if stateFormat == format.TableIdentities && (!tables[0].GetUnused() || !slices.Equal(tables[0].GetLayers(), []string{"owners"})) {
-			t.Errorf("the list begins with %v", tables[0])
-		}
-		_, takeErr := service.TakeCaptures(t.Context(), &pb.TakeCapturesRequest{Environment: "development", Layers: []string{"owners"}})
-		_, rollbackErr := service.RollbackCapture(t.Context(), &pb.RollbackCaptureRequest{Environment: "development", Layer: "owners", Reason: "wrong"})
-		for remedy, err := range map[string]error{"a commit that serves it again": takeErr, "honua deployment rollback": rollbackErr} {
-			if err == nil || !strings.Contains(err.Error(), remedy) {
-				t.Errorf("format %d: got %v, want %q", stateFormat, err, remedy)
-			}
-		}
-		if got := erasedTables(must(a.erase(eraseRequest("owners")))(t)); !slices.Equal(got, []string{"development db:people"}) {
-			t.Errorf("format %d: the erasure covers %q", stateFormat, got)
-		}
+	}
+	if got := erasedTables(must(a.erase(eraseRequest("owners")))(t)); !slices.Equal(got, []string{"development db:people"}) {
+		t.Errorf("the erasure covers %q", got)
 	}
 }

@@ -32,7 +32,6 @@ func (n *noted) Propose(_ context.Context, requestID string, _ int64, caller *pb
 func TestCommandsAreWhole(t *testing.T) {
 	proposed := &noted{}
 	a := serve(t, func(c *Config) { c.Proposer = proposed })
-	a.node.Raise(fsm.FormatVersion)
 	id := a.node.Create("production", "roads")
 	const other = filled.Other
 	ofDeployment := filled.Names{"deployment_id": "Id"}

@@ -28,6 +28,9 @@ type oneNode struct {
 	removed []string
 }
 
+// unknownNodeID is the only node that cannot be removed.
+const unknownNodeID = "n11"
+
 // The errors of the tests' cluster.
 var (
 	errNoLeader    = errors.New("no leader was found")
@@ -103,6 +106,9 @@ func (n *oneNode) Transfer(_ context.Context, _ *pb.Caller, id string) error {
 func (n *oneNode) Remove(_ context.Context, _ *pb.Caller, id string) (uint64, error) {
 	if err := n.failure(); err != nil {
 		return 0, err
+	}
+	if id == unknownNodeID {
+		return 0, errUnknownNode
 	}
 	n.removed = append(n.removed, id)
 	return 41, nil

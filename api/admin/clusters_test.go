@@ -141,8 +141,7 @@ func TestMembership(t *testing.T) {
 	if err != nil || removed.GetAppliedIndex() != 41 || !slices.Equal(a.node.removed, []string{"n2"}) {
 		t.Errorf("%v, %v, %v", removed, err, a.node.removed)
 	}
-	a.node.failWith(errUnknownNode)
-	_, err = a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "n11"})
+	_, err = a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: unknownNodeID})
 	if got := wantCode(t, err, codes.NotFound, "UNKNOWN_NODE"); got.metadata["nearest"] != "n1" || got.metadata["outcome"] != "not_executed" {
 		t.Errorf("%v", got.metadata)
 	}
@@ -244,15 +243,10 @@ func TestStatusOfAClusterWhoseTimeIsAhead(t *testing.T) {
 	}
 	n.Advance(30 * 24 * time.Hour)
 	n.Deploy("roads")
-	for _, c := range []comparison{clocks(), clocks(0, 0, 30*24*time.Hour)} {
-		if got := c.replicatedTime(n.Store().State()); !strings.Contains(got, "is 720h0m") || !strings.Contains(got, "honua cluster finish-upgrade") {
-			t.Errorf("before the third format: %q", got)
+	for _, c := range []comparison{clocks(), clocks(0, 0, 0), clocks(0, 0, 30*24*time.Hour)} {
+		if got := c.replicatedTime(n.Store().State()); !strings.Contains(got, "is 720h0m") || !strings.Contains(got, "automatically") {
+			t.Errorf("the time is ahead: %q", got)
 		}
-	}
-	n.Lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.ThirdFormat}}})
-	n.Lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
-	if got := clocks(0, 0, 0).replicatedTime(n.Store().State()); !strings.Contains(got, "automatically") || strings.Contains(got, "finish-upgrade") {
-		t.Errorf("with the third format: %q", got)
 	}
 
 	a := serve(t)
@@ -352,15 +346,14 @@ func TestMembersAreListedWhole(t *testing.T) {
 
 func TestStatusCombinesTheNodeAndTheState(t *testing.T) {
 	a := serve(t, func(c *Config) { c.ConsoleURL = "https://gis.example.org/ui" })
-	a.node.Raise(fsm.ThirdFormat)
 	a.node.status.Term, a.node.status.WaitsFor = 7, "a leader"
 	a.node.status.Servers = append(a.node.status.Servers, RaftServer{ID: "n2", RaftAddress: "r:2"})
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n2", Incarnation: "i2", Voter: true, Version: "v2"}}})
-	a.state().Node("n2").Format = 3
+	a.state().Node("n2").Format = fsm.FormatVersion
 	got := must(a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE}))(t)
-	prototest.Has(t, got, `term: 7 has_quorum: true format: 3 waits_for: "a leader" console_url: "https://gis.example.org/ui"
+	prototest.Has(t, got, `term: 7 has_quorum: true format: %d waits_for: "a leader" console_url: "https://gis.example.org/ui"
 		servers { id: "n1" raft_address: "127.0.0.1:7701" voter: true healthy: true }
-		servers { id: "n2" raft_address: "r:2" version: "v2" incarnation: "i2" format: 3 healthy: true }`)
+		servers { id: "n2" raft_address: "r:2" version: "v2" incarnation: "i2" format: %[1]d healthy: true }`, fsm.FormatVersion)
 	if first, second := got.GetServers()[0].GetWarnings(), got.GetServers()[1].GetWarnings(); len(first) != 0 || len(second) != 1 || !strings.Contains(second[0], "has no vote") {
 		t.Errorf("the voter has the warnings %q, the new node %q", first, second)
 	}

@@ -12,7 +12,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -37,7 +36,6 @@ func (a *api) wantCommit(t *testing.T, environment, word, want string) {
 // recordBranch records a linear Git history for development. Each argument names one commit, starting with the head.
 // Commits whose names begin with the same letter, such as "a1" and "a2", have the same files.
 func (a *api) recordBranch(words ...string) {
-	a.node.Raise(format.CommitGraphs)
 	graph := &pb.CommitGraphValue{Environment: "development"}
 	for i, word := range words {
 		commit := &pb.CommitValue{Id: admintest.Commit(word), Files: word[:1]}

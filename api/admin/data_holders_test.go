@@ -34,7 +34,6 @@ func TestOnlyForceSkipsTheLeadersCheckOfHolders(t *testing.T) {
 
 func TestLastHolderOfDataIsRemovedOnlyByForce(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	a.deploy(a.commitData(t, "development", "first", "roads"))
 	remove := func(id string) error {
 		_, err := a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: id})
@@ -54,7 +53,6 @@ func TestLastHolderOfDataIsRemovedOnlyByForce(t *testing.T) {
 
 func TestActiveDataThatAreMissingAreNamed(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	a.deploy(a.commitData(t, "development", "first", "roads", "rivers", "lakes"))
 	roads, rivers := dataReference("roads").SHA256, dataReference("rivers").SHA256
 	a.state().DataFile(roads).Copies, a.state().DataFile(rivers).RemovedAtMs = nil, 1

@@ -14,7 +14,6 @@ import (
 // A watch shows transfers and imports of its own environment, and only to clients that request them.
 func TestWatchShowsProgressWithData(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	report := func(environment string, operation uint64, step string, done int64) {
 		a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordProgress{RecordProgress: &pb.RecordProgress{
 			NodeId: "n1", Incarnation: "i1", Environment: environment, Operation: operation, Step: step, Done: done, Total: 9,
@@ -77,7 +76,6 @@ func TestProgressIsShownUntilANodeHasStaged(t *testing.T) {
 
 func TestWatchOfOneDeploymentShowsOnlyItsProgress(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	id := a.node.Create("development", "roads")
 	a.node.Lead(fsm.ReserveData("production", "digest", "commit", []bundle.Reference{dataReference("roads")})[0])
 	a.state().Reservation("production").Progress = []fsm.Progress{{NodeID: "n1"}}

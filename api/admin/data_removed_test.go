@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -15,8 +14,6 @@ import (
 func TestRemovalOfAWholeFile(t *testing.T) {
 	nodes := inspected{"n1": {}, "n2": {}, "n3": {AppliedIndex: 1}}
 	a := serve(t, func(c *Config) { c.Nodes = nodes })
-	a.node.Lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.ThirdFormat}}})
-	a.node.Lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
 	a.node.status.Servers = []RaftServer{{ID: "n1", Voter: true}, {ID: "n2", Voter: true}, {ID: "n3", Voter: true}, {ID: "n4"}}
 	private := files("Roads", "a.geojson")
 	private["environments/development/data/names.geojson"] = "names"

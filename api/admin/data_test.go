@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -43,7 +42,6 @@ func (a *api) commitData(t *testing.T, environment, word string, names ...string
 
 func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	a.commitData(t, "production", "first", "roads")
 	second := a.commitData(t, "development", "second", "roads", "rivers")
 	a.deploy(second)
@@ -70,7 +68,7 @@ func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
 	response, _ = list()
 	prototest.Has(t, response, `bytes: 5`)
 	warnings := environmentMessage(a.state(), a.node.Environment("development"), planning.NewVersions(nil)).GetDataWarnings()
-	if len(warnings) != 1 || !strings.HasPrefix(warnings[0], "the previous version, "+second+", is not kept") {
+	if len(warnings) != 0 { // a version whose data an operator removed is not lost
 		t.Errorf("%q", warnings)
 	}
 }

@@ -277,7 +277,6 @@ func TestBadInput(t *testing.T) {
 	}
 }
 
-// Nodes of earlier builds would replace what is served, so the API refuses such a rollback before format 3.
 func TestRollbackOfAnInactiveDeploymentIsRefused(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("roads")

@@ -28,7 +28,6 @@ func (a *api) rollBack(to string) {
 func TestWarningsAfterARollback(t *testing.T) {
 	for roads, bringsBack := range map[string]bool{"Wrong": true, "Roads": false} {
 		a := serve(t)
-		a.node.Raise(fsm.FourthFormat)
 		good := a.commit(t, admintest.Commit("1"), titled("Roads", "Cadastre"))
 		a.deploy(good)
 		faulty := a.commit(t, admintest.Commit("2"), titled("Wrong", "Cadastre"))

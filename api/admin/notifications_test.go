@@ -29,10 +29,6 @@ func TestNotifications(t *testing.T) {
 	sender := &tester{}
 	a := serve(t, func(c *Config) { c.Notifier = sender })
 	client := pb.NewNotificationServiceClient(a.conn)
-	_, err := client.ListNotifications(t.Context(), &pb.ListNotificationsRequest{})
-	if got := wantCode(t, err, codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE"); !strings.Contains(got.message, "finish-upgrade") {
-		t.Errorf("in the first format: %s", got.message)
-	}
 	a.node.Notify(&pb.NotificationValue{Name: "chat", Type: "teams", Url: "${HOOK}", Events: []string{"paused"}})
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "r"}}})
 	list, err := client.ListNotifications(t.Context(), &pb.ListNotificationsRequest{})
@@ -73,9 +69,6 @@ func TestNotificationSettings(t *testing.T) {
 		t.Errorf("the refusal repeats the secret: %s", got.message)
 	}
 	wanted.Notifications[0].Url = "${HOOK}"
-	_, err = client.ApplySettings(t.Context(), &pb.ApplySettingsRequest{Settings: wanted})
-	wantCode(t, err, codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE") // format 1 has no notifications
-	a.node.Notify()
 	if _, err := client.ApplySettings(t.Context(), &pb.ApplySettingsRequest{Settings: wanted}); err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +98,6 @@ func TestNotificationsOfUnknownTargets(t *testing.T) {
 		_, err := pb.NewNotificationServiceClient(a.conn).TestNotification(t.Context(), &pb.TestNotificationRequest{Name: "chat"})
 		return err
 	}
-	wantCode(t, test(), codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE")
 	a.node.Notify(&pb.NotificationValue{Name: "mail", Type: "webhook"})
 	wantCode(t, test(), codes.NotFound, "UNKNOWN_NOTIFICATION")
 }

@@ -24,11 +24,6 @@ func TestOpenDataSource(t *testing.T) {
 		_, err := a.deployments.OpenDataSource(t.Context(), &pb.OpenDataSourceRequest{Id: id, DataSource: source, Actor: actor})
 		return err
 	}
-	wantCode(t, open("grace", "db"), codes.FailedPrecondition, "OLD_FORMAT")
-	a.node.Lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
-		NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.SecondFormat,
-	}}})
-	a.node.Lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.SecondFormat}}})
 	wantCode(t, open("ada", "db"), codes.PermissionDenied, "CONTRIBUTOR")
 	wantCode(t, open("grace", "files"), codes.NotFound, "UNKNOWN_DATA_SOURCE")
 	for range 2 { // a second call changes nothing and succeeds

@@ -8,9 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -19,7 +17,6 @@ import (
 // A rollback shows what it would change. It passes over a version that was rolled back, and warns if somebody names that one.
 func TestPlanOfARollback(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	var ids []string
 	for i, titles := range [][2]string{{"Roads", "Parcels"}, {"Roads", "Cadastre"}, {"Wrong", "Cadastre"}} {
 		ids = append(ids, a.commit(t, admintest.Commit("123"[i:i+1]), titled(titles[0], titles[1])))
@@ -50,7 +47,6 @@ func TestRollbackDoesNotCallItsTargetBroken(t *testing.T) {
 			}}}
 		}
 	})
-	a.node.Raise(format.ExportSigns)
 	var ids []string
 	for _, title := range []string{"Good", "Bad"} {
 		id := a.commit(t, admintest.Commit(title), files(title, "a.geojson"))
@@ -73,5 +69,5 @@ func TestRollbackDoesNotCallItsTargetBroken(t *testing.T) {
 	check(&pb.PlanDeploymentRequest{Environment: "development", Rollback: true}, true, "contact-details")
 	check(&pb.PlanDeploymentRequest{Id: ids[0], Against: ids[1]}, false, all)
 	a.rollBack(ids[0])
-	check(&pb.PlanDeploymentRequest{Environment: "development", Id: ids[1], Rollback: true}, false, all)
+	check(&pb.PlanDeploymentRequest{Environment: "development", Id: ids[1], Rollback: true}, false, all+" rolled-back")
 }

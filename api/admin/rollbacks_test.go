@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/grpc/codes"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -14,33 +13,29 @@ import (
 )
 
 func TestRollbackUndoesOnlyTheExpectedDeployment(t *testing.T) {
-	for _, format := range []uint32{fsm.FifthFormat, fsm.SixthFormat} {
-		a := serve(t)
-		a.node.Raise(format)
-		a.node.Deploy("first")
-		good, bad := a.node.Deploy("good"), a.node.Deploy("bad")
-		undo := func(id string) (*pb.RollbackDeploymentResponse, error) {
-			return a.deployments.RollbackDeployment(t.Context(), &pb.RollbackDeploymentRequest{
-				RequestId: id, Environment: "development", ExpectedActiveId: bad, Reason: "incident",
-			})
-		}
-		id := uuid.NewV7(epoch)
-		started := must(undo(id))(t)
-		_, err := undo("")
-		wantCode(t, err, codes.Aborted, "BUSY")
-		a.deploy("")
-		_, err = undo("")
-		wantCode(t, err, codes.Aborted, "ACTIVE_CHANGED")
-		prototest.Has(t, must(undo(id))(t), `operation_id: %d`, started.GetOperationId()) // a retry gets the first result (I3)
-		if env := a.node.Environment("development"); env.Active.DeploymentID != good || env.Operation != nil {
-			t.Errorf("format %d: %+v", format, env)
-		}
+	a := serve(t)
+	a.node.Deploy("first")
+	good, bad := a.node.Deploy("good"), a.node.Deploy("bad")
+	undo := func(id string) (*pb.RollbackDeploymentResponse, error) {
+		return a.deployments.RollbackDeployment(t.Context(), &pb.RollbackDeploymentRequest{
+			RequestId: id, Environment: "development", ExpectedActiveId: bad, Reason: "incident",
+		})
+	}
+	id := uuid.NewV7(epoch)
+	started := must(undo(id))(t)
+	_, err := undo("")
+	wantCode(t, err, codes.Aborted, "BUSY")
+	a.deploy("")
+	_, err = undo("")
+	wantCode(t, err, codes.Aborted, "ACTIVE_CHANGED")
+	prototest.Has(t, must(undo(id))(t), `operation_id: %d`, started.GetOperationId()) // a retry gets the first result (I3)
+	if env := a.node.Environment("development"); env.Active.DeploymentID != good || env.Operation != nil {
+		t.Errorf("%+v", env)
 	}
 }
 
 func TestGetRollbackFindsAnOutcomeAfterLaterOnes(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.SixthFormat)
 	good, bad := a.node.Deploy("good"), a.node.Deploy("bad")
 	get := func(id uint64) (*pb.GetRollbackResponse, error) {
 		return pb.NewRollbackServiceClient(a.conn).GetRollback(t.Context(), &pb.GetRollbackRequest{Environment: "development", OperationId: id})

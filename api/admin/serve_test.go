@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
 
+	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	testwait "github.com/honua-io/honua-gitops/test/lib/wait"
@@ -36,7 +37,7 @@ func serve(t *testing.T, alter ...func(*Config)) *api {
 	t.Helper()
 	node, log := newOneNode(t), &lockedBuffer{}
 	cfg := Config{
-		Proposer: node, Reader: node, Store: node.Store(), Membership: node, Classify: classify,
+		Proposer: node, Reader: node, Store: node.Store(), Membership: node, Classify: classify, Data: admintest.NewData(t),
 		Logger: slog.New(slog.NewTextHandler(log, nil)), Now: func() time.Time { return epoch },
 	}
 	for _, a := range alter {

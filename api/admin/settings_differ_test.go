@@ -11,7 +11,6 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/config/sharedsettings"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -145,7 +144,6 @@ func TestSettingsFilesThatAreNotKnown(t *testing.T) {
 
 func TestStatusNamesAKeyThatIsNotApplied(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(format.UnappliedSettings)
 	file := sharedsettings.ValueOf(a.state().Settings())
 	file.HistoryLimit = 7
 	encoded := must(proto.Marshal(file))(t)

@@ -76,7 +76,7 @@ func foreignBackup(t *testing.T, content string) []byte {
 		{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "c2", ClusterName: "other", Settings: &pb.SettingsValue{
 			Environments: []*pb.EnvironmentValue{{Name: "production", Branch: "main", Policy: &pb.PolicyValue{}}},
 		}}}},
-		{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}},
+		{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}},
 		{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n9", Incarnation: "i9"}}},
 		fsm.ReserveData("production", "digest", "commit", []bundle.Reference{roads})[0],
 		{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{NodeId: "n9", Incarnation: "i9", Index: 4, Held: []string{roads.SHA256}}}},
@@ -104,7 +104,6 @@ func TestFilesOfAForeignBackupAreSpreadOnlyByForce(t *testing.T) {
 		t.Fatal(err)
 	}
 	a := serve(t, func(c *Config) { c.Data, c.Proposer = ownDisk{blobs: blobs}, noReservations{c.Proposer} })
-	a.node.Raise(fsm.FourthFormat)
 	file := foreignBackup(t, "roads")
 	restore := func(force bool) error {
 		stream, err := a.clusters.RestoreSnapshot(t.Context())
@@ -133,9 +132,7 @@ func (ownBackups) WriteBackup(_ context.Context, w io.Writer, state *fsm.State) 
 func serveWithData(t *testing.T, alter ...func(*Config)) *api {
 	t.Helper()
 	blobs := must(blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")}))(t)
-	a := serve(t, append(alter, func(c *Config) { c.Data = ownBackups{ownDisk{blobs: blobs}} })...)
-	a.node.Raise(fsm.FourthFormat)
-	return a
+	return serve(t, append(alter, func(c *Config) { c.Data = ownBackups{ownDisk{blobs: blobs}} })...)
 }
 
 func (a *api) save(t *testing.T) (file []byte, err error) {
@@ -225,10 +222,9 @@ func TestBackupWithDataIsRestored(t *testing.T) {
 
 func TestBackupWithoutItsDataIsRefused(t *testing.T) {
 	a := serve(t)
-	a.node.Raise(fsm.FourthFormat)
 	a.deploy(a.commitData(t, "development", "first", "roads"))
 	if _, err := a.save(t); err == nil {
-		t.Error("a server without a store saved it")
+		t.Error("a server that lacks the file saved it")
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -28,9 +27,6 @@ func TestTokensOfReaders(t *testing.T) {
 		return client.CreateToken(t.Context(), &pb.CreateTokenRequest{Identity: "map", Hash: make([]byte, 32), ExpiresAt: timestamppb.New(epoch.Add(time.Hour)), Grants: grants})
 	}
 	const reader = pb.Role_ROLE_READER
-	_, err := create(&pb.Grant{Role: reader})
-	wantCode(t, err, codes.FailedPrecondition, "FORMAT_NOT_IN_FORCE")
-	a.node.Raise(fsm.FourthFormat)
 	for _, wrong := range []*pb.Grant{
 		{Role: pb.Role_ROLE_VIEWER, Environment: "production", Service: "roads"}, {Role: reader, Service: "roads"}, {Role: reader, Environment: "production", Service: "a/b"},
 		{}, {Role: 99},

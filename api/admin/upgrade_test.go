@@ -20,7 +20,9 @@ func (u upgrader) FinishUpgrade(context.Context, *pb.Caller) (fsm.Result, error)
 func TestFinishUpgrade(t *testing.T) {
 	var refusal *fsm.Refusal
 	a := serve(t, func(c *Config) {
-		c.Upgrades = upgrader(func() (fsm.Result, error) { return fsm.Result{Index: 2, Refusal: refusal}, nil })
+		c.Upgrades = upgrader(func() (fsm.Result, error) {
+			return fsm.Result{Index: c.Store.State().Index(), Refusal: refusal}, nil
+		})
 	})
 	for _, refusal = range []*fsm.Refusal{nil, {Class: fsm.ClassExists, Reason: "format_in_force"}} {
 		response, err := a.clusters.FinishUpgrade(t.Context(), &pb.FinishUpgradeRequest{})
@@ -28,7 +30,7 @@ func TestFinishUpgrade(t *testing.T) {
 			t.Errorf("%v: %v, %v", refusal, response, err)
 		}
 	}
-	refusal = &fsm.Refusal{Class: fsm.ClassPrecondition, Reason: "old_node", Message: "node n2 knows formats up to 1"}
+	refusal = &fsm.Refusal{Class: fsm.ClassPrecondition, Reason: "old_node", Message: "node n2 knows formats up to 12"}
 	_, err := a.clusters.FinishUpgrade(t.Context(), &pb.FinishUpgradeRequest{})
 	wantCode(t, err, codes.FailedPrecondition, "OLD_NODE")
 }

@@ -64,7 +64,7 @@ func TestEnvironmentListsWaitingDeployments(t *testing.T) {
 	}
 }
 
-// In every format, a rollback without a target does not replace the content that is served while another one is staged.
+// A rollback without a target does not replace the content that is served while another one is staged.
 func TestRollbackBeforeActivation(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("first")
@@ -96,13 +96,13 @@ func TestClosedGates(t *testing.T) {
 		{"on its way", func(gated) {}, "gate", "waits for development to serve commit 6e65770"},
 		{"paused", func(g gated) { g.pause(0) }, "gate_closed", "waits for development to serve commit 6e65770, and development is paused by grace: holidays"},
 		{"paused for a while", func(g gated) { g.pause(24 * time.Hour) }, "gate", "and development is paused by grace until 2026-11-22T14:30:22Z: holidays"},
-		{"healthy", func(g gated) { g.serve(); g.Advance(time.Hour); g.health(true) }, "gate", "waits for development: healthy for 1 of 2 hours"},
+		{"healthy", func(g gated) { g.serve(); g.stayHealthy(time.Hour) }, "gate", "waits for development: healthy for 1 of 2 hours"},
 		{"broken for a moment", func(g gated) { g.serve(); g.health(false) }, "gate", "waits for development: healthy for 0 of 2 hours"},
 		{"broken", func(g gated) { g.serve(); g.health(false); g.Advance(time.Hour); g.health(false) },
 			"gate_closed", "waits for development, which is Degraded: node n1: the table is gone"},
 		{"held", func(g gated) {
 			g.Call(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: g.waiting("development"), Reason: "no"}}})
-		}, "gate_closed", "which skipped, refused or rolled back commit 6e65770"},
+		}, "gate_closed", "which refused or rolled back this version of new"},
 		{"on another branch", func(g gated) { g.Gate("develop", 2*time.Hour) }, "gate_closed", "waits for development, which is not an environment of this branch"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -189,11 +189,20 @@ func (g gated) serve() {
 	g.Finish("development")
 }
 
+// stayHealthy lets time pass with frequent log entries, because time without a leader does not count at a gate.
+func (g gated) stayHealthy(length time.Duration) {
+	const step = 5 * time.Second
+	for range length / step {
+		g.Advance(step)
+		g.health(true)
+	}
+}
+
 // health lets the node report whether it can read the data of development.
 func (g gated) health(good bool) {
 	a := g.Environment("development").Active
 	g.Lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
-		NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.ThirdFormat, Serves: []*pb.ServedValue{{
+		NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.FormatVersion, Serves: []*pb.ServedValue{{
 			Environment: "development", Epoch: a.Epoch, ActivationIndex: a.Index, Digest: a.Digest, Healthy: good, Message: "the table is gone",
 		}},
 	}}})
@@ -212,7 +221,6 @@ func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
 		{"rejected", func(d *fsm.Deployment, _, _ *fsm.Environment) { d.Evidence.Rejected = []string{"roads"} }, waitGateClosed, "which refused or rolled back this version of roads"},
 	} {
 		g := gated{admintest.New(t)}
-		g.Raise(fsm.FourthFormat)
 		g.Gate("main", 2*time.Hour)
 		id := g.Push("new")
 		g.serve()
@@ -229,7 +237,6 @@ func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
 // The end of a trial is shown to those without a role in the other environment only where the message says as much.
 func TestGateStatusHasTheTrial(t *testing.T) {
 	g := gated{admintest.New(t)}
-	g.Raise(fsm.FourthFormat)
 	g.Gate("main", 2*time.Hour)
 	id := g.Push("new")
 	g.serve()

@@ -121,21 +121,23 @@ func TestPoliciesWithoutAWindow(t *testing.T) {
 	}
 }
 
-// A commit returns to earlier files, and rollbacks put those on hold while it waits.
+// A commit returns to earlier files, and a rollback puts those on hold while it waits, because readers cannot tell them
+// from the version that it undoes.
 func TestWaitingWithFilesOnHold(t *testing.T) {
 	a := serve(t)
-	a.node.Deploy("first")
-	faulty := a.node.Deploy("faulty")
-	newer := a.node.Deploy("newer")
+	first := a.node.Deploy("first")
+	deploy := func(word string) string {
+		id := a.node.CreateWithForm("development", word, "the same form")
+		a.deploy(id)
+		return id
+	}
+	faulty := deploy("faulty")
+	deploy("newer")
 	reverted := a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: "development", ExpectedSequence: a.node.Environment("development").Sequence, IdStem: "development-20260101-000000",
 		Commit: admintest.Commit("reverted"), Digest: a.node.Store().State().Deployment(faulty).Digest, Branch: "main",
 	}}}).DeploymentID
-	for _, id := range []string{newer, faulty} {
-		a.node.Call(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: "development", Reason: "wrong"}}})
-		a.node.Stage("development", id)
-		a.node.Finish("development")
-	}
+	a.rollBack(first)
 
 	state := a.node.Store().State()
 	code, message := WaitsFor(state, state.Deployment(reverted))

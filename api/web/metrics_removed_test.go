@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -17,7 +16,6 @@ func TestRemovedEnvironmentLeavesNoSeries(t *testing.T) {
 		node.state = cluster.Store().State()
 		return strings.Count(request(server, "GET", "/metrics").Body.String(), `environment="`+environment+`"`)
 	}
-	cluster.Raise(format.EnvironmentRemoval)
 	cluster.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Reason: "a test", Settings: &pb.SettingsValue{
 		PollIntervalMs: 30_000, Environments: []*pb.EnvironmentValue{{Name: "production", Branch: "main", Policy: &pb.PolicyValue{}}},
 	}}}})

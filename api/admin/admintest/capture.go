@@ -5,7 +5,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -14,7 +13,6 @@ const capturedTable = "db:roads"
 // FailCapture records a failed capture of the table db:roads for a new, approved deployment, and returns its id.
 func (n *Node) FailCapture(environment string) string {
 	n.t.Helper()
-	n.Raise(format.Captures)
 	owner := n.Create(environment, "captured")
 	n.Call(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: owner}}})
 	return n.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: &pb.CreateCapture{
@@ -28,7 +26,6 @@ func (n *Node) FailCapture(environment string) string {
 func (n *Node) HoldCapture() {
 	n.t.Helper()
 	const environment = "development"
-	n.Raise(format.Captures)
 	owner := n.Create(environment, "captured")
 	first := n.createCapture(environment, owner, "a", &pb.CaptureComparison{Covered: true})
 	n.Stage(environment, owner)

@@ -11,7 +11,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -30,8 +29,14 @@ type Node struct {
 	now   time.Time
 }
 
-// New returns an initialised cluster.
+// New returns an initialised cluster in the newest format.
 func New(t testing.TB) *Node {
+	t.Helper()
+	return NewInFormat(t, fsm.FormatVersion)
+}
+
+// NewInFormat returns an initialised cluster that has not finished its upgrade from a format.
+func NewInFormat(t testing.TB, enabled uint32) *Node {
 	t.Helper()
 	n := &Node{t: t, store: fsm.NewStore(fsm.New()), now: Epoch}
 	n.Lead(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
@@ -41,6 +46,7 @@ func New(t testing.TB) *Node {
 		NodeId: "n1", Incarnation: "i1", Voter: true, Version: "v1", RaftAddress: "127.0.0.1:7701",
 		GrpcAddress: "127.0.0.1:7700", HttpAddress: "127.0.0.1:5000", GossipAddress: "127.0.0.1:7702",
 	}}})
+	n.Raise(enabled)
 	return n
 }
 
@@ -56,19 +62,17 @@ func settings() *pb.SettingsValue {
 	}}
 }
 
-// Notify adds targets for notifications, and puts the second format into force.
+// Notify adds targets for notifications.
 func (n *Node) Notify(targets ...*pb.NotificationValue) {
 	n.t.Helper()
-	n.Raise(format.Notifications)
 	changed := settings()
 	changed.Notifications, changed.RepositoryUrl = targets, "https://github.com/example/config.git"
 	n.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: changed}}})
 }
 
-// Gate makes production wait until development, on a branch, has been healthy for a time. It puts the third format into force.
+// Gate makes production wait until development, on a branch, has been healthy for a time.
 func (n *Node) Gate(branch string, healthyFor time.Duration) {
 	n.t.Helper()
-	n.Raise(format.Gates)
 	changed := settings()
 	changed.Environments[0].Branch = branch
 	changed.Environments[1].Policy = &pb.PolicyValue{
@@ -77,15 +81,19 @@ func (n *Node) Gate(branch string, healthyFor time.Duration) {
 	n.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: changed}}})
 }
 
-// Push records the contents of a commit in both environments, and the poll that found it. It returns the deployment to
-// production.
+// Push records the contents of a commit in both environments with their manifests, and the poll that found it. It returns
+// the deployment to production.
 func (n *Node) Push(word string) string {
 	n.t.Helper()
 	poll := &pb.ObservePoll{Branch: "main", Head: Commit(word)}
 	id := ""
 	for _, name := range []string{"development", "production"} {
 		id = n.Create(name, word)
-		poll.Findings = append(poll.Findings, &pb.PollFinding{Environment: name, Commit: Commit(word), Digest: n.store.State().Deployment(id).Digest})
+		digest := n.store.State().Deployment(id).Digest
+		n.Lead(&pb.Payload{Command: &pb.Payload_StoreManifest{StoreManifest: &pb.StoreManifest{
+			Environment: name, Digest: digest, Total: 1, Components: []*pb.ComponentValue{{Name: word, Definition: word}},
+		}}})
+		poll.Findings = append(poll.Findings, &pb.PollFinding{Environment: name, Commit: Commit(word), Digest: digest})
 	}
 	n.Lead(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: poll}})
 	return id
@@ -170,6 +178,12 @@ func Commit(word string) string {
 // Create records the content of a commit and returns the deployment's id.
 func (n *Node) Create(environment, word string) string {
 	n.t.Helper()
+	return n.CreateWithForm(environment, word, "")
+}
+
+// CreateWithForm is Create for a version that readers cannot tell from others with the same form.
+func (n *Node) CreateWithForm(environment, word, form string) string {
+	n.t.Helper()
 	n.Advance(time.Second)
 	raw, err := bundle.Encode([]bundle.File{{Path: "environments/" + environment + "/metadata.json", Content: []byte(word)}})
 	if err != nil {
@@ -184,7 +198,7 @@ func (n *Node) Create(environment, word string) string {
 		IdStem: environment + n.now.Format("-20060102-150405"), Commit: Commit(word),
 		Digest: digest, Branch: "main", Author: "Ada", AuthorEmail: "ada@example.com", Message: "add " + word, CommittedAtMs: n.now.Add(-5 * time.Minute).UnixMilli(),
 		Contributors: []*pb.ContributorValue{{Name: "Ada", Email: "ada@example.com", Role: "author"}},
-		Risk:         pb.RiskValue_RISK_VALUE_LOW, EstimatedMs: 1500,
+		Risk:         pb.RiskValue_RISK_VALUE_LOW, EstimatedMs: 1500, Form: form,
 		Plan: []byte(`{"environment":"` + environment + `","risk":"High","added":[{"kind":"Layer","id":"` + word + `","service":"gis","file":"metadata.json"}],
 			"modified":[{"kind":"Layer","id":"cities","fields":["srid"],"file":"metadata.json","breaking":true}],
 			"breaking":[{"kind":"Layer","id":"cities","reason":"srid changed"}]}`),

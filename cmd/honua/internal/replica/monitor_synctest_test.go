@@ -31,7 +31,7 @@ func (n *fakeNode) VoterStatuses(context.Context) []*pb.GetNodeStatusResponse {
 
 // voter returns the status of a voter on which some layers of production are broken, and roads of staging.
 func voter(broken ...string) *pb.GetNodeStatusResponse {
-	return &pb.GetNodeStatusResponse{Format: fsm.FifthFormat, Serves: []*pb.ServedContent{
+	return &pb.GetNodeStatusResponse{Format: fsm.FormatVersion, Serves: []*pb.ServedContent{
 		{Environment: "staging", BrokenLayers: []string{"roads"}},
 		{Environment: "production", Healthy: len(broken) == 0, BrokenLayers: broken},
 	}}
@@ -39,9 +39,7 @@ func voter(broken ...string) *pb.GetNodeStatusResponse {
 
 func TestWhichLayersAreMissing(t *testing.T) {
 	type voters = []*pb.GetNodeStatusResponse
-	unhealthy := func(format uint32) *pb.GetNodeStatusResponse {
-		return &pb.GetNodeStatusResponse{Format: format, Serves: []*pb.ServedContent{{Environment: "production"}}}
-	}
+	unhealthy := &pb.GetNodeStatusResponse{Format: fsm.FormatVersion, Serves: []*pb.ServedContent{{Environment: "production"}}}
 	both := []string{"roads", "rivers"}
 	for name, test := range map[string]struct {
 		voters voters
@@ -53,9 +51,8 @@ func TestWhichLayersAreMissing(t *testing.T) {
 		"one of three voters fails too":          {voters{voter(both...), voter(), voter()}, both},
 		"one of two voters fails too":            {voters{voter(both...), voter()}, nil},
 		"no voter responds":                      {nil, both},
-		"a voter does not serve the environment": {voters{{Format: fsm.FifthFormat}}, nil},
-		"a voter has another problem":            {voters{unhealthy(fsm.FifthFormat)}, both},
-		"an older voter has some problem":        {voters{unhealthy(fsm.FourthFormat)}, nil},
+		"a voter does not serve the environment": {voters{{Format: fsm.FormatVersion}}, nil},
+		"a voter has another problem":            {voters{unhealthy}, both},
 	} {
 		m := NewMonitor(&fakeNode{broken: both, voters: test.voters})
 		m.check(t.Context())

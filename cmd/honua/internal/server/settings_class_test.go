@@ -8,8 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -68,7 +68,7 @@ func TestReloadReportsOnlySharedSettingsThatAreInEffect(t *testing.T) {
 		}
 		return srv
 	}
-	raise := &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format.Captures}}}
+	raise := &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}}
 	state := begunWith(t, start("300").foundingSettings, raise)
 	for reloaded, want := range map[string]uint32{"300": 300, "400": 200} {
 		srv := start("200")

@@ -106,7 +106,6 @@ type conditionCluster struct {
 
 func newConditionCluster(t *testing.T, condition string) *conditionCluster {
 	c := &conditionCluster{Node: admintest.New(t), condition: condition, voters: []string{"n1", "n2", "n3"}, served: 1}
-	c.Raise(fsm.SixthFormat)
 	for _, id := range c.voters[1:] {
 		c.Lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: id, Incarnation: "i1", Voter: true}}})
 	}
@@ -159,6 +158,7 @@ func (c *conditionCluster) delaysStaging() bool { return c.deploy("lakes", nil) 
 func (c *conditionCluster) serve(t *testing.T) *grpc.ClientConn {
 	server, err := admin.New(admin.Config{
 		Proposer: c, Reader: c, Store: c.Store(), Membership: c, Nodes: c, Logger: slog.New(slog.DiscardHandler),
+		Data:     admintest.NewData(t),
 		Classify: func(error) admin.Failure { return "" }, Now: func() time.Time { return admintest.Epoch },
 	})
 	if err != nil {
