@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
@@ -215,7 +216,7 @@ func (x *exchange) offerSignIn(data *pageData, w http.ResponseWriter, r *http.Re
 	switch {
 	case x.view.reader != nil:
 	case page != "":
-		data.SignIn = x.h.originOf(r).Path + page + "?next=" + url.QueryEscape(r.URL.RequestURI())
+		data.SignIn = origin.Of(r).Path + page + "?next=" + url.QueryEscape(r.URL.RequestURI())
 	default:
 		data.SignIn = data.Home + "?" + loginParameter
 	}

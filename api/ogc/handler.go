@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -194,7 +195,7 @@ func (x *exchange) answerFrom(ctx context.Context, catalog *registry.Catalog, ha
 		x.busy()
 		return
 	}
-	x.base = x.h.originOf(x.r).URL() + x.h.config.Mount + x.at.prefix
+	x.base = origin.Of(x.r).URL() + x.h.config.Mount + x.at.prefix
 	params, err := parseParams(joinAppendedQuery(x.r.URL.RawQuery))
 	if err != nil {
 		x.problem(http.StatusBadRequest, err.Error())

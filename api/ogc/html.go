@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"github.com/honua-io/honua-gitops/api/ogc/internal/prose"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"html/template"
 	"maps"
@@ -241,7 +242,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	if x.aborted {
 		x.replaceByProblem(answer)
 	}
-	at, prefix := x.at, h.originOf(r).Path
+	at, prefix := x.at, origin.Of(r).Path
 	conditions := r.URL.Query()
 	if x.locale.hasParameter {
 		conditions.Del(languageParameter)

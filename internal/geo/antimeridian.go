@@ -29,11 +29,6 @@ func (b BBox) Wraps() int {
 	return int(min(MaxWraps, max(0, math.Ceil((max(-b.MinX, b.MaxX)-worldWidth/2)/worldWidth))))
 }
 
-// Turns is the former name of Wraps.
-//
-// Deprecated: use Wraps.
-func (b BBox) Turns() int { return b.Wraps() }
-
 // IsBeyond reports whether something in a box lies beyond the antimeridian.
 func (b BBox) IsBeyond() bool { return b.Wraps() > 0 }
 

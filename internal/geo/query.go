@@ -2,7 +2,6 @@ package geo
 
 import (
 	"math"
-	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
@@ -19,26 +18,6 @@ type Query struct {
 	Where  *cql.Filter // nil: everything
 	Sort   []Sort      // empty: the layer's own order
 	CRS    CRS         // system of the returned geometries; zero: CRS84
-
-	// Deprecated: use Where with a *cql.During.
-	Time *Time
-	// Deprecated: use Where with a *cql.Comparison.
-	Filters []Filter
-}
-
-// Selection returns all conditions of the query except its box as one filter, or nil if there are none.
-func (q Query) Selection() *cql.Filter {
-	if q.Time == nil && len(q.Filters) == 0 {
-		return q.Where
-	}
-	var all cql.All
-	for _, f := range q.Filters {
-		all = append(all, f.node())
-	}
-	if q.Time != nil {
-		all = append(all, &cql.During{Property: q.Time.Property, From: q.Time.From, To: q.Time.To})
-	}
-	return Restrict(&cql.Filter{Root: all, EPSG: WGS84}, q.Where)
 }
 
 // BBox is a box that includes its boundary. X is always easting or longitude and Y northing or latitude, even if the
@@ -57,37 +36,6 @@ func (b BBox) Parts() []BBox {
 		return []BBox{b}
 	}
 	return []BBox{{b.MinX, b.MinY, 180, b.MaxY, b.SRID}, {-180, b.MinY, b.MaxX, b.MaxY, b.SRID}}
-}
-
-// Time selects features whose temporal property intersects an interval, both ends included.
-//
-// Deprecated: use cql.During.
-type Time struct {
-	Property string    // of type date or datetime
-	From, To time.Time // zero: open
-}
-
-// Filter is a property and the value it must equal: a string, int64, float64 or bool, or a time.Time for a property
-// of type datetime. Dates are strings of the form 2006-01-02.
-//
-// Deprecated: use cql.Comparison.
-type Filter struct {
-	Property string
-	Value    any
-}
-
-// node returns the condition for the type that the value has.
-func (f Filter) node() cql.Node {
-	kind := "string"
-	switch f.Value.(type) {
-	case int64, float64:
-		kind = "number"
-	case bool:
-		kind = "boolean"
-	case time.Time:
-		kind = "datetime"
-	}
-	return &cql.Comparison{Property: f.Property, Type: kind, Operator: cql.Equal, Value: f.Value}
 }
 
 // Page is the result of a query.
@@ -134,11 +82,4 @@ func (p *Page) SetCursors(q Query, key, first, last string, more bool) {
 	if hasPrevious {
 		p.Previous = &Cursor{Key: key, Value: first, Before: true, Passed: passed, Matched: p.Matched}
 	}
-}
-
-// Turn is the former name of SetCursors.
-//
-// Deprecated: use SetCursors.
-func (p *Page) Turn(q Query, key, first, last string, more bool) {
-	p.SetCursors(q, key, first, last, more)
 }

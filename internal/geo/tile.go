@@ -2,7 +2,6 @@ package geo
 
 import (
 	"math"
-	"math/bits"
 )
 
 // TileMatrices is the number of zoom levels (OGC 17-083r4, WebMercatorQuad).
@@ -45,14 +44,4 @@ func (t Tile) Box(margin float64) BBox {
 	return BBox{
 		MinX: west - margin*size, MinY: north - size - margin*size, MaxX: west + size + margin*size, MaxY: north + margin*size, SRID: WebMercator,
 	}
-}
-
-// Thinning returns a mask that selects points: those whose hash has no bit in common with it.
-//
-// Deprecated: mvt.Crowd chooses features so that every place keeps one.
-func (t Tile) Thinning(found float64) uint32 {
-	if t.Limit <= 0 || found <= float64(t.Limit) {
-		return 0
-	}
-	return 1<<bits.Len(uint(math.Ceil(found/float64(t.Limit)))-1) - 1
 }

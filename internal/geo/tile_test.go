@@ -14,11 +14,3 @@ func TestTilesThatExist(t *testing.T) {
 		}
 	}
 }
-
-func TestThinning(t *testing.T) {
-	for _, test := range [][3]int{{0, 100, 0}, {10, 0, 0}, {10, 10, 0}, {10, 11, 1}, {10, 41, 7}} {
-		if got := (Tile{Limit: test[0]}).Thinning(float64(test[1])); got != uint32(test[2]) {
-			t.Errorf("%d features for a limit of %d: %d", test[1], test[0], got)
-		}
-	}
-}

@@ -8,11 +8,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// Promotion compares two environments: the plan has what changes in one of them if it gets the configuration of the
-// other. A file in the folder of the one is the same as the file with this name in the folder of the other.
-func Promotion(source, target *model.Model) Plan { return PromotionWithData(source, target, nil) }
-
-// PromotionWithData is Promotion for a caller that has compared the data, as in DiffWithData.
+// PromotionWithData compares two environments: the plan has what changes in one of them if it gets the configuration of
+// the other. A file in the folder of the one is the same as the file with this name in the folder of the other. The
+// caller has compared the data, as for DiffWithData.
 func PromotionWithData(source, target *model.Model, data []LayerData) Plan {
 	plan := DiffWithData(target, movedTo(source, target.Environment), data)
 	plan.ConfigurationOf = source.Environment

@@ -8,25 +8,22 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 )
 
-// Each query differs from another in one part, also in the deprecated fields. None may get the tile or the features of another.
+// Each query differs from another in one part. None may get the tile or the features of another.
 func TestEveryConditionIsPartOfTheCacheKeys(t *testing.T) {
 	monday, tuesday := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC), time.Date(2026, 1, 6, 0, 0, 0, 0, time.UTC)
 	where := func(node cql.Node) *cql.Filter { return &cql.Filter{Root: node, EPSG: geo.WGS84} }
 	named := where(&cql.Comparison{Property: "name", Type: "string", Operator: cql.Equal, Value: "a"})
-	//nolint:staticcheck // released callers still set Time and Filters
 	queries := map[string]geo.Query{
-		"everything":             {},
-		"a condition":            {Where: named},
-		"a period":               {Where: where(&cql.During{Property: "opened", From: monday})},
-		"another period":         {Where: where(&cql.During{Property: "opened", From: tuesday})},
-		"a time":                 {Time: &geo.Time{Property: "seen", From: monday}},
-		"another start":          {Time: &geo.Time{Property: "seen", From: tuesday}},
-		"an end":                 {Time: &geo.Time{Property: "seen", To: monday}},
-		"another time column":    {Time: &geo.Time{Property: "built", From: monday}},
-		"a time and a condition": {Time: &geo.Time{Property: "seen", From: monday}, Where: named},
-		"a property":             {Filters: []geo.Filter{{Property: "lanes", Value: "1"}}},
-		"another type":           {Filters: []geo.Filter{{Property: "lanes", Value: int64(1)}}},
-		"another property":       {Filters: []geo.Filter{{Property: "floors", Value: "1"}}},
+		"everything":               {},
+		"a condition":              {Where: named},
+		"a period":                 {Where: where(&cql.During{Property: "opened", From: monday})},
+		"another period":           {Where: where(&cql.During{Property: "opened", From: tuesday})},
+		"an end":                   {Where: where(&cql.During{Property: "opened", To: monday})},
+		"another time column":      {Where: where(&cql.During{Property: "built", From: monday})},
+		"a period and a condition": {Where: where(cql.All{&cql.During{Property: "opened", From: monday}, named.Root})},
+		"a property":               {Where: where(&cql.Comparison{Property: "lanes", Type: "string", Operator: cql.Equal, Value: "1"})},
+		"another type":             {Where: where(&cql.Comparison{Property: "lanes", Type: "number", Operator: cql.Equal, Value: int64(1)})},
+		"another property":         {Where: where(&cql.Comparison{Property: "floors", Type: "string", Operator: cql.Equal, Value: "1"})},
 	}
 	s, _, c := newLoading(t)
 	defer c.Release()

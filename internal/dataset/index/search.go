@@ -75,7 +75,7 @@ func (x *Index) newSearch(ctx context.Context, layer *model.Layer, q geo.Query, 
 
 // bindConditions sets the terms, and chooses the one to start from. The page is read through shown.
 func (s *search) bindConditions(ctx context.Context, layer *model.Layer, q geo.Query, shown *row) error {
-	x, filter := s.data, q.Selection()
+	x, filter := s.data, q.Where
 	where, err := x.areaOf(q.BBox)
 	if err != nil {
 		return err
