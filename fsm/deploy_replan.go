@@ -63,6 +63,7 @@ func (c *change) notePlan(env *Environment, d *Deployment, command *pb.CreateDep
 		base := env.Base()
 		d.Base, d.Risks = &base, command.GetRisks()
 	}
+	d.NewReading = c.meta.Format >= format.NewReadings && command.GetNewReading()
 }
 
 // replan replaces a stale plan (I18), and decides whether the approvals of the old one still count (I5).
@@ -78,6 +79,7 @@ func (c *change) replan(command *pb.ReplanDeployment) (Result, error) {
 	earlierRisk := d.decidedRisk()
 	d.Base, d.Plan, d.Risk, d.Risks = &base, command.GetPlan(), Risk(command.GetRisk()).known(), command.GetRisks()
 	d.DecidedRisk = RiskNone
+	d.NewReading = c.meta.Format >= format.NewReadings && command.GetNewReading()
 	if c.meta.Format >= format.NarrowingExemption && command.GetNarrowingExempt() && earlierRisk < d.Risk {
 		d.DecidedRisk = earlierRisk
 	}

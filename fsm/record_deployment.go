@@ -94,6 +94,9 @@ type Deployment struct {
 	// so. Formats before 6 have neither.
 	InTrial    bool
 	TrialEnded int64
+	// NewReading means that its dialect reads the active version's files differently than they are served. It then needs
+	// an approval under any policy.
+	NewReading bool
 	// form is equal for versions that readers cannot tell apart. It is empty if that is unknown, as before format 12.
 	form string
 	// dataRemoved means that its bundle is gone because an operator removed one of its data files.
@@ -167,6 +170,7 @@ var deploymentCodec = codec[Deployment]{
 	numberField(64, func(d *Deployment) *int64 { return &d.TrialEnded }),
 	textField(65, func(d *Deployment) *string { return &d.form }),
 	flagField(66, func(d *Deployment) *bool { return &d.dataRemoved }),
+	flagField(67, func(d *Deployment) *bool { return &d.NewReading }),
 }
 
 // Base is the activation against which a plan was computed. It is zero if nothing was active.

@@ -25,6 +25,7 @@ const reasons = {
   after_rollback: 'The environment was rolled back before: this needs an approval.',
   corrected: 'A newer commit withholds something that this one would publish. Better approve the newer commit.',
   after_replaced: 'The environment that it waited for changed the same layers again during the trial. Better wait for the newer commit.',
+  new_reading: 'This release reads unchanged files differently than they are served. Check the differences in the plan.',
   rollback: 'The policy of this environment asks for an approval of rollbacks.',
 };
 

@@ -32,6 +32,7 @@ var approvalTexts = map[string]string{
 	"after_rollback":    "it follows a rollback",
 	"after_replaced":    "a newer commit replaced one of its changes during the trial",
 	"corrected":         "it would publish data that a newer commit hides again or reverts",
+	"new_reading":       "this release reads unchanged files differently than they are served",
 	"approval_always":   "the data source requires approval for every change",
 	"after_rejection":   "an earlier capture was rejected",
 	"after_removal":     "it may have the rows of a removed capture, which an earlier release took",

@@ -30,9 +30,9 @@ type ListAuditRecordsRequest struct {
 	// Oldest first, so that an export can go on where it ended.
 	Ascending bool `protobuf:"varint,5,opt,name=ascending,proto3" json:"ascending,omitempty"`
 	// With ascending: only the records after this one. The call fails with OUT_OF_RANGE if the next record is no longer
-	// retained, or if the log ends before this one. Nodes before 0.9.0 ignore it.
+	// retained, or if the log ends before this one.
 	AfterSequence uint64 `protobuf:"varint,6,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
-	// Only the records of this request. Nodes before 0.11.0 ignore it.
+	// Only the records of this request.
 	OfRequestId   string `protobuf:"bytes,7,opt,name=of_request_id,json=ofRequestId,proto3" json:"of_request_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

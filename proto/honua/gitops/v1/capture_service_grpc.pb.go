@@ -32,7 +32,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// CaptureService shows and decides the captures of database tables. It needs format 7.
+// CaptureService shows and decides the captures of database tables.
 type CaptureServiceClient interface {
 	// ListCapturedTables returns each table with its published and its waiting capture.
 	ListCapturedTables(ctx context.Context, in *ListCapturedTablesRequest, opts ...grpc.CallOption) (*ListCapturedTablesResponse, error)
@@ -131,7 +131,7 @@ func (c *captureServiceClient) RollbackCapture(ctx context.Context, in *Rollback
 // All implementations must embed UnimplementedCaptureServiceServer
 // for forward compatibility.
 //
-// CaptureService shows and decides the captures of database tables. It needs format 7.
+// CaptureService shows and decides the captures of database tables.
 type CaptureServiceServer interface {
 	// ListCapturedTables returns each table with its published and its waiting capture.
 	ListCapturedTables(context.Context, *ListCapturedTablesRequest) (*ListCapturedTablesResponse, error)

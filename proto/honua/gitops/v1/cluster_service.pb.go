@@ -374,7 +374,7 @@ type Server struct {
 	OverruledKeys []string `protobuf:"bytes,18,rep,name=overruled_keys,json=overruledKeys,proto3" json:"overruled_keys,omitempty"`
 	// What is wrong with it, and what to do, and takes nothing from what it serves.
 	Warnings []string `protobuf:"bytes,19,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// current, catching_up, short_of_disk, short_of_memory, cut_off or removed. Nodes before 0.6.0 leave it empty.
+	// current, catching_up, short_of_disk, short_of_memory, cut_off or removed.
 	Condition string `protobuf:"bytes,20,opt,name=condition,proto3" json:"condition,omitempty"`
 	// How the node follows the Raft log, according to the leader: current, behind or silent. Empty if that is unknown.
 	Replication string `protobuf:"bytes,21,opt,name=replication,proto3" json:"replication,omitempty"`
@@ -582,7 +582,7 @@ type GetStatusRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Consistency Consistency            `protobuf:"varint,1,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// Report a member as current only once it has stored a fresh barrier entry, which shows that its disk works. The leader
-	// writes at most one such entry a second. Nodes before 0.12.0 ignore it.
+	// writes at most one such entry a second.
 	WithBarrier   bool `protobuf:"varint,2,opt,name=with_barrier,json=withBarrier,proto3" json:"with_barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -654,11 +654,11 @@ type GetStatusResponse struct {
 	ConsoleUrl string `protobuf:"bytes,20,opt,name=console_url,json=consoleUrl,proto3" json:"console_url,omitempty"`
 	// The links that fail between running nodes.
 	FailingLinks []*FailingLink `protobuf:"bytes,40,rep,name=failing_links,json=failingLinks,proto3" json:"failing_links,omitempty"`
-	// What the caller should know. Absent, as opposed to empty, in the answers of releases before 0.5.0.
+	// What the caller should know.
 	Attention *Attention `protobuf:"bytes,21,opt,name=attention,proto3" json:"attention,omitempty"`
 	// The last 20 changes of leader that any responding node remembers, the newest first.
 	LeaderChanges []*LeaderChange `protobuf:"bytes,22,rep,name=leader_changes,json=leaderChanges,proto3" json:"leader_changes,omitempty"`
-	// How many more voters may fail before the quorum is lost. Absent unless a leader of 0.11.0 or later has confirmed it.
+	// How many more voters may fail before the quorum is lost. Absent unless a leader has confirmed it.
 	FailureTolerance *uint32 `protobuf:"varint,23,opt,name=failure_tolerance,json=failureTolerance,proto3,oneof" json:"failure_tolerance,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -1807,7 +1807,7 @@ type RestoreSnapshotHeader struct {
 	Force  bool   `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
 	Reason string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	Actor  string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
-	// Restore none of the snapshot's captures, and read the tables again. It needs format 9, and older nodes ignore it.
+	// Restore none of the snapshot's captures, and read the tables again.
 	WithoutCaptures bool `protobuf:"varint,7,opt,name=without_captures,json=withoutCaptures,proto3" json:"without_captures,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache

@@ -3309,7 +3309,9 @@ type CreateDeployment struct {
 	// The waiting deployments that this commit corrects. From format 5 on.
 	Corrections []*CorrectionValue `protobuf:"bytes,31,rep,name=corrections,proto3" json:"corrections,omitempty"`
 	// Equal for versions that differ in no layer, data source, access right, setting or policy. From format 12 on.
-	Form          string `protobuf:"bytes,32,opt,name=form,proto3" json:"form,omitempty"`
+	Form string `protobuf:"bytes,32,opt,name=form,proto3" json:"form,omitempty"`
+	// The plan has a difference that only comes from reading the files in a newer dialect. From format 13 on.
+	NewReading    bool `protobuf:"varint,33,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3568,6 +3570,13 @@ func (x *CreateDeployment) GetForm() string {
 	return ""
 }
 
+func (x *CreateDeployment) GetNewReading() bool {
+	if x != nil {
+		return x.NewReading
+	}
+	return false
+}
+
 // CorrectionValue says that a waiting deployment gives an audience something which the newest commit withholds (I21).
 type CorrectionValue struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -3650,7 +3659,9 @@ type ReplanDeployment struct {
 	// still decides about approvals.
 	NarrowingExempt bool `protobuf:"varint,9,opt,name=narrowing_exempt,json=narrowingExempt,proto3" json:"narrowing_exempt,omitempty"`
 	// Set if the newest commit withholds something of the new plan. From format 5 on.
-	Correction    *CorrectionValue `protobuf:"bytes,10,opt,name=correction,proto3" json:"correction,omitempty"`
+	Correction *CorrectionValue `protobuf:"bytes,10,opt,name=correction,proto3" json:"correction,omitempty"`
+	// As in CreateDeployment.
+	NewReading    bool `protobuf:"varint,11,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3753,6 +3764,13 @@ func (x *ReplanDeployment) GetCorrection() *CorrectionValue {
 		return x.Correction
 	}
 	return nil
+}
+
+func (x *ReplanDeployment) GetNewReading() bool {
+	if x != nil {
+		return x.NewReading
+	}
+	return false
 }
 
 // LineageValue says how a commit follows the deployed one, as CreateDeployment does.
@@ -8547,7 +8565,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\x98\t\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xb9\t\n" +
 	"\x10CreateDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x17\n" +
@@ -8583,11 +8601,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x05risks\x18\x1d \x01(\fR\x05risks\x12\x16\n" +
 	"\x06voters\x18\x1e \x03(\tR\x06voters\x12B\n" +
 	"\vcorrections\x18\x1f \x03(\v2 .honua.gitops.v1.CorrectionValueR\vcorrections\x12\x12\n" +
-	"\x04form\x18  \x01(\tR\x04form\"h\n" +
+	"\x04form\x18  \x01(\tR\x04form\x12\x1f\n" +
+	"\vnew_reading\x18! \x01(\bR\n" +
+	"newReading\"h\n" +
 	"\x0fCorrectionValue\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x18\n" +
-	"\asummary\x18\x03 \x01(\tR\asummary\"\x9e\x03\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\"\xbf\x03\n" +
 	"\x10ReplanDeployment\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12(\n" +
 	"\x10expected_plan_id\x18\x02 \x01(\tR\x0eexpectedPlanId\x12\x1e\n" +
@@ -8603,7 +8623,9 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"correction\x18\n" +
 	" \x01(\v2 .honua.gitops.v1.CorrectionValueR\n" +
-	"correction\"\xc2\x02\n" +
+	"correction\x12\x1f\n" +
+	"\vnew_reading\x18\v \x01(\bR\n" +
+	"newReading\"\xc2\x02\n" +
 	"\fLineageValue\x12'\n" +
 	"\x0fprevious_commit\x18\x01 \x01(\tR\x0epreviousCommit\x12#\n" +
 	"\rchanged_files\x18\x02 \x01(\rR\fchangedFiles\x12%\n" +

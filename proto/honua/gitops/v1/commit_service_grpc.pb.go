@@ -26,7 +26,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// CommitService says whether a commit is live. Nodes before 0.9.0 do not have it.
+// CommitService says whether a commit is live.
 type CommitServiceClient interface {
 	// WaitForCommit is a long poll. It returns when the commit is served or has failed, and otherwise after the timeout.
 	// It answers from the replicated state, and never causes a poll or a fetch.
@@ -55,7 +55,7 @@ func (c *commitServiceClient) WaitForCommit(ctx context.Context, in *WaitForComm
 // All implementations must embed UnimplementedCommitServiceServer
 // for forward compatibility.
 //
-// CommitService says whether a commit is live. Nodes before 0.9.0 do not have it.
+// CommitService says whether a commit is live.
 type CommitServiceServer interface {
 	// WaitForCommit is a long poll. It returns when the commit is served or has failed, and otherwise after the timeout.
 	// It answers from the replicated state, and never causes a poll or a fetch.

@@ -57,7 +57,7 @@ type DeploymentServiceClient interface {
 	// RollbackDeployment activates an earlier completed content of an environment again.
 	RollbackDeployment(ctx context.Context, in *RollbackDeploymentRequest, opts ...grpc.CallOption) (*RollbackDeploymentResponse, error)
 	// OpenDataSource lets the previews of a deployment that waits open a data source which nothing uses yet. Its password
-	// then goes to the server that the commit names. Needs format 2, and somebody who may approve the deployment.
+	// then goes to the server that the commit names. Needs somebody who may approve the deployment.
 	OpenDataSource(ctx context.Context, in *OpenDataSourceRequest, opts ...grpc.CallOption) (*OpenDataSourceResponse, error)
 }
 
@@ -204,7 +204,7 @@ type DeploymentServiceServer interface {
 	// RollbackDeployment activates an earlier completed content of an environment again.
 	RollbackDeployment(context.Context, *RollbackDeploymentRequest) (*RollbackDeploymentResponse, error)
 	// OpenDataSource lets the previews of a deployment that waits open a data source which nothing uses yet. Its password
-	// then goes to the server that the commit names. Needs format 2, and somebody who may approve the deployment.
+	// then goes to the server that the commit names. Needs somebody who may approve the deployment.
 	OpenDataSource(context.Context, *OpenDataSourceRequest) (*OpenDataSourceResponse, error)
 	mustEmbedUnimplementedDeploymentServiceServer()
 }

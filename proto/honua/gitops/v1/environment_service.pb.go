@@ -234,11 +234,11 @@ type GetEnvironmentResponse struct {
 	BroughtBy *Deployment `protobuf:"bytes,5,opt,name=brought_by,json=broughtBy,proto3" json:"brought_by,omitempty"`
 	// Node ids, sorted. Empty unless replicas_behind_activation is set.
 	ReplicasBehind []string `protobuf:"bytes,6,rep,name=replicas_behind,json=replicasBehind,proto3" json:"replicas_behind,omitempty"`
-	// The same for voters. Nodes before 0.6.0 leave it empty.
+	// The same for voters.
 	VotersBehind []string `protobuf:"bytes,7,rep,name=voters_behind,json=votersBehind,proto3" json:"voters_behind,omitempty"`
 	// All members that may still serve an earlier activation, including those that are unavailable or not ready.
 	NodesUnconfirmed []string `protobuf:"bytes,8,rep,name=nodes_unconfirmed,json=nodesUnconfirmed,proto3" json:"nodes_unconfirmed,omitempty"`
-	// A rollback has undone the last activation of the requested digest. Nodes before 0.12.0 never set it.
+	// A rollback has undone the last activation of the requested digest.
 	DigestRolledBack bool `protobuf:"varint,9,opt,name=digest_rolled_back,json=digestRolledBack,proto3" json:"digest_rolled_back,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
@@ -1148,7 +1148,7 @@ type ResumeEnvironmentRequest struct {
 	Reason      string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Actor       string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
 	// End the pauses of other people too. Without it, a caller who has a pause, or had one within the last day, ends only
-	// their own. It needs format 12.
+	// their own.
 	Force         bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1230,7 +1230,7 @@ type ResumeEnvironmentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Environment  *Environment           `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// The people whose pauses the call has ended. Empty before format 12.
+	// The people whose pauses the call has ended.
 	EndedPausesOf []string `protobuf:"bytes,3,rep,name=ended_pauses_of,json=endedPausesOf,proto3" json:"ended_pauses_of,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

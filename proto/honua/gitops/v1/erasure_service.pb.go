@@ -31,14 +31,13 @@ type EraseCapturesRequest struct {
 	// Only describe the erasure.
 	DryRun bool   `protobuf:"varint,5,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	Actor  string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
-	// These two need format 9, and older nodes ignore them.
 	// Also cover the other captured tables of the layer's database.
 	AllTables bool `protobuf:"varint,7,opt,name=all_tables,json=allTables,proto3" json:"all_tables,omitempty"`
 	// The covered materialized views were refreshed after the rows were deleted, so unchanged rows finish the erasure.
 	ConfirmRefreshed bool `protobuf:"varint,8,opt,name=confirm_refreshed,json=confirmRefreshed,proto3" json:"confirm_refreshed,omitempty"`
 	// A filter in CQL2 text for the rows that must be gone. The captures of the layer's own tables are searched for them
 	// first, and nothing is erased if the filter cannot be tested. To verify the erasure, send it again in a dry run once
-	// the tables have been read. It is never logged or stored. It needs format 10, and older nodes ignore it.
+	// the tables have been read. It is never logged or stored.
 	Where         string `protobuf:"bytes,9,opt,name=where,proto3" json:"where,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -29,7 +29,7 @@ const (
 // ErasureService makes the cluster forget rows that were deleted from captured tables.
 type ErasureServiceClient interface {
 	// EraseCaptures removes the captures of a layer's present and former tables, and of those that share a base table with
-	// them, from all environments, and has the tables read again. It needs format 8. DataService.ListDataFiles says what is still served, and which nodes have not finished.
+	// them, from all environments, and has the tables read again. DataService.ListDataFiles says what is still served, and which nodes have not finished.
 	EraseCaptures(ctx context.Context, in *EraseCapturesRequest, opts ...grpc.CallOption) (*EraseCapturesResponse, error)
 }
 
@@ -58,7 +58,7 @@ func (c *erasureServiceClient) EraseCaptures(ctx context.Context, in *EraseCaptu
 // ErasureService makes the cluster forget rows that were deleted from captured tables.
 type ErasureServiceServer interface {
 	// EraseCaptures removes the captures of a layer's present and former tables, and of those that share a base table with
-	// them, from all environments, and has the tables read again. It needs format 8. DataService.ListDataFiles says what is still served, and which nodes have not finished.
+	// them, from all environments, and has the tables read again. DataService.ListDataFiles says what is still served, and which nodes have not finished.
 	EraseCaptures(context.Context, *EraseCapturesRequest) (*EraseCapturesResponse, error)
 	mustEmbedUnimplementedErasureServiceServer()
 }

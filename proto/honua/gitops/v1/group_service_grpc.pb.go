@@ -176,7 +176,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// LeadershipService tells a node why the leader changed. Only nodes call it. Nodes before 0.10.0 do not have it.
+// LeadershipService tells a node why the leader changed. Only nodes call it.
 type LeadershipServiceClient interface {
 	// ReportTermEnd says why a leader's term ended.
 	ReportTermEnd(ctx context.Context, in *ReportTermEndRequest, opts ...grpc.CallOption) (*ReportTermEndResponse, error)
@@ -204,7 +204,7 @@ func (c *leadershipServiceClient) ReportTermEnd(ctx context.Context, in *ReportT
 // All implementations must embed UnimplementedLeadershipServiceServer
 // for forward compatibility.
 //
-// LeadershipService tells a node why the leader changed. Only nodes call it. Nodes before 0.10.0 do not have it.
+// LeadershipService tells a node why the leader changed. Only nodes call it.
 type LeadershipServiceServer interface {
 	// ReportTermEnd says why a leader's term ended.
 	ReportTermEnd(context.Context, *ReportTermEndRequest) (*ReportTermEndResponse, error)

@@ -220,9 +220,9 @@ type PeerReport struct {
 	// The log index of the latest erasure or removal of data that is in effect for the node's readers.
 	ErasureIndex uint64 `protobuf:"varint,11,opt,name=erasure_index,json=erasureIndex,proto3" json:"erasure_index,omitempty"`
 	// The log index of the newest rollback, erasure, removal of data or restore that is in effect for the node's readers,
-	// together with all earlier ones. It is 0 before format 12.
+	// together with all earlier ones.
 	WithdrawalIndex uint64 `protobuf:"varint,12,opt,name=withdrawal_index,json=withdrawalIndex,proto3" json:"withdrawal_index,omitempty"`
-	// The node does not serve one of the other environments yet. A node before 0.12.0 is then never ready.
+	// The node does not serve one of the other environments yet.
 	LacksEnvironment bool `protobuf:"varint,13,opt,name=lacks_environment,json=lacksEnvironment,proto3" json:"lacks_environment,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache

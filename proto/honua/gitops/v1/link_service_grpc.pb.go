@@ -26,7 +26,7 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// LinkService tests the network between two nodes. Only nodes call it. Nodes before 0.11.0 do not have it.
+// LinkService tests the network between two nodes. Only nodes call it.
 type LinkServiceClient interface {
 	// Probe exchanges the reports that the two nodes have. A node that has left Raft responds too.
 	Probe(ctx context.Context, in *ProbeRequest, opts ...grpc.CallOption) (*ProbeResponse, error)
@@ -54,7 +54,7 @@ func (c *linkServiceClient) Probe(ctx context.Context, in *ProbeRequest, opts ..
 // All implementations must embed UnimplementedLinkServiceServer
 // for forward compatibility.
 //
-// LinkService tests the network between two nodes. Only nodes call it. Nodes before 0.11.0 do not have it.
+// LinkService tests the network between two nodes. Only nodes call it.
 type LinkServiceServer interface {
 	// Probe exchanges the reports that the two nodes have. A node that has left Raft responds too.
 	Probe(context.Context, *ProbeRequest) (*ProbeResponse, error)

@@ -43,7 +43,7 @@ type JoinRequest struct {
 	OldestFormat uint32 `protobuf:"varint,12,opt,name=oldest_format,json=oldestFormat,proto3" json:"oldest_format,omitempty"`
 	// The last recovery that the history of the data directory has behind it; empty if there was none, and from builds that write none down.
 	RecoveryId string `protobuf:"bytes,13,opt,name=recovery_id,json=recoveryId,proto3" json:"recovery_id,omitempty"`
-	// This incarnation belonged to the cluster before its process started. Builds before 0.11.0 never set it.
+	// This incarnation belonged to the cluster before its process started.
 	WasMember     bool `protobuf:"varint,14,opt,name=was_member,json=wasMember,proto3" json:"was_member,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -683,14 +683,14 @@ type GetPeerStateResponse struct {
 	// The last entry of the peer's own log.
 	LastLogTerm  uint64 `protobuf:"varint,30,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
 	LastLogIndex uint64 `protobuf:"varint,31,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
-	// The peer leads, and the caller is no member: an operator removed it, or it expired. Neither is set before format 6.
+	// The peer leads, and the caller is no member: an operator removed it, or it expired.
 	CallerRemoved bool `protobuf:"varint,32,opt,name=caller_removed,json=callerRemoved,proto3" json:"caller_removed,omitempty"`
 	CallerExpired bool `protobuf:"varint,33,opt,name=caller_expired,json=callerExpired,proto3" json:"caller_expired,omitempty"`
-	// Only on request. Nodes before 0.8.0 never set it.
+	// Only on request.
 	Disk *DiskReport `protobuf:"bytes,34,opt,name=disk,proto3" json:"disk,omitempty"`
 	// The peer has had a log, and found none when it started.
 	LostLog bool `protobuf:"varint,35,opt,name=lost_log,json=lostLog,proto3" json:"lost_log,omitempty"`
-	// The peer is an ephemeral read replica, on which no cluster can be recovered. Nodes before 0.12.0 set none of the following.
+	// The peer is an ephemeral read replica, on which no cluster can be recovered.
 	Ephemeral bool `protobuf:"varint,36,opt,name=ephemeral,proto3" json:"ephemeral,omitempty"`
 	// The peer's data directory was copied, and its peers have not confirmed it yet.
 	Copied bool `protobuf:"varint,37,opt,name=copied,proto3" json:"copied,omitempty"`
@@ -1148,9 +1148,9 @@ type GetReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The index that the caller has applied.
 	Applied uint64 `protobuf:"varint,1,opt,name=applied,proto3" json:"applied,omitempty"`
-	// Also report which members have the log up to the read index. Leaders before 0.11.0 ignore it.
+	// Also report which members have the log up to the read index.
 	WithMembers bool `protobuf:"varint,2,opt,name=with_members,json=withMembers,proto3" json:"with_members,omitempty"`
-	// With with_members, report which members have stored a fresh barrier entry instead. Leaders before 0.12.0 ignore it.
+	// With with_members, report which members have stored a fresh barrier entry instead.
 	WithBarrier   bool `protobuf:"varint,3,opt,name=with_barrier,json=withBarrier,proto3" json:"with_barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1326,7 +1326,7 @@ type RemoveRequest struct {
 	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	// Who asked for it, for the leader to check again.
 	Caller *Caller `protobuf:"bytes,2,opt,name=caller,proto3" json:"caller,omitempty"`
-	// As in Envelope. A leader before 0.11.0 ignores them.
+	// As in Envelope.
 	RequestId     string `protobuf:"bytes,3,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	IssuedAtMs    int64  `protobuf:"varint,4,opt,name=issued_at_ms,json=issuedAtMs,proto3" json:"issued_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1932,9 +1932,9 @@ type ServedContent struct {
 	// Healthy, or what is wrong.
 	Healthy bool   `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Message string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
-	// The layers that failed their last probe. Builds before format 5 leave it empty.
+	// The layers that failed their last probe.
 	BrokenLayers []string `protobuf:"bytes,7,rep,name=broken_layers,json=brokenLayers,proto3" json:"broken_layers,omitempty"`
-	// The causes behind the message. Builds before format 6 leave it empty.
+	// The causes behind the message.
 	Faults        []*ServingFaultValue `protobuf:"bytes,8,rep,name=faults,proto3" json:"faults,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2060,26 +2060,30 @@ type GetNodeStatusResponse struct {
 	RemovedData []string `protobuf:"bytes,21,rep,name=removed_data,json=removedData,proto3" json:"removed_data,omitempty"`
 	// The free space on the disk of the data directory; 0 if it is not known.
 	FreeBytes int64 `protobuf:"varint,22,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
-	// The recent latency of an fsync of the Raft log, and the age of its unfinished write. Nodes before 0.7.0 leave both 0.
+	// The recent latency of an fsync of the Raft log, and the age of its unfinished write.
 	FsyncMs        int64 `protobuf:"varint,70,opt,name=fsync_ms,json=fsyncMs,proto3" json:"fsync_ms,omitempty"`
 	PendingWriteMs int64 `protobuf:"varint,71,opt,name=pending_write_ms,json=pendingWriteMs,proto3" json:"pending_write_ms,omitempty"`
 	// On request: the SHA-256 of the files in the data directory that layers read, by path, as last computed.
 	LayerFiles map[string]string `protobuf:"bytes,40,rep,name=layer_files,json=layerFiles,proto3" json:"layer_files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The node answers 503 on /health/ready. Before 0.6.0, only read replicas set it.
+	// The node answers 503 on /health/ready.
 	NotReady bool `protobuf:"varint,41,opt,name=not_ready,json=notReady,proto3" json:"not_ready,omitempty"`
 	// By environment, why the node cannot load the active version: short_of_disk or short_of_memory.
 	Shortages map[string]string `protobuf:"bytes,42,rep,name=shortages,proto3" json:"shortages,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The format that the node knows to be enabled. It decides which keys settings has. Nodes before 0.7.0 leave it 0.
+	// The format that the node knows to be enabled. It decides which keys settings has.
 	EnabledFormat uint32           `protobuf:"varint,23,opt,name=enabled_format,json=enabledFormat,proto3" json:"enabled_format,omitempty"`
 	Captures      []*ServedCapture `protobuf:"bytes,60,rep,name=captures,proto3" json:"captures,omitempty"`
 	// Why the node's last attempt to read the repository failed; empty if it succeeded, or if there was none.
 	RepositoryError string `protobuf:"bytes,80,opt,name=repository_error,json=repositoryError,proto3" json:"repository_error,omitempty"`
 	// The leader changes that the node has seen, newest first. Only set if the request has include_leader_changes.
 	LeaderChanges []*LeaderChange `protobuf:"bytes,90,rep,name=leader_changes,json=leaderChanges,proto3" json:"leader_changes,omitempty"`
-	// The log index of the newest withdrawal that the node serves together with all earlier ones; 0 before format 12.
+	// The log index of the newest withdrawal that the node serves together with all earlier ones.
 	WithdrawalIndex uint64 `protobuf:"varint,100,opt,name=withdrawal_index,json=withdrawalIndex,proto3" json:"withdrawal_index,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Only from the leader: why it could not save the backup that precedes an upgrade of the stored state.
+	UpgradeBackupError string `protobuf:"bytes,110,opt,name=upgrade_backup_error,json=upgradeBackupError,proto3" json:"upgrade_backup_error,omitempty"`
+	// Only from the leader: the active versions that this release may read differently than the one that deployed them.
+	OldReadings   []*OldReading `protobuf:"bytes,111,rep,name=old_readings,json=oldReadings,proto3" json:"old_readings,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetNodeStatusResponse) Reset() {
@@ -2336,6 +2340,163 @@ func (x *GetNodeStatusResponse) GetWithdrawalIndex() uint64 {
 	return 0
 }
 
+func (x *GetNodeStatusResponse) GetUpgradeBackupError() string {
+	if x != nil {
+		return x.UpgradeBackupError
+	}
+	return ""
+}
+
+func (x *GetNodeStatusResponse) GetOldReadings() []*OldReading {
+	if x != nil {
+		return x.OldReadings
+	}
+	return nil
+}
+
+// OldReading says how readers would notice it if an active version were read in the newest dialect.
+type OldReading struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The digest of the active version.
+	Digest string `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The two readings have not been compared yet, so differences is empty.
+	Pending bool `protobuf:"varint,3,opt,name=pending,proto3" json:"pending,omitempty"`
+	// Why the last comparison failed. The leader tries again.
+	Error         string               `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	Differences   []*ReadingDifference `protobuf:"bytes,5,rep,name=differences,proto3" json:"differences,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OldReading) Reset() {
+	*x = OldReading{}
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OldReading) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OldReading) ProtoMessage() {}
+
+func (x *OldReading) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OldReading.ProtoReflect.Descriptor instead.
+func (*OldReading) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *OldReading) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *OldReading) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *OldReading) GetPending() bool {
+	if x != nil {
+		return x.Pending
+	}
+	return false
+}
+
+func (x *OldReading) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *OldReading) GetDifferences() []*ReadingDifference {
+	if x != nil {
+		return x.Differences
+	}
+	return nil
+}
+
+// ReadingDifference is one thing that the newest dialect reads differently.
+type ReadingDifference struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A layer or another item of a plan, such as "Layer roads", or a position in a file.
+	Subject string `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	// The newest dialect refuses the files, so they have to be corrected before anything can be deployed.
+	Refused       bool `protobuf:"varint,3,opt,name=refused,proto3" json:"refused,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadingDifference) Reset() {
+	*x = ReadingDifference{}
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadingDifference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadingDifference) ProtoMessage() {}
+
+func (x *ReadingDifference) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadingDifference.ProtoReflect.Descriptor instead.
+func (*ReadingDifference) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *ReadingDifference) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *ReadingDifference) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ReadingDifference) GetRefused() bool {
+	if x != nil {
+		return x.Refused
+	}
+	return false
+}
+
 // ServedCapture is what a node knows of one captured table.
 type ServedCapture struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -2350,7 +2511,7 @@ type ServedCapture struct {
 
 func (x *ServedCapture) Reset() {
 	*x = ServedCapture{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2362,7 +2523,7 @@ func (x *ServedCapture) String() string {
 func (*ServedCapture) ProtoMessage() {}
 
 func (x *ServedCapture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2375,7 +2536,7 @@ func (x *ServedCapture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedCapture.ProtoReflect.Descriptor instead.
 func (*ServedCapture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ServedCapture) GetEnvironment() string {
@@ -2419,7 +2580,7 @@ type ChangeKeyringRequest struct {
 
 func (x *ChangeKeyringRequest) Reset() {
 	*x = ChangeKeyringRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2592,7 @@ func (x *ChangeKeyringRequest) String() string {
 func (*ChangeKeyringRequest) ProtoMessage() {}
 
 func (x *ChangeKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2605,7 @@ func (x *ChangeKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyringRequest.ProtoReflect.Descriptor instead.
 func (*ChangeKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ChangeKeyringRequest) GetOperation() string {
@@ -2478,7 +2639,7 @@ type ChangeKeyringResponse struct {
 
 func (x *ChangeKeyringResponse) Reset() {
 	*x = ChangeKeyringResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +2651,7 @@ func (x *ChangeKeyringResponse) String() string {
 func (*ChangeKeyringResponse) ProtoMessage() {}
 
 func (x *ChangeKeyringResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +2664,7 @@ func (x *ChangeKeyringResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeKeyringResponse.ProtoReflect.Descriptor instead.
 func (*ChangeKeyringResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ChangeKeyringResponse) GetPrimary() string {
@@ -2529,7 +2690,7 @@ type InspectDriftRequest struct {
 
 func (x *InspectDriftRequest) Reset() {
 	*x = InspectDriftRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2541,7 +2702,7 @@ func (x *InspectDriftRequest) String() string {
 func (*InspectDriftRequest) ProtoMessage() {}
 
 func (x *InspectDriftRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2554,7 +2715,7 @@ func (x *InspectDriftRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectDriftRequest.ProtoReflect.Descriptor instead.
 func (*InspectDriftRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *InspectDriftRequest) GetEnvironment() string {
@@ -2581,7 +2742,7 @@ type InspectDriftResponse struct {
 
 func (x *InspectDriftResponse) Reset() {
 	*x = InspectDriftResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2593,7 +2754,7 @@ func (x *InspectDriftResponse) String() string {
 func (*InspectDriftResponse) ProtoMessage() {}
 
 func (x *InspectDriftResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2606,7 +2767,7 @@ func (x *InspectDriftResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectDriftResponse.ProtoReflect.Descriptor instead.
 func (*InspectDriftResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *InspectDriftResponse) GetNodeId() string {
@@ -2667,7 +2828,7 @@ type GetStateHashRequest struct {
 
 func (x *GetStateHashRequest) Reset() {
 	*x = GetStateHashRequest{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2840,7 @@ func (x *GetStateHashRequest) String() string {
 func (*GetStateHashRequest) ProtoMessage() {}
 
 func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +2853,7 @@ func (x *GetStateHashRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashRequest.ProtoReflect.Descriptor instead.
 func (*GetStateHashRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetStateHashRequest) GetIndex() uint64 {
@@ -2735,7 +2896,7 @@ type GetStateHashResponse struct {
 	// Empty if the node has not come so far, or no longer knows.
 	Hash []byte `protobuf:"bytes,1,opt,name=hash,proto3" json:"hash,omitempty"`
 	// The members of the node's Raft configuration, and the index of the entry that committed them. Both are empty while the
-	// node has entries that it has not applied, and before 0.12.0.
+	// node has entries that it has not applied.
 	Members            string `protobuf:"bytes,2,opt,name=members,proto3" json:"members,omitempty"`
 	ConfigurationIndex uint64 `protobuf:"varint,3,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
 	unknownFields      protoimpl.UnknownFields
@@ -2744,7 +2905,7 @@ type GetStateHashResponse struct {
 
 func (x *GetStateHashResponse) Reset() {
 	*x = GetStateHashResponse{}
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +2917,7 @@ func (x *GetStateHashResponse) String() string {
 func (*GetStateHashResponse) ProtoMessage() {}
 
 func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_node_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +2930,7 @@ func (x *GetStateHashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateHashResponse.ProtoReflect.Descriptor instead.
 func (*GetStateHashResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_node_service_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetStateHashResponse) GetHash() []byte {
@@ -2970,7 +3131,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\x97\f\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\x89\r\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -3008,7 +3169,9 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\bcaptures\x18< \x03(\v2\x1e.honua.gitops.v1.ServedCaptureR\bcaptures\x12)\n" +
 	"\x10repository_error\x18P \x01(\tR\x0frepositoryError\x12D\n" +
 	"\x0eleader_changes\x18Z \x03(\v2\x1d.honua.gitops.v1.LeaderChangeR\rleaderChanges\x12)\n" +
-	"\x10withdrawal_index\x18d \x01(\x04R\x0fwithdrawalIndex\x1a>\n" +
+	"\x10withdrawal_index\x18d \x01(\x04R\x0fwithdrawalIndex\x120\n" +
+	"\x14upgrade_backup_error\x18n \x01(\tR\x12upgradeBackupError\x12>\n" +
+	"\fold_readings\x18o \x03(\v2\x1b.honua.gitops.v1.OldReadingR\voldReadings\x1a>\n" +
 	"\x10OwnSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
@@ -3017,7 +3180,18 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
 	"\x0eShortagesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x88\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xbc\x01\n" +
+	"\n" +
+	"OldReading\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x18\n" +
+	"\apending\x18\x03 \x01(\bR\apending\x12\x14\n" +
+	"\x05error\x18\x04 \x01(\tR\x05error\x12D\n" +
+	"\vdifferences\x18\x05 \x03(\v2\".honua.gitops.v1.ReadingDifferenceR\vdifferences\"a\n" +
+	"\x11ReadingDifference\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12\x18\n" +
+	"\arefused\x18\x03 \x01(\bR\arefused\"\x88\x01\n" +
 	"\rServedCapture\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x1d\n" +
@@ -3084,7 +3258,7 @@ func file_honua_gitops_v1_node_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_node_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_honua_gitops_v1_node_service_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*JoinRequest)(nil),           // 0: honua.gitops.v1.JoinRequest
 	(*JoinResponse)(nil),          // 1: honua.gitops.v1.JoinResponse
@@ -3113,24 +3287,26 @@ var file_honua_gitops_v1_node_service_proto_goTypes = []any{
 	(*GetNodeStatusRequest)(nil),  // 24: honua.gitops.v1.GetNodeStatusRequest
 	(*ServedContent)(nil),         // 25: honua.gitops.v1.ServedContent
 	(*GetNodeStatusResponse)(nil), // 26: honua.gitops.v1.GetNodeStatusResponse
-	(*ServedCapture)(nil),         // 27: honua.gitops.v1.ServedCapture
-	(*ChangeKeyringRequest)(nil),  // 28: honua.gitops.v1.ChangeKeyringRequest
-	(*ChangeKeyringResponse)(nil), // 29: honua.gitops.v1.ChangeKeyringResponse
-	(*InspectDriftRequest)(nil),   // 30: honua.gitops.v1.InspectDriftRequest
-	(*InspectDriftResponse)(nil),  // 31: honua.gitops.v1.InspectDriftResponse
-	(*GetStateHashRequest)(nil),   // 32: honua.gitops.v1.GetStateHashRequest
-	(*GetStateHashResponse)(nil),  // 33: honua.gitops.v1.GetStateHashResponse
-	nil,                           // 34: honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntry
-	nil,                           // 35: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	nil,                           // 36: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	nil,                           // 37: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	nil,                           // 38: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	(*Caller)(nil),                // 39: honua.gitops.v1.Caller
-	(*ServingFaultValue)(nil),     // 40: honua.gitops.v1.ServingFaultValue
-	(*BackupStatus)(nil),          // 41: honua.gitops.v1.BackupStatus
-	(*LeaderChange)(nil),          // 42: honua.gitops.v1.LeaderChange
-	(*DriftFinding)(nil),          // 43: honua.gitops.v1.DriftFinding
-	(*RowReport)(nil),             // 44: honua.gitops.v1.RowReport
+	(*OldReading)(nil),            // 27: honua.gitops.v1.OldReading
+	(*ReadingDifference)(nil),     // 28: honua.gitops.v1.ReadingDifference
+	(*ServedCapture)(nil),         // 29: honua.gitops.v1.ServedCapture
+	(*ChangeKeyringRequest)(nil),  // 30: honua.gitops.v1.ChangeKeyringRequest
+	(*ChangeKeyringResponse)(nil), // 31: honua.gitops.v1.ChangeKeyringResponse
+	(*InspectDriftRequest)(nil),   // 32: honua.gitops.v1.InspectDriftRequest
+	(*InspectDriftResponse)(nil),  // 33: honua.gitops.v1.InspectDriftResponse
+	(*GetStateHashRequest)(nil),   // 34: honua.gitops.v1.GetStateHashRequest
+	(*GetStateHashResponse)(nil),  // 35: honua.gitops.v1.GetStateHashResponse
+	nil,                           // 36: honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntry
+	nil,                           // 37: honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	nil,                           // 38: honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	nil,                           // 39: honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	nil,                           // 40: honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	(*Caller)(nil),                // 41: honua.gitops.v1.Caller
+	(*ServingFaultValue)(nil),     // 42: honua.gitops.v1.ServingFaultValue
+	(*BackupStatus)(nil),          // 43: honua.gitops.v1.BackupStatus
+	(*LeaderChange)(nil),          // 44: honua.gitops.v1.LeaderChange
+	(*DriftFinding)(nil),          // 45: honua.gitops.v1.DriftFinding
+	(*RowReport)(nil),             // 46: honua.gitops.v1.RowReport
 }
 var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	5,  // 0: honua.gitops.v1.GetPeerStateRequest.caller:type_name -> honua.gitops.v1.PeerIdentity
@@ -3141,53 +3317,55 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	5,  // 5: honua.gitops.v1.GetPeerStateResponse.identity:type_name -> honua.gitops.v1.PeerIdentity
 	5,  // 6: honua.gitops.v1.GetPeerStateResponse.rival:type_name -> honua.gitops.v1.PeerIdentity
 	4,  // 7: honua.gitops.v1.GetPeerStateResponse.disk:type_name -> honua.gitops.v1.DiskReport
-	34, // 8: honua.gitops.v1.GetPeerStateResponse.peer_grpc_addresses:type_name -> honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntry
-	39, // 9: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
+	36, // 8: honua.gitops.v1.GetPeerStateResponse.peer_grpc_addresses:type_name -> honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntry
+	41, // 9: honua.gitops.v1.RaiseFormatRequest.caller:type_name -> honua.gitops.v1.Caller
 	15, // 10: honua.gitops.v1.GetReadIndexResponse.members:type_name -> honua.gitops.v1.MemberReplication
-	39, // 11: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
-	39, // 12: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
-	40, // 13: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	41, // 11: honua.gitops.v1.RemoveRequest.caller:type_name -> honua.gitops.v1.Caller
+	41, // 12: honua.gitops.v1.TransferRequest.caller:type_name -> honua.gitops.v1.Caller
+	42, // 13: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
 	25, // 14: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
-	41, // 15: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
-	35, // 16: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	36, // 17: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	37, // 18: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	27, // 19: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
-	42, // 20: honua.gitops.v1.GetNodeStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
-	43, // 21: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	38, // 22: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	44, // 23: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	0,  // 24: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 25: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	11, // 26: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	13, // 27: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	16, // 28: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	18, // 29: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	9,  // 30: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	28, // 31: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	32, // 32: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	20, // 33: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	22, // 34: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	24, // 35: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	30, // 36: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 37: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	8,  // 38: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	12, // 39: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	14, // 40: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	17, // 41: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	19, // 42: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	10, // 43: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	29, // 44: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	33, // 45: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	21, // 46: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	23, // 47: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	26, // 48: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	31, // 49: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	37, // [37:50] is the sub-list for method output_type
-	24, // [24:37] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	43, // 15: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
+	37, // 16: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	38, // 17: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	39, // 18: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	29, // 19: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
+	44, // 20: honua.gitops.v1.GetNodeStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
+	27, // 21: honua.gitops.v1.GetNodeStatusResponse.old_readings:type_name -> honua.gitops.v1.OldReading
+	28, // 22: honua.gitops.v1.OldReading.differences:type_name -> honua.gitops.v1.ReadingDifference
+	45, // 23: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	40, // 24: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	46, // 25: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 26: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 27: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	11, // 28: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	13, // 29: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	16, // 30: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	18, // 31: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	9,  // 32: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	30, // 33: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	34, // 34: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	20, // 35: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	22, // 36: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	24, // 37: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	32, // 38: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 39: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	8,  // 40: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	12, // 41: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	14, // 42: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	17, // 43: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	19, // 44: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	10, // 45: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	31, // 46: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	35, // 47: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	21, // 48: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	23, // 49: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	26, // 50: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	33, // 51: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	39, // [39:52] is the sub-list for method output_type
+	26, // [26:39] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }
@@ -3204,7 +3382,7 @@ func file_honua_gitops_v1_node_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_node_service_proto_rawDesc), len(file_honua_gitops_v1_node_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -29,7 +29,7 @@ const (
 // RetirementService manages retired environments. EnvironmentService.ListEnvironments lists them.
 type RetirementServiceClient interface {
 	// RemoveEnvironment stops serving a retired environment, and deletes its versions and deployments. Its audit records,
-	// restrictions and activation index stay. A restore does not bring it back. It needs format 7.
+	// restrictions and activation index stay. A restore does not bring it back.
 	RemoveEnvironment(ctx context.Context, in *RemoveEnvironmentRequest, opts ...grpc.CallOption) (*RemoveEnvironmentResponse, error)
 }
 
@@ -58,7 +58,7 @@ func (c *retirementServiceClient) RemoveEnvironment(ctx context.Context, in *Rem
 // RetirementService manages retired environments. EnvironmentService.ListEnvironments lists them.
 type RetirementServiceServer interface {
 	// RemoveEnvironment stops serving a retired environment, and deletes its versions and deployments. Its audit records,
-	// restrictions and activation index stay. A restore does not bring it back. It needs format 7.
+	// restrictions and activation index stay. A restore does not bring it back.
 	RemoveEnvironment(context.Context, *RemoveEnvironmentRequest) (*RemoveEnvironmentResponse, error)
 	mustEmbedUnimplementedRetirementServiceServer()
 }

@@ -3581,6 +3581,7 @@ type DeploymentRecord struct {
 	TrialEnded          int64                  `protobuf:"varint,64,opt,name=trial_ended,json=trialEnded,proto3" json:"trial_ended,omitempty"`
 	Form                string                 `protobuf:"bytes,65,opt,name=form,proto3" json:"form,omitempty"`
 	DataRemoved         bool                   `protobuf:"varint,66,opt,name=data_removed,json=dataRemoved,proto3" json:"data_removed,omitempty"`
+	NewReading          bool                   `protobuf:"varint,67,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -4073,6 +4074,13 @@ func (x *DeploymentRecord) GetForm() string {
 func (x *DeploymentRecord) GetDataRemoved() bool {
 	if x != nil {
 		return x.DataRemoved
+	}
+	return false
+}
+
+func (x *DeploymentRecord) GetNewReading() bool {
+	if x != nil {
+		return x.NewReading
 	}
 	return false
 }
@@ -9343,7 +9351,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x02at\x18\a \x01(\x03R\x02at\"l\n" +
 	"\x0eRollbackRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x128\n" +
-	"\aoutcome\x18\x02 \x01(\v2\x1e.honua.gitops.v1.OutcomeRecordR\aoutcome\"\xa6\x13\n" +
+	"\aoutcome\x18\x02 \x01(\v2\x1e.honua.gitops.v1.OutcomeRecordR\aoutcome\"\xc7\x13\n" +
 	"\x10DeploymentRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12 \n" +
@@ -9420,7 +9428,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\vtrial_ended\x18@ \x01(\x03R\n" +
 	"trialEnded\x12\x12\n" +
 	"\x04form\x18A \x01(\tR\x04form\x12!\n" +
-	"\fdata_removed\x18B \x01(\bR\vdataRemoved\"\x83\x01\n" +
+	"\fdata_removed\x18B \x01(\bR\vdataRemoved\x12\x1f\n" +
+	"\vnew_reading\x18C \x01(\bR\n" +
+	"newReading\"\x83\x01\n" +
 	"\x0fSignatureRecord\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +

@@ -1749,7 +1749,7 @@ type Environment struct {
 	DataWarnings []string `protobuf:"bytes,30,rep,name=data_warnings,json=dataWarnings,proto3" json:"data_warnings,omitempty"`
 	// The commit that the leader is fetching, importing or comparing; absent if there is none.
 	Planning *Planning `protobuf:"bytes,40,opt,name=planning,proto3" json:"planning,omitempty"`
-	// The policy that decides about the next deployment. Nodes before 0.6.0 leave it out.
+	// The policy that decides about the next deployment.
 	Policy *EffectivePolicy `protobuf:"bytes,41,opt,name=policy,proto3" json:"policy,omitempty"`
 	// The withdrawn rows and columns that an automatic rollback made visible again, in words. The next activation clears it.
 	Reexposed string `protobuf:"bytes,42,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
