@@ -92,7 +92,10 @@ type Config struct {
 	StartPaused bool
 	// SettingsIn is like InitialSettings, but includes the settings that need the state's enabled format. It may be nil.
 	SettingsIn func(*fsm.State) (*pb.SettingsValue, string)
-	Logger     *slog.Logger
+	// BackUpBeforeUpgrade saves a state that an earlier release has left, before the leader raises its format. If it is
+	// nil, only FinishUpgrade raises that.
+	BackUpBeforeUpgrade func(ctx context.Context, state *fsm.State) error
+	Logger              *slog.Logger
 	// LeaderTask runs while this node leads; nil runs nothing.
 	LeaderTask LeaderTask
 	// PeerReports is filled with what this node learns about its peers. It can be nil.
@@ -208,6 +211,9 @@ func (c *Config) validateAddresses(wrong func(string, ...any)) {
 }
 
 func (c Config) withDefaults() Config {
+	if c.BackUpBeforeUpgrade == nil {
+		c.BackUpBeforeUpgrade = func(context.Context, *fsm.State) error { return errors.ErrUnsupported }
+	}
 	c.RaftMultiplier = cmp.Or(c.RaftMultiplier, 1)
 	if failpoint.Enabled { // so that a short test sees many snapshots, and nodes that need one
 		c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 256, 128, 2*time.Second

@@ -80,31 +80,6 @@ func TestExitedLeaderIsReplacedWithoutATimeout(t *testing.T) {
 	}
 }
 
-func TestFastFailoverWaitsForFormat5(t *testing.T) {
-	bubble(t, func(l *lab) {
-		for _, id := range []string{"a", "b", "c"} {
-			l.machine(id).editResponse = func(response any) {
-				if state, ok := response.(*pb.GetPeerStateResponse); ok {
-					state.NewestFormat = fsm.FourthFormat
-				}
-			}
-		}
-		for _, m := range l.all {
-			m.start()
-		}
-		l.settle(l.all["a"], l.all["b"], l.all["c"])
-		old := l.awaitLeader()
-		if format := old.node.Store().State().Meta().Format; format != fsm.FourthFormat {
-			l.t.Fatalf("the cluster began with format %d", format)
-		}
-		old.kill()
-		l.followers()[0].mustPropose("after the timeout")
-		if count := l.fastFailovers(); count > 0 {
-			l.t.Errorf("%d fast failovers", count)
-		}
-	})
-}
-
 // Raft would let a node without a vote campaign, so a replica must not even consider it.
 func TestOnlyFollowingVotersTakePartInFastFailover(t *testing.T) {
 	bubble(t, func(l *lab) {

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -74,22 +73,21 @@ func (n *Node) explainAbsence(response *pb.GetPeerStateResponse, caller string) 
 	if response.GetKnowsCaller() || n.leading.Load() == nil {
 		return
 	}
-	if state := n.store.State(); state.FormatEnabled(format.RecordedRemovals) {
-		response.CallerRemoved = state.NodeRemoved(caller)
-		response.CallerExpired = !response.GetCallerRemoved()
-	}
+	state := n.store.State()
+	response.CallerRemoved = state.NodeRemoved(caller)
+	response.CallerExpired = !response.GetCallerRemoved()
 }
 
 // watchRemoval checks this node's membership with the leader whenever Raft is silent, because a removed node gets no
 // messages.
 func (n *Node) watchRemoval(ctx context.Context) error {
-	heard, contactChecks := time.Now(), 0
+	contactChecks := 0
 	var readmitted *fsm.State
 	for clock.Sleep(ctx, removalCheckInterval) {
 		if !n.Status().HasQuorum {
 			contactChecks = 0
 			readmitted = nil
-			if err := n.checkMembership(ctx, time.Since(heard)); err != nil {
+			if err := n.checkMembership(ctx); err != nil {
 				return err
 			}
 			continue
@@ -100,11 +98,8 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 		}
 		// A late heartbeat from before the removal may come once.
 		contactChecks++
-		if contactChecks >= stableContactChecks {
-			heard = time.Now()
-			if n.removed.Swap(false) {
-				n.log.Info("this node is in the cluster again")
-			}
+		if contactChecks >= stableContactChecks && n.removed.Swap(false) {
+			n.log.Info("this node is in the cluster again")
 		}
 		if n.Fenced() {
 			readmitted = n.unfenceIfCaughtUp(ctx, readmitted)
@@ -114,7 +109,7 @@ func (n *Node) watchRemoval(ctx context.Context) error {
 }
 
 // checkMembership fences this node if it was removed, and rejoins if it expired.
-func (n *Node) checkMembership(ctx context.Context, silence time.Duration) error {
+func (n *Node) checkMembership(ctx context.Context) error {
 	if n.removed.Load() {
 		n.fence.raise() // in case the marker could not be written
 		return nil
@@ -129,18 +124,13 @@ func (n *Node) checkMembership(ctx context.Context, silence time.Duration) error
 	} else {
 		n.cutOffChecks.Store(0)
 	}
-	removed, expired := leader.GetCallerRemoved(), leader.GetCallerExpired()
-	if excludesCaller(leader) && leader.GetFormat() < format.RecordedRemovals { // the leader has no record
-		expired = !n.cfg.Voter && silence >= n.cfg.NonvoterExpiry*9/10
-		removed = !expired
-	}
 	switch {
-	case removed:
+	case leader.GetCallerRemoved():
 		n.fence.raise()
 		n.removed.Store(true)
 		n.log.Error(removalNotice)
 		n.waitReason.set(removalNotice)
-	case expired:
+	case leader.GetCallerExpired():
 		if err := n.joinThrough(ctx, leader); err != nil {
 			n.log.Warn("not readmitted yet", "error", err)
 		}

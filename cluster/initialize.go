@@ -12,10 +12,13 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// initAndRegister makes the first entries of a new cluster, and registers this node.
+// initAndRegister makes the first entries of a new cluster, or upgrades the state of an old one, and registers this node.
 func (n *Node) initAndRegister(ctx context.Context, term Term) error {
 	if err := n.initialise(ctx, term); err != nil {
 		return err
+	}
+	if err := n.upgradeStoredState(ctx, term); err != nil {
+		return fmt.Errorf("upgrading the stored state: %w", err)
 	}
 	// A removal is recorded before the node leaves the configuration, and the node can win an election in between.
 	// Registering would erase that record, and the operator's retry would then succeed without removing anything (I3).
@@ -74,8 +77,8 @@ func (n *Node) initPause(ctx context.Context, term Term) error {
 // initFormat enables the newest format that all initial voters support. Once nodes are registered, only an upgrade raises
 // the format.
 func (n *Node) initFormat(ctx context.Context, term Term) error {
-	first, state := n.identity.Lineage().FirstFormat, n.store.State()
-	if first <= state.Meta().Format {
+	first := max(n.identity.Lineage().FirstFormat, format.Floor)
+	if n.store.State().FormatEnabled(first) {
 		return nil
 	}
 	result, err := n.Propose(ctx, raiseFormatCommand(term.Number, first, nil))
@@ -86,7 +89,7 @@ func (n *Node) initFormat(ctx context.Context, term Term) error {
 // deployments could begin before the leader has followed the nodes' files, and pass a gate between environments.
 func (n *Node) initSettings(ctx context.Context, term Term) error {
 	state := n.store.State()
-	if n.cfg.SettingsIn == nil || !state.FormatEnabled(format.InitialSettings) {
+	if n.cfg.SettingsIn == nil {
 		return nil
 	}
 	settings, digest := n.cfg.SettingsIn(state)

@@ -91,9 +91,12 @@ func excludesCaller(leader *pb.GetPeerStateResponse) bool {
 }
 
 // pollPeers fetches the peers' states while there is no leader, and updates the wait reason. It returns ErrCopy if this
-// process is a clone.
+// process is a clone, and ErrOldRelease if it cannot run beside a peer.
 func (n *Node) pollPeers(ctx context.Context) (peerStates, error) {
 	responses := n.fetchPeerStates(ctx)
+	if err := n.checkPeerReleases(responses); err != nil {
+		return nil, err
+	}
 	replies, err := n.clones.CheckSelf(responses)
 	if err == nil && len(replies) == len(responses) && n.group.Enabled() && !n.splitBrainFenced.Load() {
 		n.waitReason.set("%s", n.explainNoLeader(replies))
@@ -146,6 +149,9 @@ func (n *Node) joinRequest() *pb.JoinRequest {
 
 // handleJoin adds a node to the cluster, if it belongs there.
 func (n *Node) handleJoin(ctx context.Context, r *pb.JoinRequest) error {
+	if err := n.awaitFloor(ctx); err != nil {
+		return err
+	}
 	if err := n.checkJoin(r); err != nil {
 		return err
 	}

@@ -30,17 +30,19 @@ func CheckRecovery(ctx context.Context, cfg Config) error {
 		return err
 	}
 	known := map[string]registration{}
+	addresses := map[string]string{}
 	err = withOfflineDisk(cfg.DataDirectory, cfg.Logger, func(disk *storage.Disk, _ *applier.Applier) error {
 		registered, err := readRegistrations(disk)
 		for _, a := range registered {
 			known[a.node] = a
+			addresses[a.node] = a.grpc
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	replies, err := fetchSurvivorStates(ctx, &cfg, plan.NodeID, known)
+	replies, err := fetchSurvivorStates(ctx, &cfg, plan.NodeID, addresses)
 	if err != nil {
 		return err
 	}
@@ -106,7 +108,7 @@ func checkNewestLog(cfg *Config, plan Recovery, replies peerStates) error {
 
 // fetchSurvivorStates calls the nodes at their registered addresses, and omits those that do not respond. It then calls the
 // other nodes that these know, because an outdated log lacks those that joined or moved later.
-func fetchSurvivorStates(ctx context.Context, cfg *Config, self string, known map[string]registration) (peerStates, error) {
+func fetchSurvivorStates(ctx context.Context, cfg *Config, self string, registered map[string]string) (peerStates, error) {
 	pool := newPeers(cfg, nil) // GetPeerState needs no policy
 	request := &pb.GetPeerStateRequest{ClusterName: cfg.ClusterName, WithPeers: true}
 	fetcher := stateFetcher{pool: pool, request: request, timeout: peerconn.ConnectTimeout, log: cfg.Logger}
@@ -121,10 +123,6 @@ func fetchSurvivorStates(ctx context.Context, cfg *Config, self string, known ma
 		maps.Copy(replies, fetcher.all(ctx, peers))
 	}
 
-	registered := map[string]string{}
-	for id, r := range known {
-		registered[id] = r.grpc
-	}
 	fetch(registered)
 
 	gossiped := map[string]string{}

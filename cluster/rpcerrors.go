@@ -45,6 +45,7 @@ var refusals = [...]struct {
 	{ErrForeignCluster, "FOREIGN_CLUSTER", codes.FailedPrecondition, "membership_refused"},
 	{ErrAddressInUse, "ADDRESS_IN_USE", codes.AlreadyExists, "membership_refused"},
 	{ErrFormat, "FORMAT", codes.FailedPrecondition, fsm.ClassPrecondition},
+	{ErrNotUpgraded, "NOT_UPGRADED", codes.FailedPrecondition, fsm.ClassPrecondition},
 	{ErrRemoved, "REMOVED", codes.Unavailable, "no_quorum"},
 	{ErrOtherHistory, "OTHER_HISTORY", codes.FailedPrecondition, "membership_refused"},
 	{ErrCopy, "REPLACED", codes.FailedPrecondition, "membership_refused"},

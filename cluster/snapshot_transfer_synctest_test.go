@@ -177,7 +177,7 @@ func TestVoterElectsANodeWhosePromotionItMissed(t *testing.T) {
 	})
 }
 
-// I36: the running check reports a peer with other members. It skips a peer that names none, as 0.11.0 does.
+// I36: the running check reports a peer with other members. It skips a peer that names none, as one does that has not applied its log.
 func TestOtherMembersAreReported(t *testing.T) {
 	for members, wantWarning := range map[string]bool{"[{Voter c 10.0.0.3:7701}]": true, "": false} {
 		t.Run(members, func(t *testing.T) {

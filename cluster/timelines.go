@@ -26,8 +26,8 @@ func (n *Node) checkTimeline(caller peerconn.Identity) error {
 	case caller.StartID == "" || own.Cluster == "" || caller.Cluster == "" || caller.RecoveryID == own.RecoveryID:
 		return nil
 	case own.Recovery == 0:
-		// Older builds do not record recoveries. The other side knows whether this node was admitted after the
-		// recovery.
+		// A data directory of 0.1.0 has no record of recoveries. The other side knows whether this node was admitted
+		// after the recovery.
 		return nil
 	case caller.Recovery == 0 && n.group.IsMember(raft.ServerID(caller.Node)) && n.knowsIncarnation(caller.Node, caller.Incarnation):
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -19,8 +20,8 @@ func TestCheckFormatAcceptsOnlySupportedFormats(t *testing.T) {
 		inForce, newest, oldest uint32
 		word                    string
 	}{
-		{1, 1, 1, ""}, {1, 2, 1, ""}, {2, 2, 1, ""}, {1, 0, 0, ""},
-		{2, 1, 1, "knows up to 1"}, {2, 0, 0, "knows up to 1"}, {1, 3, 2, "knows 2 and later"},
+		{1, 1, 1, ""}, {1, 2, 1, ""}, {2, 2, 1, ""},
+		{2, 1, 1, "knows up to 1"}, {1, 3, 2, "knows 2 and later"},
 	} {
 		err := checkFormat(test.inForce, test.newest, test.oldest)
 		if (err == nil) != (test.word == "") || (err != nil && (!errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), test.word))) {
@@ -61,7 +62,7 @@ func TestLaterCommandsNeverSplitTheCluster(t *testing.T) {
 			for _, c := range []struct {
 				format  uint32
 				payload *pb.Payload
-			}{{fsm.FirstFormat, unknown}, {fsm.FormatVersion + 1, pause}} {
+			}{{fsm.FormatVersion, unknown}, {fsm.FormatVersion + 1, pause}} {
 				data, err := fsm.Encode(fsm.Header{
 					Format: c.format, RequestID: uuid.NewV4(), IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli(),
 				}, c.payload)
@@ -114,7 +115,7 @@ func TestFinishUpgrade(t *testing.T) {
 		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
 		b.editResponse = func(response any) {
 			if state, ok := response.(*pb.GetPeerStateResponse); ok {
-				state.NewestFormat = 0
+				state.NewestFormat = format.Floor
 			}
 		}
 		for _, m := range []*machine{a, b, c} {
@@ -122,8 +123,8 @@ func TestFinishUpgrade(t *testing.T) {
 		}
 		l.settle(a, b, c)
 		leader := l.awaitLeader()
-		if format := leader.node.Store().State().Meta().Format; format != fsm.FirstFormat {
-			l.t.Fatalf("it begins with format %d", format)
+		if first := leader.node.Store().State().Meta().Format; first != format.Floor {
+			l.t.Fatalf("it begins with format %d", first)
 		}
 		follower := l.followers()[0]
 		if result, err := follower.node.FinishUpgrade(l.t.Context(), nil); err != nil || fsm.AsRefusal(result.Err()).Reason != "old_node" {
@@ -156,7 +157,7 @@ func TestFinishUpgradeNamesADeadOldNode(t *testing.T) {
 		a, b, old := l.machine("a"), l.machine("b"), l.machine("old")
 		old.editResponse = func(response any) {
 			if state, ok := response.(*pb.GetPeerStateResponse); ok {
-				state.NewestFormat = 0
+				state.NewestFormat = format.Floor
 			}
 		}
 		l.settle(a.start(), b.start(), old.start())
@@ -191,7 +192,7 @@ func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
 			m.editResponse = func(response any) {
 				switch answer := response.(type) {
 				case *pb.GetPeerStateResponse:
-					answer.NewestFormat = 0
+					answer.NewestFormat = format.Floor
 				case *pb.RaiseFormatResponse:
 					answer.Result = enabled
 				}
@@ -202,7 +203,7 @@ func TestFinishUpgradeNamesAnOldLeader(t *testing.T) {
 		leader := l.awaitLeader()
 		observed, err := leader.node.Propose(l.t.Context(), Command{Term: leader.node.leading.Load().Number, Payload: &pb.Payload{
 			Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
-				NodeId: leader.cfg.NodeID, Incarnation: leader.node.Incarnation(), Available: true, Format: fsm.FirstFormat,
+				NodeId: leader.cfg.NodeID, Incarnation: leader.node.Incarnation(), Available: true, Format: format.Floor,
 			}},
 		}})
 		if err = errors.Join(err, observed.Err()); err != nil {

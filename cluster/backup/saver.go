@@ -169,8 +169,7 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 	return now, size, errors.Join(leftoverErr, s.retain(now))
 }
 
-// save writes a backup to a temporary file, reads it back, and renames it. It deletes some of the earlier ones
-// if it needs their room.
+// save writes a backup of the newest state.
 func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (size int64, err error) {
 	bounded, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -183,6 +182,25 @@ func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (
 		return 0, errClockSet
 	}
 	path := filepath.Join(s.cfg.Directory, fileName(s.cfg.ClusterName, s.cfg.NodeID, now, state.Index()))
+	size, err = s.write(ctx, path, state, earlier)
+	if err != nil {
+		return 0, err
+	}
+	s.cfg.Logger.InfoContext(ctx, "backup saved", "file", path, "index", state.Index(), "bytes", size)
+	return size, nil
+}
+
+// SaveAs saves one backup outside the schedule. It deletes no other, and leaves Raft its reserve on the disk. write is
+// as Config.Write.
+func SaveAs(ctx context.Context, path string, state *fsm.State, write func(context.Context, io.Writer, *fsm.State) error) error {
+	s := &Saver{cfg: Config{Directory: filepath.Dir(path), Write: write}, statfs: diskspace.Of}
+	_, err := s.write(ctx, path, state, nil)
+	return err
+}
+
+// write writes a backup to a temporary file, reads it back, and renames it. It deletes some of the earlier ones if it
+// needs their room.
+func (s *Saver) write(ctx context.Context, path string, state *fsm.State, earlier []backupFile) (size int64, err error) {
 	err = durable.Write(path, func(file durable.File) error {
 		w := &spaceWriter{saver: s, to: file, budget: s.budget(), backups: earlier}
 		if err := s.cfg.Write(ctx, w, state); err != nil {
@@ -198,11 +216,7 @@ func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (
 		size = info.Size
 		return err
 	})
-	if err != nil {
-		return 0, err
-	}
-	s.cfg.Logger.InfoContext(ctx, "backup saved", "file", path, "index", state.Index(), "bytes", size)
-	return size, nil
+	return size, err
 }
 
 // retain removes the oldest backups that exceed Keep or the disk's budget. It keeps the one that was made at now: that is

@@ -17,7 +17,7 @@ func (g *Guard) CheckJoin(ctx context.Context, r *pb.JoinRequest) error {
 	if record == nil || record.Incarnation == r.GetIncarnation() || g.cfg.Self().Incarnation == r.GetIncarnation() {
 		return nil
 	}
-	// Either sign is enough: this leader may have joined after the replacement, and older builds do not set WasMember.
+	// Either sign is enough: this leader may have joined after the replacement, and a copy may predate its first membership.
 	if r.GetWasMember() || g.cfg.Starts.Replaced(id, r.GetIncarnation()) {
 		return fmt.Errorf("%w: %s was replaced by the machine at %s", failure.ErrCopy, id, record.GRPCAddress)
 	}

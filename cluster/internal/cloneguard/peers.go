@@ -32,7 +32,7 @@ var ErrReplaced = errors.New("the cluster has admitted another data directory of
 // is a clone, and Register returns that earlier process instead. It returns ErrUndecided while it is unknown whether the
 // earlier process has exited.
 func (g *Guard) Register(ctx context.Context, caller peerconn.Identity, grpc string) (*peerconn.Identity, error) {
-	if caller.StartID == "" { // older builds do not identify their process
+	if caller.StartID == "" { // the caller runs no node, such as honua cluster recover
 		return nil, nil
 	}
 	if caller.Node == g.cfg.Group.Self() {
@@ -137,9 +137,6 @@ func (g *Guard) Probe(ctx context.Context, node string, known identity.Start) (*
 // After a rejection it probes the accepted process in the background, so that a restarted peer succeeds when it
 // reconnects.
 func (g *Guard) Authorize(caller peerconn.Identity) error {
-	if caller.StartID == "" { // older builds do not identify their process
-		return nil
-	}
 	if g.cfg.Starts.Replaced(caller.Node, caller.Incarnation) {
 		return fmt.Errorf("%w: %s", ErrReplaced, caller.Node)
 	}

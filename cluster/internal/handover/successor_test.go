@@ -26,7 +26,7 @@ func currentVoter(write time.Duration) voterReport {
 func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
 	fast, slow := currentVoter(milli), currentVoter(600*milli)
 	lagging := voterReport{write: milli, measured: true}
-	olderBuild := voterReport{upToDate: true}
+	unmeasured := voterReport{upToDate: true}
 	heldDown := voterReport{write: milli, measured: true, upToDate: true, heldDown: true}
 	for name, c := range map[string]struct {
 		own    time.Duration
@@ -39,7 +39,7 @@ func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
 		"less slow":                    {5 * time.Second, surveyOf(3, slow, slow), "a"},
 		"recovered meanwhile":          {0, surveyOf(3, fast, fast), ""},
 		"lagging":                      {600 * milli, surveyOf(3, lagging, slow), ""},
-		"older build":                  {600 * milli, surveyOf(3, olderBuild, slow), ""},
+		"no measurement":               {600 * milli, surveyOf(3, unmeasured, slow), ""},
 		"held down":                    {600 * milli, surveyOf(3, heldDown, slow), ""},
 		"a held-down node votes":       {5 * time.Second, surveyOf(3, heldDown, fast), "b"},
 		"the leader's vote is in time": {600 * milli, surveyOf(3, fast), "a"},
@@ -56,12 +56,12 @@ func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
 }
 
 func TestBestVoterHasTheBestKnownDisk(t *testing.T) {
-	olderBuild := voterReport{upToDate: true}
+	unmeasured := voterReport{upToDate: true}
 	heldDown := voterReport{write: milli, measured: true, upToDate: true, heldDown: true}
 	for name, survey := range map[string]Survey{
-		"fast before unknown":    surveyOf(3, olderBuild, currentVoter(10*milli)),
+		"fast before unknown":    surveyOf(3, unmeasured, currentVoter(10*milli)),
 		"fast before held down":  surveyOf(3, heldDown, currentVoter(10*milli)),
-		"unknown before slow":    surveyOf(3, currentVoter(600*milli), olderBuild),
+		"unknown before slow":    surveyOf(3, currentVoter(600*milli), unmeasured),
 		"current before lagging": surveyOf(3, voterReport{write: milli, measured: true}, currentVoter(600*milli)),
 	} {
 		if got, _ := chooseSuccessor(Request{Trigger: Planned}, survey); got.server.ID != "b" {

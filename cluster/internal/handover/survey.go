@@ -28,7 +28,7 @@ type Survey struct {
 // voterReport is one voter's response to a survey.
 type voterReport struct {
 	server raft.Server
-	// write is how long a write to its log takes. It is unknown unless measured is set: older builds do not say.
+	// write is how long a write to its log takes. It is unknown unless measured is set.
 	write    time.Duration
 	measured bool
 	// upToDate means that it has every entry that was committed when the survey began.

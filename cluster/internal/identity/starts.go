@@ -63,6 +63,15 @@ func OpenStarts(directory, incarnation string, log *slog.Logger) (*Starts, error
 // Of returns the accepted process of a node, or the zero value.
 func (s *Starts) Of(node string) Start { return s.get().Nodes[node] }
 
+// Addresses returns the gRPC address from which each peer called last, by node id.
+func (s *Starts) Addresses() map[string]string {
+	addresses := map[string]string{}
+	for node, start := range s.get().Nodes {
+		addresses[node] = start.GRPC
+	}
+	return addresses
+}
+
 // Replace accepts another process for a node, as a compare-and-swap: it does nothing if the accepted process has changed
 // meanwhile.
 func (s *Starts) Replace(node string, before, next Start) (done bool, err error) {

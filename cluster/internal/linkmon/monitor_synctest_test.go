@@ -76,9 +76,9 @@ func TestOnlyTheLeaderProbesReplicasAndNoNodeProbesItself(t *testing.T) {
 	}
 }
 
-// A node before 0.11.0 lacks the probe's method. NotFound means that another node has the peer's address.
-func TestPeerOfAnOlderReleaseIsReachable(t *testing.T) {
-	for code, want := range map[codes.Code]bool{codes.Unimplemented: false, codes.NotFound: true, codes.Unavailable: true} {
+// NotFound means that another node has the peer's address.
+func TestOnlyASuccessfulProbeReachesTheLeader(t *testing.T) {
+	for code, want := range map[codes.Code]bool{codes.OK: false, codes.NotFound: true, codes.Unavailable: true} {
 		synctest.Test(t, func(t *testing.T) {
 			monitor := runMonitor(t, "follower", &fakePeers{probed: map[string]bool{}, code: code})
 			if got := monitor.LeaderUnreachable(1); got != want {

@@ -4,9 +4,6 @@ import (
 	"context"
 	"time"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -19,7 +16,6 @@ func (m *Monitor) probe(ctx context.Context, p *peer) {
 	if err == nil {
 		m.receive(response)
 	}
-	olderRelease := status.Code(err) == codes.Unimplemented
 	// A download can fill a slow link so that probes time out, but then the download itself proves the link.
 	_, lastLarge := m.cfg.Peers.LastResponse(p.id)
 
@@ -27,7 +23,7 @@ func (m *Monitor) probe(ctx context.Context, p *peer) {
 	defer m.mu.Unlock()
 	p.probing = false
 	p.tried = true
-	p.grpc.record(err == nil || olderRelease || lastLarge.After(started))
+	p.grpc.record(err == nil || lastLarge.After(started))
 	if p.grpc.failures == maxFailures {
 		m.cfg.Logger.Warn("a peer does not respond on its gRPC port", "peer", p.id, "error", err)
 	}

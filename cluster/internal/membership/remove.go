@@ -11,7 +11,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/network/requestid"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -144,9 +143,6 @@ func (m *Manager) checkLastHolder(id string) error {
 
 // recordRemoval is called on the leader before a node leaves the configuration, so that it is never taken for expired.
 func (m *Manager) recordRemoval(ctx context.Context, term uint64, request requestid.Request, id string) error {
-	if !m.cfg.Store.State().FormatEnabled(format.RecordedRemovals) {
-		return nil
-	}
 	return m.cfg.ProposeRequest(ctx, term, request, &pb.Payload{
 		Command: &pb.Payload_RecordRemoval{RecordRemoval: &pb.RecordRemoval{NodeId: id}},
 	})

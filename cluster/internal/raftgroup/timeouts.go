@@ -18,7 +18,7 @@ const (
 	minLeaseTimeout     = time.Second
 	minHeartbeatTimeout = 1100 * time.Millisecond
 	// MaxMessageGap is the longest time between two messages to a follower, with the default timeouts. It has to stay
-	// below 300 ms, which is the heartbeat timeout of 0.9.0, and also what the lease leaves after a pause of 0.7 s (I33).
+	// below 300 ms, which is what the lease leaves after a pause of 0.7 s (I33).
 	MaxMessageGap = transport.HeartbeatSpacing + minHeartbeatTimeout/5
 	// timeoutUnit and leaseUnit are what Config.RaftMultiplier multiplies.
 	timeoutUnit = 300 * time.Millisecond

@@ -48,6 +48,20 @@ func openLogFile(path string) (*logFile, error) {
 	return &logFile{path: path, store: store, opened: opened}, nil
 }
 
+// ReadLog passes the log of a data directory to read. Unlike Open, it writes nothing, and verifies no checksums.
+func ReadLog(directory string, read func(raft.LogStore)) error {
+	path := filepath.Join(directory, LogFile)
+	if err := checkLogFile(path); err != nil {
+		return err
+	}
+	store, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{Timeout: lockTimeout, ReadOnly: true}})
+	if err != nil {
+		return err
+	}
+	read(store)
+	return store.Close()
+}
+
 // nextFile returns the name of the file that will take the place of another one.
 func nextFile(path string) string { return path + ".new" }
 

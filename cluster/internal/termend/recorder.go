@@ -13,8 +13,6 @@ import (
 
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	"github.com/honua-io/honua-gitops/cluster/internal/raftgroup"
@@ -190,8 +188,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 func (r *Recorder) deliverTermEnd(ctx context.Context, id raft.ServerID, report *pb.ReportTermEndRequest) {
 	for start := time.Now(); r.cfg.Group.IsMember(id) && time.Since(start) < reportExpiry; {
 		err := r.sendTermEnd(context.WithoutCancel(ctx), id, report)
-		olderRelease := status.Code(err) == codes.Unimplemented
-		if err == nil || olderRelease || !clock.Sleep(ctx, reportRetry) {
+		if err == nil || !clock.Sleep(ctx, reportRetry) {
 			return
 		}
 	}

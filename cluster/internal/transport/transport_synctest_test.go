@@ -54,17 +54,6 @@ func TestOnlyQuickFailuresAreRetried(t *testing.T) {
 	})
 }
 
-func TestLegacyCallerIsCheckedAgainAfterANewConnection(t *testing.T) {
-	c := &inbound{stream: &streamLayer{}, known: map[raft.ServerAddress]uint64{"b@10.0.0.2:7701": 0}}
-	if !c.isKnown("b@10.0.0.2:7701") || c.isKnown("c@10.0.0.3:7701") {
-		t.Error("who was checked is not who is known")
-	}
-	c.stream.legacyConns.Add(1)
-	if c.isKnown("b@10.0.0.2:7701") {
-		t.Error("another connection may be somebody else's")
-	}
-}
-
 // Only committed entries of the leader's log count as progress, because others can still be replaced.
 func TestResponseRevealsThePeersPosition(t *testing.T) {
 	entries := make([]*raft.Log, 3)
