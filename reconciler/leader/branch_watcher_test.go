@@ -24,7 +24,7 @@ func TestWatcherFollowsItsBranchesAndPollRequests(t *testing.T) {
 	}
 	r := newRig(t)
 	r.follow(map[string]string{"next": "other", "prod": "main"})
-	w := NewBranchWatcher(r.store.State().Settings(), "main")
+	w := r.newWatcher()
 	for i, environment := range []string{"next", "prod", "next"} {
 		w.Begin(r.store.State())
 		r.apply(&pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Environment: environment}}})
@@ -130,15 +130,5 @@ func TestFirstReasonOfACandidateStays(t *testing.T) {
 	}
 	if c.ReasonCode != "first" {
 		t.Error(c.ReasonCode)
-	}
-}
-
-func TestTagThatWaitsForTheFormatIsNamed(t *testing.T) {
-	r := newRig(t)
-	r.activate(r.candidate("c1", "one"))
-	w := NewBranchWatcher(r.store.State().Settings(), "main")
-	w.tag = "v2"
-	if c := w.refuseTag(r.store.State(), r.env(), "c2"); c.Branch != "main" || !c.Current(r.env()) || !strings.Contains(c.Err, "GitOps.Environments.prod.Tag") || !strings.Contains(c.Err, "v2") {
-		t.Errorf("%+v", c)
 	}
 }

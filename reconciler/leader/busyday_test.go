@@ -2,6 +2,7 @@ package leader
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -20,7 +21,10 @@ const (
 // notes what staging did itself, without looking at the gate.
 type busyDay struct {
 	*rig
-	head string
+	head    string
+	commits int
+	// layers has the number of layers of each version, by its digest.
+	layers map[string]int
 	// served is when staging began to serve a commit, and healthy since when it has been healthy.
 	served  map[string]int64
 	healthy int64
@@ -33,11 +37,7 @@ type busyDay struct {
 
 func newBusyDay(t *testing.T) *busyDay {
 	t.Helper()
-	b := &busyDay{rig: newRig(t), served: map[string]int64{}, healthy: start}
-	for _, id := range b.in.Voters {
-		b.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.ThirdFormat}))
-	}
-	b.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
+	b := &busyDay{rig: newRig(t), layers: map[string]int{}, served: map[string]int64{}, healthy: start}
 	gate := &pb.PolicyValue{AutoRollback: true, After: &pb.GateValue{Environment: "staging", HealthyForMs: busyWait}}
 	b.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{
 		PollIntervalMs: 30_000, Environments: []*pb.EnvironmentValue{
@@ -55,7 +55,7 @@ func (b *busyDay) look() {
 			b.read(name)
 		}
 		d := b.plan()
-		if len(d.Proposals)+len(d.Uploads)+len(d.Questions) == 0 {
+		if len(d.Proposals)+len(d.Uploads)+len(d.Questions)+len(d.Reviews) == 0 {
 			return
 		}
 		for _, name := range d.Uploads {
@@ -71,20 +71,59 @@ func (b *busyDay) look() {
 			}
 			b.note()
 		}
+		if len(d.Proposals) == 0 { // otherwise the reviews may be obsolete
+			for _, review := range d.Reviews {
+				b.apply(b.review(review))
+			}
+		}
 	}
 	b.t.Fatal("the leader does not come to an end")
+}
+
+// review stands in for the watcher. Each commit descends from the one before, and adds a layer.
+func (b *busyDay) review(r Review) *pb.Payload {
+	state := b.store.State()
+	env, d := state.Environment(r.environment), state.Deployment(r.object)
+	switch r.kind {
+	case reviewAncestry:
+		m := &pb.ObserveAncestry{DeploymentId: d.ID, Head: env.KnownHead(), OnBranch: true}
+		return &pb.Payload{Command: &pb.Payload_ObserveAncestry{ObserveAncestry: m}}
+	case reviewPlan:
+		m := &pb.ReplanDeployment{
+			DeploymentId: d.ID, ExpectedPlanId: d.PlanID(), Activation: env.Base().Activation, Risk: pb.RiskValue_RISK_VALUE_LOW,
+			Lineage: &pb.LineageValue{PreviousCommit: env.DeployedCommit()},
+		}
+		return &pb.Payload{Command: &pb.Payload_ReplanDeployment{ReplanDeployment: m}}
+	default:
+		m := &pb.StoreManifest{Environment: r.environment, Digest: r.object, Total: uint32(b.layers[r.object])}
+		for i := range m.GetTotal() {
+			m.Components = append(m.Components, &pb.ComponentValue{Name: fmt.Sprintf("layer%03d", i), Definition: "same"})
+		}
+		return &pb.Payload{Command: &pb.Payload_StoreManifest{StoreManifest: m}}
+	}
+}
+
+// push makes the commit with this number the head.
+func (b *busyDay) push(number int) {
+	b.head = fmt.Sprintf("c%03d", number)
+	b.commits = number
+	b.in.heads = map[string]string{"main": b.head}
+	b.in.Polls["main"] = Poll{Branch: "main", Head: b.head}
 }
 
 // read compares the head with what an environment serves now.
 func (b *busyDay) read(name string) {
 	b.t.Helper()
-	encoded, err := bundle.Encode([]bundle.File{{Path: catalog.MetadataPath(name), Content: []byte(b.head)}})
+	metadata := emptyCatalog + strings.Repeat(" ", b.commits)
+	encoded, err := bundle.Encode([]bundle.File{{Path: catalog.MetadataPath(name), Content: []byte(metadata)}})
 	if err != nil {
 		b.t.Fatal(err)
 	}
+	b.layers[bundle.Digest(encoded)] = b.commits
 	b.in.Candidates[name] = &Candidate{
 		Environment: name, Branch: "main", Commit: b.head, BasedOn: activeDigest(b.store.State().Environment(name)),
-		Digest: bundle.Digest(encoded), Encoded: encoded, plan: catalog.Plan{Risk: model.RiskLow},
+		Digest: bundle.Digest(encoded), Encoded: encoded,
+		plan: catalog.Plan{Risk: model.RiskLow, FromCommit: b.store.State().Environment(name).DeployedCommit()},
 	}
 }
 
@@ -125,7 +164,7 @@ func (b *busyDay) report() {
 	a := staging.Active
 	b.reported = a.Index
 	for _, id := range b.in.Voters {
-		b.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.ThirdFormat, Serves: []*pb.ServedValue{{
+		b.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.FormatVersion, Serves: []*pb.ServedValue{{
 			Environment: "staging", Epoch: a.Epoch, ActivationIndex: a.Index, Digest: a.Digest, Healthy: !b.broken, Message: "the table is gone",
 		}}}))
 	}
@@ -134,10 +173,12 @@ func (b *busyDay) report() {
 // While a short outage of staging keeps a gate closed after its time, the leader waits for an event instead of spinning.
 func TestLeaderDoesNotSpinAtAGateDuringAShortOutage(t *testing.T) {
 	b := newBusyDay(t)
-	b.head = "c001"
-	b.in.Polls["main"] = Poll{Branch: "main", Head: b.head}
+	b.push(1)
 	b.look()
-	b.in.Now = start + busyWait - 1000
+	for b.in.Now = start + 9000; b.in.Now < start+busyWait-1000; b.in.Now += gateHeartbeat {
+		b.look()
+	}
+	b.look()
 	b.stagingIs(false)
 	b.report()
 	if d := b.plan(); d.Wake != b.in.Now+1000 {
@@ -153,13 +194,10 @@ func TestLeaderDoesNotSpinAtAGateDuringAShortOutage(t *testing.T) {
 // never gets what staging has not served itself for the time that the policy requires. It ends with the newest commit.
 func TestBusyDay(t *testing.T) {
 	b := newBusyDay(t)
-	commits := 0
 	for second := int64(0); second < 8*3600; second += 12 {
 		b.in.Now = start + second*1000
-		if second%36 == 0 && commits < 100 {
-			commits++
-			b.head = fmt.Sprintf("c%03d", commits)
-			b.in.Polls["main"] = Poll{Branch: "main", Head: b.head}
+		if second%36 == 0 && b.commits < 100 {
+			b.push(b.commits + 1)
 		}
 		switch second / 12 {
 		case 20 * 5, 50 * 5: // the minutes 20 and 50

@@ -3,13 +3,12 @@ package leader
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 func TestI12UnchangedFilesArePlannedOnlyIfTheyNeedARecord(t *testing.T) {
-	r := newPipelineRig(t, fsm.SixthFormat, environment("dev"))
+	r := newPipelineRig(t, environment("dev"))
 	empty := r.State()
 	r.push("c1", "dev: a")
 	r.runAll()

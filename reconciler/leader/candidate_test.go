@@ -39,11 +39,11 @@ func TestPrepare(t *testing.T) {
 		problem string
 		absent  bool
 	}{
-		{"good", baseline{}, readingOf(emptyCatalog, ""), "", "", false},
-		{"broken JSON", baseline{}, readingOf(`{"services": [`, ""), "validation_failed", "metadata.json", false},
-		{"no such environment", baseline{}, readingOf("", ""), "", "", true},
-		{"I17: an environment that vanished", baseline{digest: "active"}, readingOf("", ""), "validation_failed", "metadata.json", false},
-		{"unreadable policy", baseline{}, readingOf(emptyCatalog, "environments: ["), "policy_invalid", policy.File, false},
+		{"good", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, ""), "", "", false},
+		{"broken JSON", baseline{dialect: model.NewestDialect}, readingOf(`{"services": [`, ""), "validation_failed", "metadata.json", false},
+		{"no such environment", baseline{dialect: model.NewestDialect}, readingOf("", ""), "", "", true},
+		{"I17: an environment that vanished", baseline{dialect: model.NewestDialect, digest: "active"}, readingOf("", ""), "validation_failed", "metadata.json", false},
+		{"unreadable policy", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, "environments: ["), "policy_invalid", policy.File, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := prepare("prod", "main", test.baseline, test.from)
@@ -62,7 +62,7 @@ func TestPrepare(t *testing.T) {
 
 func TestPreparedContentIsWhatWasRead(t *testing.T) {
 	file := "environments:\n  prod:\n    minimumApprovers: 2\n"
-	c := prepare("prod", "main", baseline{}, readingOf(emptyCatalog, file))
+	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, file))
 	if len(c.Problems) > 0 {
 		t.Fatal(c.Problems)
 	}
@@ -77,7 +77,7 @@ func TestPreparedContentIsWhatWasRead(t *testing.T) {
 	if m.GetIdStem() != "prod-20231114-221320" || m.GetExpectedSequence() != 7 || m.GetNextPolicy().GetMinimumApprovers() != 2 {
 		t.Fatalf("the command is %+v", m)
 	}
-	again := prepare("prod", "main", baseline{digest: c.Digest}, readingOf(emptyCatalog, file))
+	again := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: c.Digest}, readingOf(emptyCatalog, file))
 	if again.Digest != c.Digest {
 		t.Fatal("equal files, another digest")
 	}
@@ -86,8 +86,8 @@ func TestPreparedContentIsWhatWasRead(t *testing.T) {
 // A policy that no longer requires approval raises the risk of a plan, even if nothing else changes.
 func TestChangeOfPolicyRaisesTheRisk(t *testing.T) {
 	m, _ := catalog.Parse("prod", []catalog.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
-	plain := prepare("prod", "main", baseline{digest: "d", model: m}, readingOf(emptyCatalog, ""))
-	changed := prepare("prod", "main", baseline{digest: "d", model: m}, readingOf(emptyCatalog, "environments:\n  prod:\n    requiresApproval: false\n"))
+	plain := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, readingOf(emptyCatalog, ""))
+	changed := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, readingOf(emptyCatalog, "environments:\n  prod:\n    requiresApproval: false\n"))
 	if len(plain.Problems)+len(changed.Problems) > 0 {
 		t.Fatal(plain.Problems, changed.Problems)
 	}
@@ -100,7 +100,7 @@ func TestChangeOfPolicyRaisesTheRisk(t *testing.T) {
 }
 
 func TestProblemsOfReading(t *testing.T) {
-	c := unread("prod", "main", "c1", baseline{}, errors.New("no route"))
+	c := unread("prod", "main", "c1", baseline{dialect: model.NewestDialect}, errors.New("no route"))
 	if c.Code == "" || len(c.Problems) > 0 {
 		t.Fatalf("%+v would be taken for a commit", c)
 	}
@@ -155,7 +155,7 @@ func TestRemovedDataFileIsInNoContent(t *testing.T) {
 				})
 			}
 			r.Files = append(r.Files, gitsync.File{Path: "environments/prod/datasources.json", Content: []byte(test.sources)})
-			c := prepare("prod", "main", baseline{dialect: model.DialectV3, refuses: func(sha256, path string) error {
+			c := prepare("prod", "main", baseline{dialect: model.NewestDialect, refuses: func(sha256, path string) error {
 				if path == "environments/prod/data/private.geojson" {
 					return &fsm.Refusal{Class: fsm.ClassInvalid, Reason: "data_removed", Message: path + " was removed"}
 				}

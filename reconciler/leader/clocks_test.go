@@ -33,7 +33,7 @@ func (d *dials) look(heard ...string) Actions {
 		d.planner.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, NowMs: d.clock(id)}, d.clock("a"))
 	}
 	return d.planner.Look(Observation{
-		State: d.state, Format: fsm.FirstFormat, Now: d.clock("a"), Uptime: d.uptime,
+		State: d.state, Format: fsm.FormatVersion, Now: d.clock("a"), Uptime: d.uptime,
 		Voters: []string{"a", "b", "c"}, Members: []string{"a", "b", "c"}, Silence: func(string) time.Duration { return 0 },
 	})
 }
@@ -114,12 +114,12 @@ func TestClocksThatDisagree(t *testing.T) {
 	d.shows(d.look("c"), d.right())
 }
 
-// The replicated clock is set back once the format allows it and the voters have agreed for a minute, and only if it is
+// The replicated clock is set back once the voters have agreed for a minute, and only if it is
 // wrong by more than a minute.
 func TestPlanSetsTheClockBack(t *testing.T) {
 	r := newRig(t)
 	r.in.Now += 30 * 24 * 3_600_000
-	r.apply(observe(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: fsm.ThirdFormat}))
+	r.apply(observe(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: fsm.FormatVersion}))
 	r.in.Now = start
 	corrects := func() bool {
 		for _, p := range r.plan().Proposals {
@@ -130,13 +130,6 @@ func TestPlanSetsTheClockBack(t *testing.T) {
 		}
 		return false
 	}
-	if corrects() {
-		t.Error("the format does not have this command yet")
-	}
-	for _, id := range r.in.Voters {
-		r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.ThirdFormat}))
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
 	r.in.steadyAt = start + 1
 	if corrects() {
 		t.Error("the voters have not agreed for a minute")
@@ -193,10 +186,7 @@ func TestClocksBefore2026DoNotSetTheTimeBack(t *testing.T) {
 	for shown, wantCorrection := range map[time.Time]bool{time.Unix(600, 0): false, newYear.Add(-time.Hour): false, newYear: true} {
 		r := newRig(t)
 		r.in.Now = newYear.AddDate(0, 3, 0).UnixMilli()
-		for _, id := range r.in.Voters {
-			r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.ThirdFormat}))
-		}
-		r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
+		r.says("a", fsm.FormatVersion) // moves the replicated clock
 		d := newDials(t)
 		d.state = r.store.State()
 		for _, id := range r.in.Voters {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -46,13 +45,11 @@ func entriesOfAPoll(t *testing.T, environments int) uint64 {
 	for _, id := range r.in.Voters {
 		voter := &pb.RegisterNode{NodeId: id, Incarnation: id + "1", Voter: true}
 		r.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: voter}})
-		status := &pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: format.CommitGraphs}
-		r.apply(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: status}})
 	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format.CommitGraphs}}})
+	r.raise(fsm.FormatVersion)
 	f := &fakes{rig: r, head: "c1"}
 	leader, err := New(Config{
-		NodeID: "a", Store: r.store, Proposer: f, Group: f, Nodes: f,
+		NodeID: "a", Store: r.store, Proposer: f, Group: f, Nodes: f, Data: localData{r.blobs},
 		Open: func(*fsm.Settings, string) (Repository, error) { return slowGraphs{f}, nil },
 		Now:  time.Now, Random: func() float64 { return 0.5 }, Logger: slog.New(slog.DiscardHandler),
 	})

@@ -5,13 +5,14 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// I12: the fourth format gives no other digest to a version that is active or held. New versions get the new rules.
-func TestDigestsSurviveTheFourthFormat(t *testing.T) {
+// I12: an upgrade gives no other digest to a version of dialect 3 that is active or held. New versions get the new rules.
+func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 	const name = "environments/common/data/a.geojson"
 	const named = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
 	withData := func(metadata string) *gitsync.Reading {
@@ -29,10 +30,10 @@ func TestDigestsSurviveTheFourthFormat(t *testing.T) {
 		metadata string
 		read     func(string) *gitsync.Reading
 		next     model.Dialect
-	}{{named, withData, model.DialectV4}, {emptyCatalog, unread, model.DialectV1}} {
+	}{{named, withData, model.NewestDialect}, {emptyCatalog, unread, model.DialectV1}} {
 		old := prepare("prod", "main", baseline{dialect: model.DialectV3}, withData(c.metadata)).Digest
 		for _, b := range []baseline{{digest: old}, {digest: "other", inUse: func(digest string) bool { return digest == old }}} {
-			b.dialect, b.unnamed = model.DialectV4, unnamed
+			b.dialect, b.unnamed = model.NewestDialect, unnamed
 			if got := prepare("prod", "main", b, c.read(c.metadata)); got.Digest != old || len(got.Problems) > 0 {
 				t.Errorf("%s: the digest changes; %v", c.metadata, got.Problems)
 			}
@@ -47,9 +48,9 @@ func TestDigestsSurviveTheFourthFormat(t *testing.T) {
 	}
 }
 
-// I12: the fifth format gives no other digest to a version of the fourth. New versions get the fifth dialect only once
+// I12: an upgrade gives no other digest to a version of dialect 4. New versions get the newest dialect only once
 // every node can read it, and their plan reads the data in the dialect that is stored.
-func TestDigestsSurviveTheFifthFormat(t *testing.T) {
+func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 	const metadata = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
 	read := func(metadata string) *gitsync.Reading {
 		r := readingOf(metadata, "")
@@ -59,7 +60,7 @@ func TestDigestsSurviveTheFifthFormat(t *testing.T) {
 		return r
 	}
 	old := prepare("prod", "main", baseline{dialect: model.DialectV4}, read(metadata)).Digest
-	for _, dialect := range []model.Dialect{model.DialectV4, model.DialectV5} {
+	for _, dialect := range []model.Dialect{format.Floor, model.NewestDialect} {
 		var planned model.Dialect
 		b := baseline{digest: old, dialect: dialect}
 		if got := prepare("prod", "main", b, read(metadata)); got.Digest != old {
@@ -91,7 +92,7 @@ func TestSidecarKeepsTheDigestOfTheFourthDialect(t *testing.T) {
 		return r
 	}
 	old := prepare("prod", "main", baseline{dialect: model.DialectV4}, read(false)).Digest
-	for _, dialect := range []model.Dialect{model.DialectV4, model.DialectV5} {
+	for _, dialect := range []model.Dialect{format.Floor, model.NewestDialect} {
 		if got := prepare("prod", "main", baseline{digest: old, dialect: dialect}, read(true)); old == "" || got.Digest != old {
 			t.Errorf("dialect %d: the digest changes; %v", dialect, got.Problems)
 		}

@@ -16,7 +16,8 @@ func candidateOf(t *testing.T, policy string) *Candidate {
 	if policy != "" {
 		reading.Policy = []byte(policy)
 	}
-	return NewBranchWatcher(&fsm.Settings{}, "main").Find(fsm.New(), &fsm.Environment{Name: "production", Branch: "main"}, "c1",
+	r := newRig(t)
+	return r.newWatcher().Find(r.store.State(), &fsm.Environment{Name: "production", Branch: "main"}, "c1",
 		func(gitsync.Request) (*gitsync.Reading, error) { return reading, nil }).Candidate
 }
 

@@ -14,7 +14,8 @@ import (
 func TestConfigNeedsItsParts(t *testing.T) {
 	r := newRig(t)
 	good := Config{
-		NodeID: "a", Store: r.store, Proposer: &forgetful{}, Group: anyGroup{}, Nodes: anyNodes{}, Now: time.Now, Logger: slog.Default(),
+		NodeID: "a", Store: r.store, Proposer: &fakes{}, Group: anyGroup{}, Nodes: anyNodes{}, Now: time.Now, Logger: slog.Default(),
+		Data: localData{r.blobs},
 		Open: func(*fsm.Settings, string) (Repository, error) { return nil, errNoResponse }, Random: func() float64 { return 0 },
 	}
 	if err := good.Validate(); err != nil {

@@ -13,14 +13,10 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// newCorrectionRig returns a rig in format 5 with one active deployment. From then on, prod requires approval for changes
+// newCorrectionRig returns a rig with one active deployment. From then on, prod requires approval for changes
 // whose risk is at least threshold.
 func newCorrectionRig(t *testing.T, threshold pb.RiskValue) *reviewRig {
 	r := newReviewRig(t, nil)
-	for n := range r.store.State().Nodes() {
-		r.says(n.ID, fsm.FifthFormat)
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FifthFormat}}})
 	r.in.sightings = map[string]Sighting{}
 	r.record("c1", "roads", "parks")
 	r.deploy()
@@ -188,9 +184,6 @@ func TestI21TheNewestBegins(t *testing.T) {
 	r.deployment(older).Overridden = true
 	if begins() != older {
 		t.Errorf("after an override, %q begins", begins())
-	}
-	if a := r.deployment(older); preferred(fsm.New(), a, newer) != a {
-		t.Error("before the third format the older one has to go first, because nothing would supersede it")
 	}
 }
 

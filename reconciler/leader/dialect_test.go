@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/internal/model"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -44,20 +44,11 @@ func find(t *testing.T, l *BranchWatcher, r *rig, reading *gitsync.Reading, aske
 	return found.Candidate
 }
 
-// raise puts the second format into force.
-func (r *rig) raise() {
-	r.t.Helper()
-	for _, id := range []string{"a", "b", "c"} {
-		r.says(id, 2)
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: 2}}})
-}
-
 // A commit that earlier releases would misread waits until every node can read it. Its error says what it waits for,
-// and it continues without a new commit.
+// and it continues without a new commit. The rule is the same for all dialects, and the test uses the first two.
 func TestCommitWaitsForTheFormat(t *testing.T) {
-	r := newRig(t)
-	l := NewBranchWatcher(r.store.State().Settings(), "main")
+	r := newRigIn(t, format.Initial)
+	l := r.newWatcher()
 	r.says("a", 2)
 	r.says("b", 2)
 	reading := commitOf("c1", hiding)
@@ -73,7 +64,7 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 	if l.Failures(Poll{}, []*Candidate{c}) != 0 {
 		t.Error("polls become rare while a commit waits")
 	}
-	r.raise()
+	r.raise(fsm.FormatVersion)
 	c = find(t, l, r, reading, 1)
 	opened, err := content.Decode(c.Encoded)
 	if c.Code != "" || err != nil || opened.Dialect != model.DialectV2 {
@@ -84,7 +75,8 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 // While a commit waits for a format, polls count as successes, and the state shows what the commit waits for.
 func TestWaitingIsNoFailure(t *testing.T) {
 	r := newRig(t)
-	c := find(t, NewBranchWatcher(r.store.State().Settings(), "main"), r, commitOf("c1", hiding), 1)
+	old := newRigIn(t, format.Initial)
+	c := find(t, old.newWatcher(), old, commitOf("c1", hiding), 1)
 	r.in.Polls["main"], r.in.Candidates["prod"] = Poll{Branch: "main", Head: "c1"}, c
 	before := r.env().Counters.Success
 	r.carryOut()
@@ -100,11 +92,11 @@ func TestWaitingIsNoFailure(t *testing.T) {
 // I12: builds before and after an upgrade give a commit the same digest. A bundle that the first dialect can read keeps
 // its digest, whatever format is in effect.
 func TestI12OneDigestInEveryFormat(t *testing.T) {
-	r := newRig(t)
+	r := newRigIn(t, format.Initial)
 	reading := commitOf("c1", emptyCatalog)
-	before := find(t, NewBranchWatcher(r.store.State().Settings(), "main"), r, reading, 1)
-	r.raise()
-	after := find(t, NewBranchWatcher(r.store.State().Settings(), "main"), r, reading, 1)
+	before := find(t, r.newWatcher(), r, reading, 1)
+	r.raise(fsm.FormatVersion)
+	after := find(t, r.newWatcher(), r, reading, 1)
 	if before.Digest == "" || before.Digest != after.Digest {
 		t.Fatalf("one commit has the digests %.7s and %.7s", before.Digest, after.Digest)
 	}
@@ -124,7 +116,7 @@ func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	if c.Code != "" || c.Digest != digest || !c.plan.Empty() || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "fields") {
 		t.Fatalf("code %q, digest %.7s, warnings %q", c.Code, c.Digest, c.Warnings)
 	}
-	b.dialect = model.DialectV2
+	b.dialect = model.NewestDialect
 	c = prepare("prod", "main", b, reading)
 	if c.Code != "" || c.Digest == digest || len(c.plan.Modified) != 1 {
 		t.Fatalf("code %q, digest %.7s, plan %+v", c.Code, c.Digest, c.plan)
@@ -139,11 +131,11 @@ func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(model.DialectV1, "prod", files).Model, dialect: model.DialectV2}
+	b := baseline{digest: digest, model: catalog.ParseIn(model.DialectV1, "prod", files).Model, dialect: model.NewestDialect}
 	if c := prepare("prod", "main", b, reading); len(c.Problems) > 0 || c.Digest != digest || len(c.Warnings) == 0 {
 		t.Errorf("problems %q, warnings %q", c.Problems, c.Warnings)
 	}
-	b = baseline{dialect: model.DialectV2}
+	b = baseline{dialect: model.NewestDialect}
 	if c := prepare("prod", "main", b, reading); len(c.Problems) == 0 {
 		t.Error("a new commit is let in")
 	}
@@ -153,33 +145,31 @@ func TestNewRulesSpareWhatIsActive(t *testing.T) {
 func TestPolicyOfNoEnvironment(t *testing.T) {
 	reading := readingOf(emptyCatalog, "environments:\n  Prod: {requiresApproval: true}\n")
 	reading.Environments = []string{"prod"}
-	c := prepare("prod", "main", baseline{}, reading)
+	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, reading)
 	if c.ReasonCode != "policy_invalid" || len(c.Problems) != 1 || !strings.Contains(c.Problems[0], `did you mean "prod"?`) {
 		t.Fatalf("%q %q", c.ReasonCode, c.Problems)
 	}
 	if c.Digest != "" {
 		t.Error("the same files without a policy would be held")
 	}
-	plain := prepare("prod", "main", baseline{}, readingOf(emptyCatalog, ""))
-	c = prepare("prod", "main", baseline{digest: plain.Digest}, reading)
+	plain := prepare("prod", "main", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, ""))
+	c = prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: plain.Digest}, reading)
 	if len(c.Problems) > 0 {
 		t.Errorf("a commit that changes nothing is refused: %q", c.Problems)
 	}
 	reading.Environments = []string{"test"}
-	c = prepare("prod", "main", baseline{environments: map[string]policy.Follower{"Prod": {}}}, reading)
+	c = prepare("prod", "main", baseline{dialect: model.NewestDialect, environments: map[string]policy.Follower{"Prod": {}}}, reading)
 	if len(c.Problems) > 0 {
 		t.Errorf("an environment of the settings is taken for none: %q", c.Problems)
 	}
 }
 
-// I5: prod has the same default policy as production, once every node's build knows this rule.
+// I5: prod has the same default policy as production.
 func TestI5ShortNamesHaveTheDefaultsOfLongOnes(t *testing.T) {
 	reading := readingOf(emptyCatalog, "environments:\n  prod: {minimumApprovers: 2}\n")
-	for dialect, approval := range map[model.Dialect]bool{model.DialectV1: false, model.DialectV2: true} {
-		c := prepare("prod", "main", baseline{dialect: dialect}, reading)
-		if len(c.Problems) > 0 || c.next.GetRequiresApproval() != approval {
-			t.Errorf("dialect %d: approval %t, problems %q", dialect, c.next.GetRequiresApproval(), c.Problems)
-		}
+	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, reading)
+	if len(c.Problems) > 0 || !c.next.GetRequiresApproval() {
+		t.Errorf("approval %t, problems %q", c.next.GetRequiresApproval(), c.Problems)
 	}
 }
 
@@ -189,8 +179,8 @@ func TestWarningsAreBounded(t *testing.T) {
 	if len(c.Warnings) != maxWarnings+1 || !strings.HasPrefix(c.Warnings[maxWarnings], "and 3 more") {
 		t.Errorf("%d warnings, the last: %s", len(c.Warnings), c.Warnings[len(c.Warnings)-1])
 	}
-	c.needs = model.DialectV3
-	if c.waits(newRig(t).store.State()) {
+	c.needs = model.NewestDialect
+	if c.waits(newRigIn(t, format.Floor).store.State()) {
 		t.Error("a commit that was read waits for a format")
 	}
 }
@@ -205,7 +195,7 @@ func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 		return reading
 	}
 	released := prepare("prod", "main", baseline{dialect: format.DialectChangeLimits}, commit(10))
-	upgraded := baseline{dialect: format.DialectOneLossRule, digest: released.Digest}
+	upgraded := baseline{dialect: model.NewestDialect, digest: released.Digest}
 	for trees, wantStored := range map[int]bool{10: false, 11: true} {
 		c := prepare("prod", "main", upgraded, commit(trees))
 		stored := strings.Contains(string(c.next.GetCanonical()), "removedFeaturesRisk")

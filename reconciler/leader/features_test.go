@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -57,6 +56,8 @@ func (r *rig) activate(c *Candidate) {
 
 // The plan of a commit says how many features change. The policy in effect says which loss raises the risk.
 func TestPlanCountsFeatures(t *testing.T) {
+	const shrinks = `"expectedChanges": ["count-dropped"],` // so that only the policy judges the loss
+	const expected = "expectedChanges: count-dropped"
 	strict := policyOf(t, func(p *policy.Policy) {
 		p.RemovedFeaturesRisk = policy.RemovedFeatures{Share: 0.1, Risk: model.RiskCritical}
 	})
@@ -67,31 +68,27 @@ func TestPlanCountsFeatures(t *testing.T) {
 		risk   model.Risk
 		line   string
 	}{
-		{"a few less", policyOf(t, func(*policy.Policy) {}), 5, model.RiskLow, "Layer: trees (features): 5 removed, of 10"},
+		{"a few less", policyOf(t, func(*policy.Policy) {}), 5, model.RiskLow, "Layer: trees (features): 5 removed, of 10; " + expected},
 		{"most of them gone", policyOf(t, func(*policy.Policy) {}), 4, model.RiskHigh,
-			"Layer: trees (features): 6 removed, of 10"},
+			"Layer: trees (features): 6 removed, of 10; " + expected},
 		{"a strict policy", strict, 8, model.RiskCritical, "Layer: trees (features): 2 removed, of 10"},
 		{"more", strict, 12, model.RiskLow, "Layer: trees (features): 2 added, of 10"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			r := newRig(t, test.policy)
-			for _, id := range []string{"a", "b", "c"} {
-				r.says(id, fsm.ThirdFormat)
-			}
-			r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
-			l := NewBranchWatcher(r.store.State().Settings(), "main")
+			l := r.newWatcher()
 			l.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []catalog.LayerData {
 				return new(compare.Comparer).Models(t.Context(), before, after, open)
 			}
-			first := find(t, l, r, treesOf("c1", 10), 1)
+			first := find(t, l, r, treesWith("c1", 10, shrinks), 1)
 			if len(first.Problems) > 0 || first.plan.Added[1].Data.String() != "10 added" {
 				t.Fatalf("%v, %+v", first.Problems, first.plan.Added)
 			}
-			for _, d := range first.Data {
-				r.apply(DataPart(first, d, 0, bundle.Compress))
-			}
+			reserve := fsm.ReserveData("prod", first.Digest, first.Commit, references(first.Data))[0]
+			r.apply(reserve)
+			r.replicate(reserve.GetReserveData())
 			r.activate(first)
-			second := find(t, l, r, treesOf("c2", test.trees), 1)
+			second := find(t, l, r, treesWith("c2", test.trees, shrinks), 1)
 			var text strings.Builder
 			if err := catalog.WriteText(&text, second.plan); err != nil {
 				t.Fatal(err)

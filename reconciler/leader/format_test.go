@@ -3,55 +3,56 @@ package leader
 import (
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/health/participation"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // says records which format a node's build knows.
-func (r *rig) says(node string, format uint32) {
+func (r *rig) says(node string, newest uint32) {
 	r.t.Helper()
-	s := &pb.GetNodeStatusResponse{NodeId: node, Incarnation: node + "1", Format: format}
+	s := &pb.GetNodeStatusResponse{NodeId: node, Incarnation: node + "1", Format: newest}
 	r.in.Peers[node] = Peer{Status: s}
 	r.apply(observe(report(s)))
 }
 
 // A later format is proposed once the build of every node knows it, including non-voters and unavailable nodes.
 func TestPlanRaisesTheFormat(t *testing.T) {
-	r := newRig(t)
-	r.in.Format = 3
+	r := newRigIn(t, format.Floor)
+	r.in.Format = format.Floor + 2
 	r.in.Members = append(r.in.Members, "reader")
 	r.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "reader", Incarnation: "reader1"}}})
 	for _, id := range []string{"a", "b", "c"} {
-		r.says(id, 3)
+		r.says(id, format.Floor+2)
 	}
 	r.decides("wake 2000") // the reader has not said what it knows
-	r.says("reader", 1)
+	r.says("reader", format.Floor)
 	r.decides("wake 2000")
-	r.says("reader", 2)
+	r.says("reader", format.Floor+1)
 	r.decides("propose format RaiseFormat", "wake 2000")
-	if got := r.plan().Proposals[0].Payload.GetRaiseFormat().GetFormat(); got != 2 {
-		t.Fatalf("format %d is proposed; the oldest node knows 2", got)
+	if got := r.plan().Proposals[0].Payload.GetRaiseFormat().GetFormat(); got != format.Floor+1 {
+		t.Fatalf("format %d is proposed; the oldest node knows %d", got, format.Floor+1)
 	}
-	r.in.Peers["b"] = Peer{Status: &pb.GetNodeStatusResponse{NodeId: "b", Incarnation: "b1", Format: 1}}
+	r.in.Peers["b"] = Peer{Status: &pb.GetNodeStatusResponse{NodeId: "b", Incarnation: "b1", Format: format.Floor}}
 	if got := r.show(r.plan()); got != "propose node/b available=true\nwake 2000" {
 		t.Fatalf("while a node was started with an older build: %s", got)
 	}
-	r.says("b", 2)
+	r.says("b", format.Floor+1)
 	r.apply(observe(&pb.ObserveNode{NodeId: "c", Incarnation: "c1"}))
 	delete(r.in.Peers, "c")
 	r.in.Peers["c"] = Peer{SilentMs: participation.MaxSilence.Milliseconds()}
 	r.decides("propose format RaiseFormat", "wake 2000") // c is away: it knew the format when it was here
-	r.in.Format = 1
+	r.in.Format = format.Floor
 	r.decides("wake 2000")
 }
 
 // The leader also waits for nodes that are recorded but no longer members, because the state machine would refuse the
 // format.
 func TestPlanWaitsForAllRegisteredNodes(t *testing.T) {
-	r := newRig(t)
-	r.in.Format = 2
+	r := newRigIn(t, format.Floor)
+	r.in.Format = format.Floor + 1
 	for _, id := range []string{"a", "b", "c"} {
-		r.says(id, 2)
+		r.says(id, format.Floor+1)
 	}
 	r.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "gone", Incarnation: "gone1"}}})
 	r.decides("wake 2000")
@@ -62,11 +63,11 @@ func TestPlanWaitsForAllRegisteredNodes(t *testing.T) {
 // In an upgraded cluster every node can go back to the build before, until an operator finishes the upgrade or all
 // nodes have run for a day.
 func TestPlanAllowsADayForADowngrade(t *testing.T) {
-	r := newRig(t)
-	r.in.Format, r.in.ClockTrusted = 2, true
+	r := newRigIn(t, format.Floor)
+	r.in.Format, r.in.ClockTrusted = format.Floor+1, true
 	const last = 5000
 	for i, id := range []string{"a", "b", "c"} {
-		r.says(id, 2)
+		r.says(id, format.Floor+1)
 		r.in.Peers[id].Status.StartedMs = last - int64(1-i%2) // the one in the middle
 	}
 	raises := func() bool {

@@ -157,7 +157,7 @@ func inGitLab(t *testing.T, adjust func(*Config), test func(*testing.T, *gitLab)
 		for _, id := range g.Voters() {
 			way := &gitWay{fakes: g.fakes}
 			config := Config{
-				NodeID: id, Store: g.rig.store, Proposer: g.fakes, Group: g.fakes, Nodes: g, Yield: g.yield,
+				NodeID: id, Store: g.rig.store, Proposer: g.fakes, Group: g.fakes, Nodes: g, Yield: g.yield, Data: localData{newBlobs(t)},
 				Open: func(*fsm.Settings, string) (Repository, error) { return way, nil },
 				Now:  time.Now, Random: func() float64 { return 0.5 }, Logger: slog.New(slog.DiscardHandler),
 				Repositories: func(id string) (pb.RepositoryServiceClient, error) { return gitNode{half: g.halves[id]}, nil },

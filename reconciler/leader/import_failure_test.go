@@ -15,7 +15,7 @@ func failCheck(data *catalog.LayerData) {
 }
 
 func TestKilledImportIsNoVerdictOnTheCommit(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("prod"))
+	r := newPipelineRig(t, environment("prod"))
 	r.alter = func(data *catalog.LayerData) {
 		failCheck(data)
 		data.ImportError = dataset.ErrKilled
@@ -34,7 +34,7 @@ func TestKilledImportIsNoVerdictOnTheCommit(t *testing.T) {
 }
 
 func TestLiftingAHoldEvaluatesChecksAgain(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("prod"))
+	r := newPipelineRig(t, environment("prod"))
 	sync := func(liftHold bool) fsm.DeploymentState {
 		r.apply(&pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Environment: "prod", LiftHold: liftHold}}})
 		r.settle()

@@ -89,7 +89,7 @@ func (n node) Verify(context.Context, *pb.VerifyRequest, ...grpc.CallOption) (*p
 }
 
 func (n node) GetNodeStatus(context.Context, *pb.GetNodeStatusRequest, ...grpc.CallOption) (*pb.GetNodeStatusResponse, error) {
-	return &pb.GetNodeStatusResponse{NodeId: n.id, Incarnation: n.id + "1", NowMs: time.Now().UnixMilli()}, nil
+	return &pb.GetNodeStatusResponse{NodeId: n.id, Incarnation: n.id + "1", Format: fsm.FormatVersion, NowMs: time.Now().UnixMilli()}, nil
 }
 
 func (f *fakes) Head(context.Context) (string, error) {
@@ -170,7 +170,7 @@ func (f *fakes) lead(t *testing.T, term uint64, during func()) {
 		return f, nil
 	}
 	l, err := New(Config{
-		NodeID: "a", Store: f.rig.store, Proposer: f, Group: f, Nodes: f, Open: open, Now: time.Now,
+		NodeID: "a", Store: f.rig.store, Proposer: f, Group: f, Nodes: f, Open: open, Now: time.Now, Data: localData{f.rig.blobs},
 		Random: func() float64 { return 0.5 }, Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

@@ -9,13 +9,12 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 func loggingPoller(r *rig) (*poller, *bytes.Buffer) {
 	var log bytes.Buffer
-	p := &poller{controlLoop: &controlLoop{}, watcher: NewBranchWatcher(r.store.State().Settings(), "main")}
+	p := &poller{controlLoop: &controlLoop{}, watcher: r.newWatcher()}
 	p.Store, p.Logger = r.store, slog.New(slog.NewTextHandler(&log, nil))
 	return p, &log
 }
@@ -63,17 +62,15 @@ func TestSkippedNodesAreLogged(t *testing.T) {
 	staging := &pb.Payload{Command: &pb.Payload_RecordStaging{RecordStaging: &pb.RecordStaging{Environment: "prod", Lagging: []string{"c"}}}}
 	verification := &pb.Payload{Command: &pb.Payload_FinishDeployment{FinishDeployment: &pb.FinishDeployment{Environment: "prod", Lagging: []string{"b"}}}}
 	for name, test := range map[string]struct {
-		enabled uint32
 		command *pb.Payload
 		want    string
 	}{
-		"unavailable":      {format.SkipSickVoters - 1, observe(&pb.ObserveNode{NodeId: "c"}), `node=c reason="it is unavailable"`},
-		"available":        {format.SkipSickVoters, observe(&pb.ObserveNode{NodeId: "c", Available: true}), ""},
-		"in staging":       {format.SkipSickVoters, staging, `node=c reason="it has not staged the version" environment=prod`},
-		"in verification":  {format.SkipSickVoters, verification, `node=b reason="it has not verified the version" environment=prod`},
-		"only a candidate": {format.SkipSickVoters - 1, staging, ""},
+		"unavailable":     {observe(&pb.ObserveNode{NodeId: "c"}), `node=c reason="it is unavailable"`},
+		"available":       {observe(&pb.ObserveNode{NodeId: "c", Available: true}), ""},
+		"in staging":      {staging, `node=c reason="it has not staged the version" environment=prod`},
+		"in verification": {verification, `node=b reason="it has not verified the version" environment=prod`},
 	} {
-		p, log := loggingPoller(newStepper(t, test.enabled).rig)
+		p, log := loggingPoller(newRig(t))
 		p.logSkippedNodes(t.Context(), test.command)
 		_, got, _ := strings.Cut(log.String(), `WARN msg="skipping a node"`)
 		if strings.TrimSpace(got) != test.want {

@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -72,10 +71,6 @@ func TestBusyFeedIsDeployed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			leading(t, func(f *fakes) {
-				for _, id := range f.Voters() {
-					f.rig.says(id, fsm.SixthFormat)
-				}
-				f.rig.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.SixthFormat}}})
 				test.feed.fakes = f
 				f.repository = test.feed
 			}, func(t *testing.T, f *fakes) {

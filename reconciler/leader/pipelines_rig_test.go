@@ -43,16 +43,12 @@ type pipelineRig struct {
 	log []string
 }
 
-func newPipelineRig(t *testing.T, format uint32, environments ...*pb.EnvironmentValue) *pipelineRig {
+func newPipelineRig(t *testing.T, environments ...*pb.EnvironmentValue) *pipelineRig {
 	r := &pipelineRig{rig: newRig(t), planner: NewPlanner(), commits: map[string]map[string][]string{}, stored: map[string]bool{}}
-	for _, id := range r.in.Voters {
-		r.says(id, format)
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format}}})
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{
 		Reason: "test", Settings: &pb.SettingsValue{PollIntervalMs: 30_000, Environments: environments},
 	}}})
-	r.pipelines = NewPipelines(NewBranchWatcher(r.State().Settings(), "main"), r)
+	r.pipelines = NewPipelines(r.newWatcher(), r)
 	r.pipelines.compare, r.pipelines.planned = r.compare, func(context.Context, *Candidate) {}
 	r.pipelines.watcher.Compare = func(_, _ *model.Model, _ func(string) io.WriterTo) []catalog.LayerData { return nil }
 	return r
@@ -201,15 +197,11 @@ func (r *pipelineRig) settle() {
 func (r *pipelineRig) carryOutAction(action Action) {
 	switch {
 	case action.Upload != nil:
-		for _, file := range action.Upload.Data {
-			if !isStored(r.State(), file) {
-				r.apply(DataPart(action.Upload, file, 0, bundle.Compress))
-			}
-		}
 		r.upload(action.Upload)
 	case action.Proposal != nil:
 		r.apply(action.Proposal)
 		r.planner.Executed(action.Proposal)
+		r.replicate(action.Proposal.GetReserveData())
 	}
 	r.planner.Finish(action.Key, r.uptime, true)
 }

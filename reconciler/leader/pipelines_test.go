@@ -10,7 +10,7 @@ import (
 )
 
 func TestI22PollIsRecordedForEachEnvironmentOnItsOwn(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("dev"), environment("prod"))
+	r := newPipelineRig(t, environment("dev"), environment("prod"))
 	r.push("c1", "dev: large1")
 	r.expectRecorded("prod c1")
 	dev, prod := r.State().Environment("dev"), r.State().Environment("prod")
@@ -34,19 +34,8 @@ func TestI22PollIsRecordedForEachEnvironmentOnItsOwn(t *testing.T) {
 	}
 }
 
-func TestBeforeFormat5APollIsRecordedWholeButDeploymentsDoNotWait(t *testing.T) {
-	r := newPipelineRig(t, fsm.FourthFormat, environment("dev"), environment("prod"))
-	r.push("c1", "dev: large1")
-	r.expectRecorded()
-	if len(r.State().Environment("prod").Waiting) != 1 {
-		t.Error("prod has no deployment")
-	}
-	r.runAll()
-	r.expectRecorded("dev c1", "prod c1")
-}
-
 func TestGatedEnvironmentIsRecordedAfterItsSource(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("lab"), environment("prod", "stage"), environment("stage"))
+	r := newPipelineRig(t, environment("lab"), environment("prod", "stage"), environment("stage"))
 	r.push("c1", "stage: large1")
 	r.expectRecorded("lab c1")
 	if p := r.State().Environment("prod").Planning; p == nil || p.Step != "gate" {
@@ -74,7 +63,7 @@ func TestI22ObsoleteWorkIsCancelled(t *testing.T) {
 		"an import yields to a fetch": {"a", "large1", []string{"cancelled import a", "download large1", "import large1"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := newPipelineRig(t, fsm.FifthFormat, environment("dev"))
+			r := newPipelineRig(t, environment("dev"))
 			r.push("c1", "dev: "+test.first)
 			r.push("c2", "dev: "+test.second)
 			r.runAll()
@@ -88,7 +77,7 @@ func TestI22ObsoleteWorkIsCancelled(t *testing.T) {
 }
 
 func TestImportContinuesWhileItsFileIsNeeded(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("dev"))
+	r := newPipelineRig(t, environment("dev"))
 	r.push("c1", "dev: a b")
 	job := r.pipelines.pipeline("dev").running
 	job.opening(job.candidate.Data[0].SHA256)
@@ -99,7 +88,7 @@ func TestImportContinuesWhileItsFileIsNeeded(t *testing.T) {
 
 func TestBranchReturnsToACommitWhoseWorkWasCancelled(t *testing.T) {
 	for _, file := range []string{"small", "large1"} {
-		r := newPipelineRig(t, fsm.FifthFormat, environment("dev"))
+		r := newPipelineRig(t, environment("dev"))
 		r.push("c1")
 		r.push("c2", "dev: "+file)
 		r.branch = r.branch[:1]
@@ -112,7 +101,7 @@ func TestBranchReturnsToACommitWhoseWorkWasCancelled(t *testing.T) {
 }
 
 func TestI22EnvironmentsShareDownloadsButWaitOnlyForTheirOwnFiles(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("dev"), environment("prod"), environment("stage"))
+	r := newPipelineRig(t, environment("dev"), environment("prod"), environment("stage"))
 	r.push("c1", "dev: large1 large2", "prod: large1", "stage: large1")
 	slow := r.jobs[1]
 	r.jobs = r.jobs[:1]
@@ -127,7 +116,7 @@ func TestI22EnvironmentsShareDownloadsButWaitOnlyForTheirOwnFiles(t *testing.T) 
 
 // The store does not keep a file that an operator has removed.
 func TestFilesThatAreNotKeptAreNotDownloadedForEver(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("a"), environment("b"), environment("c"))
+	r := newPipelineRig(t, environment("a"), environment("b"), environment("c"))
 	r.forgets = map[string]bool{"large1": true, "large2": true, "large3": true}
 	r.push("c1", "a: large1 large2", "b: large2 large3", "c: large1 large3")
 	r.runAll()
@@ -135,7 +124,7 @@ func TestFilesThatAreNotKeptAreNotDownloadedForEver(t *testing.T) {
 }
 
 func TestFailedDownloadIsReportedAndRetried(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("dev"), environment("prod"), environment("stage"))
+	r := newPipelineRig(t, environment("dev"), environment("prod"), environment("stage"))
 	r.failure = gitsync.ErrTimeout
 	r.push("c1", "dev: large1", "stage: large1")
 	r.runAll()
@@ -153,7 +142,7 @@ func TestFailedDownloadIsReportedAndRetried(t *testing.T) {
 
 // I19: a file that cannot be served fails the deployment, so that nobody is asked to approve it.
 func TestBrokenFileFailsTheDeployment(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("dev"))
+	r := newPipelineRig(t, environment("dev"))
 	r.push("c1", "dev: largebroken")
 	r.runAll()
 	if d := r.State().Deployment(r.State().Environment("dev").CurrentID); d.State != fsm.Failed || d.ReasonCode != "validation_failed" {
@@ -169,29 +158,27 @@ func (r *pipelineRig) outrun(commits int) {
 }
 
 func TestI22FastBranchFinishesACommitAfterThreeCancellations(t *testing.T) {
-	for format, lab := range map[uint32]string{fsm.FifthFormat: "lab c7", fsm.FourthFormat: "lab c4"} {
-		r := newPipelineRig(t, format, environment("lab"), environment("prod", "stage"), environment("stage"))
-		r.outrun(7)
-		if r.pipelines.Unpin(r.State()) {
-			t.Fatal("the commit counts as finished")
-		}
-		r.runAll()
-		r.expectLog("cancelled download large1", "cancelled download large2", "cancelled download large3", "download large4", "import large4")
-		r.expectRecorded(lab, "prod c4", "stage c4")
-		if done := r.State().Environment("stage").PollDone; done != 4 {
-			t.Errorf("a sync for poll %d has ended, although its commit is not planned", done)
-		}
-		if !r.pipelines.Unpin(r.State()) || r.pipelines.Unpin(r.State()) {
-			t.Fatal("the next poll is not requested once")
-		}
-		r.poll()
-		r.runAll()
-		r.expectRecorded("lab c7", "prod c7", "stage c7")
+	r := newPipelineRig(t, environment("lab"), environment("prod", "stage"), environment("stage"))
+	r.outrun(7)
+	if r.pipelines.Unpin(r.State()) {
+		t.Fatal("the commit counts as finished")
 	}
+	r.runAll()
+	r.expectLog("cancelled download large1", "cancelled download large2", "cancelled download large3", "download large4", "import large4")
+	r.expectRecorded("lab c7", "prod c4", "stage c4")
+	if done := r.State().Environment("stage").PollDone; done != 4 {
+		t.Errorf("a sync for poll %d has ended, although its commit is not planned", done)
+	}
+	if !r.pipelines.Unpin(r.State()) || r.pipelines.Unpin(r.State()) {
+		t.Fatal("the next poll is not requested once")
+	}
+	r.poll()
+	r.runAll()
+	r.expectRecorded("lab c7", "prod c7", "stage c7")
 }
 
 func TestCommitsThatCancelNothingDoNotPin(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("stage"))
+	r := newPipelineRig(t, environment("stage"))
 	for i := range 6 {
 		r.push(fmt.Sprint("c", i), "stage: large1")
 	}
@@ -200,7 +187,7 @@ func TestCommitsThatCancelNothingDoNotPin(t *testing.T) {
 }
 
 func TestI21WithdrawnCommitIsNeverFinished(t *testing.T) {
-	r := newPipelineRig(t, fsm.FifthFormat, environment("stage"))
+	r := newPipelineRig(t, environment("stage"))
 	r.outrun(5)
 	r.branch = r.branch[:3]
 	r.push("amended", "stage: small")
@@ -211,7 +198,7 @@ func TestI21WithdrawnCommitIsNeverFinished(t *testing.T) {
 
 func TestI21CommitThatLostItsTagIsNeverFinished(t *testing.T) {
 	for tagged, want := range map[string]bool{"c1": false, "c2": true, "": true} {
-		r := newPipelineRig(t, fsm.FifthFormat, environment("stage"))
+		r := newPipelineRig(t, environment("stage"))
 		r.branch = []string{"c1", "c2"}
 		r.pipelines.lookUpTags = func(context.Context, []string) (map[string]string, error) {
 			return map[string]string{"v1": tagged}, nil
@@ -225,7 +212,7 @@ func TestI21CommitThatLostItsTagIsNeverFinished(t *testing.T) {
 
 func TestFailedReadOfANewerCommitCancelsNothing(t *testing.T) {
 	for file, want := range map[string][]string{"large1": {"download large1", "import large1"}, "small": {"import small", "import small"}} {
-		r := newPipelineRig(t, fsm.FifthFormat, environment("dev"))
+		r := newPipelineRig(t, environment("dev"))
 		r.push("c1", "dev: "+file)
 		r.readFailure = gitsync.ErrUnavailable
 		r.push("c2", "dev: "+file)

@@ -3,7 +3,6 @@ package leader
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,39 +10,26 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// dataRig is a rig whose watcher has a store. The limits are 10 bytes for a file in the log, and 30 for all.
+// dataRig is a rig with a watcher. Data files are limited to 30 bytes in total, and other files to 10 bytes each.
 type dataRig struct {
 	*rig
 	watcher *BranchWatcher
 	reads   int
 }
 
-func newDataRig(t *testing.T, format uint32) *dataRig {
+func newDataRig(t *testing.T) *dataRig {
 	r := &dataRig{rig: newRig(t)}
-	r.enable(format)
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{
 		MaxFileBytes: 10, MaxDataBytes: 30, Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
 	}}}})
-	r.watcher = NewBranchWatcher(r.store.State().Settings(), "main")
-	var err error
-	r.watcher.Blobs, err = blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")})
-	if err != nil {
-		t.Fatal(err)
-	}
+	r.watcher = r.newWatcher()
 	return r
-}
-
-func (r *dataRig) enable(format uint32) {
-	for _, id := range r.in.Voters {
-		r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: format}))
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format}}})
 }
 
 // poll finds a commit with data files at the head.
@@ -81,7 +67,7 @@ func (r *dataRig) failsWith(reason string) {
 }
 
 func TestI20FirstTheBytesThenTheDeployment(t *testing.T) {
-	r := newDataRig(t, fsm.FourthFormat)
+	r := newDataRig(t)
 	r.poll("c1", "a commit that is overtaken")
 	r.carryOut()
 	c := r.poll("c2", "roads", "wells")
@@ -97,8 +83,8 @@ func TestI20FirstTheBytesThenTheDeployment(t *testing.T) {
 	r.decides("upload prod", "wake 2000")
 	r.upload(c)
 	r.carryOut()
-	if len(r.env().Waiting) != 1 || c.contents != nil {
-		t.Errorf("%d deployments wait, and %d files are in memory", len(r.env().Waiting), len(c.contents))
+	if len(r.env().Waiting) != 1 {
+		t.Errorf("%d deployments wait", len(r.env().Waiting))
 	}
 }
 
@@ -110,38 +96,37 @@ func TestTransfersThatCannotSucceed(t *testing.T) {
 			r.apply(&pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: bundle.Digest([]byte("wells")), Reason: "private"}}})
 		},
 	} {
-		r := newDataRig(t, fsm.FourthFormat)
+		r := newDataRig(t)
 		r.poll("c1", "roads", "wells")
 		r.carryOut()
 		cause(r)
 		r.failsWith(reason)
 	}
-	for _, format := range []uint32{fsm.ThirdFormat, fsm.FourthFormat} {
-		r := newDataRig(t, format)
-		r.poll("c1", "ten bytes1", "ten bytes2", "ten bytes3", "1")
-		r.failsWith("data_too_large")
-	}
+	r := newDataRig(t)
+	r.poll("c1", "ten bytes1", "ten bytes2", "ten bytes3", "1")
+	r.failsWith("data_too_large")
 }
 
-func TestDataFilesAcrossAnUpgrade(t *testing.T) {
-	r := newDataRig(t, fsm.ThirdFormat)
-	c := r.poll("c1", "ten bytes!")
-	r.decides("upload prod", "wake 2000")
-	r.apply(DataPart(c, c.Data[0], 0, bundle.Compress))
-	if c := r.poll("c2", "eleven byte"); c.Code != codeFormat {
-		t.Errorf("a file that is too large for the log: %+v", c)
-	}
-	r.enable(fsm.FourthFormat)
-	r.report("ten bytes!", true, "a")
+// 0.3.0 stored data files in the log. They leave the state once a majority of the voters has them on disk.
+func TestDataFilesInTheLogAreDetached(t *testing.T) {
+	const text = "ten bytes!"
+	r := &dataRig{rig: newRigIn(t, format.DataFiles)}
+	r.apply(&pb.Payload{Command: &pb.Payload_StoreData{StoreData: &pb.StoreData{
+		Sha256: bundle.Digest([]byte(text)), Size: int64(len(text)), Path: "roads.geojson", Data: bundle.Compress([]byte(text)),
+	}}})
+	r.raise(fsm.FormatVersion)
+	r.watcher = r.newWatcher()
+
+	r.report(text, true, "a")
 	r.decides("wake 2000")
-	r.report("ten bytes!", true, "c")
+	r.report(text, true, "c")
 	r.poll("c2", "eleven byte")
 	r.decides("propose detach DetachData", "propose reserve/prod ReserveData", "wake 2000")
 }
 
 // The files of the newest candidate stay on the disk. If one is gone nevertheless, the commit is read again.
 func TestFilesOfACandidateStayOrAreReadAgain(t *testing.T) {
-	r := newDataRig(t, fsm.FourthFormat)
+	r := newDataRig(t)
 	blobs := r.watcher.Blobs
 	left := func() int {
 		if err := blobs.Prune(func(string) bool { return false }); err != nil {
@@ -169,7 +154,7 @@ func TestFilesOfACandidateStayOrAreReadAgain(t *testing.T) {
 }
 
 func TestResponsesAreRecordedWhileANodeMakesProgress(t *testing.T) {
-	r := newDataRig(t, fsm.FourthFormat)
+	r := newDataRig(t)
 	r.upload(r.poll("c1"))
 	r.carryOut()
 	r.carryOut()
@@ -187,7 +172,7 @@ func TestReservationEndsWithItsCandidate(t *testing.T) {
 		"a new leader": func(r *dataRig) { delete(r.in.Candidates, "prod") },
 		"active":       func(r *dataRig) { r.env().Active = &fsm.Active{Digest: r.in.Candidates["prod"].Digest} },
 	} {
-		r := newDataRig(t, fsm.FourthFormat)
+		r := newDataRig(t)
 		r.poll("c1", "roads")
 		r.carryOut()
 		change(r)
@@ -199,7 +184,7 @@ func TestReservationEndsWithItsCandidate(t *testing.T) {
 }
 
 func TestI20ReservationLeavesOutReplicatedActiveFiles(t *testing.T) {
-	r := newDataRig(t, fsm.FourthFormat)
+	r := newDataRig(t)
 	first := r.poll("c1", "roads", "wells")
 	r.carryOut()
 	r.report("roads", true, "a", "b")

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -56,7 +55,7 @@ func TestCandidateOfAnotherBranchIsIgnored(t *testing.T) {
 }
 
 func TestNewDeploymentSaysWhenTheEarlierOneBeginsAndWhatItRisks(t *testing.T) {
-	r := newDataRig(t, fsm.FourthFormat)
+	r := newDataRig(t)
 	r.apply(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: "prod", Reason: "r", UntilMs: start + 500}}})
 	r.create("c1", "one")
 	c := r.candidate("c2", "two")
@@ -74,9 +73,7 @@ func TestHoldThatABuildMayHaveMadeByMistakeIsReviewed(t *testing.T) {
 	c := r.candidate("c1", "one")
 	c.Problems, c.ReasonCode = []string{"wrong"}, "validation_failed"
 	r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(r.env().Sequence, start)}})
-	before := settledAs(r.store.State(), r.env(), "c1", c.Digest, true)
-	r.raiseToThird()
-	if valid, invalid := settledAs(r.store.State(), r.env(), "c1", c.Digest, true), settledAs(r.store.State(), r.env(), "c1", c.Digest, false); !before || valid || !invalid {
-		t.Errorf("settled before the format: %t, if valid: %t, if still invalid: %t", before, valid, invalid)
+	if valid, invalid := settledAs(r.store.State(), r.env(), "c1", c.Digest, true), settledAs(r.store.State(), r.env(), "c1", c.Digest, false); valid || !invalid {
+		t.Errorf("settled if valid: %t, if still invalid: %t", valid, invalid)
 	}
 }

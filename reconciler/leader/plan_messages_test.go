@@ -9,15 +9,11 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
-// newMessageRig returns a rig in the second format, whose settings have a target for notifications.
+// newMessageRig returns a rig whose settings have a target for notifications.
 func newMessageRig(t *testing.T, events ...string) *rig {
 	t.Helper()
 	waits := policyOf(t, func(p *policy.Policy) { p.RequiresApproval = true })
 	r := newRig(t, waits)
-	for _, id := range r.in.Voters {
-		r.says(id, fsm.SecondFormat)
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.SecondFormat}}})
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{
 		PollIntervalMs: 30_000, Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: waits}},
 		Notifications: []*pb.NotificationValue{{Name: "chat", Type: fsm.NotificationTeams, Url: "${HOOK}", Events: events}},
@@ -50,10 +46,6 @@ func TestPlanReminds(t *testing.T) {
 // A leader that has just begun does not report a node that may still be starting.
 func TestPlanReportsOutages(t *testing.T) {
 	r := newRig(t)
-	for _, id := range r.in.Voters {
-		r.says(id, fsm.FourthFormat)
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{
 		Environments:  []*pb.EnvironmentValue{{Name: "prod", Branch: "main"}},
 		Notifications: []*pb.NotificationValue{{Name: "chat", Type: fsm.NotificationTeams, Url: "${HOOK}", Events: []string{"node-lost"}}},
@@ -86,7 +78,7 @@ func TestPlanReportsHealth(t *testing.T) {
 	r.carryOut()
 	active := r.env().Active
 	for _, healthy := range []bool{false, true} {
-		r.apply(observe(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: fsm.SecondFormat, Serves: []*pb.ServedValue{
+		r.apply(observe(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: fsm.FormatVersion, Serves: []*pb.ServedValue{
 			{Environment: "prod", Epoch: active.Epoch, ActivationIndex: active.Index, Digest: active.Digest, Healthy: healthy},
 		}}))
 		if due := r.env().HealthDue(); due != r.in.Now+60_000 {

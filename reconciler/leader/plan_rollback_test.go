@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -14,13 +13,9 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// newRollbackRig returns a rig in format 6 in which prod serves roads and parks, and has the given policy from then on.
+// newRollbackRig returns a rig in which prod serves roads and parks, and has the given policy from then on.
 func newRollbackRig(t *testing.T, policy *pb.PolicyValue) *reviewRig {
 	r := newCorrectionRig(t, 0)
-	for n := range r.store.State().Nodes() {
-		r.says(n.ID, fsm.SixthFormat)
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.SixthFormat}}})
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{
 		Environments:  []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: policy}},
 		Notifications: []*pb.NotificationValue{{Name: "hook", Type: "webhook", Url: "${HOOK}", Events: []string{"rolled-back"}}},

@@ -87,22 +87,19 @@ type settingsRig struct {
 }
 
 // newSettingsRig returns a cluster that was set up from one file.
-func newSettingsRig(t *testing.T, file choices, enabled uint32) *settingsRig {
-	r := &settingsRig{rig: newRig(t), files: map[string]choices{}, edited: map[string]map[string]bool{}}
-	for _, id := range r.in.Voters {
-		r.files[id] = maps.Clone(file)
-		r.edited[id] = map[string]bool{}
-	}
-	r.raise(enabled)
+func newSettingsRig(t *testing.T, file choices) *settingsRig {
+	r := withSettingsFiles(newRig(t), file)
 	r.settle()
 	return r
 }
 
-func (r *settingsRig) raise(enabled uint32) {
-	for n := range r.store.State().Nodes() {
-		r.apply(observe(&pb.ObserveNode{NodeId: n.ID, Incarnation: n.Incarnation, Available: true, Format: enabled, SettingsDigest: n.SettingsDigest}))
+func withSettingsFiles(base *rig, file choices) *settingsRig {
+	r := &settingsRig{rig: base, files: map[string]choices{}, edited: map[string]map[string]bool{}}
+	for _, id := range r.in.Voters {
+		r.files[id] = maps.Clone(file)
+		r.edited[id] = map[string]bool{}
 	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: enabled}}})
+	return r
 }
 
 // settle lets a new leader hear all nodes, until it has nothing more to decide about them.
@@ -113,7 +110,7 @@ func (r *settingsRig) settle() {
 			encoded, _ := proto.MarshalOptions{Deterministic: true}.Marshal(file.value(r.t))
 			status := &pb.GetNodeStatusResponse{
 				NodeId: id, Incarnation: r.in.State.Node(id).Incarnation, SettingsDigest: bundle.Digest(encoded),
-				EnabledFormat: r.in.State.Meta().Format,
+				Format: fsm.FormatVersion, EnabledFormat: r.in.State.Meta().Format,
 			}
 			if status.GetSettingsDigest() != knownFile(r.in.State, id) {
 				status.Settings = encoded
@@ -177,7 +174,7 @@ func (r *settingsRig) editors(key string, value int) (count int) {
 func TestSettingsChangeOnlyWhenSomebodyChangesThem(t *testing.T) {
 	for seed := range uint64(40) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		r := newSettingsRig(t, defaultChoices(), format.UnappliedSettings)
+		r := newSettingsRig(t, defaultChoices())
 		r.restore(r.store.State()) // from now on, it is not pristine
 		archives, backups := []choices{defaultChoices()}, []*fsm.State{r.store.State()}
 		for step := range 60 {
@@ -213,7 +210,7 @@ func TestSettingsChangeOnlyWhenSomebodyChangesThem(t *testing.T) {
 			case "restore":
 				r.restore(backup)
 			case "reinstall":
-				r = newSettingsRig(t, archive, format.UnappliedSettings)
+				r = newSettingsRig(t, archive)
 				r.restore(backup)
 				want = choicesOf(backup.Settings())
 				want["repository"] = archive["repository"]
@@ -236,7 +233,7 @@ func TestSettingsChangeOnlyWhenSomebodyChangesThem(t *testing.T) {
 
 func TestRollingEditIsFollowedUnlessItIsTakenBackOrOverruled(t *testing.T) {
 	for between, want := range map[string]int{"nothing": 1, "another key is applied": 1, "the key is applied": 2, "it is taken back": 0} {
-		r := newSettingsRig(t, defaultChoices(), format.SettingsByKey)
+		r := newSettingsRig(t, defaultChoices())
 		r.edit("a", "approvers", 1)
 		r.settle()
 		applied := r.inEffect()
@@ -258,9 +255,16 @@ func TestRollingEditIsFollowedUnlessItIsTakenBackOrOverruled(t *testing.T) {
 	}
 }
 
-func TestFormat7KeepsAppliedSettingsAndFollowsPendingFiles(t *testing.T) {
+// Before 0.7.0, the state had no record of the nodes' files, only the digest of those that it followed last.
+func TestUpgradeKeepsAppliedSettingsAndFollowsPendingFiles(t *testing.T) {
 	for _, pending := range []bool{false, true} {
-		r := newSettingsRig(t, defaultChoices(), fsm.SixthFormat)
+		r := withSettingsFiles(newRigIn(t, format.SettingsByKey-1), defaultChoices())
+		encoded, _ := proto.MarshalOptions{Deterministic: true}.Marshal(defaultChoices().value(t))
+		followed := &pb.SetSettings{Settings: defaultChoices().value(t), FileDigest: bundle.Digest(encoded), Supporters: r.in.Voters}
+		for _, id := range r.in.Voters {
+			r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, SettingsDigest: followed.GetFileDigest()}))
+		}
+		r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: followed}})
 		want := r.inEffect()
 		want["signatures"] = 2
 		r.applySettings(want)
@@ -269,7 +273,7 @@ func TestFormat7KeepsAppliedSettingsAndFollowsPendingFiles(t *testing.T) {
 			r.edit("b", "history", 1)
 			want = r.files["a"]
 		}
-		r.raise(format.SettingsByKey)
+		r.raise(fsm.FormatVersion)
 		r.settle()
 		if got := r.inEffect(); !maps.Equal(got, want) || r.store.State().SettingsFile("c") == nil {
 			t.Errorf("pending: %t: %v, want %v", pending, got, want)
@@ -319,7 +323,7 @@ func TestReplacedMachinesNameTheKeysThatTheyDoNotApply(t *testing.T) {
 			replaceAll(r, stricter)
 		}, nil, 2},
 	} {
-		r := newSettingsRig(t, defaultChoices(), format.UnappliedSettings)
+		r := newSettingsRig(t, defaultChoices())
 		replaceAll(r, stricter)
 		test.then(r)
 		r.settle()
@@ -334,17 +338,15 @@ func TestReplacedMachineIsComparedWithWhatFilesSaidBefore(t *testing.T) {
 	longer := defaultChoices()
 	longer["history"] = 1
 	for name, test := range map[string]struct {
-		enabled uint32
 		before  func(*settingsRig)
 		archive choices
 		named   bool
 	}{
-		"the file that an admin overruled": {format.UnappliedSettings, func(r *settingsRig) { r.applySettings(longer) }, defaultChoices(), false},
-		"the file that an admin applied":   {format.UnappliedSettings, func(r *settingsRig) { r.applySettings(longer) }, longer, false},
-		"an edit of one other file":        {format.UnappliedSettings, func(r *settingsRig) { r.edit("b", "history", 1) }, longer, true},
-		"a leader that would follow it":    {format.SettingsByKey, func(*settingsRig) {}, longer, false},
+		"the file that an admin overruled": {func(r *settingsRig) { r.applySettings(longer) }, defaultChoices(), false},
+		"the file that an admin applied":   {func(r *settingsRig) { r.applySettings(longer) }, longer, false},
+		"an edit of one other file":        {func(r *settingsRig) { r.edit("b", "history", 1) }, longer, true},
 	} {
-		r := newSettingsRig(t, defaultChoices(), test.enabled)
+		r := newSettingsRig(t, defaultChoices())
 		test.before(r)
 		r.settle()
 		want := r.inEffect()

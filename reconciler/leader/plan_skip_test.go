@@ -35,18 +35,16 @@ type stepper struct {
 	ends map[time.Duration][]func()
 }
 
-func newStepper(t *testing.T, enabled uint32) *stepper {
+func newStepper(t *testing.T) *stepper {
 	s := &stepper{rig: newRig(t), planner: NewPlanner(), ends: map[time.Duration][]func(){}}
 	for _, id := range s.in.Voters {
-		s.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: enabled}))
-		s.planner.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", Format: enabled, NowMs: start}, start)
+		s.planner.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", Format: fsm.FormatVersion, NowMs: start}, start)
 	}
 	for _, commit := range []string{"c1", "c2"} {
 		s.create(commit, commit)
 		s.carryOut()
 		s.finishOperation(nil, nil)
 	}
-	s.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: enabled}}})
 	return s
 }
 
@@ -114,7 +112,7 @@ func TestRollbackNeedsOnlyAMajority(t *testing.T) {
 		"one fails its verification":    {nil, conducts{"c": rejects}, "serves c1 after 0 s, ok true c: no database"},
 		"two fail their verification":   {nil, conducts{"b": rejects, "c": rejects}, "serves c1 after 0 s, ok false b: no database; c: no database"},
 	} {
-		s := newStepper(t, format.SkipSickVoters)
+		s := newStepper(t)
 		s.rollBack()
 		if got := s.finishOperation(test.staging, test.verification); got != test.want {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
@@ -124,20 +122,12 @@ func TestRollbackNeedsOnlyAMajority(t *testing.T) {
 
 // A hung voter causes no event, so nothing else would make the leader skip it in time (I34).
 func TestLeaderWakesWhenTheGracePeriodOfARollbackEnds(t *testing.T) {
-	s := newStepper(t, format.SkipSickVoters)
+	s := newStepper(t)
 	s.rollBack()
 	s.carryOut()
 	s.answer(false, true, "a", "b")
 	if wake := time.Duration(s.plan().Wake-s.in.Now) * time.Millisecond; wake != participation.RollbackGrace {
 		t.Errorf("the leader wakes after %s", wake)
-	}
-}
-
-func TestRollbackNeedsEveryAvailableVoterBeforeFormat11(t *testing.T) {
-	s := newStepper(t, format.SkipSickVoters-1)
-	s.rollBack()
-	if got := s.finishOperation(conducts{"c": rejects}, nil); got != "serves c2 after 0 s, ok false c: no database" {
-		t.Error(got)
 	}
 }
 
@@ -148,7 +138,7 @@ func TestDeploymentSkipsAVoterUnlessItRejects(t *testing.T) {
 		hangs:       "serves c3 after 60 s, ok true ",
 		rejects:     "serves c2 after 0 s, ok false c: no database",
 	} {
-		s := newStepper(t, format.SkipSickVoters)
+		s := newStepper(t)
 		s.create("c3", "c3")
 		s.carryOut()
 		if got := s.finishOperation(conducts{"c": how}, nil); got != want {
@@ -158,7 +148,7 @@ func TestDeploymentSkipsAVoterUnlessItRejects(t *testing.T) {
 }
 
 func TestStateMachineNeverSkipsARejectionOfADeployment(t *testing.T) {
-	s := newStepper(t, format.SkipSickVoters)
+	s := newStepper(t)
 	s.create("c3", "c3")
 	s.carryOut()
 	s.answer(false, true, "a", "b")
@@ -171,7 +161,7 @@ func TestStateMachineNeverSkipsARejectionOfADeployment(t *testing.T) {
 }
 
 func TestVoterThatFailsStatusCallsBecomesUnavailable(t *testing.T) {
-	s := newStepper(t, format.SkipSickVoters)
+	s := newStepper(t)
 	for failures := 1; failures <= 3; failures++ {
 		s.planner.Heard("c", nil, s.in.Now)
 		s.step(nil, nil)
@@ -184,7 +174,7 @@ func TestVoterThatFailsStatusCallsBecomesUnavailable(t *testing.T) {
 // The node may have been downgraded since its last report.
 func TestFormatWaitsForAMemberThatRespondsOnlyToRaft(t *testing.T) {
 	for silentMs, rises := range map[int64]bool{0: false, 5000: true} {
-		r := newRig(t)
+		r := newRigIn(t, format.Floor)
 		r.in.Format = fsm.FormatVersion
 		for _, id := range r.in.Voters {
 			status := &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", Format: fsm.FormatVersion}

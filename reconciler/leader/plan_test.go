@@ -283,15 +283,6 @@ func (r *rig) follow(branches map[string]string) {
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: next, FileDigest: "file-1"}}})
 }
 
-// raiseToThird puts the third format into force.
-func (r *rig) raiseToThird() {
-	r.t.Helper()
-	for _, id := range r.in.Voters {
-		r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.ThirdFormat}))
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.ThirdFormat}}})
-}
-
 func TestRetiredEnvironmentsAreLeftAlone(t *testing.T) {
 	r := newRig(t)
 	r.create("c1", "one")
@@ -299,7 +290,7 @@ func TestRetiredEnvironmentsAreLeftAlone(t *testing.T) {
 	r.apply(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{Branch: "main", ErrorCode: "unavailable", Error: "no route"}}})
 	r.follow(map[string]string{"next": "other"})
 	r.decides("wake 2000")
-	w := NewBranchWatcher(r.store.State().Settings(), "main")
+	w := r.newWatcher()
 	if watched := w.Watched(r.store.State()); len(watched) != 0 {
 		t.Errorf("%s is retired, and its branch is read for it", watched[0].Name)
 	}
@@ -398,7 +389,6 @@ func TestNodesThatAreBack(t *testing.T) {
 // The first deployment of an environment also waits for the window of the policy that its commit brings.
 func TestWindowOfTheFirstDeployment(t *testing.T) {
 	r := newRig(t)
-	r.raiseToThird()
 	c := r.candidate("c1", "one")
 	c.next = policyOf(t, func(p *policy.Policy) { p.Window.Days = []time.Weekday{time.Wednesday} })
 	r.upload(c)

@@ -38,7 +38,7 @@ func TestFailedActionsBackOff(t *testing.T) {
 func (r *rig) look(p *Planner, uptime time.Duration, silence time.Duration) (keys []string, actions Actions) {
 	now := start + uptime.Milliseconds()
 	for _, id := range r.in.Voters {
-		p.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", NowMs: now}, now)
+		p.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, Incarnation: id + "1", Format: fsm.FormatVersion, NowMs: now}, now)
 	}
 	actions = p.Look(Observation{State: r.store.State(), Now: now, Uptime: uptime, Voters: r.in.Voters, Members: r.in.Members, Silence: func(string) time.Duration { return silence }})
 	for _, a := range actions.Begin {
@@ -51,6 +51,7 @@ func TestPlannerBeginsEachActionOnce(t *testing.T) {
 	r, p := newRig(t), NewPlanner()
 	r.create("c1", "one")
 	p.Seen(map[string]Sighting{"prod": {Head: "c1"}})
+	r.apply(&pb.Payload{Command: &pb.Payload_ObserveHead{ObserveHead: &pb.ObserveHead{Branch: "main", Head: "c1", Environments: []string{"prod"}}}})
 	op := r.store.State().Index() + 1
 	for i, want := range []string{"env/prod", "", fmt.Sprintf("ask/prod/%d/a/false ask/prod/%[1]d/b/false ask/prod/%[1]d/c/false", op), ""} {
 		keys, actions := r.look(p, 0, 500*time.Millisecond)

@@ -6,9 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // I12: a commit that exceeded the limits of an earlier release is read once more by each leader, and deployed if it is
@@ -16,10 +14,6 @@ import (
 func TestRejectedTreeIsReadAgainByTheNextLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakes{rig: newRigInBubble(t)}
-		for _, id := range f.Voters() {
-			f.rig.says(id, fsm.FourthFormat)
-		}
-		f.rig.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
 		readsFail := func(err error) {
 			f.mu.Lock()
 			defer f.mu.Unlock()

@@ -23,11 +23,11 @@ type reviewRig struct {
 }
 
 func newReviewRig(t *testing.T, gate *pb.GateValue) *reviewRig {
-	r := &reviewRig{rig: newDataRig(t, fsm.FourthFormat).rig, layers: map[string][]string{}}
+	r := &reviewRig{rig: newDataRig(t).rig, layers: map[string][]string{}}
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{Environments: []*pb.EnvironmentValue{
 		{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{After: gate}}, {Name: "stage", Branch: "main", Policy: &pb.PolicyValue{}},
 	}}}}})
-	r.watcher, r.in.heads = NewBranchWatcher(r.store.State().Settings(), "main"), map[string]string{}
+	r.watcher, r.in.heads = r.newWatcher(), map[string]string{}
 	return r
 }
 
@@ -115,7 +115,7 @@ func TestI18PlanFollowsTheActiveVersion(t *testing.T) {
 	r.push("c2", "roads", "parks", "wells")
 	r.step()
 	id := r.push("c3", "roads", "parks", "trees")
-	if keys := r.review(); len(keys) > 0 || r.deployment(id).Risk != fsm.Low || len(r.deployment(id).Contributors) != 2 {
+	if keys := r.review(); len(keys) > 0 || r.deployment(id).Risk != fsm.Medium || len(r.deployment(id).Contributors) != 2 {
 		t.Fatalf("while c1 is active: %q, %+v", keys, r.deployment(id))
 	}
 	r.deploy()
@@ -124,18 +124,34 @@ func TestI18PlanFollowsTheActiveVersion(t *testing.T) {
 	}
 	d := r.deployment(id)
 	plan, err := content.DecodePlan(d.Plan)
-	if err != nil || len(plan.Removed) != 1 || plan.Removed[0].ID != "wells" || len(plan.Added) != 1 || d.Risk != fsm.High || len(d.Risks) != riskDigestSize {
+	if err != nil || len(plan.Removed) != 1 || plan.Removed[0].ID != "wells" || len(plan.Added) != 1 || d.Risk != fsm.High || len(d.Risks) != 2*riskDigestSize {
 		t.Errorf("the risk is %v, and the plan %+v, %v", d.Risk, plan, err)
 	}
 	if d.PreviousCommit != "c2" || d.Rewritten || d.ChangedFiles != 3 || d.RelevantFiles != 2 || len(d.Contributors) != 1 || d.Contributors[0].Commit != "c3" {
 		t.Errorf("%+v", d)
 	}
-	if !slices.ContainsFunc(d.History, func(line fsm.Transition) bool { return strings.Contains(line.Message, "lacked: Layer wells") }) {
-		t.Errorf("nothing names the new risk: %+v", d.History)
+	if last := d.History[len(d.History)-1].Message; last != "planned again against c2: risk High" { // a removal only withdraws data
+		t.Errorf("the history ends with %q", last)
 	}
 	r.deploy()
 	if r.env().DeployedCommit() != "c3" {
 		t.Errorf("%s is deployed", r.env().DeployedCommit())
+	}
+}
+
+// I18: against the version that has become active meanwhile, the deployment publishes a private layer.
+func TestI18NewPlanNamesItsNewRisk(t *testing.T) {
+	r := newReviewRig(t, nil)
+	r.push("c1", "roads", "parks")
+	r.deploy()
+	r.push("c2", "roads", "parks:private")
+	r.step()
+	id := r.push("c3", "roads", "parks", "trees")
+	r.deploy()
+	r.review()
+	history := r.deployment(id).History
+	if !slices.ContainsFunc(history, func(line fsm.Transition) bool { return strings.Contains(line.Message, "lacked: Layer parks") }) {
+		t.Errorf("nothing names the new risk: %+v", history)
 	}
 }
 

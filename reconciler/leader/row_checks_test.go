@@ -8,13 +8,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func (r *rig) enableSixthFormat() {
-	for _, node := range r.in.Voters {
-		r.says(node, fsm.SixthFormat)
-	}
-	r.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.SixthFormat}}})
-}
-
 func TestActivationWaitsForRowChecks(t *testing.T) {
 	for _, failures := range [][]string{nil, {"3 rows fail"}} {
 		r := newRig(t)
@@ -22,7 +15,6 @@ func TestActivationWaitsForRowChecks(t *testing.T) {
 		r.carryOut()
 		r.answer(false, true, "a", "b", "c")
 		r.carryOut()
-		r.enableSixthFormat()
 		op := r.env().Operation
 		r.in.rowChecks = map[string]rowCheck{"prod": {operation: op.ID - 1}}
 		if d := r.plan(); len(d.Proposals) > 0 || !slices.Contains(d.Reviews, rowReview(r.env())) {
@@ -44,7 +36,7 @@ func TestFaultsAreRecordedOnce(t *testing.T) {
 	r := newRig(t)
 	record := func(layers int) []fsm.ServingFault {
 		t.Helper()
-		status := &pb.GetNodeStatusResponse{NodeId: "b", Incarnation: "b1", Serves: []*pb.ServedContent{{
+		status := &pb.GetNodeStatusResponse{NodeId: "b", Incarnation: "b1", Format: fsm.FormatVersion, Serves: []*pb.ServedContent{{
 			Environment: "prod", Faults: []*pb.ServingFaultValue{{Layers: slices.Repeat([]string{"roads"}, layers)}},
 		}}}
 		report := func() *pb.ObserveNode { return newReport(r.store.State(), r.store.State().Node("b"), status) }
@@ -54,10 +46,6 @@ func TestFaultsAreRecordedOnce(t *testing.T) {
 		}
 		return r.store.State().Node("b").Faults
 	}
-	if faults := record(1); len(faults) > 0 {
-		t.Errorf("before format 6: %+v", faults)
-	}
-	r.enableSixthFormat()
 	for _, layers := range []int{1, 10_000} {
 		if faults := record(layers); len(faults) != 1 || len(faults[0].Layers) != layers {
 			t.Errorf("%d layers are not on record", layers)

@@ -27,6 +27,7 @@ func (f *fakes) newLeader(t *testing.T, adjust func(*Config)) *Leader {
 	t.Helper()
 	config := Config{
 		NodeID: "a", Store: f.rig.store, Proposer: f, Group: f, Nodes: f, Now: time.Now, Random: func() float64 { return 0.5 }, Logger: slog.New(slog.DiscardHandler),
+		Data: localData{f.rig.blobs},
 		Open: func(*fsm.Settings, string) (Repository, error) { return taggedRepository{f}, nil },
 	}
 	adjust(&config)
@@ -71,11 +72,6 @@ func TestFollowingTags(t *testing.T) {
 			}
 		}
 		follow(">=1.0.0")
-		step("c1@v1.9.0", "1", "nothing: commit c1"+WaitsForUpgrade)
-		for _, id := range f.Voters() {
-			f.rig.says(id, fsm.FourthFormat)
-		}
-		f.rig.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
 		step("c1@v1.9.0", "1", "c1@v1.9.0 rewritten=false []")
 		step("c2@v1.10.0", "2", "c2@v1.10.0 rewritten=false []")
 		step("c3@v2.0.0", "broken", "c2@v1.10.0 rewritten=false []")

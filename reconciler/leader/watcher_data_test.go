@@ -7,7 +7,7 @@ import (
 )
 
 func TestMissingDataAreReadFromGitAgain(t *testing.T) {
-	r := newDataRig(t, fsm.FourthFormat)
+	r := newDataRig(t)
 	c := r.poll("c1", "roads")
 	r.carryOut()
 	if r.watcher.needsGit(r.store.State(), r.env()) {
