@@ -2,13 +2,16 @@ package incidents
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -73,6 +76,8 @@ type incident struct {
 	now    int64
 	api    *statusNode
 	backup *backup
+	// blobs has the node's data files. Forks share it, because no file is ever deleted.
+	blobs *blobstore.Store
 	// stalled means that the node does not finish staging in production.
 	stalled bool
 	// planner and watcher are the leader's memory. They are nil after a failover.
@@ -82,15 +87,16 @@ type incident struct {
 }
 
 // newIncident returns a cluster whose readers have had v1 and v2, and now get v3. It has just been backed up.
-func newIncident(s setup, enabled uint32, api *statusNode) *incident {
+func newIncident(t *testing.T, s setup, api *statusNode) *incident {
 	i := &incident{operator: operator{rules: s}, state: fsm.New(), now: 1_790_000_000_000, api: api}
+	i.blobs = must(blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")}))
 	settings := &pb.SettingsValue{
 		PollIntervalMs: 30_000, HistoryLimit: s.historyLimit, Environments: []*pb.EnvironmentValue{setup{}.environment(production)},
 	}
 	i.mustLead(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
 	i.mustLead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: node, Incarnation: node, Voter: true}}})
-	i.mustLead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: node, Incarnation: node, Available: true, Format: enabled}}})
-	i.mustLead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: enabled}}})
+	i.mustLead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: node, Incarnation: node, Available: true, Format: fsm.FormatVersion}}})
+	i.mustLead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
 	settings.Environments = []*pb.EnvironmentValue{s.environment(production)}
 	if s.gated {
 		settings.Environments = append(settings.Environments, setup{trusting: true}.environment(staging))
@@ -198,6 +204,7 @@ func (i *incident) settle() {
 	if i.planner == nil {
 		i.planner = leader.NewPlanner()
 		i.watcher = leader.NewBranchWatcher(i.state.Settings(), branch)
+		i.watcher.Blobs = i.blobs
 		i.planner.Heard(node, &pb.GetNodeStatusResponse{NowMs: i.now}, i.now)
 	}
 	for range 10 {
@@ -257,6 +264,7 @@ func (i *incident) recordHead(c *leader.Candidate) {
 // work executes the planner's actions until there are none. It reports whether the planner wants another poll.
 func (i *incident) work() (reread bool) {
 	for range 100 {
+		i.reportData()
 		actions := i.planner.Look(leader.Observation{
 			State: i.state, Now: i.now, Voters: []string{node}, Members: []string{node},
 			Silence: func(string) time.Duration { return 0 },
@@ -271,6 +279,19 @@ func (i *incident) work() (reread bool) {
 		}
 	}
 	panic(surprise("the leader repeats itself"))
+}
+
+// reportData records that the node has the data files that the state expects, as its replicator does.
+func (i *incident) reportData() {
+	report := &pb.RecordData{NodeId: node, Incarnation: node, Index: i.state.Index()}
+	for file := range i.state.DataFiles() {
+		if len(i.state.Holders(file)) == 0 && i.blobs.Has(file.SHA256) {
+			report.Held = append(report.Held, file.SHA256)
+		}
+	}
+	if len(report.GetHeld()) > 0 {
+		i.mustLead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: report}})
+	}
 }
 
 // approveInStaging approves what waits there, because publishing a private layer needs that under any policy.
@@ -329,11 +350,6 @@ func (i *incident) respond(q leader.Question) bool {
 }
 
 func (i *incident) upload(c *leader.Candidate) {
-	for _, file := range c.Data {
-		if i.state.DataFile(file.SHA256) == nil {
-			i.mustLead(leader.DataPart(c, file, 0, compress))
-		}
-	}
 	for chunk := range leader.Chunks(c, c.Digest, compress(c.Encoded), fsm.MaxChunk) {
 		i.mustLead(chunk)
 	}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
@@ -48,7 +46,7 @@ func forEachSetup(t *testing.T, test func(*testing.T, *incident)) {
 	for _, s := range setups {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			test(t, newIncident(s, fsm.FormatVersion, newStatusNode(t)))
+			test(t, newIncident(t, s, newStatusNode(t)))
 		})
 	}
 }
@@ -105,66 +103,49 @@ func TestRandomSequences(t *testing.T) {
 	})
 }
 
-// The rules of earlier formats are still there, for replaying their logs. They show that the model can fail.
-func TestModelFindsTheFaultsOfFormat10(t *testing.T) {
+// Each of these sequences once surprised the operator. Its first word is the name of its setup.
+func TestSequencesOfPastFaults(t *testing.T) {
 	t.Parallel()
-	findsFaults(t, format.ServedTargets-1, map[string]string{
-		"automatic reset rollback":                            "serves v1, not v2",
-		"manual revert expire rollback":                       "serves v1, not v2",
-		"manual revert stop rollback":                         "serves v1, not v2",
-		"manual revert rollback":                              "the head is served, and a deployment waits",
-		"manual revert rollback stop commit approve rollback": "serves v1, not v2",
-		"manual revert stop failing approve rollback":         "serves v1, not v2",
-		"manual rollback pause commit approve revert":         "v4 starts after Git has taken it back",
-		"manual pause commit commit approve revert":           "v5 starts after Git has taken it back",
-		"short-history reset pause approve revert":            "v2 starts after Git has taken it back",
-		"strict rollback expire":                              "has not expired",
-		"automatic rejected rollback":                         "the rollback to v2 is refused",
-		"short-history rollback":                              "the rollback to v2 is refused",
-	})
-}
-
-func TestModelFindsTheFaultsOfFormat11(t *testing.T) {
-	t.Parallel()
-	findsFaults(t, format.RevertedLayers-1, map[string]string{
-		"manual pause commit approve title revert-earlier": "v4 starts after Git has taken back one of its layers",
-		"cautious rollback title":                          "brings back the rolled-back layer a, and its plan does not say so",
-		"cautious rollback lift":                           "brings back the rolled-back layer a, and its plan does not say so",
-		"cautious rollback retry":                          "brings back the rolled-back layer a, and its plan does not say so",
-		"strict rollback rerun":                            "the rollback had no approval",
-		"automatic job-pause pause job-resume":             `should be that of ["admin"]`,
-		"automatic job-overrun pause job-resume":           `should be that of ["admin"]`,
-		"automatic job-pause job-resume pause job-resume":  `should be that of ["admin"]`,
-		"automatic rollback forward rollback":              "serves v1, not v2",
-		"automatic readme rollback":                        "serves v3, not v2",
-		"automatic rollback restore":                       "v3 returns after its rollback, and status does not say so",
-		"automatic rollback rollback restore rollback":     "v3 returns after its rollback",
-		"short-history readme reset rollback":              "serves v3, not v2",
-		"short-history readme rollback lift restore":       "serves v3, not v2",
-		"automatic pause restore":                          `should be that of ["admin"]`,
-	})
-}
-
-// findsFaults plays sequences, each after the name of its setup. They must fail with the given text in an earlier format,
-// and pass in the present one.
-func findsFaults(t *testing.T, earlier uint32, faults map[string]string) {
 	api := newStatusNode(t)
-	for sequence, want := range faults {
+	for _, sequence := range []string{
+		"automatic reset rollback",
+		"manual revert expire rollback",
+		"manual revert stop rollback",
+		"manual revert rollback",
+		"manual revert rollback stop commit approve rollback",
+		"manual revert stop failing approve rollback",
+		"manual rollback pause commit approve revert",
+		"manual pause commit commit approve revert",
+		"short-history reset pause approve revert",
+		"strict rollback expire",
+		"automatic rejected rollback",
+		"short-history rollback",
+		"manual pause commit approve title revert-earlier",
+		"cautious rollback title",
+		"cautious rollback lift",
+		"cautious rollback retry",
+		"strict rollback rerun",
+		"automatic job-pause pause job-resume",
+		"automatic job-overrun pause job-resume",
+		"automatic job-pause job-resume pause job-resume",
+		"automatic rollback forward rollback",
+		"automatic readme rollback",
+		"automatic rollback restore",
+		"automatic rollback rollback restore rollback",
+		"short-history readme reset rollback",
+		"short-history readme rollback lift restore",
+		"automatic pause restore",
+	} {
 		words := strings.Fields(sequence)
 		s := setups[slices.IndexFunc(setups, func(s setup) bool { return s.name == words[0] })]
-		outcome := func(enabled uint32) string {
-			i := newIncident(s, enabled, api)
-			return play(i, func() {
-				for _, word := range words[1:] {
-					i.take(word)
-				}
-				api.followAdvice(i)
-			})
-		}
-		if failure := outcome(earlier); !strings.Contains(failure, want) {
-			t.Errorf("%s, in format %d: %q, want %q", sequence, earlier, failure, want)
-		}
-		if failure := outcome(fsm.FormatVersion); failure != "" {
+		i := newIncident(t, s, api)
+		failure := play(i, func() {
+			for _, word := range words[1:] {
+				i.take(word)
+			}
+			api.followAdvice(i)
+		})
+		if failure != "" {
 			t.Errorf("%s %s", s.name, failure)
 		}
 	}

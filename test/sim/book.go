@@ -35,8 +35,8 @@ type book struct {
 	// polls counts the successful polls of each branch since the last change.
 	polls     map[string]int
 	questions headQuestions
-	// restoredInFormat is the format in which the last restore happened; 0 if there was none.
-	restoredInFormat uint32
+	// restored means that a backup was restored.
+	restored bool
 }
 
 // compareEvery is how many entries a node that shares nothing applies between

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -60,7 +59,7 @@ func (c *caller) choose() *pb.Payload {
 	cs.add(0.3, &pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{
 		Settings: w.changedSettings(n.settingsFile.settings), Reason: "an admin says so",
 	}}})
-	if retired := n.state.RetiredEnvironments(); len(retired) > 0 && n.state.FormatEnabled(format.EnvironmentRemoval) {
+	if retired := n.state.RetiredEnvironments(); len(retired) > 0 {
 		cs.add(20, &pb.Payload{Command: &pb.Payload_RemoveEnvironment{RemoveEnvironment: &pb.RemoveEnvironment{Environment: retired[0]}}})
 	}
 	return cs.pick()

@@ -33,11 +33,7 @@ const (
 func (w *world) withData() bool { return w.config.Seed%3 == 0 }
 
 // addDataVariants makes an environment's variants with data files.
-func (l *Library) addDataVariants(environment string) error {
-	state, err := newestState()
-	if err != nil {
-		return err
-	}
+func (l *Library) addDataVariants(pack packer, environment string) error {
 	for i := range dataVariants {
 		v := &variant{name: fmt.Sprintf("data%d", i), files: []gitsync.File{metadataFile(environment, `{"services": []}`)}}
 		v.files = append(v.files, gitsync.File{Path: catalog.DataSourcesPath(environment), Content: []byte(
@@ -48,7 +44,7 @@ func (l *Library) addDataVariants(environment string) error {
 			l.blobs[hash] = content
 			v.files = append(v.files, gitsync.File{Path: fmt.Sprintf("environments/%s/data/%d.geojson", environment, k), Content: content, SHA256: hash, Size: dataBytes})
 		}
-		if err := l.pack(state, environment, v); err != nil {
+		if err := l.pack(pack, environment, v); err != nil {
 			return err
 		}
 		l.withData[environment] = append(l.withData[environment], v)

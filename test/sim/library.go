@@ -2,12 +2,15 @@ package sim
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -53,20 +56,29 @@ func NewLibrary() (*Library, error) {
 	l := &Library{variants: map[string][]*variant{}, broken: map[string][]*variant{}, contents: map[string][]byte{}, layers: map[string]map[string]string{}}
 	l.policyIn = map[string]string{}
 	l.withData, l.blobs = map[string][]*variant{}, map[string][]byte{}
+	scratch, err := os.MkdirTemp("", "sim")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(scratch)
+	pack, err := newPacker(scratch)
+	if err != nil {
+		return nil, err
+	}
 	for _, environment := range environmentNames {
 		for i := range 12 {
 			v := plain(environment, i)
 			if i >= 8 {
 				v.policy = policyFile(environment, i)
 			}
-			if err := l.pack(fsm.New(), environment, v); err != nil {
+			if err := l.pack(pack, environment, v); err != nil {
 				return nil, err
 			}
 			l.layers[v.digest] = layersOf(environment, i)
 			l.variants[environment] = append(l.variants[environment], v)
 		}
 		l.broken[environment] = brokenVariants(environment)
-		if err := l.addDataVariants(environment); err != nil {
+		if err := l.addDataVariants(pack, environment); err != nil {
 			return nil, err
 		}
 	}
@@ -170,10 +182,27 @@ func settingsPolicy(i int) policy.Policy {
 	return p
 }
 
+// packer is what a leader needs to make contents: a state in the newest format, and a store for data files.
+type packer struct {
+	state *fsm.State
+	blobs *blobstore.Store
+}
+
+func newPacker(directory string) (packer, error) {
+	state, err := newestState()
+	if err != nil {
+		return packer{}, err
+	}
+	blobs, err := blobstore.Open(blobstore.Config{Directory: filepath.Join(directory, "data")})
+	return packer{state: state, blobs: blobs}, err
+}
+
 // pack lets the leader's code make a content of a variant, and keeps it packed.
-func (l *Library) pack(state *fsm.State, environment string, v *variant) error {
+func (l *Library) pack(with packer, environment string, v *variant) error {
 	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "0"}, Files: v.files, Policy: v.policy}
-	c := leader.NewBranchWatcher(&fsm.Settings{}, "main").Find(state, &fsm.Environment{Name: environment}, "0",
+	watcher := leader.NewBranchWatcher(&fsm.Settings{}, "main")
+	watcher.Blobs = with.blobs
+	c := watcher.Find(with.state, &fsm.Environment{Name: environment}, "0",
 		func(gitsync.Request) (*gitsync.Reading, error) { return reading, nil }).Candidate
 	if len(c.Problems) > 0 || c.Digest == "" {
 		return fmt.Errorf("variant %s of %s is no valid content: %v", v.name, environment, c.Problems)

@@ -1,5 +1,7 @@
 package sim
 
+import "github.com/honua-io/honua-gitops/internal/format"
+
 // crash ends a node's process, or its whole machine.
 func (n *node) crash(power bool, why string) {
 	if !n.up && !n.starting {
@@ -94,6 +96,10 @@ func (n *node) join() {
 			return
 		}
 		if leader == nil || leader.tenure == nil || !w.connected(n, leader) || !w.quorum(leader) {
+			n.join()
+			return
+		}
+		if !leader.state.FormatEnabled(format.Floor) { // the cluster is still being founded
 			n.join()
 			return
 		}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -201,7 +200,7 @@ func (t *transition) activated(env *fsm.Environment) {
 // rollsForward reports whether an environment's rollback reverses the previous rollback.
 func (t *transition) rollsForward(env *fsm.Environment) bool {
 	op, last := env.Operation, t.b.newest(env.Name)
-	return t.prev.FormatEnabled(format.RollingForward) && !op.Automatic && last.condemns && last.replaced == op.Digest
+	return !op.Automatic && last.condemns && last.replaced == op.Digest
 }
 
 // everyoneStaged checks that every available participant has staged the content,

@@ -3,7 +3,6 @@ package sim
 import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // headQuestions records when the Git server was asked for the head of a branch.
@@ -35,8 +34,7 @@ func (t *transition) headConfirmed(env *fsm.Environment, d *fsm.Deployment) {
 	if !t.b.questions.asked[branchAt{env.Branch, t.entry.term}] {
 		t.broken("I21", "deployment %s begins, and the leader of term %d has not asked Git", d.ID, t.entry.term)
 	}
-	restored := t.b.restoredInFormat >= format.PollAfterRestore
-	if restored && !t.b.questions.answered[branchAt{env.Branch, t.prev.Meta().Epoch}] {
+	if t.b.restored && !t.b.questions.answered[branchAt{env.Branch, t.prev.Meta().Epoch}] {
 		t.broken("I21", "deployment %s begins, and Git has not answered since the restore", d.ID)
 	}
 }

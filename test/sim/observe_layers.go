@@ -6,7 +6,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -70,7 +69,7 @@ func (t *transition) noteLayers(was, is *fsm.Environment) {
 	if op == nil {
 		return
 	}
-	if op.Kind == fsm.Rollback && op.Phase == fsm.Verifying && is.Operation == nil && t.payload.GetFinishDeployment() != nil && t.next.FormatEnabled(format.Replanning) {
+	if op.Kind == fsm.Rollback && op.Phase == fsm.Verifying && is.Operation == nil && t.payload.GetFinishDeployment() != nil {
 		for _, id := range is.Waiting {
 			delete(t.b.votes, id)
 			delete(t.b.overrides, id)
@@ -102,9 +101,6 @@ func (t *transition) noteLayers(was, is *fsm.Environment) {
 
 // planIsTrue checks that the plan of a deployment which begins leads from the active layers to its own (I18).
 func (t *transition) planIsTrue(env *fsm.Environment, d *fsm.Deployment) {
-	if !t.prev.FormatEnabled(format.LayerGates) {
-		return
-	}
 	plan, err := content.DecodePlan(d.Plan)
 	items := slices.Concat(plan.Added, plan.Removed)
 	for _, change := range plan.Modified {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
-	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // policyRunEvery says which runs are about policies: those whose seed is two more than a multiple of it.
@@ -85,7 +84,6 @@ func (t *transition) activatePolicy(environment string, op *fsm.Operation) {
 	w, before := t.b.w, t.b.policies[environment]
 	next := policyModel{current: w.library.policyIn[op.Digest]}
 	switch {
-	case !t.prev.FormatEnabled(format.RetainedPolicy):
 	case op.Kind == fsm.Deploy:
 		next.beforeDeployment = &before.current
 	case op.Automatic:
@@ -93,13 +91,8 @@ func (t *transition) activatePolicy(environment string, op *fsm.Operation) {
 		if next.current != w.library.policyIn[op.Digest] {
 			w.count("policies: retained by an automatic rollback")
 		}
-	case t.prev.FormatEnabled(format.StricterPolicy):
+	default:
 		next.current = t.stricterPolicy(environment, before.current, next.current)
-	case t.weakens(environment, before.current, next.current):
-		w.count("policies: retained by a manual rollback")
-		next.current = before.current
-	case next.current != before.current:
-		w.count("policies: restored by a manual rollback")
 	}
 	next.retained = next.current != w.library.policyIn[op.Digest]
 	t.b.policies[environment] = next
@@ -177,7 +170,7 @@ func (t *transition) countRetained(env *fsm.Environment, policy *fsm.Policy) {
 func (t *transition) policyChangeIsCritical(d *fsm.Deployment) {
 	current, next := t.b.policies[d.Environment].current, t.b.w.library.policyIn[d.Digest]
 	differs := current != "" && next != "" && current != next
-	if differs && t.prev.FormatEnabled(format.RetainedPolicy) && d.Risk != fsm.Critical {
+	if differs && d.Risk != fsm.Critical {
 		t.broken("I24", "deployment %s replaces the policy in effect, and has the risk %s", d.ID, d.Risk)
 	}
 }
@@ -185,7 +178,7 @@ func (t *transition) policyChangeIsCritical(d *fsm.Deployment) {
 // undoesExpected checks that an accepted rollback undoes the deployment that it names.
 func (t *transition) undoesExpected() {
 	m := t.payload.GetRollback()
-	if m.GetExpectedActiveId() == "" || !t.prev.FormatEnabled(format.ConditionalRollback) {
+	if m.GetExpectedActiveId() == "" {
 		return
 	}
 	if active := t.b.newest(m.GetEnvironment()).deployment; active != m.GetExpectedActiveId() {

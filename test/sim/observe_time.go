@@ -1,9 +1,6 @@
 package sim
 
-import (
-	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
-)
+import "github.com/honua-io/honua-gitops/fsm"
 
 // corrected checks that setting the replicated clock back changes nothing but times.
 func (t *transition) corrected() {
@@ -95,7 +92,7 @@ func (t *transition) outlastsTrial() {
 		}
 	}
 	d := t.prev.Deployment(t.payload.GetExpireApproval().GetDeploymentId())
-	if d == nil || t.expiresRollback() || d.Gate() == nil || !t.prev.FormatEnabled(format.ApprovalsOutlastTrials) || t.b.w.misled {
+	if d == nil || t.expiresRollback() || d.Gate() == nil || t.b.w.misled {
 		return
 	}
 	t.b.w.count("gates: approvals expired")

@@ -18,13 +18,13 @@ type settingsFile struct {
 	settings *pb.SettingsValue
 	value    []byte
 	digest   string
-	// earlier are the settings as nodes report them before the third format.
+	// earlier are the settings without the keys that the first entry of a log cannot have.
 	earlier *settingsFile
 }
 
 // at returns the settings as a node reports them in a state.
 func (f *settingsFile) at(state *fsm.State) *settingsFile {
-	if state.FormatEnabled(format.Gates) {
+	if state.FormatEnabled(format.Floor) {
 		return f
 	}
 	return f.earlier

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // closedPort is a firewall that blocks a node's gRPC calls in one direction, while Raft still works.
@@ -34,9 +33,6 @@ func (w *world) calls(from, to *node) bool { return w.connected(from, to) && !w.
 // mayBeSkipped reports whether an operation may go on without a voter that has not staged it (I34). A deployment gives the
 // voter at least two seconds, and never overrules it.
 func (t *transition) mayBeSkipped(op *fsm.Operation, p fsm.Participant) bool {
-	if !t.prev.FormatEnabled(format.SkipSickVoters) {
-		return false
-	}
 	w := t.b.w
 	waited := w.now-w.stagingBegan[op.ID] >= 2000 || t.prev.Now()-op.Begun >= 2000 // clocks can jump past the deadline
 	return op.Kind == fsm.Rollback || (p.Staged == fsm.AnswerNone && waited)
@@ -49,7 +45,7 @@ func (t *transition) noVeto() {
 		w.stagingBegan[t.result.Value] = w.now
 	}
 	command := t.payload.GetRecordStaging()
-	if command == nil || !t.prev.FormatEnabled(format.SkipSickVoters) {
+	if command == nil {
 		return
 	}
 	op := t.prev.Environment(command.GetEnvironment()).Operation

@@ -7,7 +7,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -126,7 +125,7 @@ func (t *transition) passes(env *fsm.Environment, d *fsm.Deployment, gate *fsm.G
 		return slices.ContainsFunc(w.atGate(d, gate), func(tested *variant) bool { return tested.digest == one.digest })
 	})
 	changesFaulty := slices.ContainsFunc(w.library.changedLayers(digestOf(env.Active), d.Digest), func(v layerVersion) bool { return v.name == faultyLayer })
-	if t.next.FormatEnabled(format.LayerFaults) && !changesFaulty { // I25
+	if !changesFaulty { // I25
 		trials.ails, trials.healthy = 0, 0
 	}
 	tried := t.passesByContent(env, d, gate) && len(d.Evidence.Tried) > 0

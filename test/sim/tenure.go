@@ -1,11 +1,9 @@
 package sim
 
 import (
-	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 )
@@ -66,13 +64,8 @@ func (w *world) lead(n *node, term uint64) {
 	t.kick(1)
 }
 
-// time returns the time that a node gives to entries while it leads. Builds that do not know the third format give them the
-// time of their own clock, so a cluster may have a time in the future on record.
+// time returns the time that a node gives to entries while it leads.
 func (n *node) time() int64 {
-	if n.format < format.InitialSettings {
-		n.w.misled = n.w.misled || n.skew != 0
-		return n.clock()
-	}
 	if n.tenure == nil {
 		return n.state.Now()
 	}
@@ -163,7 +156,7 @@ func (t *tenure) look() (busy bool) {
 	return actions.Resting || !t.planner.Idle() || len(actions.Reread) > 0
 }
 
-// founded lets a new cluster whose nodes all have the newest build begin with its format and with all settings, before any
+// founded lets a new cluster begin with the newest format that all its nodes know and with all settings, before any
 // node is admitted, as the product does. It reports whether that is done.
 func (t *tenure) founded() bool {
 	w, state := t.n.w, t.n.state
@@ -174,11 +167,13 @@ func (t *tenure) founded() bool {
 	for range state.Nodes() {
 		return true
 	}
+	common := uint32(newest)
+	for _, n := range w.nodes {
+		common = min(common, n.format)
+	}
 	switch {
-	case slices.ContainsFunc(w.nodes, func(n *node) bool { return n.format < newest }):
-		return true
-	case !state.FormatEnabled(newest):
-		t.once("format", &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: newest}}})
+	case !state.FormatEnabled(common):
+		t.once("format", &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: common}}})
 		return false
 	case state.Settings().FileDigest != file.digest:
 		t.once("settings", &pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -16,7 +15,7 @@ type throttledImport struct {
 // progress, so it is skipped at the deadline (I22).
 func (n *node) stillImports(request *pb.StageRequest) bool {
 	w := n.w
-	if n.throttled.operation != request.GetOperation() && n.throttled.until <= w.now && w.latest().FormatEnabled(format.SkipSlowVoters) && w.harm(0.02, "imports throttled") {
+	if n.throttled.operation != request.GetOperation() && n.throttled.until <= w.now && w.harm(0.02, "imports throttled") {
 		n.throttled = throttledImport{operation: request.GetOperation(), until: w.now + w.between(1000, 60_000)}
 		n.reportImport(request)
 	}

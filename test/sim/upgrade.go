@@ -5,18 +5,17 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-// newest is the newest format that the build under test knows. A build with the tag
-// honua_next_format knows one more than the release before it. With that build most runs begin on
-// the release, and nodes are upgraded while everything else goes on.
+// newest is the newest format that the build under test knows. Most runs begin at the floor, on the
+// release before, and nodes are upgraded while everything else goes on.
 const newest = fsm.FormatVersion
 
 // upgrades lets most runs begin with the release before, and plans the first upgrade of a node.
 func (w *world) upgrades() {
-	if newest == format.Initial || w.alwaysGated || w.aboutPolicies() || w.chance(0.4) {
+	if newest == format.Floor || w.alwaysGated || w.aboutPolicies() || w.chance(0.4) {
 		return
 	}
 	for _, n := range w.nodes {
-		n.format = format.Initial
+		n.format = format.Floor
 	}
 	w.after(w.between(1000, 8000), w.upgrade)
 }
@@ -34,7 +33,7 @@ func (w *world) upgrade() {
 	case n.format < newest:
 		n.install(newest)
 	case w.harm(0.1, "build taken back"):
-		n.install(format.Initial)
+		n.install(format.Floor)
 		n.takenBack = true
 	}
 }
