@@ -10,7 +10,8 @@ import (
 // wantChosen fails the test unless a choice serves the table from a capture. The id "" means that it needs a new one.
 func (l *lab) wantChosen(choice Choice, id string) {
 	l.t.Helper()
-	if got := choice.Binding()[tableName].ID; got != id || (len(choice.Missing()) > 0) != (id == "") {
+	waits := id == "" && !choice.urgent // a rollback is activated without a capture
+	if got := choice.Binding()[tableName].ID; got != id || (len(choice.Missing()) > 0) != waits {
 		l.t.Errorf("the choice is %q and lacks %d tables, want %q", got, len(choice.Missing()), id)
 	}
 }

@@ -71,7 +71,7 @@ func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 		"more columns":      {version{columns: "name"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newErasureLab(t)
+			l := newLab(t)
 			first := l.deploy(version{})
 			saved := l.state()
 			l.deploy(test.active)
@@ -93,7 +93,7 @@ func TestErasedCaptureIsChosenOnlyIfNoAudienceGains(t *testing.T) {
 // only the capture in the backup fits the restored version. Once that capture has been erased, the restore must choose no
 // capture.
 func TestRestoreSkipsACaptureThatWasErasedSince(t *testing.T) {
-	l := newErasureLab(t)
+	l := newLab(t)
 	l.deploy(version{columns: "name", more: `filter: "status = 'open'"`})
 	saved := l.state()
 	inBackup := l.published()
@@ -107,9 +107,9 @@ func TestRestoreSkipsACaptureThatWasErasedSince(t *testing.T) {
 // I30: a restore must skip a capture that was erased before the backup was taken, even on a new cluster whose own state
 // has no erasure.
 func TestRestoreSkipsACaptureThatTheBackupHasErased(t *testing.T) {
-	old := newErasureLab(t)
+	old := newLab(t)
 	old.deploy(version{})
-	l := newErasureLab(t)
+	l := newLab(t)
 	l.wantChosen(l.forRestore(old.state()), old.published())
 
 	old.erase()
@@ -119,7 +119,7 @@ func TestRestoreSkipsACaptureThatTheBackupHasErased(t *testing.T) {
 // I30: if the active version's layers are unknown, there is no way to tell whether reusing an erased capture would show
 // readers more than they see now. The capture must then not be reused.
 func TestErasedCaptureIsNotChosenIfItsAudienceIsUnknown(t *testing.T) {
-	l := newErasureLab(t)
+	l := newLab(t)
 	l.deploy(version{})
 	l.erase()
 	choice := newChoice(environment, l.state())

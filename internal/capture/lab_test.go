@@ -95,18 +95,7 @@ type lab struct {
 	serial int
 }
 
-func newLab(t *testing.T) *lab {
-	l := &lab{Node: admintest.New(t), t: t}
-	l.Raise(format.Captures)
-	return l
-}
-
-// newErasureLab returns a lab whose state is in format.Erasures, the first format that supports erasures.
-func newErasureLab(t *testing.T) *lab {
-	l := newLab(t)
-	l.Raise(format.Erasures)
-	return l
-}
+func newLab(t *testing.T) *lab { return &lab{Node: admintest.New(t), t: t} }
 
 func (l *lab) state() *fsm.State     { return l.Store().State() }
 func (l *lab) env() *fsm.Environment { return l.Environment(environment) }
@@ -146,7 +135,11 @@ func (l *lab) fence() *pb.CaptureFence {
 // read records new rows for a deployment, or for the active version if owner is empty. It returns the id of the capture.
 func (l *lab) read(table *Table, owner string, risk fsm.Risk) string {
 	l.t.Helper()
-	return l.readWith(table, owner, &pb.CaptureComparison{Risk: uint32(risk), Covered: owner != "" && risk == fsm.Low})
+	comparison := &pb.CaptureComparison{Risk: uint32(risk), Effect: pb.CaptureEffect_CAPTURE_EFFECT_CHANGED}
+	if owner != "" && risk == fsm.Low {
+		comparison.Effect = pb.CaptureEffect_CAPTURE_EFFECT_FIRST
+	}
+	return l.readWith(table, owner, comparison)
 }
 
 func (l *lab) readWith(table *Table, owner string, comparison *pb.CaptureComparison) string {

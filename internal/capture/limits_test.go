@@ -135,7 +135,7 @@ func TestLastChangesAreThoseOfTheNewestRead(t *testing.T) {
 		"a rollback":        {func(l *lab, first string) { l.rollBackRows(first) }, 1},
 		"a live table":      {func(l *lab, _ string) { l.deploy(version{capture: "null"}) }, 0},
 	} {
-		l := newErasureLab(t)
+		l := newLab(t)
 		l.deploy(version{})
 		first := l.published()
 		l.publish(l.readAdding(1))

@@ -53,6 +53,7 @@ func newLab(t *testing.T) *lab {
 func newLabOf(t *testing.T, environments ...string) *lab {
 	t.Helper()
 	l := &lab{t: t, dir: t.TempDir(), store: fsm.NewStore(fsm.New()), focus: environments[0], disk: durable.Disk{}}
+	l.dialect = model.NewestDialect
 	l.caughtUp.Store(true)
 	points := `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[1,2]},"properties":{"name":"a"}}]}`
 	if err := os.MkdirAll(filepath.Join(l.dir, "data"), 0o700); err != nil {
@@ -67,6 +68,9 @@ func newLabOf(t *testing.T, environments ...string) *lab {
 	}
 	l.lead(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "c", Settings: settings}}})
 	l.lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n1", Incarnation: "i1", Voter: true}}})
+	self := &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.FormatVersion}
+	l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: self}})
+	l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
 	return l
 }
 
@@ -150,7 +154,7 @@ func (l *lab) recordFiles(sources, metadata string) string {
 	}}})
 	return l.lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: l.focus, ExpectedSequence: l.environment().Sequence, IdStem: l.focus + "-20260102-030405",
-		Commit: commit, Digest: digest, Branch: "main",
+		Commit: commit, Digest: digest, Branch: "main", Voters: []string{"n1"},
 	}}}).DeploymentID
 }
 

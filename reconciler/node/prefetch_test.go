@@ -26,7 +26,7 @@ func (l *lab) beginWithFile(text string) string {
 func (l *lab) beginWithServices(text, services string, plan []byte) string {
 	l.t.Helper()
 	file := model.DataFile{Path: "environments/" + l.focus + "/data/a.geojson", SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))}
-	encoded, digest, err := content.Encode(content.Bundle{Dialect: model.DialectV3, Data: []model.DataFile{file}, Files: []catalog.File{
+	encoded, digest, err := content.Encode(content.Bundle{Dialect: model.NewestDialect, Data: []model.DataFile{file}, Files: []catalog.File{
 		{Path: catalog.DataSourcesPath(l.focus), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.geojson"}]}`)},
 		{Path: catalog.MetadataPath(l.focus), Content: []byte(`{"services":[` + services + `]}`)},
 	}})

@@ -6,19 +6,12 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // I27: a preview must not show rows that the layers would not get from the capture.
 func TestCaptureThatServesNoLayerHasNoPreview(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
-	l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
-		NodeId: "n1", Incarnation: l.store.State().Node("n1").Incarnation, Available: true, Format: format.Captures,
-	}}})
-	l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format.Captures}}})
-	l.dialect = format.DialectCaptures
 	owner := l.recordFiles(
 		`{"datasources":[{"id":"db","type":"PostgreSQL","connectionString":"Host=db;Database=gis","capture":{}}]}`,
 		`{"services":[{"id":"s","title":"s","layers":[

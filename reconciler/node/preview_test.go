@@ -81,8 +81,6 @@ func TestSecretsStayUntilASourceIsOpened(t *testing.T) {
 		t.Fatalf("opened %q, read %q", driver.opened, read)
 	}
 
-	l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.SecondFormat}}})
-	l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.SecondFormat}}})
 	l.decide("grace", &pb.Payload{Command: &pb.Payload_RecordAction{RecordAction: &pb.RecordActionCommand{Action: fsm.OpenSource, Object: id, Detail: "db"}}})
 	if !slices.Equal(n.OpenedSources(id), []string{"db"}) {
 		t.Errorf("opened are %q", n.OpenedSources(id))

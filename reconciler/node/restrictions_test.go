@@ -10,15 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
-
-func newAccessLab(t *testing.T) *lab {
-	l := newLab(t)
-	l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: fsm.FourthFormat}}})
-	l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
-	return l
-}
 
 // beginWith takes a version to staging whose layer cities has one more member.
 func (l *lab) beginWith(dialect model.Dialect, member string) {
@@ -34,11 +26,11 @@ func TestStagingRefusesAccessThatWouldNotHold(t *testing.T) {
 		auth            bool
 		member, problem string
 	}{
-		{model.DialectV4, true, `"access":"private"`, ""}, {model.DialectV4, false, `"access":"private"`, "configure Auth"},
-		{model.DialectV4, false, `"access":"public"`, ""}, {model.DialectV3, true, `"license":"CC0-1.0"`, ""},
+		{model.NewestDialect, true, `"access":"private"`, ""}, {model.NewestDialect, false, `"access":"private"`, "configure Auth"},
+		{model.NewestDialect, false, `"access":"public"`, ""}, {model.DialectV3, true, `"license":"CC0-1.0"`, ""},
 		{model.DialectV3, true, `"access":"private"`, "would be ignored"}, {model.DialectV1, true, `"filter":"name = 'a'"`, "would be ignored"},
 	} {
-		l := newAccessLab(t)
+		l := newLab(t)
 		n := l.open()
 		n.config.IdentifiesReaders = test.auth
 		stop := l.run(n)
@@ -59,7 +51,7 @@ func TestStagingRefusesAccessThatWouldNotHold(t *testing.T) {
 // A node that still serves the public version hides the layer as soon as it applies the entry. It continues doing so when
 // later versions publish a part of the layer, also after a start without a leader.
 func TestLateNodeKeepsRestrictions(t *testing.T) {
-	l := newAccessLab(t)
+	l := newLab(t)
 	n := l.open()
 	stop := l.run(n)
 	l.deploy(n)
@@ -70,7 +62,7 @@ func TestLateNodeKeepsRestrictions(t *testing.T) {
 		return known && slices.Contains(entries, "layer cities s")
 	}
 	for i, member := range []string{`"access":"private"`, `"filter":"name = 'a'"`, `"filter":"name = 'b'"`} {
-		l.beginWith(model.DialectV4, member)
+		l.beginWith(model.NewestDialect, member)
 		l.activate()
 		l.finish()
 		if active := restricted(l.environment().Active.Digest); !restricted(old) || active != (i == 0) {
@@ -91,9 +83,9 @@ func TestLateNodeKeepsRestrictions(t *testing.T) {
 
 func TestDeletedRestrictionsAreNoticed(t *testing.T) {
 	for access, want := range map[string]bool{"public": true, "private": false} {
-		l := newAccessLab(t)
+		l := newLab(t)
 		n, replicated := l.open(), l.store
-		l.beginWith(model.DialectV4, `"access":"`+access+`"`)
+		l.beginWith(model.NewestDialect, `"access":"`+access+`"`)
 		l.activate()
 		if err := errors.Join(n.saveRestrictions(), n.Close(), os.RemoveAll(n.restrictionsPath())); err != nil {
 			t.Fatal(err)
@@ -115,7 +107,7 @@ func TestDeletedRestrictionsAreNoticed(t *testing.T) {
 
 // Until a node has caught up, only a later state of the same cluster replaces the restrictions on its disk.
 func TestRestrictionsOnDiskOutlastAnOlderState(t *testing.T) {
-	l := newAccessLab(t)
+	l := newLab(t)
 	n := l.open()
 	defer n.Close()
 	l.caughtUp.Store(false)
@@ -151,13 +143,13 @@ func TestOnlyChangedLayersFailStaging(t *testing.T) {
 	for member, accepted := range map[string]bool{
 		`,"access":"private"`: true, `,"description":"d"`: true, `,"idColumn":"name"`: true, `,"idColumn":"missing"`: false,
 	} {
-		l := newAccessLab(t)
+		l := newLab(t)
 		buses := filepath.Join(l.dir, "data", "buses.geojson")
 		if err := os.WriteFile(buses, []byte(`{"type":"FeatureCollection","features":[]}`), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		n := l.open()
-		n.config.IdentifiesReaders, l.dialect = true, model.DialectV4
+		n.config.IdentifiesReaders = true
 		stop := l.run(n)
 		l.beginRecorded(l.recordFiles(sources, metadata("")))
 		l.activate()

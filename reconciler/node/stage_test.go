@@ -148,7 +148,7 @@ func failingFetch(err error) fetchFunc {
 }
 
 func newDataLab(t *testing.T) *lab {
-	l := newAccessLab(t)
+	l := newLab(t)
 	l.lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n2", Incarnation: "i2"}}})
 	return l
 }

@@ -6,7 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -32,9 +31,6 @@ func TestStateFileDelaysProgressButNotTheOutcome(t *testing.T) {
 		}()
 		expectDelay("completed meanwhile", time.Millisecond)
 
-		self := &pb.ObserveNode{NodeId: "n1", Incarnation: "i1", Available: true, Format: format.CommitGraphs}
-		l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: self}})
-		l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format.CommitGraphs}}})
 		head := &pb.ObserveHead{Branch: l.environment().Branch, Head: strings.Repeat("f", 40), Environments: []string{l.focus}}
 		l.lead(&pb.Payload{Command: &pb.Payload_ObserveHead{ObserveHead: head}})
 		graphs := []*pb.CommitGraphValue{{Environment: l.focus, Commits: []*pb.CommitValue{{Id: head.GetHead()}}}}

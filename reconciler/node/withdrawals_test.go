@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -12,10 +11,6 @@ import (
 func TestRollbackIsServedOnceItIsActivatedOrItsLayersAreWithheld(t *testing.T) {
 	for _, activates := range []bool{true, false} {
 		l := newLab(t)
-		l.lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
-			NodeId: "n1", Incarnation: "i1", Available: true, Format: format.WithdrawalIndex,
-		}}})
-		l.lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format.WithdrawalIndex}}})
 		var tracker withdrawal.Tracker
 		now := time.UnixMilli(l.store.State().Now())
 		l.alter = func(c *Config) {

@@ -60,7 +60,7 @@ func TestTrackerNamesOnlyTheChangedFiles(t *testing.T) {
 		want    []string
 	}{
 		{"a new cluster", &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}}, nil},
-		{"a format", &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}}, nil},
+		{"a format", &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}}, nil},
 		{"a node", &pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "a", Incarnation: "a"}}}, nil},
 		{"the first files", reserve(many...), many},
 		{"their version", storeVersion(t, many...), many},

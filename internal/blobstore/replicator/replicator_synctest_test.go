@@ -53,7 +53,7 @@ func newLab(t *testing.T) *lab {
 	l.apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: &pb.SettingsValue{
 		Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
 	}}}})
-	l.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
+	l.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
 	return l
 }
 
@@ -505,9 +505,6 @@ func TestOnlyRelevantEntriesCauseAStep(t *testing.T) {
 				l.apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{{Path: "p", SHA256: hashOf(parcels), Size: 10}})[0])
 			}, true},
 			{"this node", func() { upgrade("a") }, true},
-			{"a new format", func() {
-				l.apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
-			}, true},
 		} {
 			synctest.Wait()
 			before := r.observe()

@@ -40,7 +40,7 @@ func TestLostAndUnreplicatedFilesFollowHoldersAndDisks(t *testing.T) {
 	chunk := &pb.UploadChunk{UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}
 	settings := &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}}}
 	apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
-	apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FourthFormat}}})
+	apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
 	register("first")
 	apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{rivers, roads})[0])
 

@@ -239,6 +239,7 @@ type group struct {
 
 // setup has the properties of a cluster that most tests leave at their defaults.
 type setup struct {
+	// format is that of an earlier release whose log the test needs; see asEarlierRelease. The default is the newest.
 	format                         uint32
 	maxDataFileBytes, maxDataBytes int64
 	clusterID                      string
@@ -302,10 +303,16 @@ func (c *cluster) initialise(s setup) {
 		c.must(c.lead(&pb.RegisterNode{NodeId: id, Incarnation: id, Voter: true}).Err())
 		c.must(c.lead(&pb.ObserveNode{NodeId: id, Incarnation: id, Available: true, Format: format.Newest}).Err())
 	}
-	c.must(c.lead(&pb.RaiseFormat{Format: cmp.Or(s.format, format.Newest)}).Err())
+	c.raise(cmp.Or(s.format, format.Newest))
 	if s.maxDataFileBytes != 0 || s.maxDataBytes != 0 { // the first format has neither
 		c.configure(s)
 	}
+}
+
+func (c *cluster) raise(enabled uint32) {
+	c.t.Helper()
+	c.db.locked(func() { c.db.format = enabled })
+	c.must(c.lead(&pb.RaiseFormat{Format: enabled}).Err())
 }
 
 func (c *cluster) configure(s setup) {
@@ -366,6 +373,7 @@ func (c *cluster) apply(term uint64, who string, payload *pb.Payload) fsm.Result
 	defer c.mu.Unlock()
 	now := time.Now().UnixMilli()
 	before := c.store.State()
+	asEarlierRelease(before, payload)
 	header := fsm.Header{Format: before.Meta().Format, Proposer: "n1", Term: term, ProposedAt: now}
 	if term == 0 {
 		header.Term = c.term

@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
@@ -90,7 +91,9 @@ type database struct {
 	surveys map[string]int
 	// version2 makes reads follow the request, as this build's driver does. Otherwise they are those of 0.7.0.
 	version2 bool
-	reads    map[string]int
+	// format is that of the release whose driver responds.
+	format uint32
+	reads  map[string]int
 	// files maps the hash of each capture file that was written to its rows.
 	files map[string][]row
 	// readsByFile maps the hash of a capture file's uncompressed bytes to the table reads that produced the file.
@@ -189,7 +192,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 		header.Columns = append(header.Columns, capturefile.Column{Name: "owner", Type: "string", Natural: true})
 	}
 	header.Columns = append(header.Columns, requestedColumns(request)...)
-	if d.version2 && request.AllowVersion2 && !request.OmitStorageGeometry {
+	if d.version2 && d.format >= format.StorageGeometries && !request.OmitStorageGeometry {
 		header.Version = capturefile.Version2
 		header.Columns = append(header.Columns, capturefile.Column{
 			Name: "geom", Type: capturefile.TypeStorageGeometry, LayerSRID: layer.SRID, SRID: layer.SRID,
@@ -214,6 +217,10 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 	d.readsByFile[content] = append(d.readsByFile[content], tableRead{layer: layer, number: d.reads[layer.Table]})
 	result := capturefile.Result{Header: header, Rows: uint64(len(rows)), Source: d.sourceOf(layer.Table)}
 	result.Definition, err = d.definitionFor(request)
+	if d.format < format.DefinitionEffects {
+		result.Source = capturefile.Source{}
+		result.Definition = capturefile.Definition{SQL: result.Definition.SQL}
+	}
 	return result, err
 }
 

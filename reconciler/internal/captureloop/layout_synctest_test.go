@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-// before08 runs a test in a cluster that serves projected tables as 0.7.0 deployed them, and has not enabled format 8.
+// before08 runs a test in a cluster that serves projected tables as 0.7.0 deployed them, and is still in its format.
 func before08(t *testing.T, s setup, settings string, test func(*cluster)) {
 	t.Helper()
 	s.format = format.Captures
@@ -29,7 +29,7 @@ func before08(t *testing.T, s setup, settings string, test func(*cluster)) {
 
 func (c *cluster) finishUpgrade() {
 	c.t.Helper()
-	c.must(c.lead(&pb.RaiseFormat{Format: format.Newest}).Err())
+	c.raise(format.Newest)
 }
 
 func (c *cluster) published(name string) *fsm.Capture {
@@ -238,21 +238,4 @@ func (c *cluster) planOf(of *fsm.Capture) catalog.Plan {
 	plan, err := content.DecodePlan(of.Comparison.Plan)
 	c.must(err)
 	return plan
-}
-
-// Nodes of 0.7.0 read no table after a rollback, and a cluster behaves alike whichever build leads it.
-func TestRollbackReadsNoTableBeforeTheUpgradeIsFinished(t *testing.T) {
-	inClusterWith(t, setup{format: format.Captures}, func(c *cluster) {
-		c.deploy(version{serial: 1, capture: `{}`, legacy: true})
-		c.deploy(version{serial: 2, capture: `{}`, legacy: true, filtered: true})
-		c.loadAndTake("a", places(101))
-		c.want("a", 101, -1)
-		reads := c.db.readsOf("a")
-		c.must(c.ask("ann", &pb.RollbackCommand{Environment: production, Reason: "wrong"}).Err())
-		c.settle()
-		c.want("a", 100, -1)
-		if more := c.db.readsOf("a") - reads; more != 0 {
-			c.t.Errorf("the table was read %d times", more)
-		}
-	})
 }

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -241,20 +240,18 @@ func TestCaptureThatUndoesTheLastPublicationNamesTheRollback(t *testing.T) {
 	}
 }
 
-func TestCaptureRecordsItsCountsFromTheirFormatOn(t *testing.T) {
-	for enabled, want := range map[uint32]string{
-		format.Captures:     "",
-		format.ChangeLimits: `{"a":{"before":100,"after":103,"compared":true,"added":3,"stableIds":true,"idColumn":"id"}}`,
-	} {
-		inClusterWith(t, setup{format: enabled}, func(c *cluster) {
-			c.deploy(version{serial: 1, capture: `{}`, legacy: true})
-			c.loadAndTake("a", places(103))
-			c.want("a", 103, -1)
-			if got := c.store.State().Capture(c.table("a").Published()).Comparison.Counts; string(got) != want {
-				t.Errorf("in format %d, the counts are %s", enabled, got)
-			}
-		})
-	}
+func TestCaptureRecordsItsCountsWithoutLimitsToo(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.deploy(version{serial: 1, capture: `{}`, legacy: true})
+		c.loadAndTake("a", places(103))
+		c.want("a", 103, -1)
+		const want = `{"a":{"before":100,"after":103,"compared":true,"added":3,"stableIds":true,"idColumn":"id",` +
+			`"from":{"features":100,"located":100,"extent":[10,50,10.12,50.07]},` +
+			`"to":{"features":103,"located":103,"extent":[10,50,10.12,50.07]}}}`
+		if got := c.published("a").Comparison.Counts; string(got) != want {
+			t.Errorf("the counts are %s", got)
+		}
+	})
 }
 
 // A view's definition changes, but its rows do not. The capture needs approval unless the active version already lists

@@ -6,7 +6,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -199,20 +198,18 @@ func TestFullQuotaEvictsInvisibleCapturesFirst(t *testing.T) {
 
 // I27, I29.
 func TestRollbackWithoutACaptureDoesNotWaitForTheDatabase(t *testing.T) {
-	for stateFormat, waits := range map[uint32]bool{format.RollbackWithoutCapture - 1: true, format.Newest: false} {
-		inClusterWith(t, setup{format: stateFormat}, func(c *cluster) {
-			c.deployAll(version{}, version{disabled: true})
-			c.must(c.erase("a").Err())
-			c.db.fail(geo.ErrUnavailable)
-			c.undoDeployment()
-			if op := c.environment().Operation; (op != nil) != waits {
-				t.Fatalf("in format %d, the operation is %+v", stateFormat, op)
-			}
-			c.db.fail(nil)
-			c.loadAndTake("a", places(99))
-			c.want("a", 0, 99)
-			c.approve("a", "ann", "bob")
-			c.want("a", 99, -1)
-		})
-	}
+	inCluster(t, func(c *cluster) {
+		c.deployAll(version{}, version{disabled: true})
+		c.must(c.erase("a").Err())
+		c.db.fail(geo.ErrUnavailable)
+		c.undoDeployment()
+		if op := c.environment().Operation; op != nil {
+			t.Fatalf("the operation is %+v", op)
+		}
+		c.db.fail(nil)
+		c.loadAndTake("a", places(99))
+		c.want("a", 0, 99)
+		c.approve("a", "ann", "bob")
+		c.want("a", 99, -1)
+	})
 }
