@@ -19,7 +19,7 @@ func TestWatcherFollowsItsBranchesAndPollRequests(t *testing.T) {
 	settings := &fsm.Settings{Environments: []fsm.EnvironmentSettings{
 		{Name: "a", Branch: "main"}, {Name: "b", Branch: "next"}, {Name: "c", Branch: "main", Policy: &fsm.Policy{After: &fsm.Gate{Environment: "a"}}},
 	}}
-	if got, follower := Branches(settings), NewBranchWatcher(settings, "main").environments["c"]; !slices.Equal(got, []string{"main", "next"}) || follower != (policy.Follower{Branch: "main", After: "a"}) {
+	if got, follower := Branches(settings), NewBranchWatcher(settings, "main", newBlobs(t)).environments["c"]; !slices.Equal(got, []string{"main", "next"}) || follower != (policy.Follower{Branch: "main", After: "a"}) {
 		t.Errorf("%q, %+v", got, follower)
 	}
 	r := newRig(t)
@@ -37,11 +37,10 @@ func TestWatcherFollowsItsBranchesAndPollRequests(t *testing.T) {
 func TestFailuresInARow(t *testing.T) {
 	var w BranchWatcher
 	for i, step := range []struct {
-		poll  string
-		found []*Candidate
-		want  int
-	}{{"unavailable", []*Candidate{{}}, 1}, {"unavailable", nil, 2}, {"", []*Candidate{{Code: "unavailable"}, {}}, 0}} {
-		if got := w.Failures(Poll{Code: step.poll}, step.found); got != step.want {
+		poll string
+		want int
+	}{{"unavailable", 1}, {"unavailable", 2}, {"", 0}} {
+		if got := w.Failures(Poll{Code: step.poll}); got != step.want {
 			t.Errorf("step %d: %d", i, got)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -20,7 +19,7 @@ type graphStep struct{ from, to string }
 // graphRequest returns the request for the commits that the environment's fsm.CommitGraph lacks, up to `head`. It
 // returns the zero request if commit graphs are not recorded.
 func (w *BranchWatcher) graphRequest(state *fsm.State, environment, head string) gitsync.GraphRequest {
-	if w.graphSteps == nil || !state.FormatEnabled(format.CommitGraphs) {
+	if w.graphSteps == nil {
 		return gitsync.GraphRequest{}
 	}
 	known := state.CommitGraph(environment).Head()

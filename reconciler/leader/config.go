@@ -43,14 +43,19 @@ type Nodes interface {
 
 // Repository is one branch of the watched repository.
 type Repository interface {
-	Head(ctx context.Context) (string, error)
+	// Prepare announces that the next poll is expected to find a new commit, so that reading it starts sooner.
+	Prepare()
+	// Resolve returns the head, and its tag if tags are followed.
+	Resolve(ctx context.Context) (commit, tag string, err error)
+	// TaggedCommits returns the commits that some tags name. Tags that are gone are not in the result.
+	TaggedCommits(ctx context.Context, tags []string) (map[string]string, error)
 	// ReadEach reads one commit for several environments; each is called for every request, in their order. Calls may
 	// overlap.
 	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Reading, err error))
 	Close()
 }
 
-// Config is what a Leader needs. All of it but ClusterTime, SetTime, Data, the Comparer and the Tracer is required.
+// Config is what a Leader needs. Validate names the fields that are required.
 type Config struct {
 	NodeID   string
 	Store    *fsm.Store
@@ -68,20 +73,18 @@ type Config struct {
 	// Random returns a number in [0, 1), for jitter.
 	Random func() float64
 	Logger *slog.Logger
-	// Data takes the data files of commits. If it is nil, they are held in memory, and go through the log.
+	// Data takes the data files of commits.
 	Data DataStore
 	// Comparer compares the data files of commits; nil compares them in this process.
 	Comparer *compare.Comparer
 	// Tracer makes the spans of what is done for a commit; nil makes none.
 	Tracer trace.Tracer
-	// Yield hands the leadership to one of `candidates` when this node cannot work as the leader. If Yield is nil,
-	// Transfer is called with the first candidate. If both are nil, the leader never steps down voluntarily.
+	// Yield hands the leadership to one of `candidates` when this node cannot work as the leader. If it is nil,
+	// the leader never steps down voluntarily.
 	Yield func(ctx context.Context, reason string, candidates []string) error
 	// Repositories returns a gRPC client with which the leader checks whether another node can read Git (see
 	// Leader.CheckRepository). If Repositories is nil, a leader that cannot reach Git keeps the leadership.
 	Repositories func(nodeID string) (pb.RepositoryServiceClient, error)
-	// Transfer makes another voter the leader.
-	Transfer func(ctx context.Context, nodeID string) error
 	// CheckRows runs the checks of the database layers that an environment's operation changes, and returns the failures
 	// that prevent its activation. If it is nil, they are checked only with WatchRows.
 	CheckRows func(ctx context.Context, state *fsm.State, env *fsm.Environment) []string
@@ -103,6 +106,7 @@ func (c Config) Validate() error {
 	for name, missing := range map[string]bool{
 		"NodeID": c.NodeID == "", "Store": c.Store == nil, "Proposer": c.Proposer == nil, "Group": c.Group == nil,
 		"Nodes": c.Nodes == nil, "Open": c.Open == nil, "Now": c.Now == nil, "Random": c.Random == nil, "Logger": c.Logger == nil,
+		"Data": c.Data == nil,
 	} {
 		if missing {
 			return fmt.Errorf("%w: %s", ErrConfig, name)
@@ -122,7 +126,7 @@ type Leader struct {
 	jobs *scheduler.Scheduler
 	// rows is nil without Config.WatchRows.
 	rows *rows.Watcher
-	// captures is nil without Config.Data or a registry.
+	// captures is nil without a registry.
 	captures *captureloop.Controller
 }
 
@@ -139,14 +143,6 @@ func New(config Config) (*Leader, error) {
 	}
 	if config.Comparer == nil {
 		config.Comparer = new(compare.Comparer)
-	}
-	if transfer := config.Transfer; config.Yield == nil && transfer != nil {
-		config.Yield = func(ctx context.Context, _ string, candidates []string) error {
-			if len(candidates) == 0 {
-				return errors.New("there is no other voter")
-			}
-			return transfer(ctx, candidates[0])
-		}
 	}
 	jobs := scheduler.New(scheduler.Config{})
 	if indexes := config.Comparer.Indexes; indexes != nil {

@@ -25,6 +25,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 		"NodeID": func(c *Config) { c.NodeID = "" }, "Store": func(c *Config) { c.Store = nil }, "Proposer": func(c *Config) { c.Proposer = nil },
 		"Group": func(c *Config) { c.Group = nil }, "Nodes": func(c *Config) { c.Nodes = nil }, "Open": func(c *Config) { c.Open = nil },
 		"Now": func(c *Config) { c.Now = nil }, "Random": func(c *Config) { c.Random = nil }, "Logger": func(c *Config) { c.Logger = nil },
+		"Data": func(c *Config) { c.Data = nil },
 	} {
 		bad := good
 		spoil(&bad)

@@ -59,8 +59,6 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 
 		uploads:      semaphore.NewWeighted(maxConcurrentUploads),
 		requestSlots: map[string]*semaphore.Weighted{},
-
-		uploadSlot: make(chan struct{}, 1),
 	}
 	t.planner.versions = t.Versions
 	if t.CheckRows != nil {
@@ -102,8 +100,6 @@ type controlLoop struct {
 	uploads    *semaphore.Weighted
 	// requestSlots has a semaphore for each node, which limits the requests in flight.
 	requestSlots map[string]*semaphore.Weighted
-	// uploadSlot is held while data files are uploaded.
-	uploadSlot chan struct{}
 	// `transferred`, `access` and `steps` point to fields of the Leader, so that their contents outlive this Raft term.
 	transferred *sync.Map
 	access      *gitAccess

@@ -61,9 +61,6 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 	if !strings.HasSuffix(c.Err, "run `honua cluster finish-upgrade`") {
 		t.Fatalf("it does not name the command: %q", c.Err)
 	}
-	if l.Failures(Poll{}, []*Candidate{c}) != 0 {
-		t.Error("polls become rare while a commit waits")
-	}
 	r.raise(fsm.FormatVersion)
 	c = find(t, l, r, reading, 1)
 	opened, err := content.Decode(c.Encoded)

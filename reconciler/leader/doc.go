@@ -37,9 +37,6 @@
 // the ancestry (I21), and waits up to five seconds before it reads on. A commit that the next one corrects can
 // therefore go live briefly.
 //
-// Before format 5, deployments are created independently too, but a poll is recorded for the whole branch, and no slow
-// voter is skipped.
-//
 // # Slow and rejoined voters
 //
 // A voter that is still transferring or importing at the deadline is skipped if a majority has staged, and delays no

@@ -176,7 +176,7 @@ func (c Config) tryRepository(ctx context.Context, branch string, fetch bool) (f
 	defer repository.Close()
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	head, _, err := resolve(ctx, repository)
+	head, _, err := repository.Resolve(ctx)
 	if err == nil && fetch {
 		fetched = true
 		_, err = readOne(ctx, repository, gitsync.Request{

@@ -110,7 +110,7 @@ func (l *controlLoop) votersWithGit(ctx context.Context, voters []string, reques
 				return
 			}
 			response, err := node.CheckRepository(ctx, request)
-			if err != nil || response.GetError() != "" { // nodes before 0.9.0 do not implement this call
+			if err != nil || response.GetError() != "" {
 				return
 			}
 			mu.Lock()

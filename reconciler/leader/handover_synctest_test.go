@@ -67,19 +67,19 @@ func taking(d time.Duration, err error) *func(context.Context) error {
 	return &call
 }
 
-func (w *gitWay) Head(ctx context.Context) (string, error) {
+func (w *gitWay) Resolve(ctx context.Context) (commit, tag string, err error) {
 	if gitpause.FromContext(ctx).Current().Active() { // like a mirror
-		return "", gitsync.ErrUnavailable
+		return "", "", gitsync.ErrUnavailable
 	}
 	w.attemptsMu.Lock()
 	w.attempts = append(w.attempts, time.Now())
 	w.attemptsMu.Unlock()
 	if hook := w.onHead.Load(); hook != nil {
 		if err := (*hook)(ctx); err != nil {
-			return "", err
+			return "", "", err
 		}
 	}
-	return w.fakes.Head(ctx)
+	return w.fakes.Resolve(ctx)
 }
 
 func (w *gitWay) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {

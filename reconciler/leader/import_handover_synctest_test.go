@@ -32,10 +32,10 @@ func TestLeaderWithoutRoomHandsOverOnceForEachCommit(t *testing.T) {
 		var asked []string
 		l := f.newLeader(t, func(c *Config) {
 			c.Nodes = nodeWithDisk{node{fakes: f}}
-			c.Transfer = func(_ context.Context, id string) error {
+			c.Yield = func(_ context.Context, _ string, candidates []string) error {
 				f.mu.Lock()
 				defer f.mu.Unlock()
-				asked = append(asked, f.head+">"+id)
+				asked = append(asked, f.head+">"+candidates[0])
 				if len(asked) == 2 {
 					return errors.New("another change is under way")
 				}

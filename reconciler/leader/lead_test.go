@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -92,11 +93,17 @@ func (n node) GetNodeStatus(context.Context, *pb.GetNodeStatusRequest, ...grpc.C
 	return &pb.GetNodeStatusResponse{NodeId: n.id, Incarnation: n.id + "1", Format: fsm.FormatVersion, NowMs: time.Now().UnixMilli()}, nil
 }
 
-func (f *fakes) Head(context.Context) (string, error) {
+// Resolve takes the tag from a head of the form COMMIT@TAG.
+func (f *fakes) Resolve(context.Context) (commit, tag string, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.polls = append(f.polls, time.Now())
-	return f.head, f.err
+	commit, tag, _ = strings.Cut(f.head, "@")
+	return commit, tag, f.err
+}
+
+func (f *fakes) TaggedCommits(context.Context, []string) (map[string]string, error) {
+	return nil, errors.ErrUnsupported
 }
 
 func (f *fakes) Prepare() {

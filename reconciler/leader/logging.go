@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -116,9 +115,6 @@ func (p *poller) logPlan(ctx context.Context, c *Candidate) {
 func (l *controlLoop) logSkippedNodes(ctx context.Context, payload *pb.Payload) {
 	if node := payload.GetObserveNode(); node != nil && !node.GetAvailable() {
 		l.Logger.WarnContext(ctx, msgNodeSkipped, "node", node.GetNodeId(), "reason", "it is unavailable")
-	}
-	if !l.Store.State().FormatEnabled(format.SkipSickVoters) { // in earlier formats, a listed node may still take part
-		return
 	}
 	staging, verification := payload.GetRecordStaging(), payload.GetFinishDeployment()
 	for _, id := range staging.GetLagging() {

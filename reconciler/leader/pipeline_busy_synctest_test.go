@@ -27,10 +27,10 @@ const (
 	downloadTime = 1500 * time.Millisecond
 )
 
-func (s *slowFeed) Head(ctx context.Context) (string, error) {
-	head, err := s.fakes.Head(ctx)
+func (s *slowFeed) Resolve(ctx context.Context) (commit, tag string, err error) {
+	commit, tag, err = s.fakes.Resolve(ctx)
 	time.Sleep(gitLatency)
-	return head, err
+	return commit, tag, err
 }
 
 func (s *slowFeed) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {

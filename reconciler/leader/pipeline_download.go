@@ -86,10 +86,8 @@ func (p *Pipelines) joinDownloads(s step, alone bool) (joined []*download, missi
 func (p *Pipelines) startDownload(ctx context.Context, s step, ids []string) *download {
 	d := &download{request: s.pending.Request, ids: ids, begun: time.Now()}
 	d.request.Defer, d.request.Fetch, d.request.Progress = true, strings.Join(ids, " "), &d.meter
-	if p.watcher.Blobs != nil {
-		d.lease = p.watcher.Blobs.Lease()
-		d.request.Store = d.lease
-	}
+	d.lease = p.watcher.blobs.Lease()
+	d.request.Store = d.lease
 	d.meter.report(scheduler.Progress{Step: scheduler.StepFetch})
 	work, cancel := context.WithCancel(d.meter.attach(ctx, s.name))
 	d.cancel = cancel
@@ -182,7 +180,7 @@ func (line *pipeline) downloadWithResult(request gitsync.Request) *download {
 	return nil
 }
 
-// leaseFilesTo adds the downloaded files to a candidate's lease, so that they outlive the download's own. store may be nil.
+// leaseFilesTo adds the downloaded files to a candidate's lease, so that they outlive the download's own.
 func (d *download) leaseFilesTo(store gitsync.DataStore) {
 	lease, ok := store.(*blobstore.Lease)
 	if !ok || d.reading == nil {

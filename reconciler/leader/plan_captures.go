@@ -13,7 +13,7 @@ import (
 // openCaptures creates the control loop for captured tables, if this leader can read databases and store files.
 func (l *Leader) openCaptures() error {
 	c := &l.config
-	if c.Data == nil || c.Comparer.Registry == nil {
+	if c.Comparer.Registry == nil {
 		return nil
 	}
 	controller, err := captureloop.New(captureloop.Config{

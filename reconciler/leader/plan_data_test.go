@@ -127,7 +127,7 @@ func TestDataFilesInTheLogAreDetached(t *testing.T) {
 // The files of the newest candidate stay on the disk. If one is gone nevertheless, the commit is read again.
 func TestFilesOfACandidateStayOrAreReadAgain(t *testing.T) {
 	r := newDataRig(t)
-	blobs := r.watcher.Blobs
+	blobs := r.blobs
 	left := func() int {
 		if err := blobs.Prune(func(string) bool { return false }); err != nil {
 			t.Fatal(err)

@@ -23,9 +23,12 @@ func TestCommandHasAllOfACandidate(t *testing.T) {
 		Environment: "prod", Branch: "main", Commit: "c2", Digest: "d2", plan: catalog.Plan{Risk: model.RiskHigh, FromCommit: "c1", EstimatedDurationSeconds: 2},
 		planJSON: []byte("{}"), services: 4, next: next, Problems: []string{"one"}, ReasonCode: "why",
 		reading: &gitsync.Reading{
-			Commit:              gitsync.CommitInfo{SHA: "c2", Author: "Ann", AuthorEmail: "ann@example.org", Message: "subject\n\nbody", Time: time.UnixMilli(5000)},
-			Contributors:        []gitsync.Contributor{{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author}, {Name: "Di", Email: "di@example.org", Role: gitsync.CoAuthor}},
-			ContributorsUnknown: true, ChangedFiles: 7, RelevantFiles: 3,
+			Commit: gitsync.CommitInfo{SHA: "c2", Author: "Ann", AuthorEmail: "ann@example.org", Message: "subject\n\nbody", Time: time.UnixMilli(5000)},
+			Contributions: []gitsync.Contribution{
+				{Contributor: gitsync.Contributor{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author}},
+				{Contributor: gitsync.Contributor{Name: "Di", Email: "di@example.org", Role: gitsync.CoAuthor}},
+			},
+			ContributionsUnknown: true, ChangedFiles: 7, RelevantFiles: 3,
 			Relation: gitsync.Rewritten, RewrittenAway: []gitsync.CommitInfo{{SHA: "lost", Message: "its subject\nits body"}},
 			Signature: gitsync.Signature{Status: gitsync.SignatureGood, Commit: "c2", Signer: "Ann", Key: "key", Detail: "detail"},
 		},
@@ -162,6 +165,6 @@ func TestCommandNamesTheCommitOfEachContributor(t *testing.T) {
 	contributors(&m, &gitsync.Reading{
 		Contributions:        []gitsync.Contribution{{Contributor: gitsync.Contributor{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author}, Commit: "c1"}},
 		ContributionsUnknown: true,
-	}, true)
+	})
 	prototest.Equal(t, &m, `contributors { name: "Ann" email: "ann@example.org" role: "author" commit: "c1" } contributors_unknown: true`)
 }

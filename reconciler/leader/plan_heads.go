@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -39,7 +38,7 @@ func (s Sighting) untagged(state *fsm.State) []string {
 // that is recorded, nothing begins and nothing is created (I21).
 func (in *Inputs) headPending(env *fsm.Environment) bool {
 	sighting := in.sightings[env.Name]
-	return sighting.Head != "" && in.State.FormatEnabled(format.Withdrawals) && (sighting.Head != env.Head || len(sighting.untagged(in.State)) > 0)
+	return sighting.Head != "" && (sighting.Head != env.Head || len(sighting.untagged(in.State)) > 0)
 }
 
 // firstPolls has the environments for which this leader has recorded a poll under the present settings, whether it

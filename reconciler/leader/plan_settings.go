@@ -29,8 +29,8 @@ func planSettings(in Inputs, d *Decisions) {
 	}
 }
 
-// planWholeFiles is the rule of earlier formats: files replace all settings, once a majority of them agree on new ones. It
-// reports whether they do.
+// planWholeFiles applies until the state has its first report of a file, as after an upgrade from 0.6.0: files replace all
+// settings, once a majority of them agree on new ones. It reports whether they do.
 func planWholeFiles(in Inputs, d *Decisions) (pending bool) {
 	supporters := map[string][]string{}
 	content := map[string][]byte{}
@@ -79,7 +79,7 @@ func completeStatus(in Inputs, id string) *pb.GetNodeStatusResponse {
 	if n == nil || status.GetIncarnation() != n.Incarnation || status.GetSettingsDigest() == "" {
 		return nil
 	}
-	if !in.State.FormatEnabled(format.SettingsByKey) || status.GetEnabledFormat() < format.SettingsByKey {
+	if status.GetEnabledFormat() < format.Floor { // the node still replays its log
 		return nil
 	}
 	return status
@@ -115,8 +115,6 @@ func knownFile(state *fsm.State, id string) string {
 	switch {
 	case state.Settings() == nil:
 		return ""
-	case !state.FormatEnabled(format.SettingsByKey):
-		return state.Settings().FileDigest
 	case n != nil && !n.Voter:
 		return n.SettingsDigest
 	}

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/health/participation"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -41,9 +40,6 @@ func (h requestHistory) failingFor() time.Duration {
 // planSkips decides which participants the current step of an operation skips (I34). It also returns the responses that
 // may be recorded: a recorded rejection fails the operation, unless the same command skips its node.
 func planSkips(in Inputs, env *fsm.Environment, responses []*pb.AnswerValue, d *Decisions) ([]string, []*pb.AnswerValue) {
-	if !in.State.FormatEnabled(format.SkipSickVoters) {
-		return nil, responses
-	}
 	verdict := participation.Judge(currentStep(in, env))
 	if verdict.Recheck > 0 {
 		d.wakeAt(in.Now + verdict.Recheck.Milliseconds())

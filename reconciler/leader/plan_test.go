@@ -345,7 +345,7 @@ func TestSettledCommits(t *testing.T) {
 	r.create("c2", "two")
 	settled := func(commit, digest string, want bool) {
 		t.Helper()
-		if Settled(r.store.State(), r.env(), commit, digest) != want {
+		if settledAs(r.store.State(), r.env(), commit, digest, false) != want {
 			t.Errorf("%s with %.8s is settled: %t", commit, digest, !want)
 		}
 	}
@@ -417,7 +417,7 @@ func TestSettledDuringARollback(t *testing.T) {
 	}
 	r.apply(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: "prod", Reason: "broken"}}})
 	for text, want := range map[string]bool{"one": true, "two": true, "three": false} {
-		if Settled(r.store.State(), r.env(), "another", r.candidate("another", text).Digest) != want {
+		if settledAs(r.store.State(), r.env(), "another", r.candidate("another", text).Digest, false) != want {
 			t.Errorf("%s is settled: %t", text, !want)
 		}
 	}

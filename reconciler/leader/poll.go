@@ -69,16 +69,14 @@ type poller struct {
 }
 
 func (l *controlLoop) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
-	p := &poller{controlLoop: l, watcher: NewBranchWatcher(settings, branch), stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
+	watcher := NewBranchWatcher(settings, branch, l.Data.Blobs())
+	p := &poller{controlLoop: l, watcher: watcher, stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
 	p.auditSeen = l.Store.State().Meta().AuditSequence
 	p.watcher.versions = l.Versions
 	p.watcher.graphSteps = map[string]graphStep{}
 	p.watcher.withoutAuth = l.WithoutAuth
 	p.watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
 		return l.compare(ctx, before, after, open, func(string) {})
-	}
-	if l.Data != nil {
-		p.watcher.Blobs = l.Data.Blobs()
 	}
 	p.reviewer = &reviewer{template: p.watcher.fork(), reads: make(chan func(context.Context, Repository)), stopped: ctx.Done()}
 	p.pipelines = NewPipelines(p.watcher, p)
@@ -114,7 +112,7 @@ func (p *poller) run(ctx context.Context) {
 			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		}
 		p.recordPollResult(ctx, poll, err)
-		pause := backoff.Next(p.watcher.Failures(poll, candidates), p.Random())
+		pause := backoff.Next(p.watcher.Failures(poll), p.Random())
 		next := p.Now().Add(pause)
 		poll.NextPoll = p.ClusterTime().Add(pause).UnixMilli()
 		pinned := p.pipelines.Pinned()
@@ -142,11 +140,6 @@ func (p *poller) notify(ctx context.Context, event func()) {
 		}
 	})
 }
-
-// preparer is a Repository that reads sooner if it is told before a poll that a new commit is expected.
-type preparer interface{ Prepare() }
-
-var _ preparer = (*gitsync.Mirror)(nil)
 
 // await returns when the next poll is due or requested, and says whether it was requested. Meanwhile it takes the results of
 // background work, and starts the reads of reviews.
@@ -219,12 +212,12 @@ func (p *poller) lookUpHead(ctx context.Context, expected bool) (head, tag strin
 		}
 		p.repository = opened
 	}
-	if r, ok := p.repository.(preparer); ok && expected {
-		r.Prepare()
+	if expected {
+		p.repository.Prepare()
 	}
 	p.logPoll(ctx)
 	p.begun = time.Now()
-	head, tag, err = resolve(ctx, p.repository)
+	head, tag, err = p.repository.Resolve(ctx)
 	p.responded = time.Now()
 	return head, tag, err
 }
@@ -243,5 +236,5 @@ func (p *poller) reportHead(ctx context.Context, head string) error {
 }
 
 func (p *poller) lookUpTags(ctx context.Context, tags []string) (map[string]string, error) {
-	return lookUpTags(ctx, p.repository, tags)
+	return p.repository.TaggedCommits(ctx, tags)
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -82,9 +81,6 @@ func (p *Planner) workInProgress(in *Inputs) map[string]fsm.Planning {
 // recordPlanning proposes the progress that the state lacks, so that every node can show it.
 func (p *Planner) recordPlanning(in *Inputs, uptime time.Duration, actions *Actions) {
 	const key = "planning"
-	if !in.State.FormatEnabled(format.IndependentPipelines) {
-		return
-	}
 	work := p.workInProgress(in)
 	var reports []*pb.PlanningValue
 	for env := range in.State.Environments() {

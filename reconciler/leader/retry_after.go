@@ -25,8 +25,7 @@ func (l *controlLoop) shareRetryAfter(ctx context.Context, id string) {
 	if (left <= 0 && !ended) || l.Repositories == nil || !slices.Contains(l.otherVoters(), id) {
 		return
 	}
-	// A node of 0.9.0 ignores the Retry-After, and would contact Git unless the request names a branch that cannot exist.
-	request := &pb.CheckRepositoryRequest{Branch: "..", PauseMs: left, PauseReason: truncate(pause.Text, maxErrorText), EndPause: ended}
+	request := &pb.CheckRepositoryRequest{PauseMs: left, PauseReason: truncate(pause.Text, maxErrorText), EndPause: ended}
 	l.workers.Go(func() { l.votersWithGit(ctx, []string{id}, request) })
 }
 

@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -19,7 +18,7 @@ type rowCheck struct {
 // rowsPass reports whether a staged version may be activated as far as its rows are concerned. If not, it requests the
 // checks or records their failure. A rollback is never checked.
 func rowsPass(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Decisions) bool {
-	if in.rowChecks == nil || op.Kind != fsm.Deploy || !in.State.FormatEnabled(format.DatabaseRows) {
+	if in.rowChecks == nil || op.Kind != fsm.Deploy {
 		return true
 	}
 	result := in.rowChecks[env.Name]

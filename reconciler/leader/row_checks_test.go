@@ -39,7 +39,7 @@ func TestFaultsAreRecordedOnce(t *testing.T) {
 		status := &pb.GetNodeStatusResponse{NodeId: "b", Incarnation: "b1", Format: fsm.FormatVersion, Serves: []*pb.ServedContent{{
 			Environment: "prod", Faults: []*pb.ServingFaultValue{{Layers: slices.Repeat([]string{"roads"}, layers)}},
 		}}}
-		report := func() *pb.ObserveNode { return newReport(r.store.State(), r.store.State().Node("b"), status) }
+		report := func() *pb.ObserveNode { return newReport(r.store.State().Node("b"), status) }
 		r.apply(observe(report()))
 		if report() != nil {
 			t.Errorf("a report of %d layers is proposed again", layers)

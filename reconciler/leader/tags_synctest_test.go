@@ -14,21 +14,12 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// taggedRepository has heads of the form COMMIT@TAG.
-type taggedRepository struct{ *fakes }
-
-func (r taggedRepository) Resolve(ctx context.Context) (commit, tag string, err error) {
-	head, err := r.Head(ctx)
-	commit, tag, _ = strings.Cut(head, "@")
-	return commit, tag, err
-}
-
 func (f *fakes) newLeader(t *testing.T, adjust func(*Config)) *Leader {
 	t.Helper()
 	config := Config{
 		NodeID: "a", Store: f.rig.store, Proposer: f, Group: f, Nodes: f, Now: time.Now, Random: func() float64 { return 0.5 }, Logger: slog.New(slog.DiscardHandler),
 		Data: localData{f.rig.blobs},
-		Open: func(*fsm.Settings, string) (Repository, error) { return taggedRepository{f}, nil },
+		Open: func(*fsm.Settings, string) (Repository, error) { return f, nil },
 	}
 	adjust(&config)
 	l, err := New(config)

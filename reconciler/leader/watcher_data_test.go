@@ -14,7 +14,7 @@ func TestMissingDataAreReadFromGitAgain(t *testing.T) {
 		t.Error("the leader has the file")
 	}
 	r.watcher.Close()
-	if err := r.watcher.Blobs.Prune(func(string) bool { return false }); err != nil {
+	if err := r.blobs.Prune(func(string) bool { return false }); err != nil {
 		t.Fatal(err)
 	}
 	record := r.store.State().DataFile(c.Data[0].SHA256)

@@ -255,8 +255,3 @@ func (d *Document) Feeds(environment string) (feeds []string) {
 	}
 	return feeds
 }
-
-// Place returns the place of an environment's entry, with what is to be said about it.
-func (d *Document) Place(environment, what string) model.Problem {
-	return model.Problem{Position: d.positions[environment], Field: "environments." + environment, Message: what}
-}

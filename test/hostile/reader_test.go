@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/lib/logtext"
@@ -94,15 +95,19 @@ func (r *reader) look(deployed string, limits gitsync.Limits) (attacked, neighbo
 		requests = append(requests, gitsync.Request{Commit: head, Deployed: deployed, Environment: name})
 	}
 	m.ReadEach(context.Background(), requests, func(i int, reading *gitsync.Reading, err error) {
-		found[requests[i].Environment] = meaning(requests[i], reading, err)
+		found[requests[i].Environment] = r.meaning(requests[i], reading, err)
 	})
 	return found[Environment], found[Neighbour]
 }
 
 // meaning returns how a leader judges what was read.
-func meaning(request gitsync.Request, reading *gitsync.Reading, err error) outcome {
+func (r *reader) meaning(request gitsync.Request, reading *gitsync.Reading, err error) outcome {
 	env := &fsm.Environment{Name: request.Environment, Branch: branch}
-	watcher := leader.NewBranchWatcher(&fsm.Settings{}, branch)
+	blobs, openErr := blobstore.Open(blobstore.Config{Directory: filepath.Join(r.t.TempDir(), "data")})
+	if openErr != nil {
+		r.t.Fatal(openErr)
+	}
+	watcher := leader.NewBranchWatcher(&fsm.Settings{}, branch, blobs)
 	c := watcher.Find(fsm.New(), env, request.Commit, func(gitsync.Request) (*gitsync.Reading, error) { return reading, err }).Candidate
 	o := outcome{code: Accepted, text: strings.Join(append(c.Problems, c.Err), "\n"), reading: reading}
 	switch {

@@ -203,8 +203,7 @@ func (i *incident) wait(d time.Duration) {
 func (i *incident) settle() {
 	if i.planner == nil {
 		i.planner = leader.NewPlanner()
-		i.watcher = leader.NewBranchWatcher(i.state.Settings(), branch)
-		i.watcher.Blobs = i.blobs
+		i.watcher = leader.NewBranchWatcher(i.state.Settings(), branch, i.blobs)
 		i.planner.Heard(node, &pb.GetNodeStatusResponse{NowMs: i.now}, i.now)
 	}
 	for range 10 {

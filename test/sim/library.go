@@ -200,8 +200,7 @@ func newPacker(directory string) (packer, error) {
 // pack lets the leader's code make a content of a variant, and keeps it packed.
 func (l *Library) pack(with packer, environment string, v *variant) error {
 	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "0"}, Files: v.files, Policy: v.policy}
-	watcher := leader.NewBranchWatcher(&fsm.Settings{}, "main")
-	watcher.Blobs = with.blobs
+	watcher := leader.NewBranchWatcher(&fsm.Settings{}, "main", with.blobs)
 	c := watcher.Find(with.state, &fsm.Environment{Name: environment}, "0",
 		func(gitsync.Request) (*gitsync.Reading, error) { return reading, nil }).Candidate
 	if len(c.Problems) > 0 || c.Digest == "" {

@@ -45,10 +45,9 @@ func (t *tenure) follow() {
 	t.branches = leader.Branches(settings)
 	for _, branch := range t.branches {
 		p := &poller{
-			t: t, branch: branch, watcher: leader.NewBranchWatcher(settings, branch),
+			t: t, branch: branch, watcher: leader.NewBranchWatcher(settings, branch, t.n.half.Data().Blobs()),
 			backoff: gitsync.Backoff{Interval: time.Duration(settings.PollInterval) * time.Millisecond},
 		}
-		p.watcher.Blobs = t.n.half.Data().Blobs()
 		p.ctx, p.cancel = context.WithCancel(t.n.w.ctx)
 		p.pipelines, p.large = leader.NewPipelines(p.watcher, p), map[string]bool{}
 		t.pollers[branch] = p
@@ -142,7 +141,7 @@ func (p *poller) finish(poll leader.Poll, found []*leader.Candidate) {
 		return
 	}
 	w := p.t.n.w
-	wait := p.backoff.Next(p.watcher.Failures(poll, found), w.random.Float64()).Milliseconds()
+	wait := p.backoff.Next(p.watcher.Failures(poll), w.random.Float64()).Milliseconds()
 	if w.fastBranch() {
 		wait = min(wait, 700)
 	}
