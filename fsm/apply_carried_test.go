@@ -18,7 +18,6 @@ func nothingIsLost(t *testing.T, differences []string) {
 // The record of a deployment has every field of the command that created it.
 func TestRecordHasAllOfACommit(t *testing.T) {
 	l := newLab(t)
-	l.raise(fsm.FourthFormat)
 	l.deploy("production", "c1")
 	m := &pb.CreateDeployment{}
 	filled.Message(m)

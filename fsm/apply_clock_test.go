@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -17,14 +16,13 @@ const month = 30 * 24 * hour
 func inThirdFormat(t *testing.T, environments ...*pb.EnvironmentValue) *lab {
 	t.Helper()
 	l := newLab(t, environments...)
-	l.knows(fsm.ThirdFormat, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.ThirdFormat}))
+	l.raise(fsm.ThirdFormat)
 	return l
 }
 
 // After a leader wrote a time in the future, every decision works again as soon as the clock is set back. Nothing expires
 // early, and nothing is done twice (I3, I5, I14).
-func TestClockIsSetBack(t *testing.T) {
+func TestReplayClockIsSetBack(t *testing.T) {
 	l := inThirdFormat(t, environment("production", approvers(1)), environment("staging", plainPolicy()))
 	first := l.commit("production", "c1")
 	resume := &pb.ResumeCommand{All: true, Reason: "r"}
@@ -78,7 +76,7 @@ func TestClockIsSetBack(t *testing.T) {
 
 // A gate opens after its full time, and not when the wrong clock would have opened it, whether staging began to serve
 // under the wrong clock, or was healthy again then.
-func TestGatesFollowTheClockThatIsSetBack(t *testing.T) {
+func TestReplayGatesFollowTheClockThatIsSetBack(t *testing.T) {
 	for name, wrong := range map[string]func(p *pair, staging string){
 		"served": func(p *pair, staging string) { p.serve(staging) },
 		"healthy": func(p *pair, _ string) {
@@ -119,7 +117,7 @@ func TestClockIsNotSetBackForLittle(t *testing.T) {
 
 // A request that seems to come from the future names both clocks, because either may be wrong. Its text changes only with
 // the format (I11).
-func TestRequestFromTheFuture(t *testing.T) {
+func TestReplayRequestFromTheFuture(t *testing.T) {
 	early := func(l *lab) string {
 		h := fsm.Header{RequestID: "r1", IssuedAt: l.now + 2*hour, ProposedAt: l.now, Caller: &pb.Caller{Identity: "ann"}}
 		r := l.apply(h, &pb.ResumeCommand{All: true, Reason: "r"})
@@ -139,7 +137,7 @@ func TestRequestFromTheFuture(t *testing.T) {
 	}
 }
 
-func TestCorrectionReachesPausesAndOperations(t *testing.T) {
+func TestReplayCorrectionReachesPausesAndOperations(t *testing.T) {
 	l := storeLab(t, 100)
 	right := l.now
 	l.advance(1000 * hour)
@@ -170,7 +168,6 @@ func (l *lab) setBack(ms int64) {
 // I38: the clocks that cause a correction may be the wrong ones, so it keeps the history and restarts only the timers.
 func TestCorrectionKeepsTheHistory(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
-	l.raise(format.KeptHistory)
 	finished := l.commit("production", "c1")
 	l.ok(l.submit("ann", &pb.ApproveCommand{DeploymentId: finished}))
 	l.run("production", finished)
@@ -193,7 +190,6 @@ func TestCorrectionKeepsTheHistory(t *testing.T) {
 
 func TestRetriedDeploymentIsNotFromTheFuture(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.KeptHistory)
 	id := l.commit("production", "c1")
 	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: id, Reason: "not now"}))
 	l.setBack(month)
@@ -206,7 +202,6 @@ func TestRetriedDeploymentIsNotFromTheFuture(t *testing.T) {
 // Activations keep their dates while trials are set back. A rollback must still find the trials that it undoes.
 func TestGateStopsChangeThatIsRolledBackAfterCorrection(t *testing.T) {
 	g := newLayered(t)
-	g.raise(format.KeptHistory)
 	g.advance(month)
 	_, staging := g.record(firstLayers, mistake)
 	g.serve(staging)
@@ -223,7 +218,6 @@ func TestGateStopsChangeThatIsRolledBackAfterCorrection(t *testing.T) {
 
 func TestRollbackAfterCorrectionClearsCrossing(t *testing.T) {
 	g := newLayered(t)
-	g.raise(format.KeptHistory)
 	g.advance(month)
 	id := g.both(mistake)
 	g.setBack(month)

@@ -84,7 +84,7 @@ func TestI10OperationThatIsOver(t *testing.T) {
 }
 
 // An entry that cannot be applied is never skipped: the node halts and says which.
-func TestDamagedEntriesHalt(t *testing.T) {
+func TestReplayDamagedEntriesHalt(t *testing.T) {
 	l := newLab(t)
 	good, err := fsm.Encode(fsm.Header{Term: 1}, wrap(&pb.ExpirePause{}))
 	if err != nil {

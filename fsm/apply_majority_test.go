@@ -37,7 +37,7 @@ func TestI20MajoritiesOfAnyNumberOfVoters(t *testing.T) {
 }
 
 // Read replicas apply the log too, and would halt at a format that they do not know.
-func TestFormatWaitsForNodesWithoutAVote(t *testing.T) {
+func TestReplayFormatWaitsForNodesWithoutAVote(t *testing.T) {
 	l := newLab(t)
 	l.ok(l.lead(&pb.RegisterNode{NodeId: "replica", Incarnation: "replica1"}))
 	l.knows(fsm.FormatVersion, "a", "b", "c")

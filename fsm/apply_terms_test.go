@@ -3,13 +3,11 @@ package fsm_test
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 func TestShortTermsAreCountedUntilALeaderLasts(t *testing.T) {
 	l := storeLab(t, 100)
-	l.raise(fsm.SixthFormat)
 	for i, step := range []struct {
 		minutes   int64
 		elections uint64

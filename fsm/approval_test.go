@@ -380,7 +380,6 @@ func TestApprovalsAreForOneThing(t *testing.T) {
 // The policy that a commit brings counts only as long as nothing is active: later, the one in effect decides.
 func TestOwnPolicyOfALaterCommit(t *testing.T) {
 	l := newLab(t)
-	l.raise(fsm.ThirdFormat)
 	strict := func(m *pb.CreateDeployment) { m.NextPolicy = approvers(1) }
 	first := l.commit("production", "c1", strict)
 	l.is(first, fsm.AwaitingApproval)
@@ -395,7 +394,6 @@ func TestOwnPolicyOfALaterCommit(t *testing.T) {
 // Approvals outlive the first activation, and a change of the policy does not forget who approved before an override.
 func TestApprovalsThatStay(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
-	l.raise(fsm.ThirdFormat)
 	first := l.commit("production", "c1")
 	l.ok(l.approve("bea", first))
 	l.ok(l.begin("production", first))
@@ -417,7 +415,7 @@ func TestApprovalsThatStay(t *testing.T) {
 
 // An approval from before a rollback does not count after it, if the policy requires approvals after rollbacks. An
 // override does: whoever gave it decided about everything.
-func TestApprovalsFromBeforeARollback(t *testing.T) {
+func TestReplayApprovalsFromBeforeARollback(t *testing.T) {
 	p := approvers(1)
 	p.ApproveAfterRollback = true
 	for _, override := range []bool{false, true} {

@@ -20,7 +20,7 @@ func (g *layered) wantExpiry(id string, want int64) {
 	}
 }
 
-func TestApprovalTimeoutStartsWhenTheGateFirstOpens(t *testing.T) {
+func TestReplayApprovalTimeoutStartsWhenTheGateFirstOpens(t *testing.T) {
 	g := newLayered(t, fiveMinuteTrialAndTimeout)
 	id := g.both(mistake)
 	g.wantExpiry(id, g.deployment(id).AwaitingSince+5*minute)
@@ -46,7 +46,6 @@ func TestApprovalTimeoutStartsWhenTheGateFirstOpens(t *testing.T) {
 
 func TestApprovalTimeoutStartsWhenTheGateCanNoLongerOpen(t *testing.T) {
 	g := newLayered(t, fiveMinuteTrialAndTimeout)
-	g.raise(fsm.SixthFormat)
 	id := g.both(mistake)
 	g.watch(minute)
 	g.wantExpiry(id, 0)

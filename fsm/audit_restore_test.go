@@ -27,7 +27,7 @@ func continues(s, earlier *fsm.State) bool {
 }
 
 // I16
-func TestRestoreKeepsTheAuditLogOfAClusterThatHasServed(t *testing.T) {
+func TestReplayRestoreKeepsTheAuditLogOfAClusterThatHasServed(t *testing.T) {
 	for enabled, keeps := range map[uint32]bool{format.AppendOnlyAudit - 1: false, format.AppendOnlyAudit: true} {
 		l := newLab(t)
 		l.deploy("production", "one")
@@ -50,7 +50,6 @@ func TestRestoreIntoANewClusterContinuesTheAuditLogOfTheBackup(t *testing.T) {
 	from := newLab(t)
 	from.deploy("production", "one")
 	l := newLab(t)
-	l.raise(format.AppendOnlyAudit)
 	l.ok(l.restore(l.bringBackup(from.save(), 1000), false))
 	if !continues(l.state, from.state) {
 		t.Error("the chain does not continue that of the backup")

@@ -9,11 +9,20 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// withAllCommands returns a lab whose log continues in format 3, in which every command is known.
+// withAllCommands returns a lab in the newest format, with deployments, pauses and deliveries.
 func withAllCommands(t testing.TB) *lab {
 	t.Helper()
-	l := inSecondFormat(t)
+	l := eventful(t)
 	l.raise(fsm.FormatVersion)
+	l.ok(l.submit("ann", &pb.ResumeCommand{All: true, Reason: "over"}))
+	l.deploy("staging", "c5")
+	l.notify(hook("hook"), &pb.NotificationValue{Name: "chat", Type: fsm.NotificationTeams, Url: "${CHAT}", Events: []string{"paused"}})
+	l.pauses(2)
+	l.ok(l.deliver("hook", delivered))
+	l.ok(l.deliver("chat", pb.DeliveryStep_DELIVERY_STEP_CLAIMED))
+	for range 3 {
+		l.ok(l.deliver("hook", refused))
+	}
 	return l
 }
 
@@ -22,9 +31,6 @@ func sessionKey(letter string) []byte { return bytes.Repeat([]byte(letter), fsm.
 // A cluster has a key for sessions as soon as every node understands it, and gets another one every month. Sessions with the
 // key before stay valid.
 func TestSessionKeys(t *testing.T) {
-	if inSecondFormat(t).state.NeedsSessionKey(start) {
-		t.Error("old builds would halt at it")
-	}
 	l := withAllCommands(t)
 	for _, letter := range []string{"a", "b", "c"} {
 		if !l.state.NeedsSessionKey(l.now) {
@@ -65,7 +71,7 @@ func TestRevokedSessions(t *testing.T) {
 	l.refused(l.lead(&pb.EndSessionCommand{}), fsm.ClassInvalid, "bad_session")
 }
 
-func TestWhenANewSessionKeyIsNeeded(t *testing.T) {
+func TestReplayWhenANewSessionKeyIsNeeded(t *testing.T) {
 	l := newLab(t)
 	before := l.state.NeedsSessionKey(l.now)
 	l.raise(fsm.ThirdFormat)

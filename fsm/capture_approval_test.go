@@ -82,7 +82,7 @@ func (l captureLab) readRenamed(predecessors ...string) *fsm.Capture {
 	return l.state.Capture(id)
 }
 
-func TestI27CaptureOfARenamedSourceNeedsApprovalAfterARefusal(t *testing.T) {
+func TestReplayI27CaptureOfARenamedSourceNeedsApprovalAfterARefusal(t *testing.T) {
 	for reason, refuse := range map[string]func(captureLab){
 		"after_rejection": captureLab.rejectLoad,
 		"after_rollback": func(l captureLab) {
@@ -98,7 +98,7 @@ func TestI27CaptureOfARenamedSourceNeedsApprovalAfterARefusal(t *testing.T) {
 	}
 }
 
-func TestI27RejectionReachesThePredecessorsOfATable(t *testing.T) {
+func TestReplayI27RejectionReachesThePredecessorsOfATable(t *testing.T) {
 	for name, test := range map[string]struct {
 		// wait creates a waiting capture of the table under its old name, and returns the capture's id.
 		wait func(captureLab) string

@@ -26,7 +26,7 @@ func (l captureLab) stateOfLoad(rows string, comparison *pb.CaptureComparison) f
 }
 
 // I29: otherwise a slightly smaller copy of the rejected load would pass.
-func TestRejectionHoldsLaterCapturesUntilItIsSettled(t *testing.T) {
+func TestReplayRejectionHoldsLaterCapturesUntilItIsSettled(t *testing.T) {
 	for name, settle := range map[string]func(l captureLab){
 		"a capture is approved": func(l captureLab) {
 			id := l.state.CapturedTable("production", roads).Waiting
@@ -53,7 +53,6 @@ func TestRejectionHoldsLaterCapturesUntilItIsSettled(t *testing.T) {
 
 func TestRejectionWithoutLimitsIsNotRemembered(t *testing.T) {
 	l := newCaptureLab(t)
-	l.raise(format.ChangeLimits)
 	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
 	l.ok(l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
 	if got := l.stateOfLoad("a good load", &pb.CaptureComparison{Risk: uint32(fsm.Low)}); got != fsm.CapturePending {
@@ -80,7 +79,6 @@ func TestI29RollbackAndRestoreRaiseNoLimit(t *testing.T) {
 		"restore":  func(l *lab, backup []byte) { l.ok(l.restore(l.bringBackup(backup, 10_000), false)) },
 	} {
 		l := newLab(t)
-		l.raise(format.ChangeLimits)
 		l.activateLimits(l.commit("production", "c1"), "lax")
 		backup := l.save()
 		l.activateLimits(l.commit("production", "c2"), "strict")

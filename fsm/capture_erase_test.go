@@ -345,7 +345,7 @@ func TestTableRemembersTheOriginsOfReleasedCaptures(t *testing.T) {
 	}
 }
 
-func TestOnlyASuccessorInheritsOriginsAndCaptures(t *testing.T) {
+func TestReplayOnlyASuccessorInheritsOriginsAndCaptures(t *testing.T) {
 	const streets = "gis:streets"
 	for _, isSuccessor := range []bool{true, false} {
 		l := newErasureLab(t)

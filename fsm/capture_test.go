@@ -169,7 +169,7 @@ func (l captureLab) rollBackRows(to string) fsm.Result {
 	return l.submit("ann", &pb.RollbackCaptureCommand{Environment: "production", Table: roads, ToId: to, Reason: "wrong"})
 }
 
-func TestRemovingACaptureRemovesTheEarlierOnes(t *testing.T) {
+func TestReplayRemovingACaptureRemovesTheEarlierOnes(t *testing.T) {
 	l := newCaptureLab(t)
 	first := l.state.CapturedTable("production", roads).Published()
 	removed := l.load("rows with a name")
@@ -206,7 +206,6 @@ func TestNewClusterAdoptsTheCapturesOfABackup(t *testing.T) {
 	waiting := old.ok(old.readTable("", "half of the rows", suspicious("count-dropped"))).Message
 
 	l := newLab(t)
-	l.raise(format.Captures)
 	digest := l.bringBackup(old.save(), 10_000)
 	use := &pb.CaptureUse{Environment: "production", Table: roads, CaptureId: served, Serving: []string{served}}
 	l.ok(l.submit("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Force: true, Reason: "a fire", Captures: []*pb.CaptureUse{use}}))
@@ -218,7 +217,7 @@ func TestNewClusterAdoptsTheCapturesOfABackup(t *testing.T) {
 	}
 }
 
-func TestI34CaptureRollbackWaitsOnlyBrieflyForAMinority(t *testing.T) {
+func TestReplayI34CaptureRollbackWaitsOnlyBrieflyForAMinority(t *testing.T) {
 	for _, test := range []struct {
 		format    uint32
 		imports   int

@@ -9,7 +9,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -41,10 +40,7 @@ func (l *lab) storeData(data []byte) string {
 // dataLab is a lab in which format 3 is enabled.
 func dataLab(t *testing.T, limit int64) *lab {
 	l := newLab(t)
-	for _, id := range []string{"a", "b", "c"} {
-		l.ok(l.lead(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.ThirdFormat}))
-	}
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.ThirdFormat}))
+	l.raise(fsm.ThirdFormat)
 	settings := settings(environment("production", plainPolicy()))
 	settings.MaxDataBytes = limit
 	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings, Reason: "the limit"}))
@@ -311,7 +307,6 @@ func TestSecondRemovalRemembersTheBundles(t *testing.T) {
 
 func TestVersionWithRemovedDataIsNotLost(t *testing.T) {
 	l := storeLab(t, 100)
-	l.raise(format.RemovedVersions)
 	l.deployFiles("production", "private")
 	l.deployFiles("production", "public")
 	for _, hash := range l.state.Bundle(l.state.PreviousVersion(l.env("production")).Digest).Data {

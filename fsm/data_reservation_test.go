@@ -26,10 +26,7 @@ func storeLab(t *testing.T, limit int64) *lab {
 }
 
 func (l *lab) enableStore() {
-	for _, id := range threeVoters() {
-		l.ok(l.lead(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: true, Format: fsm.FourthFormat}))
-	}
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.FourthFormat}))
+	l.raise(fsm.FourthFormat)
 }
 
 // referencesTo names files whose paths begin with their contents.

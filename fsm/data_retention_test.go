@@ -36,7 +36,7 @@ func TestBundleRetention(t *testing.T) {
 }
 
 // I7: versions that were rolled back had completed, and count towards the limit.
-func TestRollbackTargetOutlastsRolledBackVersions(t *testing.T) {
+func TestReplayRollbackTargetOutlastsRolledBackVersions(t *testing.T) {
 	checkTargetIsRetained(t, format.RetainedTarget, func(l *lab) {
 		for i := range 9 {
 			l.deploy("production", fmt.Sprint("bad", i))
@@ -47,7 +47,7 @@ func TestRollbackTargetOutlastsRolledBackVersions(t *testing.T) {
 }
 
 // I7: the history is full of later records by the time that a version is replaced.
-func TestRollbackTargetOutlastsTheHistoryLimit(t *testing.T) {
+func TestReplayRollbackTargetOutlastsTheHistoryLimit(t *testing.T) {
 	checkTargetIsRetained(t, format.RetainedTargetRecord, func(l *lab) {
 		for i := range 200 {
 			l.commit("production", fmt.Sprint("superseded", i))

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -41,7 +40,6 @@ func (l *lab) wantGraph(want string) {
 
 func TestCommitGraphFollowsTheBranch(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.CommitGraphs)
 	sequence := l.env("production").Sequence
 	l.recordCommits(false, "b<a", "a")
 	l.recordCommits(false, "m<b,s", "s<a")
@@ -65,7 +63,6 @@ func TestCommitGraphFollowsTheBranch(t *testing.T) {
 
 func TestCommitGraphIsBounded(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.CommitGraphs)
 	chain := func(name string, from, to int) (commits []string) {
 		for i := to; i > from; i-- {
 			commits = append(commits, fmt.Sprintf("%s%d<%s%d", name, i, name, i-1))

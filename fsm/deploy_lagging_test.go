@@ -9,7 +9,7 @@ import (
 )
 
 // I22: at the deadline of staging, a node that still makes progress is skipped. Silence and rejections fail the deployment.
-func TestLaggingNodeIsSkippedAtTheDeadline(t *testing.T) {
+func TestReplayLaggingNodeIsSkippedAtTheDeadline(t *testing.T) {
 	const never = -1
 	for name, test := range map[string]struct {
 		format uint32
@@ -60,7 +60,7 @@ func TestLaggingNodeIsSkippedAtTheDeadline(t *testing.T) {
 }
 
 // I22: a voter that was skipped delays no further deployment, unless the majority needs it.
-func TestSkippedVoterIsSkippedAgain(t *testing.T) {
+func TestReplaySkippedVoterIsSkippedAgain(t *testing.T) {
 	for name, test := range map[string]struct {
 		format          uint32
 		staged, lagging []string

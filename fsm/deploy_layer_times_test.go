@@ -35,7 +35,7 @@ func (l *lab) expectLayerTimes(want ...int64) {
 
 func layerWith(fingerprint uint64) *pb.LayerValue { return &pb.LayerValue{Fingerprint: fingerprint} }
 
-func TestLayerTimesFollowActivations(t *testing.T) {
+func TestReplayLayerTimesFollowActivations(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()))
 	l.raise(fsm.FourthFormat)
 	l.deployLayers("c0", layerWith(1))
@@ -53,7 +53,6 @@ func TestLayerTimesFollowActivations(t *testing.T) {
 
 func TestRestoreUpdatesTheLayersThatItChanges(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()))
-	l.raise(fsm.FifthFormat)
 	first := l.deployLayers("c1", layerWith(1), layerWith(2))
 	backup := l.save()
 	l.deployLayers("c2", layerWith(1), layerWith(3))
@@ -63,13 +62,11 @@ func TestRestoreUpdatesTheLayersThatItChanges(t *testing.T) {
 
 	fresh := newRestoreLab(t, "another", l.state.Meta().ClusterName)
 	fresh.advance(10_000)
-	fresh.knows(fsm.FifthFormat, "x", "y")
-	fresh.ok(fresh.lead(&pb.RaiseFormat{Format: fsm.FifthFormat}))
 	fresh.ok(fresh.restore(fresh.bringBackup(backup, 1<<16), false))
 	fresh.expectLayerTimes(first, first)
 }
 
-func TestLayerTimesFollowTheClockThatIsSetBack(t *testing.T) {
+func TestReplayLayerTimesFollowTheClockThatIsSetBack(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()))
 	l.raise(fsm.FifthFormat)
 	first := l.deployLayers("c1", layerWith(1))

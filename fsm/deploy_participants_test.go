@@ -9,13 +9,12 @@ import (
 
 // The record of a deployment stores the responses of the nodes, however the deployment ended. Responses about a
 // rollback away from it are not among them. Records of format 1 have no responses.
-func TestDeploymentStoresTheResponsesOfNodes(t *testing.T) {
+func TestReplayDeploymentStoresTheResponsesOfNodes(t *testing.T) {
 	l := newLab(t)
 	if d := l.deployment(l.deploy("production", "c1")); d.Participants != nil {
 		t.Errorf("in the first format the record has %+v", d.Participants)
 	}
-	l.knows(fsm.SecondFormat, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))
+	l.raise(fsm.SecondFormat)
 	says := func(id, node string, staged, verified fsm.Answer) {
 		t.Helper()
 		for _, p := range l.deployment(id).Participants {

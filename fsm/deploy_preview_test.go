@@ -14,15 +14,14 @@ func (l *lab) openSource(who, id, source string) fsm.Result {
 	return l.submit(who, &pb.RecordActionCommand{Action: fsm.OpenSource, Object: id, Detail: source, Reason: "db.example.org:5432"})
 }
 
-func TestDataSourcesAreOpenedByWhoMayApprove(t *testing.T) {
+func TestReplayDataSourcesAreOpenedByWhoMayApprove(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) {
 		m.Contributors = []*pb.ContributorValue{{Name: "ann", Role: "author"}}
 	})
 	// In format 1 it is refused with the same text as by older builds.
 	l.refused(l.openSource("bea", id, "db"), fsm.ClassInvalid, "bad_action")
-	l.knows(fsm.SecondFormat, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))
+	l.raise(fsm.SecondFormat)
 
 	l.refused(l.openSource("ann", id, "db"), fsm.ClassDenied, "contributor")
 	l.refused(l.openSource("bea", "production-none", "db"), fsm.ClassNotFound, "unknown_deployment")
@@ -60,8 +59,6 @@ func TestOpenedSourcesOfNothing(t *testing.T) {
 
 func TestSourceIsOpenedForOneDeploymentOnly(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)), environment("staging", approvers(1)))
-	l.knows(fsm.SecondFormat, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))
 	production := l.commit("production", "c1")
 	staging := l.commit("staging", "c1")
 

@@ -47,7 +47,7 @@ func TestProgressPutsOffTheDeadline(t *testing.T) {
 	}
 }
 
-func TestNodesWithoutRoomAbstain(t *testing.T) {
+func TestReplayNodesWithoutRoomAbstain(t *testing.T) {
 	for name, test := range map[string]struct {
 		lab    *lab
 		full   []string
@@ -70,7 +70,7 @@ func TestNodesWithoutRoomAbstain(t *testing.T) {
 }
 
 // While the files of a commit are on their way, the reservation shows how far each node has come.
-func TestProgressOfATransfer(t *testing.T) {
+func TestReplayProgressOfATransfer(t *testing.T) {
 	l := storeLab(t, 100)
 	report := func(node string, done int64) fsm.Result {
 		l.advance(second)

@@ -55,7 +55,7 @@ func TestI18NothingBeginsOnAStalePlan(t *testing.T) {
 	}
 }
 
-func TestI18RecordOfAnEarlierFormatIsPlannedAgain(t *testing.T) {
+func TestReplayI18RecordOfAnEarlierFormatIsPlannedAgain(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	l.raise(fsm.ThirdFormat)
 	id := l.commit("production", "c1")

@@ -236,6 +236,7 @@ func TestOneAtATime(t *testing.T) {
 	l.ok(l.stage("production", "a", "b", "c"))
 	l.ok(l.activate("production"))
 	l.ok(l.finish("production", "a", "b", "c"))
+	l.ok(l.lead(l.replanning(next)))
 	l.run("production", next)
 	l.serves("production", next)
 }

@@ -54,6 +54,7 @@ func TestFailedVerificationWithoutRollback(t *testing.T) {
 		t.Fatalf("the health became %s by itself", got)
 	}
 	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: second}))
+	l.ok(l.lead(l.replanning(second)))
 	l.run("production", second)
 	if got := l.env("production").Health; got != fsm.Healthy {
 		t.Fatalf("after a retry it is %s", got)

@@ -84,6 +84,7 @@ func TestWayBackWhileApplying(t *testing.T) {
 	l.ok(l.stage("production", "a", "b", "c"))
 	l.ok(l.activate("production"))
 	l.ok(l.finish("production", "a", "b", "c"))
+	l.ok(l.lead(l.replanning(back)))
 	l.run("production", back)
 	l.serves("production", back)
 }

@@ -137,7 +137,7 @@ func TestI16RevertedCorrectionIsAudited(t *testing.T) {
 	}
 }
 
-func TestCorrectionsWaitForTheFifthFormat(t *testing.T) {
+func TestReplayCorrectionsWaitForTheFifthFormat(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	l.raise(fsm.FourthFormat)
 	id := l.commit("production", "c1")
@@ -149,7 +149,6 @@ func TestCorrectionsWaitForTheFifthFormat(t *testing.T) {
 // At a gate a deployment outlives its successors also if no policy requires approvals, and feeds are no exception.
 func TestI21CorrectionAtAGate(t *testing.T) {
 	g := newLayered(t, func(p *pb.PolicyValue) { p.After.Feeds = []string{"roads"} })
-	g.raise(fsm.FifthFormat)
 	id := g.both(mistake)
 	g.commit("production", "c9", correcting(id, "roads"))
 	if d := g.is(id, fsm.AwaitingApproval); d.Required != 1 {
@@ -171,7 +170,7 @@ func TestI21CorrectionAtAGate(t *testing.T) {
 
 // I5, I21: a new plan that is riskier only by narrowing exposure needs no new approval. One that the newest commit
 // corrects does.
-func TestNewPlanThatNarrowsOrIsCorrected(t *testing.T) {
+func TestReplayNewPlanThatNarrowsOrIsCorrected(t *testing.T) {
 	for name, test := range map[string]struct {
 		format uint32
 		alter  func(m *pb.ReplanDeployment)
@@ -200,7 +199,7 @@ func TestNewPlanThatNarrowsOrIsCorrected(t *testing.T) {
 	}
 }
 
-func TestActivationAddsRestrictionsFromTheFifthFormatOn(t *testing.T) {
+func TestReplayActivationAddsRestrictionsFromTheFifthFormatOn(t *testing.T) {
 	for format, want := range map[uint32][]string{fsm.FourthFormat: nil, fsm.FifthFormat: {"layer a s"}} {
 		l := newLab(t, environment("production", plainPolicy()))
 		l.raise(format)
@@ -219,7 +218,6 @@ func TestActivationAddsRestrictionsFromTheFifthFormatOn(t *testing.T) {
 // A deployment that loses its approval to a correction must not take the place of one that stays approved.
 func TestI21CorrectionAtAGateKeepsAnOlderApproval(t *testing.T) {
 	g := newLayered(t, withApproval)
-	g.raise(fsm.FifthFormat)
 	older := g.both(mistake)
 	approvedByBea(g.lab, older)
 	newer := g.both(correction) // staging replaces the change of the older one

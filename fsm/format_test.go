@@ -27,9 +27,6 @@ var goldenLogHashes = map[string]string{
 // The logs of a release lead every later build to the same state as then, and so do the snapshots on the way (I11).
 func TestI11GoldenLogs(t *testing.T) {
 	folder := filepath.Join("testdata", "log")
-	if os.Getenv("UPDATE_GOLDEN") != "" {
-		writeLog(t, filepath.Join(folder, "v2.log"), inSecondFormat(t).history)
-	}
 	files, err := filepath.Glob(filepath.Join(folder, "*.log"))
 	if err != nil || len(files) != len(goldenLogHashes) {
 		t.Fatalf("%v: %v", files, err)
@@ -55,37 +52,6 @@ func TestI11GoldenLogs(t *testing.T) {
 		if hash := s.Hash(); hex.EncodeToString(hash[:]) != goldenLogHashes[filepath.Base(file)] {
 			t.Errorf("%s leads to %x, it was %s", file, hash, goldenLogHashes[filepath.Base(file)])
 		}
-	}
-}
-
-// inSecondFormat returns a lab whose log continues in format 2.
-func inSecondFormat(t testing.TB) *lab {
-	l := eventful(t)
-	l.knows(fsm.SecondFormat, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))
-	if !l.state.FormatEnabled(fsm.SecondFormat) {
-		t.Fatalf("in force is %d", l.state.Meta().Format)
-	}
-	l.ok(l.submit("ann", &pb.ResumeCommand{All: true, Reason: "over"}))
-	l.deploy("staging", "c5")
-	l.notify(hook("hook"), &pb.NotificationValue{Name: "chat", Type: fsm.NotificationTeams, Url: "${CHAT}", Events: []string{"paused"}})
-	l.pauses(2)
-	l.ok(l.deliver("hook", delivered))
-	l.ok(l.deliver("chat", pb.DeliveryStep_DELIVERY_STEP_CLAIMED))
-	for range 3 {
-		l.ok(l.deliver("hook", refused))
-	}
-	return l
-}
-
-func writeLog(t *testing.T, file string, entries []fsm.Entry) {
-	t.Helper()
-	var lines strings.Builder
-	for _, e := range entries {
-		fmt.Fprintln(&lines, e.Index, e.Term, base64.StdEncoding.EncodeToString(e.Data))
-	}
-	if err := os.WriteFile(file, []byte(lines.String()), 0o644); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -120,7 +86,7 @@ func (l *lab) knows(format uint32, nodes ...string) {
 }
 
 // A format comes into force once, when the build of every node knows it. A build that does not know it halts.
-func TestFormatIsRaisedWhenAllKnowIt(t *testing.T) {
+func TestReplayFormatIsRaisedWhenAllKnowIt(t *testing.T) {
 	l := newLab(t)
 	if f := l.state.Meta().Format; f != fsm.FirstFormat {
 		t.Fatalf("a new cluster begins with format %d", f)
@@ -150,7 +116,7 @@ func TestFormatIsRaisedWhenAllKnowIt(t *testing.T) {
 
 // All builds refuse a backup of a later format with the same text, whether they could read it or not. The state
 // remembers the text, and must be the same on all nodes (I11).
-func TestNewerBackupIsRefusedAlike(t *testing.T) {
+func TestReplayNewerBackupIsRefusedAlike(t *testing.T) {
 	file := eventful(t).save()
 	header := &pb.SnapshotHeader{}
 	length, n := binary.Uvarint(file[13:])

@@ -191,7 +191,7 @@ func TestGateWithdrawsItsApprovalRequest(t *testing.T) {
 }
 
 // Two commits in a row fail in staging. When a retry of the first succeeds, the gate's timer starts.
-func TestGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
+func TestReplayGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
 	for _, format := range []uint32{fsm.FourthFormat, fsm.FifthFormat} {
 		g := newLayered(t)
 		if format == fsm.FifthFormat {
@@ -220,7 +220,6 @@ func TestGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
 // commit succeeds, the timer of the promotion gate starts.
 func TestGateCountsTheOriginalCommitAfterARollback(t *testing.T) {
 	g := newLayered(t)
-	g.raise(fsm.FifthFormat)
 	id, original := g.record(mistake, "roads:d1:x1 wells:d1:y2")
 	g.ok(g.begin("staging", original))
 	g.ok(g.stage("staging", "a: no such table", "b", "c"))
@@ -238,7 +237,7 @@ func TestGateCountsTheOriginalCommitAfterARollback(t *testing.T) {
 // The leader creates a commit's deployments for staging and production, but crashes before it records the poll. The next
 // commit changes only staging, and fails to deploy. The gate opens once staging has served the first commit for the whole
 // trial (I5).
-func TestGateCountsACommitWhosePollWasNotRecorded(t *testing.T) {
+func TestReplayGateCountsACommitWhosePollWasNotRecorded(t *testing.T) {
 	for _, enabled := range []uint32{format.UnrecordedPolls - 1, format.UnrecordedPolls} {
 		g := newLayered(t)
 		g.raise(enabled)
@@ -259,7 +258,7 @@ func TestGateCountsACommitWhosePollWasNotRecorded(t *testing.T) {
 }
 
 // Format 4 is released, so its audit chain must not get the record (I11).
-func TestI16ClearedReasonAtAGateIsAudited(t *testing.T) {
+func TestReplayI16ClearedReasonAtAGateIsAudited(t *testing.T) {
 	for format, want := range map[uint32]bool{fsm.FourthFormat: false, fsm.FifthFormat: true} {
 		g := newLayered(t, withApproval)
 		if format == fsm.FifthFormat {

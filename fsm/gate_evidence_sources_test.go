@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -13,7 +12,6 @@ func TestGateHasNoEvidenceBeforeItsSourceHasTrials(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.serve(staging)
-	p.raise(fsm.FourthFormat)
 	storeManifest := func(environment, id string) {
 		p.ok(p.lead(&pb.StoreManifest{
 			Environment: environment, Digest: p.deployment(id).Digest, Total: 1, Components: []*pb.ComponentValue{{Name: "roads", Definition: "d1"}},

@@ -9,13 +9,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// raise puts a format into force.
-func (l *lab) raise(format uint32) {
-	l.t.Helper()
-	l.knows(format, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: format}))
-}
-
 // pair is a cluster in which production waits for staging for an hour.
 type pair struct{ *lab }
 
@@ -82,7 +75,7 @@ func (p *pair) health(good bool) {
 	}}}))
 }
 
-func TestGateOpensAfterTheTime(t *testing.T) {
+func TestReplayGateOpensAfterTheTime(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.closed(production)
@@ -98,7 +91,7 @@ func TestGateOpensAfterTheTime(t *testing.T) {
 }
 
 // A commit that changes nothing for staging counts at once, if staging serves that content.
-func TestGateForACommitThatStagingHasAlready(t *testing.T) {
+func TestReplayGateForACommitThatStagingHasAlready(t *testing.T) {
 	p := newPair(t)
 	_, staging := p.push("c1")
 	p.serve(staging)
@@ -134,7 +127,7 @@ func TestNewerCommitsDoNotRestartTheWait(t *testing.T) {
 }
 
 // What staging rolled back, refused or skipped never passes.
-func TestLostCommitsNeverPass(t *testing.T) {
+func TestReplayLostCommitsNeverPass(t *testing.T) {
 	for name, lose := range map[string]func(*pair, string){
 		"rolled back": func(p *pair, staging string) {
 			p.serve(staging)
@@ -163,7 +156,7 @@ func TestLostCommitsNeverPass(t *testing.T) {
 }
 
 // A commit that fails its verification never passes, also if it stays active because there is nothing to go back to.
-func TestCommitThatFailedNeverPasses(t *testing.T) {
+func TestReplayCommitThatFailedNeverPasses(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.bring("staging", staging)
@@ -183,7 +176,7 @@ func TestCommitThatFailedNeverPasses(t *testing.T) {
 }
 
 // The branch goes back to what staging serves, while staging tries a newer commit, which fails.
-func TestGateAfterAFailedAttempt(t *testing.T) {
+func TestReplayGateAfterAFailedAttempt(t *testing.T) {
 	p := newPair(t)
 	first, staging := p.push("c1")
 	p.serve(staging)
@@ -201,7 +194,7 @@ func TestGateAfterAFailedAttempt(t *testing.T) {
 }
 
 // A rollback over several commits takes back all of them, and keeps those before.
-func TestRollbackOverSeveralCommits(t *testing.T) {
+func TestReplayRollbackOverSeveralCommits(t *testing.T) {
 	for target := range 2 {
 		p := newPair(t)
 		var production, staging [3]string
@@ -222,7 +215,7 @@ func TestRollbackOverSeveralCommits(t *testing.T) {
 }
 
 // A rollback of staging says nothing about deployments that do not wait for staging, or of which staging has seen nothing yet.
-func TestRollbackOfAnotherEnvironment(t *testing.T) {
+func TestReplayRollbackOfAnotherEnvironment(t *testing.T) {
 	for name, test := range map[string]struct {
 		before, after *pb.EnvironmentValue // production, while its commit passes its gate, and then
 		want          func(now int64) fsm.Passage
@@ -263,7 +256,7 @@ func TestGateThatLeadsNowhere(t *testing.T) {
 }
 
 // What staging serves counts only after its verification, and a poll that brings nothing new changes no record.
-func TestContentCountsAfterItsVerification(t *testing.T) {
+func TestReplayContentCountsAfterItsVerification(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.bring("staging", staging)
@@ -279,7 +272,7 @@ func TestContentCountsAfterItsVerification(t *testing.T) {
 }
 
 // After a dry run, a deployment waits again, behind newer ones. It keeps its place when one of these gets an override.
-func TestOldestKeepsItsPlaceAfterADryRun(t *testing.T) {
+func TestReplayOldestKeepsItsPlaceAfterADryRun(t *testing.T) {
 	p := newPair(t)
 	first, staging := p.push("c1")
 	p.serve(staging)
@@ -299,7 +292,7 @@ func TestOldestKeepsItsPlaceAfterADryRun(t *testing.T) {
 }
 
 // An outage of staging restarts the wait. The restart of a node is none.
-func TestOutageRestartsTheWait(t *testing.T) {
+func TestReplayOutageRestartsTheWait(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.serve(staging)
@@ -327,7 +320,7 @@ func TestOutageRestartsTheWait(t *testing.T) {
 
 // On a busy branch, staging is in one operation after the other. That does not hide an outage, although each verification
 // passes: what was broken at staging already is no failure of the deployment.
-func TestCommitsHideNoOutage(t *testing.T) {
+func TestReplayCommitsHideNoOutage(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c0")
 	p.serve(staging)
@@ -374,7 +367,7 @@ func TestOutageDuringAnOperation(t *testing.T) {
 }
 
 // An outage with a healthy moment in between is one all the same, also after people were told of it.
-func TestHealthyMomentDuringAnOutage(t *testing.T) {
+func TestReplayHealthyMomentDuringAnOutage(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.serve(staging)
@@ -392,7 +385,7 @@ func TestHealthyMomentDuringAnOutage(t *testing.T) {
 }
 
 // Two wait at a gate: the oldest and the newest. What comes between them is superseded at once.
-func TestTwoWaitAtAGate(t *testing.T) {
+func TestReplayTwoWaitAtAGate(t *testing.T) {
 	p := newPair(t)
 	first, staging := p.push("c1")
 	p.serve(staging)
@@ -409,7 +402,7 @@ func TestTwoWaitAtAGate(t *testing.T) {
 }
 
 // The oldest gives up its place if it can never pass. Otherwise nothing would be deployed any more.
-func TestLostDeploymentGivesUpItsPlace(t *testing.T) {
+func TestReplayLostDeploymentGivesUpItsPlace(t *testing.T) {
 	p := newPair(t)
 	first, _ := p.push("c1")
 	second, staging := p.push("c2") // staging skips c1
@@ -434,7 +427,7 @@ func TestBranchGoesBackToAWaitingDeployment(t *testing.T) {
 }
 
 // Nodes of earlier builds do not know gates. Until every node does, there is none.
-func TestNoGateBeforeTheThirdFormat(t *testing.T) {
+func TestReplayNoGateBeforeTheThirdFormat(t *testing.T) {
 	l := newLab(t)
 	l.raise(fsm.SecondFormat)
 	gate := plainPolicy()
@@ -451,20 +444,18 @@ func TestNoGateBeforeTheThirdFormat(t *testing.T) {
 // is the same.
 func TestNewGateAppliesToAWaitingDeployment(t *testing.T) {
 	l := newLab(t)
-	l.raise(fsm.SecondFormat)
 	gate := plainPolicy()
 	gate.After = &pb.GateValue{Environment: "staging"}
 	set := &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}
 	l.ok(l.submit("admin", set))
 	id := l.commit("production", "c1")
-	l.raise(fsm.ThirdFormat)
 	l.ok(l.submit("admin", set))
 	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonGate)
 }
 
 // A policy that gets a gate while a deployment waits looks at the newest commit with the same content, because the branch has
 // moved on.
-func TestGateForAnEarlierCommit(t *testing.T) {
+func TestReplayGateForAnEarlierCommit(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
 	l.raise(fsm.ThirdFormat)
 	p := &pair{lab: l}
@@ -495,7 +486,6 @@ func TestGateForAnotherCommit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
-			l.raise(fsm.ThirdFormat)
 			p := &pair{lab: l}
 			production := l.commit("production", "c1")
 			l.deploy("staging", "c1")
@@ -522,7 +512,7 @@ func TestGateWaitsForThePoll(t *testing.T) {
 }
 
 // I5: the first deployment of an environment also needs what the policy in its own bundle requires.
-func TestI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
+func TestReplayI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
 	for format, want := range map[uint32]fsm.DeploymentState{fsm.SecondFormat: fsm.Pending, fsm.ThirdFormat: fsm.AwaitingApproval} {
 		l := newLab(t)
 		l.raise(format)
@@ -549,7 +539,7 @@ func TestI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
 }
 
 // A rollback without a target never replaces the content that is served while a deployment is not active yet.
-func TestRollbackDuringADeployment(t *testing.T) {
+func TestReplayRollbackDuringADeployment(t *testing.T) {
 	for _, format := range []uint32{fsm.SecondFormat, fsm.ThirdFormat} {
 		l := newLab(t)
 		l.raise(format)
@@ -584,7 +574,6 @@ func TestRollbackAfterADeploymentThatWasNeverActive(t *testing.T) {
 		},
 	} {
 		l := newLab(t)
-		l.raise(fsm.ThirdFormat)
 		first, good := l.deploy("production", "c1"), l.deploy("production", "c2")
 		failed := l.commit("production", "c3")
 		l.ok(l.begin("production", failed))
@@ -608,7 +597,6 @@ func TestRollbackAfterADeploymentThatWasNeverActive(t *testing.T) {
 func TestReviewedHolds(t *testing.T) {
 	for reason, reviewed := range map[string]bool{"policy_invalid": true, "validation_failed": true, "rejected": false} {
 		l := newLab(t)
-		l.raise(fsm.ThirdFormat)
 		m := l.creation("production", "c1", "c1")
 		m.Problems, m.ReasonCode = []string{"unknown key after"}, reason
 		l.ok(l.lead(m))
@@ -623,7 +611,7 @@ func TestReviewedHolds(t *testing.T) {
 }
 
 // The message about a newer commit names the approved deployment that starts automatically before it.
-func TestApprovalEventNamesTheEarlierDeployment(t *testing.T) {
+func TestReplayApprovalEventNamesTheEarlierDeployment(t *testing.T) {
 	for _, format := range []uint32{fsm.SecondFormat, fsm.ThirdFormat} {
 		l := newLab(t, environment("production", approvers(1)))
 		l.raise(format)

@@ -115,7 +115,7 @@ func TestDamagedFeatureSilencesNoWorseFault(t *testing.T) {
 	l.announced("degraded roads", "degraded roads", "degraded")
 }
 
-func TestUpgradeAndRestoreRepeatNoFault(t *testing.T) {
+func TestReplayUpgradeAndRestoreRepeatNoFault(t *testing.T) {
 	l := newHealthLab(t, fsm.FifthFormat)
 	backup := l.save()
 	l.reportFaults("a", tableGone("roads"))
@@ -153,7 +153,6 @@ func TestLayerFaultHoldsOnlyRelatedChangesAtAGate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newLayered(t)
-			g.raise(fsm.SixthFormat)
 			id := g.both(test.version)
 			opens := g.env("staging").Active.At + hour
 			g.reportFaults("a", test.fault)
@@ -170,7 +169,6 @@ func TestLayerFaultHoldsOnlyRelatedChangesAtAGate(t *testing.T) {
 
 func TestShortLayerFaultDelaysAGateWithoutRestartingIt(t *testing.T) {
 	g := newLayered(t)
-	g.raise(fsm.SixthFormat)
 	id := g.both(mistake)
 	g.watch(hour - 10*second)
 	g.reportFaults("a", tableGone("roads"))

@@ -56,7 +56,7 @@ func TestRestoreResetsBaselines(t *testing.T) {
 	l.announced("data-alert roads")
 }
 
-func TestKeysNeedFormatSevenAndSurviveARestore(t *testing.T) {
+func TestReplayKeysNeedFormatSevenAndSurviveARestore(t *testing.T) {
 	keyed := func(layer, key string) *pb.LayerRowsValue {
 		return &pb.LayerRowsValue{Layer: layer, Key: key, KeyTable: layer}
 	}
@@ -79,7 +79,6 @@ func TestKeysNeedFormatSevenAndSurviveARestore(t *testing.T) {
 
 func TestFailedRowCheckCanBeRetriedAndRejectsNothingAtAGate(t *testing.T) {
 	g := newLayered(t)
-	g.raise(fsm.SixthFormat)
 	production, staging := g.record(mistake, mistake)
 	g.ok(g.begin("staging", staging))
 	g.ok(g.lead(&pb.RecordStaging{

@@ -15,8 +15,7 @@ func pager() *pb.NotificationValue {
 
 func newOutageLab(t *testing.T) *lab {
 	l := newMessageLab(t, nil)
-	l.knows(fsm.FourthFormat, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.FourthFormat}))
+	l.raise(fsm.FourthFormat)
 	l.notify(hook("all"), pager())
 	return l
 }
@@ -92,7 +91,7 @@ func TestOutageOfGitIsReportedOnceForAllEnvironments(t *testing.T) {
 }
 
 // I11: earlier builds refuse these events, so this one does until the format is enabled.
-func TestOutageEventsNeedTheFourthFormat(t *testing.T) {
+func TestReplayOutageEventsNeedTheFourthFormat(t *testing.T) {
 	l := newMessageLab(t, nil)
 	changed := settings(environment("production", plainPolicy()))
 	changed.Notifications = []*pb.NotificationValue{pager()}

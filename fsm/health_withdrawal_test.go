@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestI23EveryWithdrawalIsRecordedFromFormat12(t *testing.T) {
+func TestReplayI23EveryWithdrawalIsRecordedFromFormat12(t *testing.T) {
 	for name, withdraw := range map[string]func(captureLab){
 		"a capture's rollback": func(l captureLab) { l.ok(l.publishCapture(l.ok(l.rollBackRows("")).Message)) },
 		"an erasure":           func(l captureLab) { l.ok(l.erase(fsm.CaptureOrigin("roads", ""))) },
@@ -37,7 +37,6 @@ func TestI23EveryWithdrawalIsRecordedFromFormat12(t *testing.T) {
 
 func TestI23NodeThatMissesACaptureRollbackReportsTheEarlierWithdrawal(t *testing.T) {
 	l := newCaptureLab(t)
-	l.raise(format.WithdrawalIndex)
 	var served *fsm.Capture
 	tracker := withdrawal.Tracker{Served: func(*fsm.State) []withdrawal.Served {
 		active := l.env("production").Active

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -51,7 +53,29 @@ func newLab(t testing.TB, environments ...*pb.EnvironmentValue) *lab {
 	for _, id := range []string{"a", "b", "c"} {
 		l.ok(l.lead(&pb.RegisterNode{NodeId: id, Incarnation: id + "1", Voter: true}))
 	}
+	l.found()
 	return l
+}
+
+// found ends the founding of a cluster, which enables the newest format. Only in a test whose name begins with
+// TestReplay does the cluster stay in format 1, so that the test can write what earlier releases have left in their logs.
+func (l *lab) found() {
+	l.t.Helper()
+	if !strings.HasPrefix(l.t.Name(), "TestReplay") {
+		l.raise(format.Newest)
+	}
+}
+
+// raise enables a format, unless that or a later one is enabled already.
+func (l *lab) raise(next uint32) {
+	l.t.Helper()
+	if l.state.FormatEnabled(next) {
+		return
+	}
+	for node := range l.state.Nodes() {
+		l.ok(l.lead(&pb.ObserveNode{NodeId: node.ID, Incarnation: node.Incarnation, Available: true, Version: "v", Format: next}))
+	}
+	l.ok(l.lead(&pb.RaiseFormat{Format: next}))
 }
 
 func settings(environments ...*pb.EnvironmentValue) *pb.SettingsValue {

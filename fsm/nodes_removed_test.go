@@ -11,7 +11,6 @@ import (
 // I26: a removal stays on record until the node is admitted again, or a thousand others follow.
 func TestRemovalsAreRecordedAndBounded(t *testing.T) {
 	l := storeLab(t, 100)
-	l.raise(fsm.SixthFormat)
 	l.refused(l.lead(&pb.RecordRemoval{}), fsm.ClassInvalid, "bad_node")
 	for i := 1000; i >= 0; i-- {
 		l.ok(l.lead(&pb.RecordRemoval{NodeId: fmt.Sprint("n", i)}))

@@ -186,9 +186,6 @@ func TestRestoreOnANewClusterTakesMessages(t *testing.T) {
 	from.pauses(1)
 	from.ok(from.deliver("a", delivered))
 	l := newRestoreLab(t, "other", "lab")
-	l.ok(l.lead(&pb.ObserveNode{NodeId: "x", Incarnation: l.state.Node("x").Incarnation, Available: true, Format: fsm.SecondFormat}))
-	l.ok(l.lead(&pb.ObserveNode{NodeId: "y", Incarnation: l.state.Node("y").Incarnation, Available: true, Format: fsm.SecondFormat}))
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))
 	l.ok(l.restore(l.bringBackup(from.save(), fsm.MaxChunk), false))
 	l.waits("a", "resumed staging")
 	if got, want := l.undelivered("a")[0].ID, from.undelivered("a")[0].ID; got != want {

@@ -22,8 +22,7 @@ func newMessageLab(t testing.TB, targets []*pb.NotificationValue, environments .
 		environments = []*pb.EnvironmentValue{environment("production", approvers(1)), environment("staging", plainPolicy())}
 	}
 	l := newLab(t, environments...)
-	l.knows(fsm.SecondFormat, "a", "b", "c")
-	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.SecondFormat}))
+	l.raise(fsm.SecondFormat)
 	l.notify(targets...)
 	return l
 }
@@ -228,7 +227,7 @@ func TestTargetsChooseEvents(t *testing.T) {
 
 // The state in format 1 has nothing that this format does not know. Commands of format 2 halt every build in the same
 // way.
-func TestMessagesBelongToTheSecondFormat(t *testing.T) {
+func TestReplayMessagesBelongToTheSecondFormat(t *testing.T) {
 	l := newLab(t)
 	changed := settings(environment("production", plainPolicy()))
 	changed.Notifications = []*pb.NotificationValue{{Name: "not checked", Url: "https://hooks.example.org/secret"}}

@@ -10,7 +10,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestRestoreEndsOnlyThePauseOfANewCluster(t *testing.T) {
+func TestReplayRestoreEndsOnlyThePauseOfANewCluster(t *testing.T) {
 	for _, test := range []struct {
 		format uint32
 		reason string
@@ -22,8 +22,7 @@ func TestRestoreEndsOnlyThePauseOfANewCluster(t *testing.T) {
 		{fsm.ThirdFormat, fsm.StartPausedReason, true}, // I11: as in earlier builds
 	} {
 		l := newLab(t, environment("production", plainPolicy()))
-		l.knows(test.format, "a", "b", "c")
-		l.ok(l.lead(&pb.RaiseFormat{Format: test.format}))
+		l.raise(test.format)
 		backup := l.save()
 		l.ok(l.lead(&pb.PauseCommand{All: true, Reason: test.reason}))
 		l.ok(l.restore(l.bringBackup(backup, 1000), false))
@@ -88,7 +87,7 @@ func testPauses(t *testing.T, enabled uint32, cases map[string]string) {
 }
 
 // I11
-func TestPausesOfTwoPeopleInFormat11(t *testing.T) {
+func TestReplayPausesOfTwoPeopleInFormat11(t *testing.T) {
 	testPauses(t, format.PersonalPauses, map[string]string{
 		"admin:0 job:1":                       "admin job",
 		"admin:0 admin:1 job:2":               "admin job",
@@ -135,7 +134,6 @@ func TestRestoreKeepsThePausesOfClusterAndBackup(t *testing.T) {
 
 func TestResumeNamesThePausesThatItEnded(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.OwnResumes)
 	for _, who := range []string{"admin", "job", "colleague"} {
 		l.ok(l.submit(who, &pb.PauseCommand{Environment: "production", Reason: "work"}))
 	}

@@ -43,7 +43,6 @@ func (l *lab) wantPolicy(name, commit string, retained bool) {
 
 func TestI24RetainedPolicyStaysUntilTheNextDeployment(t *testing.T) {
 	l := newLab(t)
-	l.raise(fsm.SixthFormat)
 	l.deploy("production", "c1", namedPolicy("lenient"))
 	l.deploy("production", "c2", namedPolicy("strict"))
 	l.stageRollback()
@@ -69,7 +68,6 @@ func TestI24RetainedPolicyStaysUntilTheNextDeployment(t *testing.T) {
 func TestI24PolicyOfTheSettingsIsNeverCopied(t *testing.T) {
 	for _, restore := range []bool{false, true} {
 		l := newLab(t)
-		l.raise(fsm.SixthFormat)
 		l.deploy("production", "c1", namedPolicy("own"))
 		l.deploy("production", "c2")
 		l.stageRollback()
@@ -85,7 +83,6 @@ func TestI24PolicyOfTheSettingsIsNeverCopied(t *testing.T) {
 
 func TestRollbackOutcomesAreBoundedAndSurviveARestore(t *testing.T) {
 	l := newLab(t)
-	l.raise(fsm.SixthFormat)
 	limited := settings(environment("production", plainPolicy()))
 	limited.HistoryLimit = 3
 	l.ok(l.submit("admin", &pb.SetSettings{Settings: limited}))
@@ -111,7 +108,7 @@ func TestRollbackOutcomesAreBoundedAndSurviveARestore(t *testing.T) {
 	}
 }
 
-func TestI24RollbackInstallsTheStricterPolicyFromFormat7(t *testing.T) {
+func TestReplayI24RollbackInstallsTheStricterPolicyFromFormat7(t *testing.T) {
 	for enabled, want := range map[uint32]string{fsm.SixthFormat: "current", format.StricterPolicy: "combined"} {
 		l := newLab(t)
 		l.raise(enabled)

@@ -10,7 +10,6 @@ import (
 
 func TestI21RestoredDeploymentWaitsForASuccessfulPoll(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.PollAfterRestore)
 	l.deploy("production", "c1")
 	id := l.commit("production", "c2")
 	earlier := l.ok(l.submit("ann", &pb.RequestPoll{})).Value
@@ -30,7 +29,6 @@ func TestI21RestoredDeploymentWaitsForASuccessfulPoll(t *testing.T) {
 
 func TestI21RollbackAfterARestoreDoesNotWaitForGit(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.PollAfterRestore)
 	first := l.deploy("production", "c1")
 	l.deploy("production", "c2")
 	l.ok(l.restore(l.bringBackup(l.save(), 1<<16), false))
@@ -39,7 +37,7 @@ func TestI21RollbackAfterARestoreDoesNotWaitForGit(t *testing.T) {
 	l.serves("production", first)
 }
 
-func TestFilesAreComparedOnlyWithTheLastReportAndTheCurrentSettings(t *testing.T) {
+func TestReplayFilesAreComparedOnlyWithTheLastReportAndTheCurrentSettings(t *testing.T) {
 	l := newLab(t)
 	l.raise(format.SettingsByKey)
 	incarnation := l.state.Node("a").Incarnation

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/format"
 )
 
-func TestRestoreKeepsTheCountersFromFormat12(t *testing.T) {
+func TestReplayRestoreKeepsTheCountersFromFormat12(t *testing.T) {
 	for version, want := range map[uint32]uint64{format.RetainedCounters - 1: 1, format.RetainedCounters: 3} {
 		l := newLab(t)
 		l.raise(version)

@@ -4,14 +4,12 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // The backup has no record of an environment that was added later. If that has served nothing, the restore keeps none either.
 func TestRestoreKeepsPausesBesideAnEnvironmentThatTheBackupLacks(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.RestoredDecisions)
 	l.deploy("production", "c1")
 	backup := l.save()
 	both := settings(environment("production", plainPolicy()), environment("preview", plainPolicy()))

@@ -9,7 +9,7 @@ import (
 )
 
 // I5: a restore verifies nothing, so it must not turn a version that failed into one that a gate accepts.
-func TestRestoreKeepsAFailedVersionUnhealthy(t *testing.T) {
+func TestReplayRestoreKeepsAFailedVersionUnhealthy(t *testing.T) {
 	failVerification := func(l *lab) string {
 		id := l.commit("production", "broken")
 		l.bring("production", id)

@@ -71,7 +71,7 @@ func TestRestoreKeepsClusterLocalState(t *testing.T) {
 }
 
 // After a restore, the state has the decisions from before the backup, and none of the later ones.
-func TestRestoreTakesDecisionsFromTheBackup(t *testing.T) {
+func TestReplayRestoreTakesDecisionsFromTheBackup(t *testing.T) {
 	l, backup := livedOn(t)
 	before := l.state
 	l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "staging"}))

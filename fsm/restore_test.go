@@ -36,6 +36,12 @@ func (l *lab) restore(digest string, force bool) fsm.Result {
 	return l.submit("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Force: force, Reason: "a test"})
 }
 
+// pollAfterRestore records the successful poll without which no deployment begins after a restore (I21).
+func (l *lab) pollAfterRestore(head string) {
+	l.t.Helper()
+	l.ok(l.lead(&pb.ObservePoll{Branch: "main", Head: head, Generation: l.state.Meta().PollGeneration, NextPollMs: l.now + 30*second}))
+}
+
 // newRestoreLab returns another cluster, with its own nodes.
 func newRestoreLab(t testing.TB, id, name string) *lab {
 	l := empty(t)
@@ -43,6 +49,7 @@ func newRestoreLab(t testing.TB, id, name string) *lab {
 	for _, node := range []string{"x", "y"} {
 		l.ok(l.lead(&pb.RegisterNode{NodeId: node, Incarnation: node + "1", Voter: true}))
 	}
+	l.found()
 	return l
 }
 
@@ -155,6 +162,7 @@ func TestRestoreOnARunningCluster(t *testing.T) {
 	l.refused(l.apply(fsm.Header{RequestID: "old", IssuedAt: early, ProposedAt: l.now, Caller: &pb.Caller{Identity: "ann"}},
 		&pb.PauseCommand{Environment: "production", Reason: "r"}), fsm.ClassInvalid, "request_too_old")
 	l.replayed()
+	l.pollAfterRestore("c4")
 	third := l.deploy("production", "c4")
 	l.serves("production", third)
 }
@@ -171,7 +179,9 @@ func TestRestoreInterruptsRunningOperations(t *testing.T) {
 	l.is(staged, fsm.Failed)
 	l.is(verified, fsm.Completed)
 	l.serves("staging", verified)
+	l.pollAfterRestore("c2")
 	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: staged}))
+	l.ok(l.lead(l.replanning(staged)))
 	l.run("production", staged)
 	l.replayed()
 }

@@ -13,7 +13,6 @@ import (
 // I35. The version completed once and has no hold, so only its latest activation speaks against it.
 func TestDefaultRollbackTargetSkipsAVersionThatFailedVerification(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.ServedTargets)
 	first := l.deploy("production", "c1")
 	l.deploy("production", "c2")
 	l.deploy("production", "c3")
@@ -32,7 +31,7 @@ func withForm(form string) func(*pb.CreateDeployment) {
 }
 
 // I35
-func TestDefaultRollbackPassesOverVersionsThatLookTheSame(t *testing.T) {
+func TestReplayDefaultRollbackPassesOverVersionsThatLookTheSame(t *testing.T) {
 	for name, test := range map[string]struct {
 		format uint32
 		forms  []string
@@ -75,7 +74,6 @@ func TestDefaultRollbackPassesOverVersionsThatLookTheSame(t *testing.T) {
 
 func TestAutomaticRollbackUndoesOnlyTheFailedDeployment(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.VisibleTargets)
 	l.deploy("production", "c1", withForm("first"))
 	second := l.deploy("production", "c2", withForm("second"))
 	l.bring("production", l.commit("production", "c3", withForm("second")))
@@ -87,7 +85,6 @@ func TestAutomaticRollbackUndoesOnlyTheFailedDeployment(t *testing.T) {
 // I35
 func TestRollingForwardCondemnsNothing(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.RollingForward)
 	l.deploy("production", "c1")
 	second, third := l.deploy("production", "c2"), l.deploy("production", "c3")
 	for _, step := range []struct{ to, left, hold string }{
@@ -124,7 +121,6 @@ func (l *lab) activateWithVerdicts(id string, m *pb.Activate) {
 
 func TestWithdrawalsLastUntilTheyAreServedAgain(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.WithdrawnLayers)
 	l.deploy("production", "c1")
 	bad := l.deploy("production", "c2")
 	backup := l.save()
@@ -146,7 +142,6 @@ func TestWithdrawalsLastUntilTheyAreServedAgain(t *testing.T) {
 
 func TestRestoreHoldsAVersionThatWasRolledBack(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.RestoredDecisions)
 	first := l.deploy("production", "c1")
 	good := l.save()
 	l.deploy("production", "c2")
@@ -168,7 +163,6 @@ func TestApprovalOfACommitIsNotForItsRollback(t *testing.T) {
 	policy := plainPolicy()
 	policy.RollbackRequiresApproval = true
 	l := newLab(t, environment("production", policy))
-	l.raise(format.RollbackApprovals)
 	first := l.deploy("production", "c1")
 	d := l.deployment(l.deploy("production", "c2"))
 	operation := l.ok(l.rollback("production", "")).Value

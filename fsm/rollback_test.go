@@ -73,7 +73,7 @@ func TestRollbackCancelsADeploymentInStaging(t *testing.T) {
 	l.deploy("production", "c2")
 	third := l.commit("production", "c3")
 	l.ok(l.begin("production", third))
-	l.ok(l.rollback("production", ""))
+	l.ok(l.rollback("production", first))
 	if d := l.is(third, fsm.Failed); d.ReasonCode != "cancelled" {
 		t.Fatalf("it failed with %s", d.ReasonCode)
 	}
@@ -141,7 +141,7 @@ func TestRollbackSkipsDeploymentsThatNeverCompleted(t *testing.T) {
 	}
 }
 
-func TestRollbackTwiceGoesFurtherBack(t *testing.T) {
+func TestReplayRollbackTwiceGoesFurtherBack(t *testing.T) {
 	l := newLab(t)
 	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
 	l.deploy("production", "c3")
@@ -249,16 +249,16 @@ func (l *lab) audited(action, reason string) bool {
 
 func TestGatedRollbackWaitsForARunningDeployment(t *testing.T) {
 	l := newLab(t, environment("production", gatedPolicy()))
-	l.deploy("production", "c1")
+	first := l.deploy("production", "c1")
 	l.deploy("production", "c2")
 	third := l.commit("production", "c3")
 	l.ok(l.begin("production", third))
-	l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "busy")
+	l.refused(l.rollback("production", first), fsm.ClassPrecondition, "busy")
 	l.is(third, fsm.Applying)
 }
 
 // A bundle cannot be retried and rolled back to at the same time.
-func TestRollbackAndRetryOfTheSameContent(t *testing.T) {
+func TestReplayRollbackAndRetryOfTheSameContent(t *testing.T) {
 	later := func(t *testing.T) (l *lab, first, second string) {
 		l = newLab(t)
 		first, second = l.deploy("production", "c1"), l.deploy("production", "c2")
@@ -367,7 +367,7 @@ func TestCommitsDuringARollback(t *testing.T) {
 }
 
 // The record of a completed deployment can be gone before that of its activation, if many failed after it.
-func TestRollbackPastForgottenDeployments(t *testing.T) {
+func TestReplayRollbackPastForgottenDeployments(t *testing.T) {
 	l := newLab(t)
 	few := settings(environment("production", plainPolicy()))
 	few.HistoryLimit = 2
@@ -387,7 +387,6 @@ func TestRollbackPastForgottenDeployments(t *testing.T) {
 // I7: a second rollback goes further back, also if the holds were lifted and the first one passed over a version.
 func TestRollbackNeverProposesARolledBackVersion(t *testing.T) {
 	l := newLab(t)
-	l.raise(fsm.FourthFormat)
 	oldest, good, passedOver := l.deploy("production", "c1"), l.deploy("production", "c2"), l.deploy("production", "c3")
 	l.deploy("production", "c4")
 	l.ok(l.rollback("production", good))

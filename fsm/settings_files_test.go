@@ -10,7 +10,7 @@ import (
 // The leader records each voter's settings file with a RecordSettingsFile command. The command's Changes list the
 // settings in the file that are not in effect yet. The state machine of 0.7.0 ignores Changes in the first such command
 // for a node. To keep all replicas equal, newer nodes must ignore them too, until format.UnappliedSettings is enabled.
-func TestFirstReportOfAFileHasChangesOnlyFromItsFormatOn(t *testing.T) {
+func TestReplayFirstReportOfAFileHasChangesOnlyFromItsFormatOn(t *testing.T) {
 	for name, test := range map[string]struct {
 		format  uint32
 		digests []string

@@ -28,7 +28,6 @@ func (l *lab) wantRetired(names ...string) {
 
 func TestRemovedEnvironmentStaysRemovedAndKeepsItsIndex(t *testing.T) {
 	l := newLab(t)
-	l.raise(format.EnvironmentRemoval)
 	l.applyEnvironments("production", "staging")
 	id := l.deploy("staging", "c1")
 	digest, backup := l.deployment(id).Digest, l.save()
@@ -67,7 +66,6 @@ func TestEnvironmentThatABackupLacksIsListedUntilItIsRemoved(t *testing.T) {
 		l.ok(l.restore(l.bringBackup(backup, 1<<16), false))
 		l.wantRetired("staging")
 		if restoredIn < format.EnvironmentRemoval {
-			l.raise(format.EnvironmentRemoval)
 		}
 		l.ok(l.submit("admin", &pb.RemoveEnvironment{Environment: "staging"}))
 		l.wantRetired()
