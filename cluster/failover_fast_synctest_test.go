@@ -12,8 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/failover"
 	"github.com/honua-io/honua-gitops/cluster/internal/peerconn"
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
-	"github.com/honua-io/honua-gitops/fsm"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/memnet"
 )
 

@@ -78,7 +78,7 @@ func recordMarker(m *machine, name string) error {
 	ctx, cancel := context.WithTimeout(m.lab.t.Context(), 10*time.Second)
 	defer cancel()
 	result, err := m.node.Propose(ctx, Command{Payload: &pb.Payload{Command: &pb.Payload_RecordAction{
-		RecordAction: &pb.RecordAction{Action: markerAction, Object: name},
+		RecordAction: &pb.RecordActionCommand{Action: markerAction, Object: name},
 	}}})
 	return errors.Join(err, result.Err())
 }

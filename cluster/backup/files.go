@@ -75,16 +75,16 @@ func byRecency(backups []backupFile, now time.Time) []backupFile {
 	return slices.Concat(backups[future:], backups[:future])
 }
 
-// removeLeftovers removes the unfinished files of processes that were killed.
-// The directory is locked, so nobody else writes.
-func removeLeftovers(directory, cluster string) error {
+// removeLeftovers removes what killed processes have written of the backups whose names have a prefix. Nobody else may be
+// writing one.
+func removeLeftovers(directory, prefix string) error {
 	entries, err := os.ReadDir(directory)
 	if err != nil {
 		return err
 	}
 	var errs []error
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), "."+prefix(cluster)) && strings.HasSuffix(e.Name(), ".new") {
+		if strings.HasPrefix(e.Name(), "."+prefix) && strings.HasSuffix(e.Name(), ".new") {
 			errs = append(errs, os.Remove(filepath.Join(directory, e.Name())))
 		}
 	}

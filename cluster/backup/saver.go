@@ -161,7 +161,7 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 	if !newest.IsZero() && clock.UntilDue(newest, s.cfg.Interval, now) > 0 {
 		return newest, 0, nil
 	}
-	leftoverErr := removeLeftovers(s.cfg.Directory, s.cfg.ClusterName) // first, because they take room
+	leftoverErr := removeLeftovers(s.cfg.Directory, prefix(s.cfg.ClusterName)) // first, because they take room
 	size, err = s.save(ctx, now, kept)
 	if err != nil {
 		return newest, 0, err
@@ -194,8 +194,16 @@ func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (
 // as Config.Write.
 func SaveAs(ctx context.Context, path string, state *fsm.State, write func(context.Context, io.Writer, *fsm.State) error) error {
 	s := &Saver{cfg: Config{Directory: filepath.Dir(path), Write: write}, statfs: diskspace.Of}
+	if err := removeLeftovers(s.cfg.Directory, filepath.Base(path)); err != nil {
+		return err
+	}
 	_, err := s.write(ctx, path, state, nil)
 	return err
+}
+
+// Delete deletes a backup of SaveAs, also an unfinished one. It succeeds if there is none.
+func Delete(path string) error {
+	return errors.Join(removeLeftovers(filepath.Dir(path), filepath.Base(path)), durable.RemoveIfPresent(path))
 }
 
 // write writes a backup to a temporary file, reads it back, and renames it. It deletes some of the earlier ones if it

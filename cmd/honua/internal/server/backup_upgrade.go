@@ -11,7 +11,6 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // upgradeBackupIn returns the path of the backup that precedes format.Floor. Its name is not that of a scheduled backup,
@@ -36,7 +35,7 @@ func (srv *Server) eraseUpgradeBackup(ctx context.Context) error {
 	path := upgradeBackupIn(srv.config.Cluster.DataDirectory)
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return backup.Delete(path) // a kill may have left a part of it
 	}
 	if err != nil {
 		return err
@@ -47,5 +46,5 @@ func (srv *Server) eraseUpgradeBackup(ctx context.Context) error {
 		return nil
 	}
 	srv.component("backup").WarnContext(ctx, "deleting the backup from before the upgrade, because it may have removed data", "file", path)
-	return durable.RemoveIfPresent(path)
+	return backup.Delete(path)
 }
