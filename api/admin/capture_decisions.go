@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -17,11 +16,7 @@ func (s *captures) stateForChange(ctx context.Context, environment string, least
 	if err := s.permit(ctx, environment, least); err != nil {
 		return nil, err
 	}
-	state, err := s.readEnvironment(ctx, environment, pb.Consistency_CONSISTENCY_LINEARIZABLE)
-	if err == nil && !state.FormatEnabled(format.Captures) {
-		err = errFormatNotEnabled("captures need format 7")
-	}
-	return state, err
+	return s.readEnvironment(ctx, environment, pb.Consistency_CONSISTENCY_LINEARIZABLE)
 }
 
 // TakeCaptures requests that the leader read tables now.

@@ -10,7 +10,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -41,15 +40,6 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	state, err := s.readEnvironment(ctx, r.GetEnvironment(), pb.Consistency_CONSISTENCY_LINEARIZABLE)
 	if err != nil {
 		return nil, err
-	}
-	if !state.FormatEnabled(format.Erasures) {
-		return nil, errFormatNotEnabled("erasures need format 8")
-	}
-	if (r.GetAllTables() || r.GetConfirmRefreshed()) && !state.FormatEnabled(format.BaseTables) {
-		return nil, errFormatNotEnabled("these options need format 9")
-	}
-	if r.GetWhere() != "" && !state.FormatEnabled(format.VerifiedErasures) {
-		return nil, errFormatNotEnabled("a filter needs format 10")
 	}
 	subject, err := s.findSubject(state, r.GetEnvironment(), r.GetLayer())
 	if err != nil {
@@ -89,7 +79,7 @@ func (s *erasures) searchTables(
 ) error {
 	filter := r.GetWhere()
 	hasRow := func(c *fsm.Capture) (bool, error) {
-		file := s.dataFile(ctx, state, c.SHA256)
+		file := s.Data.File(ctx, c.SHA256)
 		if file == nil {
 			return false, errors.New("this node cannot get the capture's file")
 		}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -73,7 +72,7 @@ func (s *captures) completeRollback(
 	case repeated == nil && named != nil && named.Environment == command.GetEnvironment() && table.Mismatch(named) == capture.OtherDatabase:
 		return &problem{failure: Precondition, reason: "does_not_serve", message: fmt.Sprintf(
 			"capture %s was read from another database, or with another role: roll the environment back instead", command.GetToId())}
-	case command.GetToId() != "" || !state.FormatEnabled(format.VisibleRollbacks):
+	case command.GetToId() != "":
 	case repeated != nil: // a retry has to send the same command, whichever node it reaches (I3)
 		command.FromId = cmp.Or(command.GetFromId(), repeated.Base)
 		command.ToId = repeated.RollbackTo
@@ -82,7 +81,7 @@ func (s *captures) completeRollback(
 		ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: command.GetEnvironment(), Priority: scheduler.Rollback})
 		ctx, cancel := context.WithTimeout(ctx, rollbackChoiceTime)
 		defer cancel()
-		target := table.RollbackTarget(state, command.GetEnvironment(), s.features(ctx, state))
+		target := table.RollbackTarget(state, command.GetEnvironment(), s.features(ctx))
 		if target == nil {
 			return &problem{failure: Precondition, reason: "no_target", message: fmt.Sprintf(
 				"table %s has no earlier capture that is retained, serves its layers, and gives readers other features. "+

@@ -114,6 +114,10 @@ func (n *oneNode) Remove(_ context.Context, _ *pb.Caller, id string) (uint64, er
 	return 41, nil
 }
 
+func (n *oneNode) RemoveUnlessLastHolder(ctx context.Context, caller *pb.Caller, id string) (uint64, error) {
+	return n.Remove(ctx, caller, id)
+}
+
 func (n *oneNode) Add(_ context.Context, address string) (string, uint64, error) {
 	if err := n.failure(); err != nil {
 		return "", 0, err

@@ -120,9 +120,7 @@ func (s *clusters) RemoveServer(ctx context.Context, r *pb.RemoveServerRequest) 
 		if err := s.checkLastHolder(ctx, r.GetId()); err != nil {
 			return nil, err
 		}
-		if s.HolderGuard != nil {
-			remove = s.HolderGuard.RemoveUnlessLastHolder
-		}
+		remove = s.HolderGuard.RemoveUnlessLastHolder
 	}
 	index, err := remove(ctx, s.callerOf(ctx), r.GetId())
 	if err != nil {

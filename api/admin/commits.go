@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -62,7 +61,7 @@ func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest)
 		if err != nil {
 			return nil, err
 		}
-		if r.GetConfirmHead() && state.FormatEnabled(format.AutomaticPolls) && restsOnLastPoll(state, env, response) {
+		if r.GetConfirmHead() && restsOnLastPoll(state, env, response) {
 			generation, err = s.confirmHead(ctx, env, generation, response)
 			if err != nil {
 				return nil, err

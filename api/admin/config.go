@@ -35,12 +35,13 @@ type Config struct {
 	Classify func(error) Failure
 	// Logger gets the details that clients do not see. Required.
 	Logger *slog.Logger
-
-	// HolderGuard removes a node unless data files would be lost with it. The default is Membership, if it has that
-	// method. Without a guard, two concurrent removals can remove the last two holders of a file.
+	// Data has the data files. Required.
+	Data DataStore
+	// HolderGuard removes a node unless data files would be lost with it. Required.
 	HolderGuard holderGuard
-	// DiskGuard reports whether this node's disk hangs. The default is Membership, if it has those methods.
+	// DiskGuard reports whether this node's disk hangs. Required.
 	DiskGuard diskGuard
+
 	// PeerReports is the table that the cluster fills. If it is nil, no failing links and no replication are reported.
 	PeerReports *peerreport.Table
 
@@ -71,8 +72,6 @@ type Config struct {
 	Previews Previews
 	// Compare compares the features of the layers that read files of the repository. Nil: only configurations are compared.
 	Compare Compare
-	// Data has the data files. Nil: only those in the state can be compared, saved and restored.
-	Data DataStore
 	// Versions caches the parsed versions. It may be nil.
 	Versions *planning.Versions
 	// Ephemeral means that this node is a read replica that lacks the files of older versions, and so takes no backups.
@@ -130,6 +129,12 @@ func (c Config) Validate() error {
 		return missing("Classify")
 	case c.Logger == nil:
 		return missing("Logger")
+	case c.Data == nil:
+		return missing("Data")
+	case c.HolderGuard == nil:
+		return missing("HolderGuard")
+	case c.DiskGuard == nil:
+		return missing("DiskGuard")
 	case c.Limits.MaxMessageBytes < 0 || c.Limits.KeepaliveMin < 0 || c.Limits.Handshake < 0 || c.Limits.Call < 0 || c.Limits.Idle < 0:
 		return fmt.Errorf("%w: a limit is negative", ErrConfig)
 	}
@@ -139,13 +144,6 @@ func (c Config) Validate() error {
 func (c Config) withDefaults() Config {
 	if c.Authenticator == nil {
 		c.Authenticator = NoAuthentication{}
-	}
-	// A Membership that embeds a *cluster.Node has both guards, and programs that predate the fields rely on that.
-	if c.HolderGuard == nil {
-		c.HolderGuard, _ = c.Membership.(holderGuard)
-	}
-	if c.DiskGuard == nil {
-		c.DiskGuard, _ = c.Membership.(diskGuard)
 	}
 	if c.PeerReports == nil {
 		c.PeerReports = &peerreport.Table{}

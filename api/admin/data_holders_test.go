@@ -13,21 +13,17 @@ import (
 )
 
 // refusingGuard refuses every removal that is not forced.
-type refusingGuard struct{ Membership }
+type refusingGuard struct{}
 
 func (refusingGuard) RemoveUnlessLastHolder(context.Context, *pb.Caller, string) (uint64, error) {
 	return 0, errOverloaded
 }
 
 func TestOnlyForceSkipsTheLeadersCheckOfHolders(t *testing.T) {
-	for field, a := range map[string]*api{
-		"HolderGuard": serve(t, func(c *Config) { c.HolderGuard = refusingGuard{} }),
-		"Membership":  serve(t, func(c *Config) { c.Membership = refusingGuard{c.Membership} }),
-	} {
-		for _, force := range []bool{false, true} {
-			if _, err := a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "n2", Force: force}); (err == nil) != force {
-				t.Errorf("guard in %s, force %t: %v", field, force, err)
-			}
+	a := serve(t, func(c *Config) { c.HolderGuard = refusingGuard{} })
+	for _, force := range []bool{false, true} {
+		if _, err := a.clusters.RemoveServer(t.Context(), &pb.RemoveServerRequest{Id: "n2", Force: force}); (err == nil) != force {
+			t.Errorf("force %t: %v", force, err)
 		}
 	}
 }

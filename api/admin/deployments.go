@@ -137,7 +137,7 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 			return nil, err
 		}
 		response.Commits = nil
-		response.Plan, err = promotion(state, d, r.GetConfigurationOf(), s.features(ctx, state))
+		response.Plan, err = promotion(state, d, r.GetConfigurationOf(), s.features(ctx))
 		if err != nil {
 			return nil, s.readFailed(err)
 		}
@@ -147,7 +147,7 @@ func (s *deployments) PlanDeployment(ctx context.Context, r *pb.PlanDeploymentRe
 			return nil, err
 		}
 		response.Commits = nil
-		if err := planAgainst(response, state, d, other, s.features(ctx, state)); err != nil {
+		if err := planAgainst(response, state, d, other, s.features(ctx)); err != nil {
 			return nil, s.readFailed(err)
 		}
 	case r.GetIncludeFiles():

@@ -25,25 +25,19 @@ type diskGuard interface {
 
 // checkDisk returns a refusal if this node's disk is known to hang.
 func (c *core) checkDisk() error {
-	if c.DiskGuard != nil {
-		return c.diskRefusal(c.DiskGuard.DiskError())
-	}
-	return nil
+	return c.diskRefusal(c.DiskGuard.DiskError())
 }
 
 // probeDisk is like checkDisk, but tries a write, because an idle node does not know yet that its disk hangs. It precedes
 // the calls that a client cannot repeat at another node once they have begun.
 func (c *core) probeDisk(ctx context.Context) error {
-	if c.DiskGuard != nil {
-		return c.diskRefusal(c.DiskGuard.ProbeDisk(ctx))
-	}
-	return nil
+	return c.diskRefusal(c.DiskGuard.ProbeDisk(ctx))
 }
 
 // recommendLeader tells the client of a follower with a slow disk where to send its next calls. The follower responds
 // to a change only once it has stored it, although the cluster does not wait for that.
 func (c *core) recommendLeader(ctx context.Context) {
-	if c.DiskGuard == nil || !c.DiskGuard.DiskSlow() {
+	if !c.DiskGuard.DiskSlow() {
 		return
 	}
 	if leader := c.Membership.Status().LeaderAddress; leader != "" {

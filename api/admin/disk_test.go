@@ -18,7 +18,6 @@ import (
 
 // hungNode is a node whose disk hangs. It finds that out at its next write, which a probe or a current read causes.
 type hungNode struct {
-	Membership
 	noticed atomic.Bool
 }
 
@@ -87,10 +86,7 @@ func TestNodeNoticesItsHungDiskDuringACall(t *testing.T) {
 
 func TestHungNodeEndsWatchesAndRefusesChanges(t *testing.T) {
 	node := &hungNode{}
-	a := serve(t, func(c *Config) {
-		node.Membership = c.Membership
-		c.Membership = node
-	})
+	a := serve(t, func(c *Config) { c.DiskGuard = node })
 	watch := must(a.environments.WatchEnvironments(t.Context(), &pb.WatchEnvironmentsRequest{Name: "development"}))(t)
 	must(watch.Recv())(t)
 	node.noticed.Store(true)
@@ -109,6 +105,7 @@ func TestHungNodeEndsWatchesAndRefusesChanges(t *testing.T) {
 
 // slowNode is a follower whose disk is slow if it says so.
 type slowNode struct {
+	Membership
 	hungNode
 	slow bool
 }
@@ -119,7 +116,11 @@ func (*slowNode) Status() Status { return Status{LeaderID: "n2", LeaderAddress: 
 
 func TestSlowFollowerRecommendsTheLeader(t *testing.T) {
 	for slow, want := range map[bool][]string{true: {"127.0.0.2:7700"}, false: nil} {
-		a := serve(t, func(c *Config) { c.Membership = &slowNode{slow: slow} })
+		a := serve(t, func(c *Config) {
+			node := &slowNode{Membership: c.Membership, slow: slow}
+			c.Membership = node
+			c.DiskGuard = node
+		})
 		var trailer metadata.MD
 		request := &pb.PauseEnvironmentRequest{Environment: "development", Reason: "test"}
 		must(a.environments.PauseEnvironment(t.Context(), request, grpc.Trailer(&trailer)))(t)

@@ -123,8 +123,8 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 // features compares the features of the layers that read files of the repository.
 type features func(before, after *model.Model) []catalog.LayerData
 
-// features returns a function that compares the data files of a state.
-func (c *core) features(ctx context.Context, state *fsm.State) features {
+// features returns a function that compares data files.
+func (c *core) features(ctx context.Context) features {
 	return func(before, after *model.Model) []catalog.LayerData {
 		if c.Compare == nil {
 			return nil
@@ -139,19 +139,8 @@ func (c *core) features(ctx context.Context, state *fsm.State) features {
 		case <-ctx.Done():
 			return nil // nobody waits any more
 		}
-		return c.Compare(ctx, before, after, func(sha256 string) io.WriterTo { return c.dataFile(ctx, state, sha256) })
+		return c.Compare(ctx, before, after, func(sha256 string) io.WriterTo { return c.Data.File(ctx, sha256) })
 	}
-}
-
-// dataFile returns the content of a data file, or nil if this node cannot get it.
-func (c *core) dataFile(ctx context.Context, state *fsm.State, sha256 string) io.WriterTo {
-	if c.Data != nil {
-		return c.Data.File(ctx, sha256)
-	}
-	if file := state.DataFile(sha256); file != nil && file.Complete() {
-		return file
-	}
-	return nil
 }
 
 // fileDifferences compares two sets of files. Secrets in them are removed, because people who may read plans may not be

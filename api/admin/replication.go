@@ -30,7 +30,7 @@ func (s *clusters) replication(ctx context.Context, r *pb.GetStatusRequest) []st
 	if !r.GetWithBarrier() {
 		return nil
 	}
-	// Without a report, the client would take the leader for an old one, and count the members unchecked.
+	// Without a report, a CLI of 0.12 would take the leader for an old one, and count the members unchecked.
 	var unconfirmed []stopcheck.Member
 	for _, server := range s.Membership.Status().Servers {
 		unconfirmed = append(unconfirmed, stopcheck.Member{ID: server.ID, Voter: server.Voter, Replication: stopcheck.Behind})

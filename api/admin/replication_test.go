@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A status without the leader's report is that of an old release, whose members a client counts by their applied index.
+// If a status lacks the leader's report, a CLI of 0.12 counts the members by their applied index.
 func TestFailedBarrierCountsNoMember(t *testing.T) {
 	reports := &peerreport.Table{Replication: func(_ context.Context, evidence stopcheck.Evidence) ([]stopcheck.Member, error) {
 		if evidence == stopcheck.Barrier {

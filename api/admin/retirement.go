@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -25,9 +24,6 @@ func (s *retirement) RemoveEnvironment(ctx context.Context, r *pb.RemoveEnvironm
 		return nil, err
 	}
 	if err := s.permit(ctx, AllEnvironments, Admin); err != nil {
-		return nil, err
-	}
-	if err := s.requireFormat(ctx, format.EnvironmentRemoval, "removing an environment needs format 7"); err != nil {
 		return nil, err
 	}
 	command := &pb.RemoveEnvironment{Environment: r.GetEnvironment(), Reason: r.GetReason()}

@@ -33,13 +33,21 @@ type api struct {
 	audits       pb.AuditServiceClient
 }
 
+// requiredConfig returns a Config that has only the required fields.
+func requiredConfig(t *testing.T, node *oneNode) Config {
+	t.Helper()
+	return Config{
+		Proposer: node, Reader: node, Store: node.Store(), Membership: node, Classify: classify, Logger: slog.Default(),
+		Data: admintest.NewData(t), HolderGuard: node, DiskGuard: admintest.Guards{},
+	}
+}
+
 func serve(t *testing.T, alter ...func(*Config)) *api {
 	t.Helper()
 	node, log := newOneNode(t), &lockedBuffer{}
-	cfg := Config{
-		Proposer: node, Reader: node, Store: node.Store(), Membership: node, Classify: classify, Data: admintest.NewData(t),
-		Logger: slog.New(slog.NewTextHandler(log, nil)), Now: func() time.Time { return epoch },
-	}
+	cfg := requiredConfig(t, node)
+	cfg.Logger = slog.New(slog.NewTextHandler(log, nil))
+	cfg.Now = func() time.Time { return epoch }
 	for _, a := range alter {
 		a(&cfg)
 	}
@@ -145,7 +153,7 @@ func TestConfigNamesAMissingField(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	node := newOneNode(t)
-	full := Config{Proposer: node, Reader: node, Store: node.Store(), Membership: node, Classify: classify, Logger: slog.Default()}
+	full := requiredConfig(t, node)
 	if err := full.Validate(); err != nil {
 		t.Error(err)
 	}
@@ -157,10 +165,11 @@ func TestConfigNamesAMissingField(t *testing.T) {
 
 func TestConfigNeedsItsParts(t *testing.T) {
 	node := newOneNode(t)
-	good := Config{Proposer: node, Reader: node, Store: node.Store(), Membership: node, Classify: classify, Logger: slog.Default()}
+	good := requiredConfig(t, node)
 	for name, spoil := range map[string]func(*Config){
 		"Proposer": func(c *Config) { c.Proposer = nil }, "Reader": func(c *Config) { c.Reader = nil }, "Store": func(c *Config) { c.Store = nil },
 		"Membership": func(c *Config) { c.Membership = nil }, "Classify": func(c *Config) { c.Classify = nil }, "Logger": func(c *Config) { c.Logger = nil },
+		"Data": func(c *Config) { c.Data = nil }, "HolderGuard": func(c *Config) { c.HolderGuard = nil }, "DiskGuard": func(c *Config) { c.DiskGuard = nil },
 		"MaxMessageBytes": func(c *Config) { c.Limits.MaxMessageBytes = -1 }, "KeepaliveMin": func(c *Config) { c.Limits.KeepaliveMin = -1 },
 		"Call": func(c *Config) { c.Limits.Call = -1 }, "Idle": func(c *Config) { c.Limits.Idle = -1 },
 	} {

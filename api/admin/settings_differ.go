@@ -13,7 +13,7 @@ func DifferingSettings(effective *fsm.Settings, file *pb.SettingsValue) []string
 		return nil
 	}
 	wanted := fsm.SettingsOf(file)
-	if effective.MaxDataBytes == 0 { // the limit of the file counts from format 3 on
+	if effective.MaxDataBytes == 0 { // a cluster that began before format 3 may have no limit
 		wanted.MaxDataBytes = 0
 	} else if wanted.MaxDataBytes == 0 {
 		wanted.MaxDataBytes = fsm.InitialMaxDataBytes

@@ -5,15 +5,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // restoredCaptures chooses the captures from which the active versions of a backup are served (I27).
 func restoredCaptures(state, saved *fsm.State) (uses []*pb.CaptureUse, err error) {
-	if !state.FormatEnabled(format.Captures) && !saved.FormatEnabled(format.Captures) {
-		return nil, nil
-	}
 	for env := range saved.Environments() {
 		if len(capture.Published(state, env.Name))+len(capture.Published(saved, env.Name)) == 0 {
 			continue

@@ -34,9 +34,6 @@ type DataStore interface {
 
 // writeBackup writes everything that a restore needs.
 func (s *clusters) writeBackup(ctx context.Context, w io.Writer, state *fsm.State) error {
-	if s.Data == nil {
-		return fsm.WriteBackup(w, state, func(io.Writer, *fsm.DataFile) error { return fsm.ErrDetached })
-	}
 	if err := s.Data.WriteBackup(ctx, w, state); err != nil {
 		return &problem{failure: Precondition, reason: "backup_failed", message: err.Error()}
 	}

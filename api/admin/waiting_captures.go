@@ -7,7 +7,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -96,11 +95,6 @@ func waitOfTable(state *fsm.State, d *fsm.Deployment, t *fsm.CapturedTable) wait
 		return held("its capture of table %s was rejected: correct the table, and run %s", t.Name, take)
 	case t.RefusedFor == d.ID:
 		return held("it needs a capture of table %s, which still has rows that were rejected: correct the table, and run %s", t.Name, take)
-	case wasRejected && !state.FormatEnabled(format.TableIdentities):
-		// The newest capture was rejected. Until the cluster enables format.TableIdentities (0.9.0), the state does not
-		// record whether the table has been corrected since.
-		return wait{message: fmt.Sprintf("it needs a capture of table %s, whose last one was rejected: if the table still has "+
-			"those rows, correct it, and run %s", t.Name, take)}
 	}
 	return wait{}
 }

@@ -66,7 +66,7 @@ func (c *Client) Environments() pb.EnvironmentServiceClient {
 	return pb.NewEnvironmentServiceClient(c)
 }
 
-// Commits returns the service that says whether a commit is served. Nodes before 0.9.0 do not have it.
+// Commits returns the service that says whether a commit is served.
 func (c *Client) Commits() pb.CommitServiceClient { return pb.NewCommitServiceClient(c) }
 
 // Cluster returns the cluster service.
@@ -84,7 +84,7 @@ func (c *Client) Rollbacks() pb.RollbackServiceClient { return pb.NewRollbackSer
 // Captures returns the service for captured tables.
 func (c *Client) Captures() pb.CaptureServiceClient { return pb.NewCaptureServiceClient(c) }
 
-// Erasures returns the service that erases captures. Nodes before 0.8.0 do not have it.
+// Erasures returns the service that erases captures.
 func (c *Client) Erasures() pb.ErasureServiceClient { return pb.NewErasureServiceClient(c) }
 
 // Tokens returns the token service.

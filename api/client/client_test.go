@@ -242,14 +242,14 @@ func TestMessage(t *testing.T) {
 // I3: a call that fails for lack of a quorum is NotExecuted only if the client generated the request id itself. If the
 // caller supplied the id, an earlier call with that id may have been executed, so the outcome is Unknown.
 func TestOnlyANewRequestIsNotExecutedWithoutAQuorum(t *testing.T) {
-	released := answer(codes.Unavailable, "no_quorum", "no quorum; nothing was changed, reads go on", map[string]string{"outcome": "not_executed"})
+	refused := answer(codes.Unavailable, "no_quorum", "no quorum; reads go on", map[string]string{"outcome": "not_executed"})
 	node := startNode(t, &fakeNode{approve: func(context.Context, *pb.ApproveDeploymentRequest) (*pb.ApproveDeploymentResponse, error) {
-		return nil, released
+		return nil, refused
 	}})
 	c := newTestClient(t, Config{Addresses: []string{node.address}})
 	for id, want := range map[string]Outcome{"": NotExecuted, "sent-before": Unknown} {
 		_, err := c.Deployments().ApproveDeployment(withDeadline(t, 300*time.Millisecond), &pb.ApproveDeploymentRequest{RequestId: id})
-		if OutcomeOf(err) != want || strings.Contains(err.Error(), "nothing was changed") != (want == NotExecuted) {
+		if OutcomeOf(err) != want || strings.Contains(err.Error(), "the outcome is unknown") != (want == Unknown) {
 			t.Errorf("with the id %q: %v: %v", id, OutcomeOf(err), err)
 		}
 	}

@@ -63,6 +63,7 @@ func exampleClient() (c *client.Client, stop func()) {
 	}
 	server := grpc.NewServer()
 	pb.RegisterEnvironmentServiceServer(server, exampleNode{})
+	pb.RegisterCommitServiceServer(server, exampleNode{})
 	go func() { _ = server.Serve(listener) }()
 	c, err = client.New(client.Config{Addresses: []string{listener.Addr().String()}})
 	if err != nil {
@@ -73,6 +74,11 @@ func exampleClient() (c *client.Client, stop func()) {
 
 type exampleNode struct {
 	pb.UnimplementedEnvironmentServiceServer
+	pb.UnimplementedCommitServiceServer
+}
+
+func (exampleNode) WaitForCommit(_ context.Context, r *pb.WaitForCommitRequest) (*pb.WaitForCommitResponse, error) {
+	return &pb.WaitForCommitResponse{State: pb.CommitState_COMMIT_STATE_SERVED, Environment: &pb.Environment{DeployedCommit: r.GetCommit()}}, nil
 }
 
 func (exampleNode) PauseEnvironment(_ context.Context, r *pb.PauseEnvironmentRequest) (*pb.PauseEnvironmentResponse, error) {

@@ -2,9 +2,7 @@ package client
 
 import (
 	"context"
-	"errors"
 	"net"
-	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -53,26 +51,6 @@ func TestOnlyTheFirstRetryAfterABrokenConnectionIsImmediate(t *testing.T) {
 		}
 		if !calls[1].Equal(calls[0]) || !calls[2].After(calls[1]) {
 			t.Errorf("attempts at %v", calls)
-		}
-	})
-}
-
-func TestWaitForReplicas(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		caughtUp := time.Now().Add(3 * time.Second)
-		c := inMemory(t, func() (*pb.GetEnvironmentResponse, error) {
-			if time.Now().Before(caughtUp) {
-				return &pb.GetEnvironmentResponse{ReplicasBehind: []string{"r1"}}, nil
-			}
-			return &pb.GetEnvironmentResponse{}, nil
-		})
-		err := c.waitForNodes(withDeadline(t, time.Second), &pb.Environment{})
-		behind, ok := errors.AsType[*ReplicasBehindError](err)
-		if !ok || !slices.Equal(behind.Replicas, []string{"r1"}) || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("after the timeout: %v", err)
-		}
-		if err := c.waitForNodes(t.Context(), &pb.Environment{}); err != nil || time.Now().Before(caughtUp) {
-			t.Errorf("returned %v, %s early", err, time.Until(caughtUp))
 		}
 	})
 }

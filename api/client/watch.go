@@ -63,7 +63,7 @@ type indexed interface {
 	GetResumeToken() string
 }
 
-// cursor is where a watch resumes. Nodes before 0.11.0 send no token.
+// cursor is where a watch resumes.
 type cursor struct {
 	index uint64
 	token string

@@ -132,7 +132,7 @@ func newSite(t *testing.T, alter ...func(*Config)) *site {
 	cluster := member{admintest.New(t)}
 	api, err := admin.New(admin.Config{
 		Proposer: cluster, Reader: cluster, Store: cluster.Store(), Membership: cluster, Authenticator: tokens{},
-		Data:     admintest.NewData(t),
+		Data: admintest.NewData(t), HolderGuard: admintest.Guards{}, DiskGuard: admintest.Guards{},
 		Classify: func(error) admin.Failure { return "" }, Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return admintest.Epoch },
 	})
 	if err != nil {

@@ -19,18 +19,6 @@ const (
 	maxAttempts = 3
 )
 
-// editionsEnabled reports whether every node of the cluster supports editions.
-//
-// Just after a restart, this node's Raft state may be too old to show that all nodes have been upgraded. So the method
-// also checks whether the served configuration sets Ogc.ConsistentPaging, which can be deployed only once every node
-// supports editions.
-func (x *exchange) editionsEnabled() bool {
-	if x.h.config.Upgrading() {
-		return false
-	}
-	return x.documents.catalog.Model().Settings.Ogc.ConsistentPaging || !x.h.config.BeforeEditions()
-}
-
 // stateEdition sets the Honua-Edition header on a response with features, if the layer has an edition.
 func (x *exchange) stateEdition(layer *registry.Layer) {
 	if id := layer.Edition(); id != "" {

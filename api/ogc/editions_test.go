@@ -181,37 +181,6 @@ func TestLayerWithoutEditionsRefusesAPin(t *testing.T) {
 	b.get(townItems+"?page-version=latest").expect(t, http.StatusBadRequest, "no-store").shows(t, "no editions")
 }
 
-// During an upgrade, a client may follow a link to a node that still runs 0.8.0. Such a node would reject an edition id
-// in page-version, and does not serve the files of editions, so links must use neither.
-func TestLinksDuringAnUpgradeHaveNoEditions(t *testing.T) {
-	var before atomic.Bool
-	before.Store(true)
-	b := fileBench(t, func(c *Config) { c.BeforeEditions = before.Load })
-	b.publish(withoutIDs(30, "a"))
-	next := b.linkOfPage(townItems, "next")
-	id := b.get(next).expect(t, http.StatusOK, cacheable).Header.Get("Honua-Edition")
-	if version := versionIn(t, next); version == "" || version == id {
-		t.Errorf("the link is %s", next)
-	}
-	b.get(townItems+"?page-version=latest").expect(t, http.StatusBadRequest, "no-store").shows(t, "upgrade")
-	etag := b.get(townItems).Header.Get("Etag")
-	for _, path := range []string{"/ogc/collections/towns", "/ogc/api"} {
-		before.Store(true)
-		during := strings.Contains(string(b.get(path).body), "/files/")
-		before.Store(false)
-		if after := strings.Contains(string(b.get(path).body), "/files/"); during || !after {
-			t.Errorf("%s names files during the upgrade: %t, after it: %t", path, during, after)
-		}
-	}
-	b.get(townItems, "If-None-Match", etag).expect(t, http.StatusOK, "no-cache")
-
-	b = newBench(t, func(c *Config) { c.Upgrading = func() bool { return true } })
-	b.publish(towns(30, "a"), consistentPaging)
-	if next := b.linkOfPage(townItems, "next"); versionIn(t, next) != "" {
-		t.Errorf("the link is %s", next)
-	}
-}
-
 func TestNodeThatIsBehindCatchesUp(t *testing.T) {
 	var published atomic.Value
 	var meanwhile func()

@@ -25,16 +25,14 @@ const keyPrefix = "key-"
 const (
 	// exactPrefix replaces keyPrefix in an exact link.
 	exactPrefix = "exact-"
-	// exactParameter makes a link with keyPrefix exact. wget includes it in the name of the saved file.
+	// exactParameter makes a link with keyPrefix exact. No new link has it, but clients may have stored one.
 	exactParameter = "exact"
 )
 
-// legacyFiles reports whether files must have the bytes and URLs of 0.9.0, because a node may still run that release.
-func (h *Handler) legacyFiles() bool { return h.config.Files != nil && h.config.Files.Legacy() }
-
 // fileKey returns the key of the layer's current file in a format.
-func fileKey(layer *registry.Layer, chosen *downloadFormat, legacy bool) string {
-	inputs := []any{export.Version, legacy, chosen.name, layer.Edition(), embeddedTexts(layer.Definition())}
+func fileKey(layer *registry.Layer, chosen *downloadFormat) string {
+	// The false once selected older writers. Without it, the URLs that clients have stored would change.
+	inputs := []any{export.Version, false, chosen.name, layer.Edition(), embeddedTexts(layer.Definition())}
 	if !chosen.omitsTime {
 		inputs = append(inputs, lastChange(layer).UnixMilli())
 	}
@@ -53,22 +51,17 @@ func embeddedTexts(layer *model.Layer) []string {
 	return texts
 }
 
-// resumableURL returns the URL of the layer's current file with its key. During an upgrade it lacks the parts that an
-// older node would refuse.
+// resumableURL returns the URL of the layer's current file with its key.
 func (x *exchange) resumableURL(layer *registry.Layer, chosen *downloadFormat, exact bool) string {
 	id := layer.Definition().ID
-	if x.h.config.Files == nil || x.h.legacyFiles() {
+	if x.h.config.Files == nil {
 		return fileURL(x.base, id, "", chosen.extension)
 	}
-	key := fileKey(layer, chosen, false)
-	if exact && x.h.config.Files.ExactPaths() {
+	key := fileKey(layer, chosen)
+	if exact {
 		return fileURL(x.base, id, exactPrefix+strings.TrimPrefix(key, keyPrefix), chosen.extension)
 	}
-	url := fileURL(x.base, id, key, chosen.extension)
-	if exact && x.h.config.Files.ExactLinks() {
-		url += "?" + exactParameter
-	}
-	return url
+	return fileURL(x.base, id, key, chosen.extension)
 }
 
 // otherKey answers a request whose URL has a key other than `own`, the key of the file that this node serves.
@@ -77,7 +70,7 @@ func (x *exchange) otherKey(ctx context.Context, layer *registry.Layer, chosen *
 	// A node that lags may have the right edition, and still lack a new title or licence.
 	lagging := published != ""
 	changed := x.awaitLayer(ctx, layer, lagging, func(now *registry.Layer) bool {
-		return fileKey(now, chosen, x.h.legacyFiles()) != own
+		return fileKey(now, chosen) != own
 	})
 	_, hasParameter := x.params.lookup(exactParameter)
 	exact := x.at.exact || hasParameter

@@ -8,11 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -66,24 +64,6 @@ func TestPortalDownloadsResumeOnlyTheSameFile(t *testing.T) {
 			}
 			response{Response: last.Response}.expect(t, http.StatusTemporaryRedirect, "no-store")
 		}
-	}
-}
-
-func TestExactLinksWaitForTheUpgrade(t *testing.T) {
-	var parameters, paths atomic.Bool
-	b := fileBench(t, func(c *Config) {
-		c.Files = filecache.New(filecache.Config{Directory: t.TempDir(), ExactLinks: parameters.Load, ExactPaths: paths.Load})
-	})
-	b.publish(towns(3, "a"))
-	before := b.buttons()[0]
-	parameters.Store(true)
-	if after := b.buttons()[0]; after != before+"?exact" {
-		t.Errorf("in format 11, %s became %s", before, after)
-	}
-	paths.Store(true)
-	// wget names the saved file after the end of the URL.
-	if after := b.buttons()[0]; after == before || withKey(after) != before || !strings.HasSuffix(after, "/towns.gpkg") {
-		t.Errorf("in format 12, %s became %s", before, after)
 	}
 }
 
@@ -144,25 +124,25 @@ func TestNodeCatchesUpWithAKey(t *testing.T) {
 	b.get(path, "Range", "bytes=10-").expect(t, http.StatusPartialContent, cacheable)
 }
 
-func TestNewFilesAndKeysWaitForTheUpgrade(t *testing.T) {
-	var legacy atomic.Bool
-	b := fileBench(t, func(c *Config) {
-		c.Files = filecache.New(filecache.Config{Directory: t.TempDir(), Legacy: legacy.Load})
-	})
+// Clients store these URLs, so they must stay as 0.12.0 gave them out. wget names the saved file after their end.
+func TestLinksToFilesArePinned(t *testing.T) {
+	b := fileBench(t, nil)
+	b.publishAt(towns(3, "a"), time.Unix(1e9, 0))
+	want := []string{
+		"/ogc/collections/towns/files/exact-3a07414eeb6688ec4bd806cf/towns.gpkg",
+		"/ogc/collections/towns/files/exact-cf5dfd46262996338f93c8ad/towns.parquet",
+	}
+	if got := b.buttons(); !slices.Equal(got, want) {
+		t.Errorf("the buttons are %q", got)
+	}
+}
+
+func TestEveryDownloadHasTheLayersMetadata(t *testing.T) {
+	b := fileBench(t, nil)
 	b.publish(towns(3, "a"))
-	keyed := b.buttons()[0]
-	for _, upgrading := range []bool{true, false} {
-		legacy.Store(upgrading)
-		if buttons := b.buttons(); slices.Equal(buttons, bothFiles) != upgrading {
-			t.Errorf("upgrading: %t, and the buttons are %q", upgrading, buttons)
-		}
-		if got := b.get(keyed, "Range", "bytes=10-"); (got.StatusCode == http.StatusGone) != upgrading {
-			t.Errorf("upgrading: %t, and a key gets %s", upgrading, got.Status)
-		}
-		for _, path := range append([]string{townItems + "?f=gpkg"}, bothFiles...) {
-			if bytes.Contains(b.get(path).expect(t, http.StatusOK, cacheable).body, []byte("TITLE")) == upgrading {
-				t.Errorf("upgrading: %t, and %s has the other release's metadata", upgrading, path)
-			}
+	for _, path := range append([]string{townItems + "?f=gpkg"}, bothFiles...) {
+		if !bytes.Contains(b.get(path).expect(t, http.StatusOK, cacheable).body, []byte("TITLE")) {
+			t.Errorf("%s has no title", path)
 		}
 	}
 }

@@ -21,9 +21,8 @@ import (
 // fileHeaders describe the content of a file, so they must be removed from an error response.
 var fileHeaders = []string{"Content-Disposition", "Content-Location", "Last-Modified", "Repr-Digest"}
 
-// offersFiles reports whether responses may link to the GeoPackage and GeoParquet files of editions. They may not during
-// an upgrade, because a node of an earlier release would answer such a link with 404.
-func (x *exchange) offersFiles() bool { return x.h.config.Files != nil && x.editionsEnabled() }
+// offersFiles reports whether responses may link to the GeoPackage and GeoParquet files of editions.
+func (x *exchange) offersFiles() bool { return x.h.config.Files != nil }
 
 // fileLinks returns the links to the files of a layer's edition, if it has one.
 func (x *exchange) fileLinks(layer *registry.Layer) []link {
@@ -58,8 +57,7 @@ func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
 		return
 	}
 	x.ignoreUnknownRangeUnit(ctx)
-	legacy := x.h.legacyFiles()
-	if own := fileKey(layer, chosen, legacy); x.at.key != "" && x.at.key != own {
+	if own := fileKey(layer, chosen); x.at.key != "" && x.at.key != own {
 		x.otherKey(ctx, layer, chosen, own)
 		return
 	}
@@ -67,12 +65,12 @@ func (x *exchange) file(ctx context.Context, layer *registry.Layer) {
 		x.problem(http.StatusPreconditionFailed, "The file has changed since the time in If-Unmodified-Since.")
 		return
 	}
-	key, err := cacheKey(ctx, x.at.environment, layer, chosen, legacy)
+	key, err := cacheKey(ctx, x.at.environment, layer, chosen)
 	if err != nil {
 		x.fail(layer.Definition(), err)
 		return
 	}
-	file := x.h.editionFile(key, chosen, legacy)
+	file := x.h.editionFile(key, chosen)
 	info, err := x.h.config.Files.Stat(ctx, file)
 	if !x.describeFile(ctx, layer, chosen, info, err) || x.unmodified(x.w.Header().Get("Etag")) {
 		return
@@ -209,14 +207,12 @@ func (x *exchange) serveFile(out *transfer, chosen *downloadFormat, content io.R
 
 // cacheKey returns the cache key for the layer's current edition in the chosen format. It fails if the layer's data
 // source cannot be read.
-func cacheKey(
-	ctx context.Context, environment string, layer *registry.Layer, chosen *downloadFormat, legacy bool,
-) (filecache.Key, error) {
+func cacheKey(ctx context.Context, environment string, layer *registry.Layer, chosen *downloadFormat) (filecache.Key, error) {
 	definition := layer.Definition()
 	// The node reads the layer's features from a local index, and layer.Version changes when a damaged index is rebuilt.
 	// The key includes that value, so that files built from the damaged index are no longer served.
 	variant, err := layer.Version(ctx)
-	variant += " " + fileKey(layer, chosen, legacy)
+	variant += " " + fileKey(layer, chosen)
 	return filecache.Key{
 		Environment: environment, Layer: definition.ID, Edition: layer.Edition(), Format: chosen.name, Variant: variant,
 	}, err
@@ -224,14 +220,14 @@ func cacheKey(
 
 // editionFile returns the callbacks with which the cache builds the file that `key` identifies. A build can outlast the
 // request, so the callbacks look the layer up again instead of holding on to the request's catalog.
-func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat, legacy bool) filecache.File {
+func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat) filecache.File {
 	withLayer := func(ctx context.Context, use func(*registry.Layer) error) error {
 		layer, release := h.servedLayer(key.Environment, key.Layer)
 		defer release()
 		if layer == nil || layer.Edition() != key.Edition {
 			return filecache.ErrEnded
 		}
-		if current, err := cacheKey(ctx, key.Environment, layer, chosen, h.legacyFiles()); err != nil || current != key {
+		if current, err := cacheKey(ctx, key.Environment, layer, chosen); err != nil || current != key {
 			return filecache.ErrEnded
 		}
 		return use(layer)
@@ -245,12 +241,12 @@ func (h *Handler) editionFile(key filecache.Key, chosen *downloadFormat, legacy 
 			return admission.ErrBusy
 		}
 		defer release()
-		return withLayer(ctx, func(layer *registry.Layer) error { return h.writeEditionFile(ctx, layer, chosen, legacy, path) })
+		return withLayer(ctx, func(layer *registry.Layer) error { return h.writeEditionFile(ctx, layer, chosen, path) })
 	}
 	return filecache.File{Key: key, Current: current, Write: write}
 }
 
-func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, chosen *downloadFormat, legacy bool, path string) error {
+func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, chosen *downloadFormat, path string) error {
 	room, release := h.reserveRoom(h.config.Files.Budget())
 	defer release()
 	if room <= 0 {
@@ -260,7 +256,6 @@ func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, c
 	if err != nil {
 		return err
 	}
-	job.content.Legacy = legacy
 	if chosen.spatialOrder {
 		job.read = func(ctx context.Context, emit func([]byte) error) error { return readByLocation(ctx, layer, emit) }
 	}

@@ -63,9 +63,9 @@ func exemptFromConsistentPaging(layer *model.Layer, capture *model.Capture) bool
 func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) bool {
 	asked, given := x.params.lookup(pageVersionParameter)
 	edition := layer.Edition()
-	enabled := edition != "" && x.editionsEnabled()
+	hasEditions := edition != ""
 	offsets := edition
-	if !enabled {
+	if !hasEditions {
 		var err error
 		offsets, err = fileVersion(ctx, layer)
 		if err != nil {
@@ -74,27 +74,20 @@ func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) boo
 		}
 	}
 	switch {
-	case !given, asked == offsets && !enabled:
+	case !given, asked == offsets && !hasEditions:
 		x.pin = pinning{offsets: offsets, optional: !given}
-		if enabled && x.documents.pinned[layer.Definition().ID] {
+		if hasEditions && x.documents.pinned[layer.Definition().ID] {
 			x.pin.all = edition
 		}
-		if x.h.config.Upgrading() {
-			x.pin = pinning{}
-		}
-	case asked == edition && edition != "":
+	case asked == edition && hasEditions:
 		x.pin.all = edition
-	case asked == latestEdition && enabled:
+	case asked == latestEdition && hasEditions:
 		x.pin.all = edition
 		x.params = x.params.without(pageVersionParameter).with(pageVersionParameter, edition)
 		x.revalidate = true
-	case asked == latestEdition && edition == "":
+	case asked == latestEdition:
 		x.problem(http.StatusBadRequest, "This collection has no editions, because its data can change at any time. "+
 			"For a consistent copy, download its items with f=gpkg.")
-		return false
-	case asked == latestEdition:
-		x.problem(http.StatusBadRequest, "Pages cannot be pinned until the server's upgrade is finished. "+
-			"For a consistent copy, download the items with f=gpkg.")
 		return false
 	default:
 		if !isVersion(asked) || !x.answeredByCatchingUp(ctx, layer, asked) {
@@ -109,8 +102,7 @@ func (x *exchange) choosePinning(ctx context.Context, layer *registry.Layer) boo
 // indexes (see registry.Layer.InMemory).
 //
 // Links that page by offset use this hash as their page-version when they cannot use an edition id. That happens if the
-// file is stored on the nodes instead of in Git, and so has no editions. It also happens during an upgrade, when a link
-// may reach a 0.8.0 node, which rejects edition ids.
+// file is stored on the nodes instead of in Git, and so has no editions.
 func fileVersion(ctx context.Context, layer *registry.Layer) (string, error) {
 	if !layer.InMemory() {
 		return "", nil
@@ -128,7 +120,7 @@ func (x *exchange) firstPageQuery() string {
 	_, pinned := x.params.lookup(pageVersionParameter)
 	_, counts := x.params.lookup("offset") // links with an offset are always pinned
 	needsParameter := pinned && !counts && !x.documents.pinned[layer.Definition().ID]
-	if needsParameter && layer.Edition() != "" && x.editionsEnabled() {
+	if needsParameter && layer.Edition() != "" {
 		first = first.with(pageVersionParameter, latestEdition)
 	}
 	return first.query()

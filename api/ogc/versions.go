@@ -44,9 +44,6 @@ func (x *exchange) deployedVersion(layer *registry.Layer) string {
 
 // tileQuery returns the query of a layer's tile URLs.
 func (x *exchange) tileQuery(ctx context.Context, layer *registry.Layer) (string, error) {
-	if x.h.config.Upgrading() {
-		return "", nil
-	}
 	data := ""
 	if !layer.Committed() { // its data change without a deployment
 		var err error
@@ -78,7 +75,7 @@ func (x *exchange) takeURLVersion(layer *registry.Layer, described *model.Layer)
 	x.params = x.params.without(tileVersionParameter)
 }
 
-// joinAppendedQuery accepts "v=…?filter=…". Clients append their query to a tileset's URL template, which had none before 0.6.
+// joinAppendedQuery accepts "v=…?filter=…". Clients append their query to a tileset's URL template, as if it had none.
 func joinAppendedQuery(query string) string {
 	const prefix = tileVersionParameter + "="
 	version, appended, found := strings.Cut(query, "?")

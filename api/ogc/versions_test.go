@@ -95,16 +95,6 @@ func TestPropertyNamedLikeTheTileVersion(t *testing.T) {
 	}
 }
 
-// Nodes of 0.4.0 refuse parameters that they do not know, and a load balancer may send them the next request.
-func TestLinksDuringAnUpgradeHaveNoVersions(t *testing.T) {
-	b := townBench(t, func(c *Config) { c.Upgrading = func() bool { return true } })
-	b.write("towns.geojson", withoutIDs(30, "a"))
-	next, tile := b.linkOfPage("/ogc/collections/towns/items", "next"), b.tileURL("towns")
-	if next != "/ogc/collections/towns/items?offset=10" || strings.Contains(tile, "?") {
-		t.Errorf("%s, %s", next, tile)
-	}
-}
-
 func TestOnlyTheNodesOwnVersionIsCacheable(t *testing.T) {
 	b, m := townBench(t, nil), townModel()
 	foreign := b.tileURL("towns")

@@ -7,8 +7,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// The CLI displays the node's entries and derives none of its own. The sample has four problems, which it finds only if the
-// node is of a release that sends no entries.
+// The CLI displays the node's entries and derives none of its own.
 func TestStatusDisplaysTheEntriesOfTheNode(t *testing.T) {
 	problem := &pb.AttentionEntry{Code: "new_code", Subject: "node1", Nodes: []string{"node1"}, Message: "is \x1b[31mhot", Remedy: "cool it"}
 	info := &pb.AttentionEntry{Code: "new_info", Subject: "cluster", Message: "all is busy", Informational: true}
@@ -17,10 +16,9 @@ func TestStatusDisplaysTheEntriesOfTheNode(t *testing.T) {
 		code, problems int
 		line           string
 	}{
-		"earlier release": {nil, 2, 4, "! node2: no contact for 12s"},
-		"nothing":         {&pb.Attention{}, 0, 0, ""},
-		"information":     {&pb.Attention{Entries: []*pb.AttentionEntry{info}}, 0, 0, "- all is busy\n"},
-		"problem":         {&pb.Attention{Entries: []*pb.AttentionEntry{info, problem}}, 2, 1, "! node1: is \uFFFD[31mhot; cool it\n"},
+		"nothing":     {&pb.Attention{}, 0, 0, ""},
+		"information": {&pb.Attention{Entries: []*pb.AttentionEntry{info}}, 0, 0, "- all is busy\n"},
+		"problem":     {&pb.Attention{Entries: []*pb.AttentionEntry{info, problem}}, 2, 1, "! node1: is \uFFFD[31mhot; cool it\n"},
 	} {
 		api := sampleAPI()
 		api.status.Attention = test.attention

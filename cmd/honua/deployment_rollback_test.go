@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -23,6 +24,14 @@ type failedRollbacks struct {
 
 func (failedRollbacks) GetRollback(_ context.Context, r *pb.GetRollbackRequest) (*pb.GetRollbackResponse, error) {
 	return &pb.GetRollbackResponse{Outcome: &pb.Outcome{OperationId: r.GetOperationId(), Message: "no such table"}}, nil
+}
+
+type forgottenRollbacks struct {
+	pb.UnimplementedRollbackServiceServer
+}
+
+func (forgottenRollbacks) GetRollback(context.Context, *pb.GetRollbackRequest) (*pb.GetRollbackResponse, error) {
+	return nil, refusal(codes.NotFound, "unknown_rollback", "there is no such rollback")
 }
 
 func TestRollbackSendsTheDeploymentToUndo(t *testing.T) {
@@ -57,8 +66,9 @@ func TestRollbackReportsItsOwnOutcomeAfterALaterOne(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 
-	old := &fakeAPI{watched: later, deployments: []*pb.Deployment{{Id: "before()", State: pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED}}}
-	if got := honua(t, "deployment", "rollback", "-e", "production", "--reason", "r", "--address", old.serve(t)); got.code != cli.ExitDone {
-		t.Errorf("a node without RollbackService: %+v", got)
+	forgotten := &fakeAPI{watched: later, deployments: []*pb.Deployment{{Id: "before()", State: pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED}}}
+	forgotten.more = func(s *grpc.Server) { pb.RegisterRollbackServiceServer(s, forgottenRollbacks{}) }
+	if got := honua(t, "deployment", "rollback", "-e", "production", "--reason", "r", "--address", forgotten.serve(t)); got.code != cli.ExitDone {
+		t.Errorf("the outcome is no longer retained: %+v", got)
 	}
 }

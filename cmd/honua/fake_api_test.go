@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,9 +13,12 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/health/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
@@ -25,6 +29,7 @@ type fakeAPI struct {
 	pb.UnimplementedEnvironmentServiceServer
 	pb.UnimplementedClusterServiceServer
 	pb.UnimplementedAuditServiceServer
+	pb.UnimplementedCommitServiceServer
 
 	deployments  []*pb.Deployment
 	environments []*pb.Environment
@@ -74,6 +79,7 @@ func (f *fakeAPI) register(server *grpc.Server) {
 	pb.RegisterEnvironmentServiceServer(server, f)
 	pb.RegisterClusterServiceServer(server, f)
 	pb.RegisterAuditServiceServer(server, f)
+	pb.RegisterCommitServiceServer(server, f)
 }
 
 func (f *fakeAPI) ListDeployments(_ context.Context, r *pb.ListDeploymentsRequest) (*pb.ListDeploymentsResponse, error) {
@@ -140,8 +146,43 @@ func (f *fakeAPI) WatchEnvironments(_ *pb.WatchEnvironmentsRequest, stream grpc.
 	return stream.Context().Err()
 }
 
+// GetStatus derives the entries as a node does, unless the test has chosen them.
 func (f *fakeAPI) GetStatus(context.Context, *pb.GetStatusRequest) (*pb.GetStatusResponse, error) {
-	return f.status, nil
+	if f.status == nil || f.status.GetAttention() != nil {
+		return f.status, nil
+	}
+	status := proto.CloneOf(f.status)
+	input := attention.Cluster{Now: at(40).AsTime(), Status: status}
+	for _, server := range status.GetServers() {
+		problems := attention.FreeText(health.NodeProblem, server.GetNotices())
+		input.Nodes = append(input.Nodes, attention.Node{Server: server, Problems: problems})
+	}
+	for _, e := range f.environments {
+		input.Environments = append(input.Environments, attention.Environment{Environment: e})
+	}
+	status.Attention = &pb.Attention{Entries: attention.Entries(input)}
+	return status, nil
+}
+
+// WaitForCommit judges by the last watched message, which never changes.
+func (f *fakeAPI) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest) (*pb.WaitForCommitResponse, error) {
+	if r.GetAfterIndex() > 0 {
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
+	last := f.watched[len(f.watched)-1]
+	e := last.GetEnvironment()
+	d := e.GetCurrentDeployment()
+	stopped := d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_FAILED || d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_ROLLED_BACK
+	response := &pb.WaitForCommitResponse{Environment: e, AppliedIndex: last.GetIndex()}
+	switch {
+	case strings.HasPrefix(e.GetDeployedCommit(), r.GetCommit()):
+		response.State = pb.CommitState_COMMIT_STATE_SERVED
+	case stopped && strings.HasPrefix(d.GetCommit(), r.GetCommit()):
+		response.State = pb.CommitState_COMMIT_STATE_FAILED
+		response.Reasons = []*pb.CommitReason{{DeploymentId: d.GetId(), Message: d.GetErrorMessage()}}
+	}
+	return response, nil
 }
 
 func (f *fakeAPI) FinishUpgrade(context.Context, *pb.FinishUpgradeRequest) (*pb.FinishUpgradeResponse, error) {
@@ -249,20 +290,20 @@ func sampleAPI() *fakeAPI {
 			},
 			{
 				Name: "production", Branch: "main", DeployedCommit: commitA, LatestCommit: commitB, ActiveDigest: digestA, ActivationIndex: 17,
-				ActiveDeploymentId: list[1].GetId(), CurrentDeployment: list[0], Health: pb.Health_HEALTH_DEGRADED,
+				ActiveDeploymentId: list[1].GetId(), CurrentDeployment: list[0], Waiting: list[:1], Health: pb.Health_HEALTH_DEGRADED,
 				HealthMessage: "node2 does not serve it", SyncStatus: pb.SyncStatus_SYNC_STATUS_OUT_OF_SYNC, LastUpdated: at(40), ServedBy: served,
 			},
 		},
 		status: &pb.GetStatusResponse{
-			LeaderId: "node1", Term: 3, Quorum: 2, HasQuorum: true, NodeId: "node1", AppliedIndex: 42, ClusterId: "c", Format: 1,
+			LeaderId: "node1", Term: 3, Quorum: 2, HasQuorum: true, NodeId: "node1", AppliedIndex: 42, ClusterId: "c", Format: 12,
 			LeaderChanges: []*pb.LeaderChange{{
 				Time: at(20), Term: 3, OldLeaderId: "node2", NewLeaderId: "node1", Leaderless: &durationpb.Duration{Nanos: 35e6},
 				Cause: "exited", Description: "the leader's process exited",
 			}},
 			Servers: []*pb.Server{
-				{Id: "node1", RaftAddress: "127.0.0.1:7701", GrpcAddress: "127.0.0.1:7700", HttpAddress: "127.0.0.1:5000", Voter: true, Leader: true, Healthy: true, AppliedIndex: 42, Version: "v1.3", Format: 2},
-				{Id: "node2", RaftAddress: "127.0.0.1:7711", GrpcAddress: "127.0.0.1:7710", HttpAddress: "127.0.0.1:5001", Voter: true, AppliedIndex: 30, Version: "v1.2", Format: 1, Notices: []string{"no contact for 12s: is the process running?"}},
-				{Id: "node3", RaftAddress: "127.0.0.1:7721", GrpcAddress: "127.0.0.1:7720", HttpAddress: "127.0.0.1:5002", Healthy: true, AppliedIndex: 42, Version: "v1.3", Format: 2},
+				{Id: "node1", RaftAddress: "127.0.0.1:7701", GrpcAddress: "127.0.0.1:7700", HttpAddress: "127.0.0.1:5000", Voter: true, Leader: true, Healthy: true, AppliedIndex: 42, Version: "v1.3", Format: 13},
+				{Id: "node2", RaftAddress: "127.0.0.1:7711", GrpcAddress: "127.0.0.1:7710", HttpAddress: "127.0.0.1:5001", Voter: true, AppliedIndex: 30, Version: "v1.2", Format: 12, Notices: []string{"no contact for 12s: is the process running?"}},
+				{Id: "node3", RaftAddress: "127.0.0.1:7721", GrpcAddress: "127.0.0.1:7720", HttpAddress: "127.0.0.1:5002", Healthy: true, AppliedIndex: 42, Version: "v1.3", Format: 13},
 			},
 		},
 	}

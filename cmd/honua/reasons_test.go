@@ -18,6 +18,9 @@ func apiWith(d *pb.Deployment) *fakeAPI {
 	d.Commit = commitB
 	d.Risk = pb.RiskLevel_RISK_LEVEL_HIGH
 	e := &pb.Environment{Name: "production", DeployedCommit: commitA, LatestCommit: commitB, CurrentDeployment: d}
+	if state := d.GetState(); state == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL || state == pb.DeploymentState_DEPLOYMENT_STATE_PENDING {
+		e.Waiting = []*pb.Deployment{d}
+	}
 	api := sampleAPI()
 	api.deployments = []*pb.Deployment{d}
 	api.environments = []*pb.Environment{e}

@@ -32,7 +32,6 @@ T = TypeVar("T")
 Code = grpc.StatusCode
 # nginx reports a lost node as INTERNAL.
 RETRYABLE = {Code.UNAVAILABLE, Code.UNKNOWN, Code.DEADLINE_EXCEEDED, Code.CANCELLED, Code.RESOURCE_EXHAUSTED, Code.INTERNAL}
-STOPPED = {types.DEPLOYMENT_STATE_FAILED, types.DEPLOYMENT_STATE_ROLLED_BACK, types.DEPLOYMENT_STATE_SUPERSEDED}
 CALL_SECONDS = 10  # also for watches, so that a frozen node cannot hold the bot
 STEP_SECONDS = 30 * 60
 
@@ -80,12 +79,7 @@ class Bot:
         request = commits.WaitForCommitRequest(
             environment=self.environment, commit=commit, after_index=self.index,
             timeout={"seconds": CALL_SECONDS // 2 if self.index else 0})
-        try:
-            answer: commits.WaitForCommitResponse = CommitServiceStub(node).WaitForCommit(request, timeout=CALL_SECONDS)
-        except grpc.RpcError as error:
-            if error.code() != Code.UNIMPLEMENTED:
-                raise
-            return self.watch(node, commit)
+        answer: commits.WaitForCommitResponse = CommitServiceStub(node).WaitForCommit(request, timeout=CALL_SECONDS)
         environment = answer.environment
         if answer.state == commits.COMMIT_STATE_SERVED:
             return Served(environment.active_deployment_id, own=environment.deployed_commit == answer.commit)
@@ -96,21 +90,6 @@ class Bot:
             if deployment.commit == answer.commit and deployment.state == types.DEPLOYMENT_STATE_AWAITING_APPROVAL:
                 self.approve(deployment)
         self.index = answer.applied_index
-        return None
-
-    def watch(self, node: grpc.Channel, commit: str) -> Served | None:
-        """Do the same in a cluster before 0.9.0, which can only follow a deployment of exactly this commit."""
-        request = deployments.WatchDeploymentsRequest(environment=self.environment, after_index=self.index, heartbeats=True)
-        for message in DeploymentServiceStub(node).WatchDeployments(request, timeout=CALL_SECONDS):
-            deployment: types.Deployment = message.deployment
-            if not message.heartbeat and deployment.commit.startswith(commit):
-                if deployment.state == types.DEPLOYMENT_STATE_COMPLETED:
-                    return Served(deployment.id, own=True)
-                if deployment.state in STOPPED:
-                    sys.exit(f"{deployment.id}: {types.DeploymentState.Name(deployment.state)} {deployment.error_message}")
-                if deployment.state == types.DEPLOYMENT_STATE_AWAITING_APPROVAL:
-                    self.approve(deployment)
-            self.index = max(self.index, message.index)
         return None
 
     def approve(self, deployment: types.Deployment) -> None:

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/honua-io/honua-gitops/api/admin"
+	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -44,6 +45,7 @@ func newStatusNode(t *testing.T) *statusNode {
 	server := must(admin.New(admin.Config{
 		Proposer: n, Reader: n, Store: n, Membership: n, Logger: slog.New(slog.DiscardHandler),
 		Classify: func(error) admin.Failure { return admin.Internal }, Versions: planning.NewVersions(nil),
+		Data: admintest.NewData(t), HolderGuard: admintest.Guards{}, DiskGuard: admintest.Guards{},
 	}))
 	listener := bufconn.Listen(1 << 16)
 	go func() { _ = server.Serve(listener) }()

@@ -374,10 +374,6 @@ export class HonuaMap {
     const drawn = layer.nameless ? '' : `&properties=${encodeURIComponent(layer !== this.under && this.by || '')}`;
     const several = `${layer.url}/items?f=json&limit=${LIMIT}${drawn}${this.selection(layer, box)}`;
     const response = await this.request(outside(one || several), { signal });
-    if (response.status === 400 && layer.version) { // during an upgrade, nodes of 0.5 refuse it
-      layer.version = '';
-      return this.fetch(layer, box, signal);
-    }
     const body = await response.json().catch(() => null);
     if (!body) throw Object.assign(new Error('The node did not answer with features.'), { status: response.ok ? 404 : response.status });
     if (one && response.ok) return { features: [body], numberMatched: 1 };

@@ -62,7 +62,7 @@ type Server struct {
 	OverruledKeys []string `json:"overruledKeys"`
 	// Warnings are problems that do not affect what the node serves.
 	Warnings []string `json:"warnings"`
-	// Condition is current, catching_up, short_of_disk, short_of_memory, cut_off or removed. Nodes before 0.6.0 report none.
+	// Condition is current, catching_up, short_of_disk, short_of_memory, cut_off or removed.
 	Condition string `json:"condition,omitempty"`
 }
 
@@ -73,7 +73,7 @@ type Backup struct {
 	// LastSuccess is the time of the newest backup, or nil if there is none.
 	LastSuccess *Time  `json:"lastSuccess"`
 	Error       string `json:"error"`
-	// Kept is the number of backups in the directory, and Keep the configured one. Nodes before 0.5.0 report neither.
+	// Kept is the number of backups in the directory, and Keep the configured one.
 	Kept uint32 `json:"kept"`
 	Keep uint32 `json:"keep"`
 	// LimitedByDisk means that there are fewer than Keep, because the disk has no room for more.

@@ -38,13 +38,9 @@ func TestPlanHasTheData(t *testing.T) {
 
 func TestPlanHasReasons(t *testing.T) {
 	const high = pb.RiskLevel_RISK_LEVEL_HIGH
-	for code, plan := range map[string]*pb.Plan{
-		"layer-removed": {Risk: high, OmittedReasons: 3, Reasons: []*pb.PlanReason{{Code: "layer-removed", Risk: high, Subject: "roads", Message: "gone"}}},
-		"unclassified":  {Risk: high, RiskReasons: []string{"Layer roads: gone", "and 3 more"}}, // from a node of 0.4.0
-	} {
-		want := []catalog.Reason{{Code: code, Risk: model.RiskHigh, Subject: "roads", Message: "gone"}}
-		if got := NewPlan(plan); !slices.Equal(got.Reasons, want) || got.OmittedReasons != 3 {
-			t.Errorf("%s: %+v, %d omitted", code, got.Reasons, got.OmittedReasons)
-		}
+	plan := &pb.Plan{Risk: high, OmittedReasons: 3, Reasons: []*pb.PlanReason{{Code: "layer-removed", Risk: high, Subject: "roads", Message: "gone"}}}
+	want := []catalog.Reason{{Code: "layer-removed", Risk: model.RiskHigh, Subject: "roads", Message: "gone"}}
+	if got := NewPlan(plan); !slices.Equal(got.Reasons, want) || got.OmittedReasons != 3 {
+		t.Errorf("%+v, %d omitted", got.Reasons, got.OmittedReasons)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -79,9 +78,6 @@ func Changes(state *fsm.State, nodeID, digest string, report []byte) (map[string
 	changes := map[string]string{}
 	for _, key := range diff(inEffect.entries, next.entries) {
 		from, changed := origins[key]
-		if from == unapplied && !state.FormatEnabled(format.UnappliedSettings) {
-			continue // a leader of an earlier release would follow it
-		}
 		if changed && from != next.hash(key) {
 			changes[key] = encodeChange(from, inEffect.hash(key))
 		}

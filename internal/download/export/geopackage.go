@@ -37,8 +37,7 @@ const (
 	// finished file downloads about a third slower: Linux caches a file in chunks as large as the writes that created it,
 	// and small chunks are slower to send. With 16 KiB, GDAL fetches twice as much to open a remote file, because each
 	// small table has a page of its own.
-	pageBytes       = 8 << 10
-	legacyPageBytes = 16 << 10
+	pageBytes = 8 << 10
 	// minPages is enough pages for the tables of a GeoPackage without features.
 	minPages = 24
 	// maxColumns is the greatest number of columns in a table of SQLite.
@@ -99,12 +98,8 @@ INSERT INTO gpkg_spatial_ref_sys VALUES ('Undefined Cartesian', -1, 'NONE', -1, 
 // NewGeoPackage begins a new file, which can have at most limit bytes. There must be no file at the path. After ctx has
 // ended, the writer cannot continue.
 func NewGeoPackage(ctx context.Context, path string, layer Layer, limit int64) (*GeoPackage, error) {
-	pageSize := int64(pageBytes)
-	if layer.Legacy {
-		pageSize = legacyPageBytes
-	}
 	name := url.URL{Scheme: "file", Path: filepath.ToSlash(path), RawQuery: url.Values{"_pragma": {
-		fmt.Sprintf("page_size(%d)", pageSize), fmt.Sprintf("max_page_count(%d)", max(minPages, limit/pageSize)),
+		fmt.Sprintf("page_size(%d)", pageBytes), fmt.Sprintf("max_page_count(%d)", max(minPages, limit/pageBytes)),
 		// If the file is not completed, it is useless, so nothing protects it against a crash.
 		"journal_mode(OFF)", "synchronous(OFF)", "cache_size(-4096)",
 	}}.Encode()}
@@ -170,7 +165,7 @@ func (g *GeoPackage) runAll(ctx context.Context, statements ...statement) error 
 // so a key with a name of its own is an ordinary column, beside a `fid` with the same values.
 func (g *GeoPackage) isPrimaryKey(p model.Property) bool {
 	isKey := p.Name != "" && p.Name == g.layer.Key && p.Type == "integer"
-	return isKey && (g.layer.Legacy || strings.EqualFold(p.Name, "fid"))
+	return isKey && strings.EqualFold(p.Name, "fid")
 }
 
 // createTable creates the table of features, and the tables that describe it.
@@ -201,12 +196,8 @@ func (g *GeoPackage) createTable(ctx context.Context) error {
 	if updated.IsZero() {
 		updated = time.Now()
 	}
-	identifier := g.layer.Name
-	var metadata []statement
-	if !g.layer.Legacy {
-		identifier = cmp.Or(g.layer.Title, identifier)
-		metadata = slices.Concat([]statement{query(countTable), query(extensionsTable)}, g.layerMetadata(), g.columnMetadata())
-	}
+	identifier := cmp.Or(g.layer.Title, g.layer.Name)
+	metadata := slices.Concat([]statement{query(countTable), query(extensionsTable)}, g.layerMetadata(), g.columnMetadata())
 	required := []statement{
 		query("CREATE TABLE " + stored.Quote(table) + " (" + strings.Join(columns, ", ") + ")"),
 		query("INSERT INTO gpkg_contents (table_name, data_type, identifier, description, last_change, srs_id) VALUES (?, 'features', ?, ?, ?, ?)",
@@ -406,7 +397,7 @@ func (g *GeoPackage) observeType(found string) *Misfit {
 		found = commonType(g.layer.GeometryType, found)
 	}
 	g.layer.typeObserved = true
-	if found == g.layer.GeometryType || g.layer.Legacy {
+	if found == g.layer.GeometryType {
 		return nil
 	}
 	return &Misfit{GeometryType: found}
@@ -436,7 +427,7 @@ func (g *GeoPackage) complete(ctx context.Context) error {
 			return err
 		}
 	}
-	if g.layer.Legacy || g.broken {
+	if g.broken {
 		return nil
 	}
 	if err := g.runAll(ctx, g.featureCount()...); err != nil {

@@ -45,8 +45,6 @@ type Layer struct {
 	Updated time.Time
 	// MaxBytes is the size that a GeoPackage's spatial index must not make the file exceed. Zero means no limit.
 	MaxBytes int64
-	// Legacy selects the bytes that 0.9.0 wrote: no spatial index, count or metadata, and Parquet's delta encoding.
-	Legacy bool
 
 	// typeObserved means that GeometryType comes from the features, and no longer from the layer's definition.
 	typeObserved bool

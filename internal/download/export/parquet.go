@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"io"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 
@@ -75,10 +74,8 @@ func NewParquet(out io.Writer, layer Layer) *Parquet {
 		parquet.PageBufferSize(pageSize),
 		parquet.DataPageStatistics(false),
 		parquet.SkipPageBounds(p.geometry), // min and max statistics of WKB are meaningless, and can be huge
-	}
-	if !layer.Legacy {
 		// The library's default is DELTA_LENGTH_BYTE_ARRAY, which fastparquet and older versions of Spark cannot read.
-		options = append(options, parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain))
+		parquet.DefaultEncodingFor(parquet.ByteArray, &parquet.Plain),
 	}
 	p.writer = parquet.NewGenericWriter[any](out, options...)
 	return p
@@ -238,9 +235,6 @@ func (p *Parquet) addGeometry() error {
 	}
 	p.addValue(parquet.ByteArrayValue(shape.wkb))
 	for _, side := range sidesOf(shape.bound) {
-		if p.layer.Legacy && shape.bound.IsEmpty() {
-			side = math.NaN()
-		}
 		p.addValue(parquet.DoubleValue(side))
 	}
 	p.extend(shape)
@@ -256,10 +250,10 @@ func sidesOf(b orb.Bound) []float64 { return []float64{b.Min[0], b.Min[1], b.Max
 
 // Close writes the metadata and completes the file.
 func (p *Parquet) Close(context.Context) error {
-	documents := map[string]any{"geo": p.metadata()}
-	if !p.layer.Legacy {
-		documents["gdal:metadata"] = map[string]any{"": p.layer.metadataItems()} // by metadata domain
-		documents["gdal:schema"] = map[string]any{"columns": p.gdalColumns()}
+	documents := map[string]any{
+		"geo":           p.metadata(),
+		"gdal:metadata": map[string]any{"": p.layer.metadataItems()}, // by metadata domain
+		"gdal:schema":   map[string]any{"columns": p.gdalColumns()},
 	}
 	for _, key := range slices.Sorted(maps.Keys(documents)) {
 		text, err := json.Marshal(documents[key])

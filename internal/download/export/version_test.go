@@ -43,13 +43,6 @@ func checksumOfFiles(t *testing.T, l Layer) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256(append(content, parquet.Bytes()...)))
 }
 
-// During an upgrade, nodes of both releases answer under one URL. The checksum is that of the writers of 0.9.0.
-func TestLegacyFilesKeepTheirBytes(t *testing.T) {
-	if got := checksumOfFiles(t, Layer{Legacy: true}); got != "60c255c40856fe5c" {
-		t.Errorf("the checksum is %s", got)
-	}
-}
-
 // A URL with a key promises the same bytes on all nodes. Another version of a library can change the bytes of large files
 // alone, so those versions count too.
 func TestVersionChangesWithTheBytes(t *testing.T) {

@@ -62,21 +62,6 @@ func Entries(c Cluster) []*pb.AttentionEntry {
 	))
 }
 
-// FromResponses builds the input for a node before 0.5.0, which computes no entries. The API of such a node has no codes
-// for notices, data warnings and poll errors, so these get generic codes and remedies.
-func FromResponses(now time.Time, status *pb.GetStatusResponse, list *pb.ListEnvironmentsResponse, targets []*pb.Notification) Cluster {
-	c := Cluster{Now: now, Status: status, Freeze: list.GetFreeze(), Notifications: targets}
-	for _, server := range status.GetServers() {
-		c.Nodes = append(c.Nodes, Node{Server: server, Problems: FreeText(health.NodeProblem, server.GetNotices())})
-	}
-	for _, e := range list.GetEnvironments() {
-		c.Environments = append(c.Environments, Environment{
-			Environment: e, PollErrorCode: pollUnknown, DataProblems: FreeText(health.DataWarning, e.GetDataWarnings()),
-		})
-	}
-	return c
-}
-
 // FreeText converts messages that include their remedy.
 func FreeText(condition health.Condition, messages []string) []health.Finding {
 	var findings []health.Finding

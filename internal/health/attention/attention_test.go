@@ -191,16 +191,6 @@ func TestEnvironmentsShareAnEntry(t *testing.T) {
 	wantEntries(t, running(all[:2]...), `deployment_failed|a|`, `deployment_failed|b|`)
 }
 
-func TestResponsesOfAnEarlierRelease(t *testing.T) {
-	status := &pb.GetStatusResponse{LeaderId: "n1", HasQuorum: true, Servers: []*pb.Server{
-		{Id: "n1", Healthy: true}, {Id: "n2", Notices: []string{"did not answer n1: start it"}}, {Id: "n3"},
-	}}
-	list := &pb.ListEnvironmentsResponse{Environments: []*pb.Environment{{Name: "a", PollError: "no answer", DataWarnings: []string{"a file is lost"}}}}
-	wantEntries(t, FromResponses(time.Time{}, status, list, []*pb.Notification{{Name: "chat", Problem: "busy"}}),
-		`node_down|n3|is not healthy`, `node_problem|n2|did not answer`, `data_warning|a|a file is lost`,
-		`poll_failed|a|.*no answer`, `notification_failed|chat`)
-}
-
 func TestFragileClustersAreReported(t *testing.T) {
 	c := running()
 	c.Nodes = []Node{healthy("n1"), healthy("n2"), healthy("n3")}

@@ -67,10 +67,3 @@ func laggingTables(e Environment) []health.Finding {
 	}
 	return []health.Finding{health.CaptureBehind.With(strings.Join(quantity.Truncate(messages, listedTables), "; "))}
 }
-
-func uncapturedSources(e Environment) []health.Finding {
-	if len(e.UncapturedSources) == 0 {
-		return nil
-	}
-	return []health.Finding{health.CaptureNotInEffect.With(quantity.List(e.UncapturedSources, listedTables))}
-}

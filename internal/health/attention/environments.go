@@ -28,8 +28,6 @@ type Environment struct {
 	Notices []health.Finding
 	// OutdatedTables are behind their database, or serve a capture from before an erasure.
 	OutdatedTables []*pb.CapturedTable
-	// UncapturedSources are the data sources whose key capture is not in effect.
-	UncapturedSources []string
 
 	// explained means that an entry of a node already says why the environment is degraded.
 	explained bool
@@ -42,7 +40,7 @@ type environmentRule func(Environment) []health.Finding
 func environmentRules() []environmentRule {
 	return []environmentRule{
 		failedRollback, undoneRollback, reexposedData, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
-		pendingErasures, uncapturedSources, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
+		pendingErasures, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
 		closedGates, onHold, stoppedCommit, notices, planning,
 	}
 }
@@ -134,9 +132,6 @@ func (e Environment) withPlaceholders() Environment {
 func dataProblems(e Environment) []health.Finding { return e.DataProblems }
 
 func notices(e Environment) []health.Finding { return e.Notices }
-
-// pollUnknown stands for the code of a poll error that an earlier release does not return.
-const pollUnknown = "unknown"
 
 func pollError(e Environment) []health.Finding {
 	cause := e.GetPollError()

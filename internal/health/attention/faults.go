@@ -43,7 +43,7 @@ type Fault struct {
 	Environment string
 	// Layer is empty unless Kind is FaultFile or FaultDatabase.
 	Layer string
-	// Source is the id of its data source, and Partial means that only some features are affected. Both need format 6.
+	// Source is the id of its data source, and Partial means that only some features are affected.
 	Source  string
 	Partial bool
 	Cause   string

@@ -49,8 +49,7 @@ func EvidenceFor(withBarrier bool) Evidence {
 	return Heartbeat
 }
 
-// Source returns the members as the leader sees them, after it has confirmed its quorum. A leader before 0.11.0 reports
-// none.
+// Source returns the members as the leader sees them, after it has confirmed its quorum.
 type Source func(context.Context, Evidence) ([]Member, error)
 
 // Cluster has the facts on which a check is based.

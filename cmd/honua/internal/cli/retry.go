@@ -19,8 +19,8 @@ func (s *Session) FirstAttempt(ctx context.Context, requestID string, actions ..
 	for more := true; more && found == nil && err == nil; more = query.GetPageToken() != "" {
 		err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
 			page, err := c.Audit().ListAuditRecords(ctx, query)
-			for _, r := range page.GetRecords() { // nodes before 0.11.0 send the records of all requests
-				if r.GetRequestId() == requestID && slices.Contains(actions, r.GetAction()) {
+			for _, r := range page.GetRecords() {
+				if slices.Contains(actions, r.GetAction()) {
 					found = r
 				}
 			}

@@ -84,14 +84,3 @@ func Role(server view.Server) string {
 
 // statusTimeout limits the time in which one node has to answer.
 const statusTimeout = 2 * time.Second
-
-// RequireFormat returns an error unless the cluster has enabled the given state format or a later one. The error names
-// `flag` as the option that needs the upgrade. Nodes of older releases silently ignore unknown request fields, so a
-// command must call RequireFormat if ignoring the flag would be unsafe, as with --without-captures.
-func RequireFormat(ctx context.Context, s *Session, format uint32, flag string) error {
-	status, err := GetStatus(ctx, s, ReadFlags{})
-	if err == nil && status.GetFormat() < format {
-		return fmt.Errorf("%s needs format %d: upgrade every node, then run honua cluster finish-upgrade", flag, format)
-	}
-	return err
-}

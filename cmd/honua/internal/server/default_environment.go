@@ -53,7 +53,11 @@ func (srv *Server) defaultOfEarlierRelease() string {
 	if err != nil {
 		srv.component("ogc").Warn("the settings of the last start cannot be read", "error", err)
 	}
-	for _, form := range []*fileSettings{srv.thirdSettings, srv.secondSettings, srv.foundingSettings, srv.earlierSettings} {
+	forms, err := srv.releasedForms()
+	if err != nil {
+		srv.component("ogc").Warn("the settings cannot be compared with those of the last start", "error", err)
+	}
+	for _, form := range forms {
 		if had := form.environmentsAt(digest); len(had) > 0 {
 			return had[0].GetName()
 		}

@@ -34,8 +34,7 @@
 //   - layer-times.json: when each served layer last changed, for a start without a leader. It is recreated if lost.
 //   - layer-keys.json: the primary key that the cluster has recorded for each database layer without idColumn, for a
 //     start without a leader. It is recreated if lost.
-//   - standalone-files.json: records that downloads are written as format 10 requires, for a start without a leader. It
-//     is recreated if lost.
+//   - standalone-files.json: left by 0.12.0 and earlier releases. It is not read, and can be deleted.
 //   - has-restrictions: an empty marker. If it exists and restrictions.json is missing, the node answers 503 until
 //     it has a leader.
 //   - incarnation: a random id that distinguishes this data directory from any other that the same node has had.

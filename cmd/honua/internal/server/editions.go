@@ -5,11 +5,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/download/edition"
 	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -25,53 +23,10 @@ const (
 )
 
 func (srv *Server) newEditionFiles() *filecache.Cache {
-	var wasEnabled bool
-	_ = srv.files().ReadRecord(srv.fileFormatPath(), &wasEnabled) // it is missing until the upgrade is finished
-	enabled := func(feature uint32) bool {
-		state := srv.cluster.Store().State()
-		return state.Settings() == nil || state.FormatEnabled(feature) // as in beforeEditions
-	}
 	return filecache.New(filecache.Config{
-		Directory:  filepath.Join(srv.config.Cluster.DataDirectory, editionFolder),
-		Available:  func() int64 { return srv.freeBytes() - editionReserve },
-		ExactLinks: func() bool { return enabled(format.ExactLinks) },
-		ExactPaths: func() bool { return enabled(format.ExactPaths) },
-		Legacy: func() bool {
-			if hasStandaloneFiles(srv.cluster.Store().State()) {
-				return false
-			}
-			// After a restart, the state is out of date until the node has caught up with a leader.
-			return !wasEnabled || srv.cluster.Status().CaughtUp
-		},
+		Directory: filepath.Join(srv.config.Cluster.DataDirectory, editionFolder),
+		Available: func() int64 { return srv.freeBytes() - editionReserve },
 	})
-}
-
-func hasStandaloneFiles(state *fsm.State) bool { return state.FormatEnabled(format.StandaloneFiles) }
-
-func (srv *Server) fileFormatPath() string {
-	return filepath.Join(srv.config.Cluster.DataDirectory, "standalone-files.json")
-}
-
-// recordFileFormat waits for format.StandaloneFiles and records it on disk, so that the node serves the same files after a
-// restart without a leader.
-func (srv *Server) recordFileFormat(ctx context.Context) {
-	var recorded bool
-	if err := srv.files().ReadRecord(srv.fileFormatPath(), &recorded); err == nil && recorded {
-		return
-	}
-	if _, err := srv.cluster.Store().Until(ctx, hasStandaloneFiles); err != nil {
-		return // the node is stopping
-	}
-	if err := srv.files().WriteRecord(srv.fileFormatPath(), true); err != nil {
-		srv.component("ogc").Warn("the format of downloads cannot be stored for a start without a leader", "error", err)
-	}
-}
-
-// beforeEditions reports whether the cluster may have nodes older than 0.9.0, which do not support editions. It returns
-// false if this node has no state yet.
-func (srv *Server) beforeEditions() bool {
-	state := srv.cluster.Store().State()
-	return state.Settings() != nil && !state.FormatEnabled(format.Editions)
 }
 
 // publishedEdition implements ogc.Config.PublishedEdition. If this node is lagging, it returns the id of the edition that

@@ -59,10 +59,6 @@ func (srv *Server) Run(ctx context.Context) error {
 	serve(func() error { return srv.logAccessWarnings(nodeCtx) })
 	serve(func() error { return srv.logWaiting(nodeCtx) })
 	serve(func() error { return srv.editionFiles.Run(nodeCtx) })
-	serve(func() error {
-		srv.recordFileFormat(nodeCtx)
-		return nil
-	})
 	if srv.nodeFiles != nil {
 		serve(func() error { return srv.nodeFiles.Run(nodeCtx) })
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -71,7 +70,7 @@ func (srv *Server) keepSessionKey(ctx context.Context, term uint64) {
 				wait = keyPause
 			}
 		}
-		if state.FormatEnabled(format.Sessions) && state.Settings() != nil {
+		if state.Settings() != nil {
 			changed = nil // only time can make the key old
 		}
 		timer := time.NewTimer(wait)

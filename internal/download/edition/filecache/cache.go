@@ -40,13 +40,6 @@ type Config struct {
 	// Available returns the free disk space in bytes. The cache evicts files until its total size is no larger than the
 	// free space. If Available is nil, only Budget limits the cache.
 	Available func() int64
-	// Legacy reports whether a node of the cluster may still run 0.9.0, so that files must be written as that release
-	// writes them. If Legacy is nil, no node does.
-	Legacy func() bool
-	// ExactLinks reports whether every node accepts the parameter exact in links to files. If it is nil, all do.
-	ExactLinks func() bool
-	// ExactPaths reports whether every node accepts links that are exact by their path. If it is nil, all do.
-	ExactPaths func() bool
 }
 
 // Key identifies a file. Two files with the same Key have the same bytes.
@@ -130,15 +123,6 @@ func New(config Config) *Cache {
 
 // Budget returns the limit for all files, in bytes.
 func (c *Cache) Budget() int64 { return c.config.Budget }
-
-// Legacy returns the answer of Config.Legacy.
-func (c *Cache) Legacy() bool { return c.config.Legacy != nil && c.config.Legacy() }
-
-// ExactLinks returns the answer of Config.ExactLinks.
-func (c *Cache) ExactLinks() bool { return c.config.ExactLinks == nil || c.config.ExactLinks() }
-
-// ExactPaths returns the answer of Config.ExactPaths.
-func (c *Cache) ExactPaths() bool { return c.config.ExactPaths == nil || c.config.ExactPaths() }
 
 // Stat returns the checksum and size of a file. It builds the file only if they are not known yet.
 func (c *Cache) Stat(ctx context.Context, file File) (info Info, err error) {

@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
@@ -136,8 +134,6 @@ func signIn(ctx context.Context, s *cli.Session, flags loginFlags) (*login.Sessi
 	}
 	config, err := c.Identity().GetLoginConfig(ctx, &pb.GetLoginConfigRequest{})
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, errors.New("this node is too old for honua login: upgrade it, or save a token or certificate with honua context add")
 	case err != nil:
 		return nil, err
 	case config.GetIssuer() == "":

@@ -38,7 +38,7 @@ func NewClusterCommand(s *cli.Session) *cobra.Command {
 // statusView is the output of `cluster status`.
 type statusView struct {
 	statusWithChanges
-	// FailureTolerance is how many more voters may fail. It is nil unless a leader of 0.11.0 or later has confirmed it.
+	// FailureTolerance is how many more voters may fail. It is nil unless a leader has confirmed it.
 	FailureTolerance *uint32 `json:"failureTolerance,omitempty"`
 }
 
@@ -70,12 +70,9 @@ func newClusterStatusCommand(s *cli.Session) *cobra.Command {
 				if tolerance := status.FailureTolerance; tolerance != nil {
 					fmt.Fprintf(w, "\nFailure tolerance: %s\n", cli.Count(int(*tolerance), "voter"))
 				}
-				entries, err := cli.AttentionEntries(cmd.Context(), s, answer)
+				entries := view.NewAttentionEntries(answer.GetAttention().GetEntries())
 				cli.PrintLines(w, "", "! ", cli.AttentionLines(entries, false))
 				cli.PrintLines(w, "", "- ", cli.AttentionLines(entries, true))
-				if err != nil {
-					cli.PrintLines(w, "", "! ", []string{"the environments cannot be read: " + err.Error()})
-				}
 				return printLeaderChanges(w, status.LeaderChanges)
 			})
 		},

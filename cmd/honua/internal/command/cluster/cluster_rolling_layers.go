@@ -14,7 +14,7 @@ import (
 )
 
 // layerBaseline has a node's probes from before its restart, by environment. They come from drift checks, which probe at
-// once, and which earlier releases have too.
+// once.
 type layerBaseline map[string]*pb.NodeDrift
 
 // probeBaseline records which layers a node serves.

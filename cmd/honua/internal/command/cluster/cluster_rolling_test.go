@@ -9,40 +9,34 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// observed returns three voters that n1 leads at index 9, after a change to n3. Without reported, they run 0.10.0.
-func observed(reported bool, change func(*pb.Server)) observation {
-	status := &pb.GetStatusResponse{LeaderId: "n1", HasQuorum: true}
-	if reported {
-		status.FailureTolerance = new(uint32)
-	}
+// observed returns three voters that n1 leads, after a change to n3.
+func observed(change func(*pb.Server)) observation {
+	status := &pb.GetStatusResponse{LeaderId: "n1", HasQuorum: true, FailureTolerance: new(uint32)}
 	for _, id := range []string{"n1", "n2", "n3"} {
 		status.Servers = append(status.Servers, &pb.Server{
-			Id: id, Leader: id == "n1", Voter: true, StartedMs: 2, AppliedIndex: 9, Replication: "current",
+			Id: id, Leader: id == "n1", Voter: true, StartedMs: 2, Replication: "current",
 		})
 	}
 	change(status.GetServers()[2])
-	return newObservation(status, 9, []view.Member{{ID: "n3", Voter: true}})
+	return newObservation(status, []view.Member{{ID: "n3", Voter: true}})
 }
 
 func TestRollingRestartDecidesByVotesAndLog(t *testing.T) {
-	before := serverOf(observed(true, func(s *pb.Server) { s.StartedMs = 1 }).status, "n3")
+	before := serverOf(observed(func(s *pb.Server) { s.StartedMs = 1 }).status, "n3")
 	for name, test := range map[string]struct {
-		reported bool
-		change   func(*pb.Server)
-		problem  string // why n3 is not back
-		blocks   bool   // n2 has to wait, and n3 comes first
+		change  func(*pb.Server)
+		problem string // why n3 is not back
+		blocks  bool   // n2 has to wait, and n3 comes first
 	}{
-		"notices":         {true, func(s *pb.Server) { s.Notices = []string{"differs"} }, "<nil>", false},
-		"same process":    {true, func(s *pb.Server) { s.StartedMs = 1 }, "not restarted", false},
-		"behind":          {true, func(s *pb.Server) { s.Replication = "behind" }, "caught up", true},
-		"cannot rejoin":   {true, func(s *pb.Server) { s.Replication = "silent" }, "respond to the leader", true},
-		"empty disk":      {true, func(s *pb.Server) { s.Voter = false }, "no vote", true},
-		"0.10.0":          {false, func(s *pb.Server) { s.Replication = "" }, "<nil>", false},
-		"0.10.0, dead":    {false, func(s *pb.Server) { s.StartedMs = 0 }, "does not respond", true},
-		"0.10.0, behind":  {false, func(s *pb.Server) { s.AppliedIndex = 8 }, "caught up", true},
-		"0.10.0, cut off": {false, func(s *pb.Server) { s.Condition = "cut_off" }, "caught up", true},
+		"notices":       {func(s *pb.Server) { s.Notices = []string{"differs"} }, "<nil>", false},
+		"same process":  {func(s *pb.Server) { s.StartedMs = 1 }, "not restarted", false},
+		"behind":        {func(s *pb.Server) { s.Replication = "behind" }, "caught up", true},
+		"cannot rejoin": {func(s *pb.Server) { s.Replication = "silent" }, "respond to the leader", true},
+		"empty disk":    {func(s *pb.Server) { s.Voter = false }, "no vote", true},
+		"not reported":  {func(s *pb.Server) { s.Replication = "" }, "caught up", true},
+		"dead":          {func(s *pb.Server) { s.StartedMs, s.Replication = 0, "behind" }, "does not respond", true},
 	} {
-		now := observed(test.reported, test.change)
+		now := observed(test.change)
 		if got := fmt.Sprint(checkRejoined(before, now)); !strings.Contains(got, test.problem) {
 			t.Errorf("%s: the problem is %q, want %q", name, got, test.problem)
 		}
@@ -57,7 +51,7 @@ func TestRollingRestartDecidesByVotesAndLog(t *testing.T) {
 
 func TestRunningNonvoterAwaitsItsVoteUnlessGossipListsAReplica(t *testing.T) {
 	status := &pb.GetStatusResponse{Servers: []*pb.Server{{Id: "replica", StartedMs: 1}, {Id: "new", StartedMs: 1}, {Id: "gone"}}}
-	for _, m := range newObservation(status, 0, []view.Member{{ID: "replica"}}).Members {
+	for _, m := range newObservation(status, []view.Member{{ID: "replica"}}).Members {
 		if m.AwaitsVote != (m.ID == "new") {
 			t.Errorf("got %+v", m)
 		}

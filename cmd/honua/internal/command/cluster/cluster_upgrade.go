@@ -4,13 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
-	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -31,10 +29,7 @@ Without this command, the upgrade finishes automatically once every node has run
 			var answer *pb.FinishUpgradeResponse
 			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
 				answer, err = c.Cluster().FinishUpgrade(ctx, request)
-				if err != nil {
-					return err
-				}
-				return confirmUpgrade(ctx, c, answer.GetFormat())
+				return err
 			})
 			if err != nil {
 				return err
@@ -52,34 +47,4 @@ Without this command, the upgrade finishes automatically once every node has run
 	}
 	write.Register(command.Flags())
 	return command
-}
-
-// confirmUpgrade fails if some nodes know a later format than the enabled one. A node of an earlier release reports
-// success in that case, because it cannot tell.
-func confirmUpgrade(ctx context.Context, c *client.Client, enabled uint32) error {
-	if enabled >= fsm.FormatVersion {
-		return nil
-	}
-	cluster, err := c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{})
-	if err != nil {
-		return err
-	}
-	newest := enabled
-	for _, server := range cluster.GetServers() {
-		newest = max(newest, server.GetFormat())
-	}
-	if newest == enabled {
-		return nil
-	}
-	var old []string
-	for _, server := range cluster.GetServers() {
-		if server.GetFormat() < newest {
-			old = append(old, server.GetId())
-		}
-	}
-	remedy := "run this command again"
-	if len(old) > 0 { // else the last node was upgraded just now
-		remedy = "upgrade " + strings.Join(old, ", ") + ", and " + remedy
-	}
-	return fmt.Errorf("the upgrade is not finished: the cluster still uses format %d instead of %d; %s", enabled, newest, remedy)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/web"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
@@ -83,7 +84,7 @@ func TestEveryConsumerAgreesOnEveryNodeCondition(t *testing.T) {
 }
 
 func mayRestart(status *pb.GetStatusResponse, node string) bool {
-	verdict := newObservation(status, 0, nil).Check(node)
+	verdict := newObservation(status, nil).Check(node)
 	return verdict.OK() || verdict.Reason == stopcheck.TooFewVoters
 }
 
@@ -158,8 +159,9 @@ func (c *conditionCluster) delaysStaging() bool { return c.deploy("lakes", nil) 
 func (c *conditionCluster) serve(t *testing.T) *grpc.ClientConn {
 	server, err := admin.New(admin.Config{
 		Proposer: c, Reader: c, Store: c.Store(), Membership: c, Nodes: c, Logger: slog.New(slog.DiscardHandler),
-		Data:     admintest.NewData(t),
-		Classify: func(error) admin.Failure { return "" }, Now: func() time.Time { return admintest.Epoch },
+		Data: admintest.NewData(t), HolderGuard: admintest.Guards{}, DiskGuard: admintest.Guards{},
+		PeerReports: &peerreport.Table{Replication: c.replication},
+		Classify:    func(error) admin.Failure { return "" }, Now: func() time.Time { return admintest.Epoch },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -180,6 +182,18 @@ func (c *conditionCluster) serve(t *testing.T) *grpc.ClientConn {
 		_ = wait.Receive(t, served) // the calls have shown that it served
 	})
 	return conn
+}
+
+// replication is the leader's report on its followers.
+func (c *conditionCluster) replication(context.Context, stopcheck.Evidence) (members []stopcheck.Member, _ error) {
+	for _, id := range c.voters {
+		member := stopcheck.Member{ID: id, Voter: true, Replication: stopcheck.Current}
+		if id == "n3" && c.condition == "cut_off" {
+			member.Replication = stopcheck.Silent
+		}
+		members = append(members, member)
+	}
+	return members, nil
 }
 
 // Status implements admin.Membership.

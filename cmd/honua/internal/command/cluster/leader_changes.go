@@ -12,7 +12,7 @@ import (
 // statusWithChanges is the output of `cluster status`.
 type statusWithChanges struct {
 	view.ClusterStatus
-	// LeaderChanges has the newest change first. Nodes before 0.10.0 report none.
+	// LeaderChanges has the newest change first.
 	LeaderChanges []leaderChange `json:"leaderChanges"`
 }
 

@@ -9,9 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
-	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -34,12 +32,6 @@ func observe(ctx context.Context, s *cli.Session) (observation, error) {
 		return observeWithoutLeader(ctx, s, stale)
 	}
 	status, err := cli.RequestStatus(ctx, s, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_LINEARIZABLE, WithBarrier: true})
-	committed := status.GetAppliedIndex()
-	if err == nil && status.FailureTolerance == nil {
-		// Nodes before 0.11.0 only report what they have applied, which on a busy cluster always trails the leader.
-		clock.Sleep(ctx, pollInterval)
-		status, err = cli.GetStatus(ctx, s, cli.ReadFlags{})
-	}
 	if errors.Is(err, client.ErrNoLeader) {
 		return observeWithoutLeader(ctx, s, stale)
 	}
@@ -47,11 +39,11 @@ func observe(ctx context.Context, s *cli.Session) (observation, error) {
 		return observation{}, err
 	}
 	gossip, err := listMembers(ctx, s)
-	return newObservation(status, committed, gossip.Members), err
+	return newObservation(status, gossip.Members), err
 }
 
 // newObservation interprets a linearizable status. Only gossip tells a node that awaits its vote from a read replica.
-func newObservation(status *pb.GetStatusResponse, committed uint64, gossip []view.Member) observation {
+func newObservation(status *pb.GetStatusResponse, gossip []view.Member) observation {
 	o := observation{status: view.NewClusterStatus(status)}
 	o.HasLeader = o.status.Led()
 	for _, server := range status.GetServers() {
@@ -63,22 +55,9 @@ func newObservation(status *pb.GetStatusResponse, committed uint64, gossip []vie
 			ID: server.GetId(), Voter: server.GetVoter(), AwaitsVote: shouldVote && !server.GetVoter(),
 			Replication: stopcheck.Replication(server.GetReplication()), Unavailable: server.GetUnavailable(),
 		}
-		if status.FailureTolerance == nil {
-			member.Replication = inferReplication(server, committed)
-		}
 		o.Members = append(o.Members, member)
 	}
 	return o
-}
-
-// inferReplication stands in for the leader's report. It never returns Silent, because a node that does not respond to
-// gRPC calls may still be needed in Raft.
-func inferReplication(server *pb.Server, committed uint64) stopcheck.Replication {
-	connected := server.GetStartedMs() != 0 && nodecondition.Condition(server.GetCondition()) != nodecondition.CutOff
-	if connected && server.GetAppliedIndex() >= committed {
-		return stopcheck.Current
-	}
-	return stopcheck.Behind
 }
 
 // observeWithoutLeader calls each voter that seems silent, because the status may come from a node that is itself cut off.

@@ -88,8 +88,7 @@ func auditRecords(ctx context.Context, s *cli.Session, request *pb.ListAuditReco
 				if first && i == 0 {
 					record.PreviousHash = page.GetPreviousHash()
 				}
-				// Honua 0.8 and earlier ignore AfterSequence and start at the oldest record, so filter here too.
-				if r.GetSequence() > request.GetAfterSequence() && !yield(record, nil) {
+				if !yield(record, nil) {
 					return
 				}
 			}
@@ -130,7 +129,7 @@ func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consisten
 }
 
 // checkAuditRange returns an error if the records after request.AfterSequence are no longer all retained, or if the
-// audit log ends before that sequence number. Nodes older than release 0.9.0 do not check this themselves.
+// audit log ends before that sequence number. The node checks this too, but cannot name the remedy for the CLI.
 func checkAuditRange(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) error {
 	after := request.GetAfterSequence()
 	if after == 0 {

@@ -13,7 +13,6 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -116,16 +115,6 @@ with --where, and the command also exits with 3 if a capture of the layer's tabl
 }
 
 func eraseCaptures(ctx context.Context, s *cli.Session, request *pb.EraseCapturesRequest) error {
-	if request.GetAllTables() {
-		if err := cli.RequireFormat(ctx, s, format.BaseTables, "--all-tables"); err != nil {
-			return err
-		}
-	}
-	if request.GetWhere() != "" { // an older node would ignore it
-		if err := cli.RequireFormat(ctx, s, format.VerifiedErasures, "--where"); err != nil {
-			return err
-		}
-	}
 	answer, err := requestErasure(ctx, s, request)
 	if err != nil {
 		return err

@@ -98,12 +98,7 @@ func awaitsRollback(e *pb.Environment, id string) bool {
 
 // requestedRollbackPlan returns the plan of the rollback that awaits approval in an environment.
 func requestedRollbackPlan(ctx context.Context, s *cli.Session, e *pb.Environment) (*pb.PlanDeploymentResponse, error) {
-	op := e.GetOperation()
-	answer, err := planOf(ctx, s, &pb.PlanDeploymentRequest{Environment: e.GetName(), Id: op.GetTargetId(), Rollback: true})
-	if client.ReasonOf(err) == "busy" { // nodes before 0.12.0 can only compare the two versions
-		return planOf(ctx, s, &pb.PlanDeploymentRequest{Id: op.GetTargetId(), Against: op.GetDeploymentId()})
-	}
-	return answer, err
+	return planOf(ctx, s, &pb.PlanDeploymentRequest{Environment: e.GetName(), Id: e.GetOperation().GetTargetId(), Rollback: true})
 }
 
 func planOf(ctx context.Context, s *cli.Session, request *pb.PlanDeploymentRequest) (answer *pb.PlanDeploymentResponse, err error) {

@@ -143,45 +143,6 @@ func bindTo(plan *pb.PlanDeploymentResponse, request *pb.RollbackDeploymentReque
 	}
 }
 
-// checkActiveOnOldNode checks --from if the node is older than 0.6.0, and would ignore it. Such a node reports no policy.
-func checkActiveOnOldNode(ctx context.Context, c *client.Client, request *pb.RollbackDeploymentRequest) error {
-	if request.GetExpectedActiveId() == "" {
-		return nil
-	}
-	answer, err := c.Environments().GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: request.GetEnvironment()})
-	if err != nil || answer.GetEnvironment().GetPolicy() != nil {
-		return err
-	}
-	mismatch := checkActive(request, answer.GetEnvironment().GetActiveDeploymentId())
-	if mismatch == nil {
-		return nil
-	}
-	if executed, err := wasExecuted(ctx, c, request); executed || err != nil {
-		return err // a retry gets its first result (I3)
-	}
-	return mismatch
-}
-
-// wasExecuted reports whether the audit log has a record of the request.
-func wasExecuted(ctx context.Context, c *client.Client, request *pb.RollbackDeploymentRequest) (bool, error) {
-	query := &pb.ListAuditRecordsRequest{Environment: request.GetEnvironment()}
-	for {
-		page, err := c.Audit().ListAuditRecords(ctx, query)
-		if err != nil {
-			return false, err
-		}
-		for _, r := range page.GetRecords() {
-			if r.GetAction() == "environment.rollback" && r.GetRequestId() == request.GetRequestId() {
-				return true, nil
-			}
-		}
-		query.PageToken = page.GetNextPageToken()
-		if query.GetPageToken() == "" {
-			return false, nil
-		}
-	}
-}
-
 // startRollback shows the plan and sends the request. At a terminal, the request names the deployment that was shown.
 func startRollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.RollbackDeploymentRequest) (*pb.RollbackDeploymentResponse, error) {
 	defaultsFrom := s.Interactive && request.GetExpectedActiveId() == ""
@@ -195,9 +156,6 @@ func startRollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, r
 	request.RequestId = write.ID()
 	var answer *pb.RollbackDeploymentResponse
 	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		if err := checkActiveOnOldNode(ctx, c, request); err != nil {
-			return err
-		}
 		answer, err = c.Deployments().RollbackDeployment(ctx, request)
 		return err
 	})
@@ -284,14 +242,14 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 	return nil
 }
 
-// rollbackOutcome looks up a finished rollback. It returns nil if the cluster does not retain it, as before format 6.
+// rollbackOutcome looks up a finished rollback. It returns nil if the cluster does not retain it.
 func rollbackOutcome(ctx context.Context, s *cli.Session, environment string, operation uint64) (*pb.Outcome, error) {
 	c, err := s.Client()
 	if err != nil {
 		return nil, err
 	}
 	answer, err := c.Rollbacks().GetRollback(ctx, &pb.GetRollbackRequest{Environment: environment, OperationId: operation})
-	if code := status.Code(err); code == codes.NotFound || code == codes.Unimplemented {
+	if status.Code(err) == codes.NotFound {
 		err = nil
 	}
 	return answer.GetOutcome(), err

@@ -222,7 +222,7 @@ func failure(w io.Writer, d view.Deployment) {
 
 func nodeTable(w io.Writer, d view.Deployment) {
 	t := cli.NewTable(w, "NODE", "STAGED", "VERIFIED", "SERVES", "NOTE")
-	// The first format does not record the participants of a deployment that has ended.
+	// A deployment that ended in format 1 has no record of its participants.
 	known := slices.ContainsFunc(d.Nodes, func(n view.Progress) bool { return n.Participant })
 	for _, n := range d.Nodes {
 		note := strings.Join(n.Problems, "; ")

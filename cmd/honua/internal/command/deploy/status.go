@@ -112,10 +112,7 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 	for _, e := range o.Environments {
 		o.addWaiting(e)
 	}
-	o.AttentionEntries, err = cli.AttentionEntries(ctx, s, status)
-	if err != nil {
-		return overview{}, err
-	}
+	o.AttentionEntries = view.NewAttentionEntries(status.GetAttention().GetEntries())
 	target, _ := s.Target()                                 // the calls above have reported any error
 	if notice := target.CertificateNotice(); notice != "" { // only the client knows its own certificate
 		o.AttentionEntries = append(o.AttentionEntries, view.AttentionEntry{
