@@ -6,7 +6,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -24,7 +23,7 @@ type Choice struct {
 	urgent bool
 	// states have the captures among which it was made, the present one first.
 	states []*fsm.State
-	// active has the captured tables of the active version, from format 8 on.
+	// active has the captured tables of the active version.
 	active []*Table
 }
 
@@ -50,9 +49,6 @@ func ReadersOf(versions *planning.Versions, state *fsm.State, c *fsm.Capture) ([
 // own, once that is approved. Earlier captures are no choice, because a commit must not bring old rows back (I30).
 func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deployment) (Choice, error) {
 	c := newChoice(d.Environment, state)
-	if !state.FormatEnabled(format.Captures) {
-		return c, nil
-	}
 	var err error
 	c.Tables, err = tablesToDeploy(versions, state, d)
 	if err != nil {
@@ -82,11 +78,10 @@ func ForDeployment(versions *planning.Versions, state *fsm.State, d *fsm.Deploym
 	return c, nil
 }
 
-// loadActive finds the tables from which the layers are served now. Nodes of 0.7.0 choose without them, so that waits for
-// the format.
+// loadActive finds the tables from which the layers are served now.
 func (c *Choice) loadActive(versions *planning.Versions) (err error) {
 	state := c.states[0]
-	if env := state.Environment(c.environment); env != nil && len(c.Tables) > 0 && state.FormatEnabled(format.FreshCaptures) {
+	if env := state.Environment(c.environment); env != nil && len(c.Tables) > 0 {
 		c.active, err = Active(versions, state, env)
 	}
 	return err
@@ -116,14 +111,11 @@ func ForRollback(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 // forRollback also chooses for an automatic rollback, which undoes the deployment failed with its captures and settings.
 func forRollback(versions *planning.Versions, state *fsm.State, env *fsm.Environment, target *fsm.Deployment, failed string) (Choice, error) {
 	c := newChoice(env.Name, state)
-	if !state.FormatEnabled(format.Captures) {
-		return c, nil
-	}
 	next, err := versions.Stored(state, env.Name, target.Digest)
 	if err != nil {
 		return c, err
 	}
-	c.urgent = state.FormatEnabled(format.RollbackWithoutCapture)
+	c.urgent = true
 	kept := previousSettings(state, env.Name)
 	if failed == "" {
 		kept, err = presentSettings(versions, state, env)
@@ -195,10 +187,7 @@ func (c *Choice) choose(t *Table, candidates ...*fsm.Capture) {
 // the newest first.
 func publishedCaptures(state *fsm.State, environment, table string) (found []*fsm.Capture) {
 	served := state.CapturedTable(environment, table).Published()
-	var undone map[string]bool
-	if state.FormatEnabled(format.VisibleRollbacks) { // all nodes have to make the same choice
-		undone = undoneCaptures(state, environment, table)
-	}
+	undone := undoneCaptures(state, environment, table)
 	for c := range state.Captures(environment, table) {
 		switch {
 		case c.ID == served:
@@ -280,9 +269,7 @@ func (c Choice) Uses() (uses []*pb.CaptureUse) {
 		use := &pb.CaptureUse{
 			Environment: c.environment, Table: t.Name, CaptureId: FileOf(c.Captures[t.Name]).ID,
 			EveryMs: t.Settings.Every.Milliseconds(), ApproveAlways: t.Settings.ApproveAlways, Predecessors: t.Predecessors(c.active),
-		}
-		if c.states[0].FormatEnabled(format.TableIdentities) {
-			use.Layers = t.layerIDs()
+			Layers: t.layerIDs(),
 		}
 		if record := c.states[0].CapturedTable(c.environment, t.Name); record != nil {
 			use.Sequence = record.Sequence

@@ -6,7 +6,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
-	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // Erasure describes which captures honua capture erase deletes (I30).
@@ -49,11 +48,9 @@ func (s *Subject) Erasure(versions *planning.Versions, state *fsm.State, allTabl
 			}
 		}
 	}
-	if state.FormatEnabled(format.BaseTables) {
-		origins = slices.Concat(origins, relations, viewsOf(state, neighbours, relations), anyTableOf(origins), anyTableOf(neighbourOrigins))
-		if allTables || s.lacksBaseTables() {
-			origins = append(origins, anyTableOf(relations)...)
-		}
+	origins = slices.Concat(origins, relations, viewsOf(state, neighbours, relations), anyTableOf(origins), anyTableOf(neighbourOrigins))
+	if allTables || s.lacksBaseTables() {
+		origins = append(origins, anyTableOf(relations)...)
 	}
 	e := Erasure{Origins: sortedSet(origins)}
 	e.NotCovered = uncovered(state, neighbours, e.Origins)

@@ -10,7 +10,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -38,19 +37,14 @@ func (t *Table) UnknownLimitColumns(header *capturefile.Header) (messages []stri
 }
 
 // EncodeCounts returns the value for CaptureComparison.Counts: a JSON object that maps each layer id in `changes` to the
-// layer's counts. It omits fields that need a newer format of the replicated state than stateFormat, which is the format
-// that the cluster has enabled.
-func EncodeCounts(changes []catalog.LayerData, stateFormat uint32) []byte {
+// layer's counts.
+func EncodeCounts(changes []catalog.LayerData) []byte {
 	byLayer := map[string]changelimit.Counts{}
 	for _, c := range changes {
 		if c.Counts == nil {
 			continue
 		}
-		counts := *c.Counts
-		if stateFormat < format.LoadExtents {
-			counts = counts.InFormat8()
-		}
-		byLayer[strings.ToLower(c.Layer.ID)] = counts.Trimmed(maxCountedColumns)
+		byLayer[strings.ToLower(c.Layer.ID)] = c.Counts.Trimmed(maxCountedColumns)
 	}
 	if len(byLayer) == 0 {
 		return nil

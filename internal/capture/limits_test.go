@@ -10,7 +10,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -51,12 +50,12 @@ func TestStoredCountsHaveTheTenColumnsThatChangeMost(t *testing.T) {
 	}
 	uncounted := catalog.LayerData{Layer: &model.Layer{ID: "new"}}
 	counted := catalog.LayerData{Layer: &model.Layer{ID: "Homes"}, Counts: &changelimit.Counts{Added: 3, Columns: columns}}
-	stored := &fsm.Capture{Comparison: fsm.CaptureComparison{Counts: EncodeCounts([]catalog.LayerData{uncounted, counted}, format.Newest)}}
+	stored := &fsm.Capture{Comparison: fsm.CaptureComparison{Counts: EncodeCounts([]catalog.LayerData{uncounted, counted})}}
 	want := map[string]changelimit.Counts{"homes": {Added: 3, Columns: columns[:10]}}
 	if diff := cmp.Diff(want, CountsOf(stored)); diff != "" {
 		t.Error(diff)
 	}
-	if encoded := EncodeCounts([]catalog.LayerData{uncounted}, format.Newest); encoded != nil {
+	if encoded := EncodeCounts([]catalog.LayerData{uncounted}); encoded != nil {
 		t.Errorf("a capture without counts stores %s", encoded)
 	}
 }

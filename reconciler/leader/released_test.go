@@ -108,7 +108,7 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 		Path:    catalog.DataSourcesPath("prod"),
 		Content: fmt.Appendf(nil, `{"datasources": [{"id": "d", "type": %q, %s}]}`, s.format, s.keys),
 	})
-	selected := checkout.Selector{Unnamed: dialect < model.DialectV4}.Select("prod", reading.Files)
+	selected := checkout.Selector{}.Select("prod", reading.Files)
 	for name := range strings.FieldsSeq(s.files) {
 		file := gitsync.File{Path: s.folder + name, Content: []byte(s.folder + name)}
 		if strings.HasPrefix(name, "empty.") {
@@ -117,7 +117,7 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 		named := slices.ContainsFunc(selected.Data, func(pattern string) bool { return glob.Compile(pattern).Match(file.Path) })
 		inDataFolder := catalog.InDataFolder("prod", file.Path)
 		switch {
-		case named, inDataFolder && selected.DataFolders:
+		case named, inDataFolder && len(selected.Data) == 0 && dialect < model.DialectV4:
 			file.SHA256 = bundle.Digest(file.Content)
 			file.Size = int64(len(file.Content))
 		case inDataFolder, !strings.HasPrefix(file.Path, "environments/"):

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"sync"
-	"time"
 
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
@@ -56,28 +55,10 @@ func (p *layerProbes) needsRefresh(s Serving) bool {
 	return probe.epoch == s.Epoch && probe.index == s.ActivationIndex && (probe.remote || len(probe.broken) > 0)
 }
 
-// scopedProber is a Registry that can probe a part of the layers.
-type scopedProber interface {
-	ProbeLayers(ctx context.Context, environment string, scope registry.ProbeScope) ([]registry.ProbeResult, bool)
-	TakeProbeWork() time.Duration
-}
-
-var _ scopedProber = (*registry.Registry)(nil)
-
-func (n *Node) probe(ctx context.Context, environment string, scope registry.ProbeScope) ([]registry.ProbeResult, bool) {
-	if prober, ok := n.config.Registry.(scopedProber); ok {
-		return prober.ProbeLayers(ctx, environment, scope)
-	}
-	if scope == registry.ProbeNone {
-		return nil, false
-	}
-	return n.config.Registry.Probe(ctx, environment)
-}
-
 // probeLayers probes what an environment serves, and records which layers are broken.
 func (n *Node) probeLayers(ctx context.Context, environment string, scope registry.ProbeScope) ([]registry.ProbeResult, bool) {
 	s, _, _ := n.served(environment) // first, so that old results never pass for those of a newer activation
-	results, ok := n.probe(ctx, environment, scope)
+	results, ok := n.config.Registry.ProbeLayers(ctx, environment, scope)
 	if ok {
 		n.probes.record(s.Entry, results)
 	}

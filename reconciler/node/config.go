@@ -23,11 +23,31 @@ import (
 
 // Registry has the catalogs that this node serves.
 type Registry interface {
+	catalogs
+	prober
+	indexer
+}
+
+// catalogs builds the catalogs of versions, and serves one for each environment.
+type catalogs interface {
 	Build(ctx context.Context, in registry.BuildInput) (*registry.Catalog, []model.Problem)
 	Swap(environment string, next *registry.Catalog) (previous string)
 	Current(environment string) (current *registry.Catalog, release func(), ok bool)
-	Probe(ctx context.Context, environment string) ([]registry.ProbeResult, bool)
 	Place(source model.DataSource) string
+	SetFixedKeys(keys layerKeys)
+}
+
+// prober checks whether the served layers still work.
+type prober interface {
+	ProbeLayers(ctx context.Context, environment string, scope registry.ProbeScope) ([]registry.ProbeResult, bool)
+	TakeProbeWork() time.Duration
+}
+
+// indexer builds and deletes the indexes from which data files and captures are served.
+type indexer interface {
+	Prepare(ctx context.Context, model *model.Model, progress func(done, total int64)) error
+	Prune(keep []*model.Model, removed func(sha256 string) bool) error
+	EvictCaptures(retained func(sha256 string) bool)
 }
 
 // Addresses are where this node is reached, as host:port.

@@ -36,10 +36,10 @@ func (n *Node) watchDrift(ctx context.Context) {
 		interval = defaultProbeInterval
 	}
 	for pause := interval; clock.Sleep(ctx, pause); {
-		if prober, ok := n.config.Registry.(scopedProber); ok { // wait longer, in proportion to the database time that background probes used
-			if rest := min(probeShare*prober.TakeProbeWork(), maxDatabaseInterval) - pause; rest > 0 && !clock.Sleep(ctx, rest) {
-				return
-			}
+		// Wait longer, in proportion to the database time that background probes used.
+		rest := min(probeShare*n.config.Registry.TakeProbeWork(), maxDatabaseInterval) - pause
+		if rest > 0 && !clock.Sleep(ctx, rest) {
+			return
 		}
 		begun := time.Now()
 		n.LookForDrift(ctx)

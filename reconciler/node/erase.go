@@ -5,15 +5,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
-
-// captureEvictor is a Registry that keeps indexes of captures for a while after their last use.
-type captureEvictor interface {
-	EvictCaptures(retained func(sha256 string) bool)
-}
-
-var _ captureEvictor = (*registry.Registry)(nil)
 
 var errBehind = errors.New("this node has not caught up with the leader")
 
@@ -64,9 +56,7 @@ func (n *Node) eraseCaptures() error {
 	}
 	blobs := n.data.Blobs()
 	state := n.config.Store.State()
-	if indexes, ok := n.config.Registry.(captureEvictor); ok {
-		indexes.EvictCaptures(func(hash string) bool { return blobs.Has(hash) || isRetained(state, hash) })
-	}
+	n.config.Registry.EvictCaptures(func(hash string) bool { return blobs.Has(hash) || isRetained(state, hash) })
 	for _, hash := range erased {
 		if blobs.Has(hash) && !isRetained(state, hash) {
 			return fmt.Errorf("the capture %.7s is still in use", hash)

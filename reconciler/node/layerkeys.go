@@ -24,7 +24,7 @@ func (n *Node) loadLayerKeys() {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		n.config.Logger.Warn("layers without idColumn use the present primary keys until this node has caught up with a leader", "error", err)
 	}
-	n.setFixedKeys(n.savedKeys)
+	n.config.Registry.SetFixedKeys(n.savedKeys)
 }
 
 // followLayerKeys passes the keys of a state to the registry, and saves them. A failed write is repeated with the next state.
@@ -43,7 +43,7 @@ func (n *Node) followLayerKeys(ctx context.Context, state *fsm.State) {
 			delete(keys, env.Name)
 		}
 	}
-	n.setFixedKeys(keys)
+	n.config.Registry.SetFixedKeys(keys)
 	if maps.EqualFunc(keys, n.savedKeys, maps.Equal) {
 		return
 	}
@@ -52,15 +52,4 @@ func (n *Node) followLayerKeys(ctx context.Context, state *fsm.State) {
 		return
 	}
 	n.savedKeys = keys
-}
-
-// keySetter is optional, because the released interface Registry cannot grow.
-type keySetter interface{ SetFixedKeys(keys layerKeys) }
-
-var _ keySetter = (*registry.Registry)(nil)
-
-func (n *Node) setFixedKeys(keys layerKeys) {
-	if r, ok := n.config.Registry.(keySetter); ok {
-		r.SetFixedKeys(keys)
-	}
 }

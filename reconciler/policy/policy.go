@@ -44,8 +44,7 @@ type Policy struct {
 }
 
 // LongName returns the name under which Default knows an environment: production for prod, staging for stage and
-// development for dev, in any case; every other name is its own. Use it only if the second format of the log is in
-// force. Before that, short names have the defaults of staging.
+// development for dev, in any case; every other name is its own.
 func LongName(environment string) string { return envname.Canonical(environment) }
 
 // Default returns the policy of an environment that has none. It depends on the name, and all other names are treated

@@ -106,16 +106,11 @@ func (s *server) Swap(environment string, next *real.Catalog) string {
 	return previous
 }
 
-// ProbeLayers is Probe for any scope: simulated layers answer at once.
-func (s *server) ProbeLayers(ctx context.Context, environment string, scope real.ProbeScope) ([]real.ProbeResult, bool) {
+// ProbeLayers reports a failure if the served content is to fail on this node. Simulated layers respond at once.
+func (s *server) ProbeLayers(_ context.Context, environment string, scope real.ProbeScope) ([]real.ProbeResult, bool) {
 	if scope == real.ProbeNone {
 		return nil, false
 	}
-	return s.Probe(ctx, environment)
-}
-
-// Probe reports a failure if the served content is to fail on this node.
-func (s *server) Probe(_ context.Context, environment string) ([]real.ProbeResult, bool) {
 	digest, ok := s.n.registry[environment]
 	result := real.ProbeResult{Layer: faultyLayer, OK: true, PassedAtStaging: true}
 	if s.n.w.natures[digest].fails == s.n.id {

@@ -105,7 +105,7 @@ func (r *Replicator) reportProgress(ctx context.Context) {
 }
 
 func (r *Replicator) dueReports() (reports []*pb.RecordProgress) {
-	if !r.progress.advanced.Swap(false) || !r.reports(r.config.Store.State()) {
+	if !r.progress.advanced.Swap(false) || r.config.Cluster == nil {
 		return nil
 	}
 	r.progress.mu.Lock()

@@ -15,8 +15,8 @@
 // # Transfers
 //
 // Files are whole on disk. Between nodes they travel as a [delta] against an earlier version that both have, or else
-// compressed. After any trouble with that, the node asks for the plain file, which is also all that nodes up to 0.11
-// send. Progress, stalls and offsets count the bytes of the file, and not those on the wire.
+// compressed. After any trouble with that, the node asks for the plain file. Progress, stalls and offsets count the bytes
+// of the file, and not those on the wire.
 package replicator
 
 import (
@@ -201,8 +201,7 @@ func (r *Replicator) differs(a, b observation) bool {
 		return true
 	}
 	sameNode := a.state.Node(r.config.NodeID) == b.state.Node(r.config.NodeID)
-	sameFormat := a.state.Meta().Format == b.state.Meta().Format
-	return a.disk != b.disk || !sameNode || !sameFormat || !a.state.SameData(b.state)
+	return a.disk != b.disk || !sameNode || !a.state.SameData(b.state)
 }
 
 func (r *Replicator) noteDiskChanged() {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
@@ -69,8 +68,7 @@ type RollbackPolicy struct {
 // allControls stands for the keys of a policy that cannot be read.
 const allControls = "all controls"
 
-// PolicyAfterRollback compares the policy in effect with that of a rollback's target. Before format 7, the result is one
-// of the two as a whole.
+// PolicyAfterRollback compares the policy in effect with that of a rollback's target.
 func PolicyAfterRollback(state *fsm.State, target *fsm.Deployment) RollbackPolicy {
 	current := fsm.PolicyInForce(state, target.Environment)
 	next := state.VersionPolicy(target)
@@ -83,16 +81,13 @@ func PolicyAfterRollback(state *fsm.State, target *fsm.Deployment) RollbackPolic
 		}
 		return after
 	}
-	result := before
-	if state.FormatEnabled(format.StricterPolicy) {
-		result = policy.Stricter(withoutEndedBlackouts(before, state.Now()), wanted)
-		if result.After.Environment != before.After.Environment && !gateCanOpen(state, target.Environment, result.After) {
-			result.After = before.After
-		}
-		after.Restore = samePolicy(result, wanted)
-		if !after.Restore && !samePolicy(result, before) {
-			after.Stricter = &result
-		}
+	result := policy.Stricter(withoutEndedBlackouts(before, state.Now()), wanted)
+	if result.After.Environment != before.After.Environment && !gateCanOpen(state, target.Environment, result.After) {
+		result.After = before.After
+	}
+	after.Restore = samePolicy(result, wanted)
+	if !after.Restore && !samePolicy(result, before) {
+		after.Stricter = &result
 	}
 	if !after.Restore {
 		after.Unrestored = policy.Weakened(withoutEndedBlackouts(wanted, state.Now()), result)

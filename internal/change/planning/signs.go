@@ -7,7 +7,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/policy"
@@ -41,7 +40,7 @@ type LastCapture struct {
 
 // SignRulesOf returns the rules of an environment.
 func SignRulesOf(state *fsm.State, environment string) SignRules {
-	rules := SignRules{WarnOnly: !state.FormatEnabled(format.ExportSigns), TablesWarnOnly: !state.FormatEnabled(format.DatabaseRows)}
+	var rules SignRules
 	for env, gate := range state.Gates() {
 		if env.Name == environment || gate.Environment == environment {
 			rules.Feeds = append(rules.Feeds, strings.Fields(gate.Feeds)...)

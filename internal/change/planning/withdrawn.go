@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -15,12 +14,8 @@ import (
 // Withdrawn maps the forms of layers that rollbacks took from readers to the deployments that were rolled back.
 type Withdrawn map[uint64]string
 
-// Withdrawn returns what the rollbacks of an environment withdrew, and was not served since. It is empty before format 12,
-// because a leader of an earlier release would rate plans differently.
+// Withdrawn returns what the rollbacks of an environment withdrew, and was not served since.
 func (c *Versions) Withdrawn(state *fsm.State, env *fsm.Environment) Withdrawn {
-	if !state.FormatEnabled(format.WithdrawnLayers) {
-		return nil
-	}
 	withdrawn := maps.Collect(env.Withdrawals())
 	if len(withdrawn) > 0 || env.Active == nil || env.Active.Kind != fsm.Rollback {
 		return withdrawn

@@ -10,9 +10,6 @@ import (
 
 // Selector selects the files that a configuration names.
 type Selector struct {
-	// Unnamed also selects the folders for data if no data file is named. Before the fourth format they belong to the
-	// bundle then.
-	Unnamed bool
 	// Cache may be nil.
 	Cache *catalog.Cache
 }
@@ -21,7 +18,7 @@ type Selector struct {
 func (s Selector) Select(environment string, read []gitsync.File) gitsync.Selection {
 	files, _ := Split(read)
 	configuration, data := s.Cache.NamedFiles(environment, files)
-	return gitsync.Selection{Configuration: configuration, Data: data, DataFolders: s.Unnamed && len(data) == 0}
+	return gitsync.Selection{Configuration: configuration, Data: data}
 }
 
 // Split separates the data files from the others.

@@ -12,7 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
@@ -82,12 +81,8 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 	rows.file = capture.File{SHA256: hash, Size: size}
 	rows.count = result.Rows
 	rows.Read = capture.Read{Header: result.Header, Definition: result.Definition, IndexLimited: request.MaxIndexBytes > 0}
-	if state.FormatEnabled(format.DefinitionEffects) {
-		rows.source = result.Source
-		rows.Referenced = result.Source.Referenced
-	} else {
-		rows.Definition = capturefile.Definition{SQL: result.Definition.SQL}
-	}
+	rows.source = result.Source
+	rows.Referenced = result.Source.Referenced
 	return rows, err
 }
 
@@ -96,7 +91,7 @@ func (t *tenure) copyTable(ctx context.Context, on *target, lease *blobstore.Lea
 func relax(request *capturefile.Request, err error) bool {
 	unconvertible := errors.Is(err, capturefile.ErrUnconvertible)
 	isProjected := func(layer *model.Layer) bool { return layer.SRID != geo.WGS84 }
-	canOmit := request.AllowVersion2 && !request.OmitStorageGeometry && slices.ContainsFunc(request.Layers, isProjected)
+	canOmit := !request.OmitStorageGeometry && slices.ContainsFunc(request.Layers, isProjected)
 	switch {
 	case unconvertible && !request.SkipUnconvertible:
 		request.SkipUnconvertible = true
@@ -113,15 +108,13 @@ func relax(request *capturefile.Request, err error) bool {
 func (t *target) request(state *fsm.State) capturefile.Request {
 	request := capturefile.Request{Layers: t.Layers, Key: capture.ScopeOf(state.Capture(t.record(state).Published())).Header.Key}
 	request.IDProperties = t.Limited()
-	request.AllowVersion2 = state.FormatEnabled(format.StorageGeometries)
-	if state.FormatEnabled(format.DefinitionEffects) {
-		request.Known = capture.ScopeOf(t.lastPublished(state)).Definition
-		// Two hashes detect a change to a view: SQL is the hash of the view's text, and Catalog is the hash of its system
-		// catalog entries. Getting the text can block on a lock, so the read may normally skip the text and rely on
-		// Catalog. But a capture from 0.8.0 has only the SQL hash. To compare with such a capture, the read must wait for
-		// the lock.
-		request.SkipLockedSQL = request.Known.SQL == "" || request.Known.Catalog != ""
-	}
+	request.AllowVersion2 = true
+	request.Known = capture.ScopeOf(t.lastPublished(state)).Definition
+	// Two hashes detect a change to a view: SQL is the hash of the view's text, and Catalog is the hash of its system
+	// catalog entries. Getting the text can block on a lock, so the read may normally skip the text and rely on
+	// Catalog. But a capture from 0.8.0 has only the SQL hash. To compare with such a capture, the read must wait for
+	// the lock.
+	request.SkipLockedSQL = request.Known.SQL == "" || request.Known.Catalog != ""
 	for _, layer := range t.Layers {
 		if live := state.LayerRows(t.environment, layer.ID); request.Key == "" && live != nil && live.KeyTable == layer.Table {
 			request.Key = live.Key
@@ -144,7 +137,7 @@ func (t *target) limitsIndex(state *fsm.State) bool {
 			return false
 		}
 	}
-	return state.FormatEnabled(format.IndexLimits)
+	return true
 }
 
 // limitedWriter refuses a capture that is larger than a data file may be.

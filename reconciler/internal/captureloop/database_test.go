@@ -198,6 +198,9 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 			Name: "geom", Type: capturefile.TypeStorageGeometry, LayerSRID: layer.SRID, SRID: layer.SRID,
 		})
 	}
+	if d.format < format.IndexLimits {
+		request.MaxIndexBytes = 0
+	}
 	var written bytes.Buffer
 	if err := d.writeRows(&written, header, request, rows); err != nil {
 		return capturefile.Result{}, err

@@ -8,7 +8,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -72,17 +71,16 @@ func unrefreshedViews(state *fsm.State, on *target, rows rowSet) []string {
 // capture, `known`. It proposes nothing if the command would not change the state.
 func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, read *pb.CreateCapture, rows rowSet, known *fsm.Capture) error {
 	record := on.record(state)
-	identified := state.FormatEnabled(format.TableIdentities)
 	m := &pb.RecordRead{Fence: on.fence(state), Request: read.GetRequest(), CaptureId: known.ID}
 	if read.GetRequest() != 0 && known.State.Waiting() && known.DeploymentID != "" && on.owner == "" {
 		m.CaptureId = ""
 		m.Error = fmt.Sprintf("its rows cannot be published at once, and deployment %s already waits with capture %s: "+
 			"take it again when that deployment has ended", known.DeploymentID, known.ID)
 	}
-	if identified && on.owner != "" && known.State == fsm.CaptureRejected && record.RefusedFor != on.owner {
+	if on.owner != "" && known.State == fsm.CaptureRejected && record.RefusedFor != on.owner {
 		m.RefusedFor = on.owner
 	}
-	if identified && known.ID == record.Published() {
+	if known.ID == record.Published() {
 		addAmendment(m, on, read, rows, known)
 	}
 	vouches := state.Erased(known) || m.GetIdentity() != nil // the read confirms the published capture's rows
@@ -119,7 +117,7 @@ func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows row
 // or show that the served rows are up to date again.
 func endsTrouble(state *fsm.State, record *fsm.CapturedTable, known *fsm.Capture) bool {
 	isPublished := known.ID == record.Published()
-	accepted := !state.FormatEnabled(format.TableIdentities) || (known.Content != "" && known.Content == record.AcceptedContent)
+	accepted := known.Content != "" && known.Content == record.AcceptedContent
 	endsWait := isPublished && (state.Capture(record.Waiting).Scheduled() || (record.Rejected != "" && accepted))
 	endsFinding := record.Failure != "" || record.AnswerError != "" || (record.Failed != "" && record.Failed != known.ID)
 	endsLag := record.LockedSince != 0 || (isPublished && known.RollbackTo != "" && record.ReadAt <= known.PublishedAt)

@@ -11,7 +11,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -27,7 +26,7 @@ import (
 // recognised.
 func (t *tenure) digestRows(on *target, rows *rowSet) (err error) {
 	state := t.config.Store.State()
-	if state.FormatEnabled(format.ContentDigests) && rows.file.SHA256 != "" {
+	if rows.file.SHA256 != "" {
 		rows.content, err = t.contentOf(state, on, rows.file.SHA256)
 	}
 	if err == nil {

@@ -5,14 +5,13 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 // servesOlderCapture reports whether a deployment's rollback or a restore has brought back the capture that is served: a newer
 // one was published for the same layers, possibly under another name of the table. Later activations do not change that.
 func servesOlderCapture(state *fsm.State, record *fsm.CapturedTable) bool {
 	published := state.Capture(record.Published())
-	if published == nil || !state.FormatEnabled(format.FreshCaptures) {
+	if published == nil {
 		return false
 	}
 	return slices.ContainsFunc(append(formerNames(state, record), record.Name), func(name string) bool {

@@ -20,7 +20,7 @@ type rowSet struct {
 	count uint64
 	taken time.Time
 	// content is a digest of the rows that does not depend on the file's format or compression. `source` lists the tables
-	// and views that the rows came from. Both fields are empty until the cluster has finished its upgrade to 0.9.0.
+	// and views that the rows came from.
 	content string
 	source  capturefile.Source
 	// misfits say why the table does not fit its layers. There is no file then.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -39,12 +38,9 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 	record := on.record(state)
 	m := &pb.CreateCapture{
 		Fence: on.fence(state), Request: r.request, Ordinal: r.ordinal, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
-		Rows: rows.count, TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(),
+		Rows: rows.count, TakenMs: rows.taken.UnixMilli(), Voters: t.config.Voters(), Content: rows.content,
 	}
-	if state.FormatEnabled(format.TableIdentities) {
-		m.Content = rows.content
-		m.Identity, m.Relation = on.Identify(rows.source)
-	}
+	m.Identity, m.Relation = on.Identify(rows.source)
 	if known := t.knownCapture(state, on, m, rows); known != nil {
 		return t.recordKnown(ctx, state, on, m, rows, known)
 	}
@@ -108,7 +104,7 @@ func (t *tenure) recordFailure(ctx context.Context, r *reading, cause error) {
 // recordLock says that a table is locked, once two reads in a row have met a lock. Most locks are shorter.
 func (t *tenure) recordLock(ctx context.Context, r *reading) {
 	state := t.config.Store.State()
-	if !r.wasLocked || !state.FormatEnabled(format.LockedTables) || r.target.record(state).LockedSince != 0 || t.refreshed(state, r.target) == nil {
+	if !r.wasLocked || r.target.record(state).LockedSince != 0 || t.refreshed(state, r.target) == nil {
 		return
 	}
 	m := &pb.RecordRead{Fence: r.target.fence(state), Locked: true}

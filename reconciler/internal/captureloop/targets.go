@@ -8,7 +8,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
-	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -153,11 +152,7 @@ func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, 
 
 // lastPublished returns the table's most recently published capture, or nil. It also finds a capture that was published
 // under another name, for example before the data source was renamed. The capture's file may already have been deleted.
-// The result is always nil until the state format of 0.9.0 is enabled, because earlier formats keep no such history.
 func (t *target) lastPublished(state *fsm.State) *fsm.Capture {
-	if !state.FormatEnabled(format.TableIdentities) {
-		return nil
-	}
 	if own := state.Capture(t.record(state).Published()); own != nil {
 		return own // prefer this record's capture, even if another role has published newer rows
 	}
@@ -181,7 +176,7 @@ func (t *target) baselines(state *fsm.State, last *fsm.Capture) []capture.Baseli
 // state machine drops this table's waiting capture, which may have rows that were deleted in between (I30).
 func (t *target) replacedTables(state *fsm.State) []string {
 	names := t.Predecessors(t.active)
-	if t.owner == "" || !state.FormatEnabled(format.TableIdentities) {
+	if t.owner == "" {
 		return names
 	}
 	// A commit that renames both the layer and its data source leaves only the database table in common.
@@ -196,9 +191,6 @@ func (t *target) replacedTables(state *fsm.State) []string {
 // wasPublished reports whether readers ever had a capture of the table. The record of that capture may be gone, because many
 // later ones waited in vain, but each of those names it as its base.
 func (t *target) wasPublished(state *fsm.State) bool {
-	if !state.FormatEnabled(format.TableIdentities) {
-		return false // see lastPublished
-	}
 	for _, record := range state.TableHistory(t.environment, t.Name, t.Identity()).Records() {
 		for c := range state.Captures(t.environment, record.Name) {
 			if c.PublishedAt != 0 || c.Base != "" {
