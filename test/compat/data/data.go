@@ -20,7 +20,10 @@ import (
 
 // Clusters returns the names of all recorded clusters.
 func Clusters() []string {
-	return []string{Single, Three, Informed, Gated, Tagged, Checked, Watched, Captured, Limited, Guarded, Incident, Team}
+	return []string{
+		Single, Three, Informed, Gated, Tagged, Lenient, Narrowed, Checked, Watched, Captured, Limited,
+		Guarded, Incident, Team, Refused,
+	}
 }
 
 // These are the recorded clusters.
@@ -56,7 +59,42 @@ const (
 	// PauseEnd. In staging, a rollback of "trails" awaits approval. In production, a capture of "kiosks" was rolled back,
 	// and the layer "zones", in EPSG:3832, has a polygon across 180°.
 	Team = "team"
+	// Refused is a one-node cluster of 0.12.0. The head of the branch carries three changes that production does not
+	// serve, in the layers "undone" (rolled back), "rejected" and "cancelled". A change of "fixed" was rejected, and a
+	// later deployment corrected it. "homes" is a live layer without properties. Staging is public: the encoding of its
+	// "stops" was guessed, and "departures" (CSV), "events" (GeoJSON) and "markets" (SQLite) have times without a zone.
+	Refused = "refused"
+	// Extended has three nodes of 0.3.0, which began with staging alone, and then gained development. Only node2 was
+	// restarted since, so it serves development at /ogc, and the others serve staging.
+	Extended = "extended"
+	// Lenient is a one-node cluster of 0.4.0, whose files later dialects read differently. In production, a hidden row of
+	// "hidden" has the id of the visible one, "quoted" has coordinates in quotes, "ruled" and "tagged" have a rule and
+	// tags below their header, "towns" has a wrong encoding and a .csvt file, and "sites" is outside its datum. In
+	// staging, "budgets" has values of minZoom and time that later dialects refuse.
+	Lenient = "lenient"
+	// Narrowed is a one-node cluster of 0.4.0. Production first published "homes", "wells" and "trails" whole. Its second
+	// version splits "homes" into a public extract and the private "homes-all", makes "wells" private, and requires two
+	// approvers. Its applied settings have a shorter poll interval than the node's file.
+	Narrowed = "narrowed"
+	// Projected is a one-node cluster of 0.7.0, with a capture of the table "places" in EPSG:27200. That release captured
+	// only longitudes and latitudes.
+	Projected = "projected"
+	// Pacific is a one-node cluster of 0.10.0. In production, "zones" (EPSG:3832) and "boundary" (EPSG:3460) have polygons
+	// across 180° that are not cut, and "events" has a time without a zone, which is served as UTC.
+	Pacific = "pacific"
+	// Tails has three nodes of 0.11.0 that were killed with different logs. node3 lacks the token Acknowledged, and only
+	// node1, the leader, has the token Uncommitted. The answers and the backup are older than both.
+	Tails = "tails"
 )
+
+// These are the identities of the tokens at the ends of the logs of Tails.
+const (
+	Acknowledged = "acknowledged"
+	Uncommitted  = "uncommitted"
+)
+
+// OpenBackup is the backup in the folder of Narrowed that was saved while everything was public.
+const OpenBackup = "open.snap"
 
 // PauseEnd is the time at which the timed pauses in Incident and Team expire.
 const PauseEnd = "2100-01-01T00:00:00Z"
@@ -72,12 +110,23 @@ const DatabaseVariable = "RECORDED_DATABASE"
 // has the same name as its table.
 func CapturedLayers(cluster string) []string {
 	return map[string][]string{
-		Captured: {"benches", "homes", "kiosks", "trees", "wells"},
-		Limited:  {"owners", "parcels"},
-		Guarded:  {"kiosks", "outages"},
-		Team:     {"kiosks"},
+		Captured:  {"benches", "homes", "kiosks", "trees", "wells"},
+		Limited:   {"owners", "parcels"},
+		Guarded:   {"kiosks", "outages"},
+		Team:      {"kiosks"},
+		Projected: {"places"},
 	}[cluster]
 }
+
+// PointsTable creates a captured table of points. Its arguments are the name and the number of rows.
+const PointsTable = `
+CREATE TABLE %[1]s (id integer PRIMARY KEY, name text, geom geometry(Point, 4326));
+INSERT INTO %[1]s SELECT i, '%[1]s ' || i, ST_Point(10 + i / 1000.0, 50 + i %% 7 / 100.0, 4326) FROM generate_series(1, %[2]d) i`
+
+// PlacesTable creates the table of Projected, near Wellington.
+const PlacesTable = `
+CREATE TABLE places (id integer PRIMARY KEY, name text, geom geometry(Point, 27200));
+INSERT INTO places SELECT i, 'place ' || i, ST_Point(2660000 + 100 * i, 5990000, 27200) FROM generate_series(1, 40) i`
 
 // Placeholder is in the nodes' settings in place of the cluster's folder.
 const Placeholder = "/placeholder-of-the-cluster"
@@ -85,8 +134,8 @@ const Placeholder = "/placeholder-of-the-cluster"
 //go:embed testdata
 var recordings embed.FS
 
-// File returns a recorded file. NODE.snap is the state in a node's directory, backup.snap is a saved backup, and
-// answers.json has the answers of the command line.
+// File returns a recorded file. NODE.snap is the state in a node's directory, backup.snap is a saved backup,
+// answers.json has the answers of the command line, and features.json describes the features that were served.
 func File(t testing.TB, cluster, name string) []byte {
 	t.Helper()
 	content, err := recordings.ReadFile("testdata/" + cluster + "/" + name)
@@ -100,7 +149,8 @@ func File(t testing.TB, cluster, name string) []byte {
 func Host(cluster string) func(i int) string {
 	third := map[string]int{
 		Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8, Limited: 9,
-		Guarded: 10, Incident: 11, Team: 12,
+		Guarded: 10, Incident: 11, Team: 12, Refused: 13, Extended: 14, Lenient: 15, Narrowed: 16, Projected: 17,
+		Pacific: 18, Tails: 19,
 	}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
@@ -109,10 +159,13 @@ func Host(cluster string) func(i int) string {
 func Options(cluster string) harness.Options {
 	options := harness.Options{Nodes: 1, Host: Host(cluster), Environments: []string{"development", "production"}, Idle: true}
 	switch cluster {
-	case Three:
+	case Three, Extended:
 		options.Nodes = 3
 		options.Environments = []string{"development", "staging"}
-	case Incident, Team:
+	case Tails:
+		options.Nodes = 3
+		options.Environments = []string{"development"}
+	case Incident, Team, Refused, Lenient:
 		options.Environments = []string{"development", "staging", "production"}
 	}
 	return options
@@ -132,7 +185,23 @@ func Open(t testing.TB, cluster string) *harness.Cluster {
 	}
 	c := harness.Start(t, Options(cluster))
 	Unpack(t, cluster, c.Dir)
+	if cluster == Extended || cluster == Narrowed {
+		LinkRepository(t, cluster, c.Repo.Dir)
+	}
 	return c
+}
+
+// LinkRepository gives the repository in a folder a URL that is the same on every machine, until the test ends. The
+// settings file of any other recorded cluster names its new folder, and so counts as changed when the cluster starts.
+func LinkRepository(t testing.TB, cluster, dir string) (url string) {
+	t.Helper()
+	link := "/tmp/honua-released-" + cluster + ".git"
+	_ = os.Remove(link) // a test that was killed has left it
+	if err := os.Symlink(dir, link); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.Remove(link) })
+	return "file://" + link
 }
 
 // Unpack writes a recorded cluster to a folder: its repository to config, the data of its layers to data, and each node

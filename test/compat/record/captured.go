@@ -16,11 +16,6 @@ import (
 )
 
 const (
-	// capturedTable creates a table of points. Its arguments are the name and the number of rows.
-	capturedTable = `
-CREATE TABLE %[1]s (id integer PRIMARY KEY, name text, geom geometry(Point, 4326));
-INSERT INTO %[1]s SELECT i, '%[1]s ' || i, ST_Point(10 + i / 1000.0, 50 + i %% 7 / 100.0, 4326) FROM generate_series(1, %[2]d) i`
-
 	capturedSource = `datasources:
   - { id: gis, type: PostgreSQL, connectionString: "${` + data.DatabaseVariable + `}", capture: {} }
 services:
@@ -54,6 +49,16 @@ func captured(t testing.TB) *harness.Cluster {
 	erased := c.load("homes", "UPDATE homes SET name = 'a private name' WHERE id = 1", "Published")
 	c.load("homes", "DELETE FROM homes WHERE id = 1", "Published")
 	c.CLI("data", "remove", erased.SHA256, "--reason", "personal data").Expect(t, 0)
+	return c.Cluster
+}
+
+// projected starts a one-node cluster in the state that data.Projected describes.
+func projected(t testing.TB) *harness.Cluster {
+	c := startWithDatabase(t, recordingOptions(data.Projected))
+	c.sql(data.PlacesTable)
+	layer := strings.Replace(fmt.Sprintf(capturedLayer, "places", ""), "srid: 4326", "srid: 27200", 1)
+	writeLayers(c.Cluster, production, capturedSource+layer)
+	publish(t, c.Cluster, "Publish the places")
 	return c.Cluster
 }
 
@@ -133,7 +138,7 @@ func startWithDatabase(t testing.TB, options harness.Options, tables ...table) *
 	c := &capturingCluster{t: t, database: postgres.ForTest(t)}
 	c.sql("CREATE EXTENSION postgis")
 	for _, table := range tables {
-		c.sql(fmt.Sprintf(capturedTable, table.name, table.rows))
+		c.sql(fmt.Sprintf(data.PointsTable, table.name, table.rows))
 	}
 	options.Launch = func(_ *harness.Node, command *exec.Cmd) *exec.Cmd {
 		connection := c.database.Net(postgres.Admin, postgres.AdminPassword, "postgres")

@@ -45,6 +45,14 @@ func clusters() map[string]recorded {
 		data.Guarded:  {released.Ninth, guarded},
 		data.Incident: {released.Tenth, incident},
 		data.Team:     {released.Eleventh, team},
+		data.Refused:  {released.Twelfth, refused},
+
+		data.Extended:  {released.Third, extended},
+		data.Lenient:   {released.Fourth, lenient},
+		data.Narrowed:  {released.Fourth, narrowed},
+		data.Projected: {released.Seventh, projected},
+		data.Pacific:   {released.Tenth, pacific},
+		data.Tails:     {released.Eleventh, tails},
 	}
 }
 
@@ -90,9 +98,9 @@ func single(t testing.TB) *harness.Cluster {
 	c.CLI("deployment", "rollback", "-e", production, "--approver", "grace", "--reason", "the rivers are wrong").Expect(t, 0)
 	broken := harness.BrokenCommits(t)[0]
 	broken.Write(c.Repo, development)
-	refused := c.Repo.Commit("Break it")
+	failed := c.Repo.Commit("Break it")
 	c.CLI("environment", "sync", development)
-	await(t, c, development, refused, pb.DeploymentState_DEPLOYMENT_STATE_FAILED)
+	await(t, c, development, failed, pb.DeploymentState_DEPLOYMENT_STATE_FAILED)
 	c.Repo.Mend(development)
 	c.AwaitServed(development, commit(t, c, development, "lakes"))
 	awaiting(t, c, commit(t, c, production, "parks"))
@@ -159,7 +167,7 @@ func gated(t testing.TB) *harness.Cluster {
 		return `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"name":"` + name +
 			`","population":7},"geometry":{"type":"Point","coordinates":[1,2]}}]}`
 	}
-	publish := func(name string) string {
+	publishTown := func(name string) string {
 		c.Repo.Write("environments/common/data/towns.geojson", town(name))
 		for _, environment := range c.Environments {
 			c.Repo.Write("environments/"+environment+"/datasources.json", `{"datasources":[{"id":"files","type":"GeoJSON","path":"data/towns.geojson"}]}`)
@@ -170,10 +178,10 @@ func gated(t testing.TB) *harness.Cluster {
 		return changed
 	}
 	for _, name := range []string{"Aosta", "Biella", "Cuneo"} {
-		approve(t, c, publish(name))
+		approve(t, c, publishTown(name))
 	}
 	c.CLI("data", "remove", fmt.Sprintf("%x", sha256.Sum256([]byte(town("Aosta")))), "--reason", "personal data").Expect(t, 0)
-	awaiting(t, c, publish("Domodossola")) // the removal wrote a snapshot, and this file is in the log after it
+	awaiting(t, c, publishTown("Domodossola")) // the removal wrote a snapshot, and this file is in the log after it
 	return c
 }
 

@@ -4,9 +4,12 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +21,7 @@ import (
 func write(path, content string) error { return os.WriteFile(path, []byte(content), 0o644) }
 
 // keep stops a cluster, and writes to its folder: its nodes' directories and its repository, the answers of the command
-// line, and the state of each node as the released program reads it.
+// line, the served features, and the state of each node as the released program reads it.
 func keep(t testing.TB, name, release string, c *harness.Cluster) {
 	to := filepath.Join(recordings, name)
 	must(t, os.RemoveAll(to))
@@ -33,8 +36,14 @@ func keep(t testing.TB, name, release string, c *harness.Cluster) {
 	must(t, err)
 	must(t, write(filepath.Join(to, "answers.json"), string(content)+"\n"))
 	c.CLI("cluster", "snapshot", "save", filepath.Join(to, "backup.snap")).Expect(t, 0)
+	keepFeatures(t, name, c)
+	if name == data.Tails {
+		killInTurn(t, c)
+	}
 	for _, n := range c.Nodes {
-		n.Stop()
+		if n.Running() {
+			n.Stop()
+		}
 		must(t, os.Remove(n.LogFile()))
 		settings, err := os.ReadFile(n.SettingsFile())
 		must(t, err)
@@ -44,6 +53,23 @@ func keep(t testing.TB, name, release string, c *harness.Cluster) {
 	archive, err := filepath.Abs(filepath.Join(to, "cluster.tar.gz"))
 	must(t, err)
 	run(t, c.Dir, "tar", "--sort=name", "--owner=0", "--group=0", "--exclude=*/.git/hooks", "-I", "gzip -9n", "-cf", archive, ".")
+}
+
+// keepFeatures writes what the first node of a cluster serves to the public.
+func keepFeatures(t testing.TB, name string, c *harness.Cluster) {
+	var features map[string]data.Served
+	harness.Eventually(t, harness.StartWithin, func() (err error) {
+		features, err = data.Features(t.Context(), c.Nodes[0], c.Environments)
+		return err
+	})
+	// One line for each layer keeps the file short and its differences readable.
+	var lines []string
+	for _, layer := range slices.Sorted(maps.Keys(features)) {
+		served, err := json.Marshal(features[layer])
+		must(t, err)
+		lines = append(lines, fmt.Sprintf("%q: %s", layer, served))
+	}
+	must(t, write(filepath.Join(recordings, name, "features.json"), "{\n"+strings.Join(lines, ",\n")+"\n}\n"))
 }
 
 // keepState lets the released program recover a copy of a node's directory. The recovery leaves the whole state in a

@@ -52,12 +52,17 @@ func watched(t testing.TB) *harness.Cluster {
 	execute(t, c, "DELETE FROM hydrants; ALTER TABLE homes ADD phone TEXT")
 	awaitFindings(t, c, 3)
 
+	applyShorterPollInterval(t, c)
+	return c
+}
+
+// applyShorterPollInterval halves the interval in the cluster's settings, and leaves the node's file as it is.
+func applyShorterPollInterval(t testing.TB, c *harness.Cluster) {
 	settings, err := os.ReadFile(c.Nodes[0].SettingsFile())
 	must(t, err)
 	applied := filepath.Join(t.TempDir(), "settings.json")
 	must(t, write(applied, strings.Replace(string(settings), fmt.Sprint(hourly), fmt.Sprint(hourly/2), 1)))
 	c.CLI("settings", "apply", applied, "--reason", "poll more often", "--exit-code").Expect(t, 2)
-	return c
 }
 
 // townTables has one point in each table, as WKB.
