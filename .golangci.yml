@@ -5,7 +5,7 @@ version: "2"
 
 run:
   # Files behind these tags are linted too.
-  build-tags: [system, docker, oldreleases, slow, bulk]
+  build-tags: [system, docker, slow, bulk]
 
 linters:
   default: none

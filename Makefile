@@ -45,7 +45,7 @@ BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false -ldflags=-w
 override GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(GOFLAGS))
 export GOFLAGS
 # The program has no cgo. Without it here, each package is compiled once for the program, the linter and the tests.
-lint lint-workflows lint-cross cross docs-reference proto proto-check test-system test-compat test-kubernetes sim losses stories bench mutants drill: export CGO_ENABLED = 0
+lint lint-workflows lint-cross cross docs-reference proto proto-check test-system test-kubernetes sim losses stories bench mutants drill: export CGO_ENABLED = 0
 
 INFO    := github.com/honua-io/honua-gitops/internal/buildinfo
 # Empty unless this is a clean checkout of a tag. The program then calls itself the next version with -dev.
@@ -55,7 +55,7 @@ DATE    := $(shell git log -1 --format=%cI 2>/dev/null || echo unknown)
 LDFLAGS := -s -w -X $(INFO).version=$(VERSION) -X $(INFO).commit=$(COMMIT) -X $(INFO).date=$(DATE)
 
 # Without this, each package that starts the program links its own.
-test test-long test-slow test-system test-system-short test-compat: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
+test test-long test-slow test-system test-system-short: export HONUA_TEST_BINARY = $(CURDIR)/$(TEST_BIN)
 
 .PHONY: $(TEST_BIN)
 $(TEST_BIN):
@@ -248,7 +248,7 @@ bench-compare: ## compare dist/bench/results.txt with an earlier one (BASE=…)
 
 ##@ Releases
 
-RELEASE_STAGES := test test-race test-race-rest test-long test-slow test-compat test-bulk sim losses stories test-system test-kubernetes test-packages
+RELEASE_STAGES := test test-race test-race-rest test-long test-slow test-bulk sim losses stories test-system test-kubernetes test-packages
 STAGES         ?= $(RELEASE_STAGES)
 UNKNOWN_STAGES  = $(filter-out $(RELEASE_STAGES),$(STAGES))
 
@@ -264,10 +264,6 @@ test-race-rest: ## the race detector for every package, with all seeds; needs a 
 .PHONY: test-slow
 test-slow: $(TEST_BIN) ## the long scenarios with real clusters, most tests in Chromium, and one round of chaos; needs root and Debian packages
 	@bash $(TOOLS)/test.sh slow
-
-.PHONY: test-compat
-test-compat: $(TEST_BIN) ## build the releases before the latest, and run them beside this build; needs root and Debian packages
-	@bash $(TOOLS)/test.sh compat
 
 .PHONY: test-bulk
 test-bulk: ## real clusters with data and commits in bulk, further builds of the program, and the slow tests of test tools

@@ -58,7 +58,6 @@ func TestTaggedTestsAreRunByTheirTarget(t *testing.T) {
 		calls [][]string
 	}
 	targets := []target{
-		{"test-compat", []string{"oldreleases"}, goTestCalls(t, "compat")},
 		{"test-system", []string{"system", "bulk"}, recipeOf(t, "test-system")},
 		{"test-bulk", []string{"bulk"}, goTestCalls(t, "bulk")},
 		{"test-slow", []string{"slow"}, goTestCalls(t, "slow")},
@@ -70,7 +69,7 @@ func TestTaggedTestsAreRunByTheirTarget(t *testing.T) {
 	for path, content := range testFiles(t) {
 		lacks := func(tag string) bool { return !hasBuildTag(content, tag) }
 		i := slices.IndexFunc(targets, func(candidate target) bool { return !slices.ContainsFunc(candidate.tags, lacks) })
-		if i < 0 || !isBuilt(t, path, "system,slow,bulk,oldreleases") { // the file may be for another operating system
+		if i < 0 || !isBuilt(t, path, "system,slow,bulk") { // the file may be for another operating system
 			continue
 		}
 		for _, match := range testName.FindAllStringSubmatch(content, -1) {
@@ -127,18 +126,17 @@ func runsTest(t *testing.T, call []string, path, name string) bool {
 	return selected && !skipped
 }
 
-// Building an old release adds minutes to .ci/run, so tests that need one must have the build tag "oldreleases".
-func TestOnlyTaggedTestsUseOldReleases(t *testing.T) {
-	newest := regexp.MustCompile(`\bNewest = (\w+)`).FindStringSubmatch(source(t, "compat/released/released.go"))[1]
-	allowed := []string{"Binary", "Source", "Prepare", "Newest", newest}
+// Building an old release takes minutes, and it cannot run beside this build. Tests open what the recorder has stored.
+func TestOnlyTheRecorderBuildsOldReleases(t *testing.T) {
+	allowed := []string{"Binary", "Source", "Prepare", "Newest", "NewestVersion"}
 	use := regexp.MustCompile(`\breleased\.([A-Z]\w*)`)
-	for path, content := range testFiles(t) {
-		if hasBuildTag(content, "oldreleases") || !strings.Contains(content, `/test/compat/released"`) {
+	for path, content := range sourceFiles(t, ".go") {
+		if strings.HasPrefix(path, "test/compat/record/") || !strings.Contains(content, `/test/compat/released"`) {
 			continue
 		}
 		for _, match := range use.FindAllStringSubmatch(content, -1) {
 			if !slices.Contains(allowed, match[1]) {
-				t.Errorf("%s uses %s: move that test to a file with the build tag oldreleases", path, match[0])
+				t.Errorf("%s uses %s: record a cluster of that release instead (test/compat/data/README.md)", path, match[0])
 			}
 		}
 	}
@@ -162,9 +160,15 @@ func TestHelpBeginsWithTheTargetsForNewcomers(t *testing.T) {
 // testFiles returns the content of each test file in the module, keyed by the file's path from the repository's root.
 func testFiles(t *testing.T) map[string]string {
 	t.Helper()
+	return sourceFiles(t, "_test.go")
+}
+
+// sourceFiles returns the content of the repository's files whose names have a suffix, by their paths.
+func sourceFiles(t *testing.T, suffix string) map[string]string {
+	t.Helper()
 	files := map[string]string{}
 	err := fs.WalkDir(os.DirFS(".."), ".", func(path string, _ fs.DirEntry, err error) error {
-		if err == nil && strings.HasSuffix(path, "_test.go") {
+		if err == nil && strings.HasSuffix(path, suffix) {
 			files[path] = source(t, "../"+path)
 		}
 		return err

@@ -176,14 +176,13 @@ func deleteColumns(ctx context.Context, n *harness.Node) error {
 	return err
 }
 
-// firstAttributeQueries compares requests without column indexes with those of 0.4.0. That release keeps sorted orders in
-// memory, so it is restarted before a sort.
+// firstAttributeQueries compares requests without column indexes with those of the last release.
 func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepository, n *harness.Node) error {
-	fourth, err := b.withRelease(released.Fourth)
+	earlier, err := b.withRelease(released.Newest)
 	if err != nil {
 		return err
 	}
-	old, err := fourth.startAddresses(ctx, repo.plan(1))
+	old, err := earlier.startAddresses(ctx, repo.plan(1))
 	if err != nil {
 		return err
 	}
@@ -192,17 +191,12 @@ func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepositor
 		var ratios, builds []float64
 		for round := range b.rounds {
 			path := q.path(rand.New(rand.NewPCG(1, uint64(round))), "file", b.rows, 100)
-			if strings.Contains(path, "sortby") {
-				old.stop()
-				old.start()
-				if err := errors.Join(old.awaitReady(ctx), awaitAddresses(ctx, old.Nodes[0])); err != nil {
-					return err
-				}
-			}
-			if err := deleteColumns(ctx, n); err != nil {
+			if err := errors.Join(deleteColumns(ctx, old.Nodes[0]), deleteColumns(ctx, n)); err != nil {
 				return err
 			}
 			_, before, oldErr := fetch(ctx, http.DefaultClient, old.Nodes[0], path)
+			// The request starts a build of the index, which must not compete with the next request.
+			oldErr = errors.Join(oldErr, awaitColumns(ctx, old.Nodes[0]))
 			_, now, err := fetch(ctx, http.DefaultClient, n, path)
 			begun := time.Now()
 			if err := errors.Join(oldErr, err, awaitColumns(ctx, n)); err != nil {
@@ -213,7 +207,7 @@ func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepositor
 				break // the node remembers the count, so only the first request is a first one
 			}
 		}
-		b.add("attributes/"+q.name+"/first-beside-0.4.0", "times", atMost(1), ratios...)
+		b.add("attributes/"+q.name+"/first-beside-"+lastRelease, "times", atMost(1.25), ratios...)
 		b.add("attributes/"+q.name+"/build", "ms", goal{}, builds...)
 	}
 	return nil

@@ -15,9 +15,8 @@ import (
 
 // These name the two sides of a comparison with a release.
 const (
-	thisBuild      = "this"
-	lastRelease    = released.NewestVersion
-	seventhRelease = "0.7.0"
+	thisBuild   = "this"
+	lastRelease = released.NewestVersion
 )
 
 // noWorse is the goal of a ratio that should be 1 at most. It allows for the noise between two equal clusters.

@@ -27,7 +27,7 @@ type diffRun struct {
 
 // diffScaling compares the CPU time of `honua diff`:
 //   - for a plain JSON file, and for the same points as GeoJSON;
-//   - in this build, and in 0.8.0;
+//   - in this build, and in the last release;
 //   - for an input, and for one with ten times as many columns, vertices, tables and so on.
 func diffScaling(ctx context.Context, b *bench) error {
 	defer os.RemoveAll(b.scratch)
@@ -41,15 +41,15 @@ func diffScaling(ctx context.Context, b *bench) error {
 	}
 	features, featuresErr := prepare("geojson", pointsAsGeoJSON, b.rows/5)
 	records, recordsErr := prepare("records", pointsAsRecords, b.rows/5)
-	release, releaseErr := prepareRelease(released.Eighth)
+	release, releaseErr := prepareRelease(released.Newest)
 	if err := errors.Join(featuresErr, recordsErr, releaseErr); err != nil {
 		return err
 	}
 	previous := func(run diffRun) diffRun { return diffRun{filepath.Join(release, "honua"), run.dir, run.args} }
 	err := errors.Join(
 		measureRatio(ctx, b, "records/beside-geojson", 1.5, records, features),
-		measureRatio(ctx, b, "geojson/beside-0.8.0", 1.1, features, previous(features)),
-		measureRatio(ctx, b, "records/beside-0.8.0", 1.1, records, previous(records)),
+		measureRatio(ctx, b, "geojson/beside-"+lastRelease, noWorse, features, previous(features)),
+		measureRatio(ctx, b, "records/beside-"+lastRelease, noWorse, records, previous(records)),
 	)
 	for _, dimension := range []struct {
 		name  string

@@ -47,7 +47,7 @@ func lowZoomTables() []lowZoomTable {
 	}
 }
 
-// lowZoomRun has one node of 0.6.0 and one of this build, with the same layers.
+// lowZoomRun has one node of the last release and one of this build, with the same layers.
 type lowZoomRun struct {
 	*bench
 
@@ -61,7 +61,7 @@ type tileCost struct{ time, nodeCPU, databaseCPU, bytes float64 }
 
 // lowZoom measures tiles that cover a whole layer.
 func lowZoom(ctx context.Context, b *bench) (err error) {
-	folder, err := prepareRelease(released.Sixth)
+	folder, err := prepareRelease(released.Newest)
 	if err != nil {
 		return err
 	}
@@ -101,10 +101,10 @@ func lowZoom(ctx context.Context, b *bench) (err error) {
 	clock.Sleep(ctx, settled)
 	for _, zoom := range []int{10, 14} { // merged, and each on its own
 		row, column := towns.CentreTile(zoom)
-		err = errors.Join(err, r.measureFile(ctx, "town", zoom, row, column, atMost(1.25)))
+		err = errors.Join(err, r.measureFile(ctx, "town", zoom, row, column))
 	}
-	err = errors.Join(err, r.measureFile(ctx, "countries", 0, 0, 0, atMost(2)))
-	err = errors.Join(err, r.measureFile(ctx, "countries", 2, 1, 2, atMost(2)))
+	err = errors.Join(err, r.measureFile(ctx, "countries", 0, 0, 0))
+	err = errors.Join(err, r.measureFile(ctx, "countries", 2, 1, 2))
 	// By now the nodes have read their files, which would count as traffic.
 	for _, table := range lowZoomTables() {
 		err = errors.Join(err, r.measureTable(ctx, table))
@@ -173,7 +173,7 @@ func (r *lowZoomRun) costOf(n *harness.Node, action func() error) (tileCost, err
 	}, err
 }
 
-// fetch requests a tile from 0.6.0, and then from this build.
+// fetch requests a tile from the last release, and then from this build.
 func (r *lowZoomRun) fetch(ctx context.Context, layer string, zoom, row, column int, query string) (old, now tileCost, err error) {
 	var costs [2]tileCost
 	for i, n := range r.nodes {
@@ -212,14 +212,14 @@ func (r *lowZoomRun) measureTable(ctx context.Context, t lowZoomTable) error {
 	}
 	name := "lowzoom/table/" + t.name
 	r.add(name+"/traffic", "MB", goal{}, megabytes...)
-	r.add(name+"/traffic-to-0.6.0", "ratio", atMost(0.333), traffic...)
+	r.add(name+"/traffic-to-"+lastRelease, "ratio", atMost(noWorse), traffic...)
 	r.add(name+"/database-cpu-to-asmvt", "ratio", atMost(0.5), cpu...)
-	r.add(name+"/total-cpu-to-0.6.0", "ratio", goal{}, totalCPU...)
-	r.add(name+"/time-to-0.6.0", "ratio", goal{}, times...)
+	r.add(name+"/total-cpu-to-"+lastRelease, "ratio", goal{}, totalCPU...)
+	r.add(name+"/time-to-"+lastRelease, "ratio", goal{}, times...)
 	return nil
 }
 
-func (r *lowZoomRun) measureFile(ctx context.Context, layer string, zoom, row, column int, limit goal) error {
+func (r *lowZoomRun) measureFile(ctx context.Context, layer string, zoom, row, column int) error {
 	var times, cpu []float64
 	for round := range fileRepeats * r.rounds {
 		old, now, err := r.fetch(ctx, fmt.Sprint(layer, round), zoom, row, column, "")
@@ -230,7 +230,7 @@ func (r *lowZoomRun) measureFile(ctx context.Context, layer string, zoom, row, c
 		cpu = append(cpu, now.nodeCPU/old.nodeCPU)
 	}
 	name := fmt.Sprintf("lowzoom/file/%s/zoom%d", layer, zoom)
-	r.add(name+"/time-to-0.6.0", "ratio", limit, times...)
-	r.add(name+"/cpu-to-0.6.0", "ratio", limit, cpu...)
+	r.add(name+"/time-to-"+lastRelease, "ratio", atMost(1.25), times...)
+	r.add(name+"/cpu-to-"+lastRelease, "ratio", atMost(1.25), cpu...)
 	return nil
 }

@@ -40,7 +40,7 @@ func measurements() []measurement {
 		{"sick", "a rollback and a commit under each fault of one node, beside a write to etcd; etcd, root and Debian packages needed", 1, sickNodes},
 		{"pauses", "elections after pauses of 0.7 s of the leader, both followers and all nodes, beside the last release", 20, shortPauses},
 		{"mixed", "elections in a cluster of the last release and this build, under either leader; a round is a minute", 3, mixedReleases},
-		{"slowleader", "steady writes 15 s after the leader's disk became slow, in turns with 0.7.0 and etcd; etcd and strace needed", 3, slowLeader},
+		{"slowleader", "steady writes 15 s after the leader's disk became slow, in turns with the last release and etcd; etcd and strace needed", 3, slowLeader},
 		{"slowdisks", "a write, a deployment, a rollback and a killed leader at 50, 120 and 250 ms per fsync, in turns with the last release and etcd; etcd and strace needed", 5, slowDisks},
 		{"slowstable", "elections under steady writes at 50, 120 and 250 ms per fsync, beside the last release and etcd; a round is a minute; etcd and strace needed", 5, slowStable},
 		{"graceful", "SIGTERM to the leader: the longest gap between two accepted writes", 10, graceful},
@@ -73,7 +73,7 @@ func measurements() []measurement {
 		{"isolation", "a rollback and a small commit while another environment deploys 400 MB, beside the same on the idle cluster", 2, isolation},
 		{"compare", "the differences of 1,000,000 features without ids, also on one point", 3, comparison},
 		{"diff", "honua diff -o html for 100,000 and 1,000,000 parcels, in turns with the last release and ogr2ogr; GDAL needed", 3, fileDiffs},
-		{"diff-scaling", "honua diff for JSON records, beside 0.8.0, and for ten times the columns, vertices, tables and files; GDAL needed", 5, diffScaling},
+		{"diff-scaling", "honua diff for JSON records, beside the last release, and for ten times the columns, vertices, tables and files; GDAL needed", 5, diffScaling},
 		{"nightly", "a new leader's first deployment after 1,000 versions of 15 MB, beside one version, from a server with filters", 3, nightly},
 		{"history", "snapshot, restore and restart with 1,000 and 100,000 deployments", 5, history},
 		{"snapshot-install", "the memory of a follower that installs a snapshot of 1 GB, in turns with the last release; 8 GB of memory needed", 1, snapshotInstall},
@@ -89,7 +89,7 @@ func measurements() []measurement {
 		{"busy-proxies", "health checks and rollbacks from the console while 2,000 connections read through nginx and HAProxy; root, wrk and Debian packages needed", 5, busyProxies},
 		{"busy-limits", "mixed load and a rolling restart on three nodes with TLS, in cgroups with a pod's limits; root, wrk and Debian packages needed", 30, busyLimits},
 		{"postgis", "the same from a PostGIS on this machine; Debian packages needed", 5, postgis},
-		{"attributes", "filters, sorts and downloads of 1,000,000 rows in a file, beside an indexed PostGIS table, 0.4.0 and ogr2ogr; Debian packages needed", 3, attributes},
+		{"attributes", "filters, sorts and downloads of 1,000,000 rows in a file, beside an indexed PostGIS table, the last release and ogr2ogr; Debian packages needed", 3, attributes},
 		{"tables", "the plan for a table of 1,000,000 rows, small swaps beside ten times that, and watching 60 and 600 tables; Debian packages needed", 5, tables},
 		{"captures", "captures of 100,000 and 1,000,000 rows on three nodes, beside ogr2ogr and the live table; Debian packages needed", 9, captures},
 		{"capture-tables", "the CPU time of capturing 20 and 200 changed tables on three nodes; Debian packages needed", 5, manyCaptures},
@@ -97,7 +97,7 @@ func measurements() []measurement {
 		{"capture-projected", "captures of 1,000,000 rows in UTM on three nodes, in turns with ogr2ogr; Debian packages needed", 5, projectedCapture},
 		{"editions", "the files of 1,000,000 parcels, in turns with ogr2ogr and nginx, and pinned pages beside ordinary ones; Debian packages needed", 3, editions},
 		{"towns", "dense tiles of 50,000 and 500,000 parcels, buildings and streets, and of large polygons, beside ST_AsMVT; Debian packages needed", 5, denseTiles},
-		{"lowzoom", "low-zoom tiles of parcels, districts and countries, beside 0.6.0 and ST_AsMVT; Debian packages needed", 5, lowZoom},
+		{"lowzoom", "low-zoom tiles of parcels, districts and countries, beside the last release and ST_AsMVT; Debian packages needed", 5, lowZoom},
 	}
 }
 

@@ -26,9 +26,10 @@ const (
 // slowLeaderSide starts a cluster, and calls measure with its leader's process and a client's write.
 type slowLeaderSide func(ctx context.Context, b *bench, measure func(pid int, write func(context.Context) error) error) error
 
-// slowLeader measures write latency while only the leader's disk is slow, for this build, 0.7.0 and etcd. Each round uses a new cluster.
+// slowLeader measures write latency while only the leader's disk is slow, for this build, the last release and etcd.
+// Each round uses a new cluster.
 func slowLeader(ctx context.Context, b *bench) error {
-	release, err := prepareRelease(released.Seventh)
+	release, err := prepareRelease(released.Newest)
 	if err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func slowLeader(ctx context.Context, b *bench) error {
 		goal goal
 	}{
 		{thisBuild, withHonuaLeader(b.program), atMost(2)},
-		{seventhRelease, withHonuaLeader(filepath.Join(release, "honua")), goal{}},
+		{lastRelease, withHonuaLeader(filepath.Join(release, "honua")), goal{}},
 		{etcdProgram, withEtcdLeader, goal{}},
 	}
 	for _, fsync := range []time.Duration{300 * time.Millisecond, time.Second, 2500 * time.Millisecond} {

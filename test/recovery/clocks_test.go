@@ -97,8 +97,7 @@ func TestTokenExpiresWhileClusterStandsStill(t *testing.T) {
 	}
 }
 
-// A leader of the latest release sends no time, and its followers ignore the time that they get. Commits, tokens and
-// backups work with either leader.
+// Commits, tokens and backups follow the cluster clock, whether the latest release or this build leads.
 func TestClocksInMixedCluster(t *testing.T) {
 	t.Parallel()
 	backups := t.TempDir()

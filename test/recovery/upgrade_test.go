@@ -15,11 +15,8 @@ import (
 // A cluster of a released build is upgraded one node after another while it takes writes, and then taken back in
 // the same way. No acknowledged write is lost (I3), and the states stay equal (I11).
 func TestRollingUpgradeFromTheReleasedBuildAndBack(t *testing.T) {
-	upgradeAndBack(t, released.Binary(t, released.Newest))
-}
-
-func upgradeAndBack(t *testing.T, before string) {
 	t.Parallel()
+	before := released.Binary(t, released.Newest)
 	c := harness.Start(t, harness.Options{PollSeconds: 3600, Program: before})
 	c.AwaitServed("development", c.Repo.Commits()[0])
 	l := startLoad(t, c)

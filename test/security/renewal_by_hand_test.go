@@ -1,5 +1,3 @@
-//go:build oldreleases
-
 package security
 
 import (
@@ -14,12 +12,12 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
-// The certificates, settings and nodes are those of 0.5.0 and its guide.
+// The certificates, settings and nodes are those of the newest release and its guide for an installation by hand.
 func TestRenewalOfAClusterFromTheReleasedGuide(t *testing.T) {
 	t.Parallel()
 	w := newWorkstation(t)
-	old := released.Binary(t, released.Fifth)
-	guide, err := os.ReadFile(filepath.Join(released.Source(t, released.Fifth), "docs/operations/install-linux.md"))
+	old := released.Binary(t, released.Newest)
+	guide, err := os.ReadFile(filepath.Join(released.Source(t, released.Newest), "docs/operations/install-manual.md"))
 	w.must(err)
 	block := func(info string) string {
 		_, rest, _ := strings.Cut(string(guide), "```"+info+"\n")

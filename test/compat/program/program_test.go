@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package program shows that Go programs for the released builds also work with the current one.
+// Package program shows that Go programs for the latest release also work with the current build.
 package program
 
 import (

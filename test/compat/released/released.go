@@ -14,7 +14,8 @@ import (
 	"testing"
 )
 
-// These are the released builds. Data and programs for them must also work with later ones.
+// These are the released builds. Later builds open the data of all of them, so test/compat/record can build each one.
+// Tests and benchmarks build only Newest.
 const (
 	// First is the first release. Its clusters have format 1.
 	First = "e30fa6ff97ae696eebe0f41a8e2c8bf8e993a740"
@@ -45,12 +46,6 @@ const (
 	// NewestVersion is the version of Newest.
 	NewestVersion = "0.12.0"
 )
-
-// Old returns the releases before Newest, the oldest first. Building them is slow, so tests that use any of them have
-// the build tag "oldreleases", and run only in `make test-compat`.
-func Old() []string {
-	return []string{First, Second, Third, Fourth, Fifth, Sixth, Seventh, Eighth, Ninth, Tenth, Eleventh}
-}
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"
 

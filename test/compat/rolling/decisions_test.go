@@ -3,7 +3,6 @@
 package rolling
 
 import (
-	"os/exec"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -21,9 +20,7 @@ func TestReleasedCLIRollsBackAndResumesAfterTheUpgrade(t *testing.T) {
 	node := c.Nodes[0]
 	oldCLI := func(args ...string) {
 		t.Helper()
-		if out, err := exec.CommandContext(t.Context(), old, append(args, "--address", node.GRPC)...).CombinedOutput(); err != nil {
-			t.Fatalf("honua %q: %v\n%s", args, err, out)
-		}
+		c.CLIOf(old, args...).Expect(t, 0)
 	}
 	c.Repo.WriteCities(env, "Good", 3) // only a version with data files gets the newest dialect
 	good := c.Repo.Commit("Keep the data in the repository")

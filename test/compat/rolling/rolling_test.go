@@ -1,6 +1,6 @@
 //go:build unix
 
-// Package rolling upgrades clusters of the released builds to the current one, and back.
+// Package rolling upgrades clusters of the latest release to the current build, and back.
 package rolling
 
 import (
@@ -25,7 +25,8 @@ type writer struct {
 	refused      []string
 }
 
-func write(c *harness.Cluster) *writer {
+// write starts a writer. The CLIs take turns, each with a pause and a resume.
+func write(c *harness.Cluster, clis ...string) *writer {
 	w := &writer{stop: make(chan struct{})}
 	w.done.Go(func() {
 		for i := 0; ; i++ {
@@ -35,7 +36,9 @@ func write(c *harness.Cluster) *writer {
 			default:
 			}
 			reason := fmt.Sprintf("write-%d.", i)
-			if r := c.CLI("environment", []string{"pause", "resume"}[i%2], "development", "--reason", reason); r.Code == 0 {
+			cli := clis[i/2%len(clis)]
+			command := []string{"pause", "resume"}[i%2]
+			if r := c.CLIOf(cli, "environment", command, "development", "--reason", reason); r.Code == 0 {
 				w.acknowledged = append(w.acknowledged, reason)
 			} else {
 				w.refused = append(w.refused, reason+" "+r.Err)
@@ -45,15 +48,12 @@ func write(c *harness.Cluster) *writer {
 	return w
 }
 
-// A cluster of a released build is upgraded node by node, and back, while a client writes (I3, I14). Each build leads
-// nodes of the other one.
+// A cluster of the latest release is upgraded node by node, and back, while the CLIs of both builds write (I3, I14).
+// Each build leads nodes of the other one.
 func TestUpgradeAndBack(t *testing.T) {
-	upgradeAndBack(t, released.Binary(t, released.Newest))
-}
-
-func upgradeAndBack(t *testing.T, old string) {
+	old := released.Binary(t, released.Newest)
 	c := harness.Start(t, harness.Options{Program: old, PollSeconds: 3600})
-	w := write(c)
+	w := write(c, old, harness.Binary(t))
 	for _, program := range []string{harness.Binary(t), old} {
 		for _, n := range c.Nodes {
 			n.Stop()

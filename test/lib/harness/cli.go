@@ -36,6 +36,12 @@ func (c *Cluster) CLI(args ...string) Result {
 	return CLI(c.t, c.Addresses(), args...)
 }
 
+// CLIOf runs the command line of another build against all nodes of a cluster that needs no credentials.
+func (c *Cluster) CLIOf(program string, args ...string) Result {
+	c.t.Helper()
+	return runProgram(c.t, program, []string{"HONUA_ADDRESS=" + strings.Join(c.Addresses(), ",")}, args...)
+}
+
 // CLI runs the command line against one node.
 func (n *Node) CLI(args ...string) Result {
 	n.t.Helper()
@@ -54,9 +60,14 @@ func CLI(t testing.TB, addresses []string, args ...string) Result {
 
 func runCLI(t testing.TB, env []string, args ...string) Result {
 	t.Helper()
+	return runProgram(t, Binary(t), env, args...)
+}
+
+func runProgram(t testing.TB, program string, env []string, args ...string) Result {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), cliWithin)
 	defer cancel()
-	command := exec.CommandContext(ctx, Binary(t), args...)
+	command := exec.CommandContext(ctx, program, args...)
 	command.Env = append(append(os.Environ(), "NO_COLOR=1"), env...)
 	var out, complaints bytes.Buffer
 	command.Stdout, command.Stderr = &out, &complaints
