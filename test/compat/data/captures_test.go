@@ -4,6 +4,7 @@ package data_test
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -64,6 +65,11 @@ func TestLimitsAndErasureOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	waiting, rejected, earlier, removed := parcels[0], parcels[1], parcels[3], parcels[4]
 	if reasons := strings.Join(waiting.Reasons, "; "); !strings.Contains(reasons, "the limit is 2 %") {
 		t.Errorf("the waiting capture does not name the layer's limit: %s", reasons)
+	}
+	for _, reason := range []string{"risk", "after_rejection"} {
+		if !slices.Contains(waiting.ApprovalReasons, reason) {
+			t.Errorf("the capture waits for the reasons %q, want %s among them", waiting.ApprovalReasons, reason)
+		}
 	}
 	c.CLI("capture", "approve", rejected.ID, "--approver", "operator").Expect(t, 1)
 	c.CLI("capture", "rollback", "parcels", "-e", "production", "--to", removed.ID, "--reason", "a test").Expect(t, 1)

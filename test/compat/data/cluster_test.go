@@ -59,6 +59,7 @@ func compareAnswers(t *testing.T, c *harness.Cluster, name string) {
 		if fields, _ := recorded.(map[string]any); fields["deployments"] != nil {
 			fields["deployments"] = settled(fields["deployments"])
 		}
+		forgetOpenVerdicts(recorded)
 		for _, lost := range surface.Missing("", recorded, now) {
 			if !strings.HasPrefix(lost, ".appliedIndex") {
 				t.Errorf("honua %s: %s", question, lost)
@@ -66,8 +67,20 @@ func compareAnswers(t *testing.T, c *harness.Cluster, name string) {
 		}
 		compared++
 	}
-	if compared < 5 {
+	if compared < 2+2*len(c.Environments) {
 		t.Errorf("only %d answers were compared", compared)
+	}
+}
+
+// forgetOpenVerdicts deletes the verdicts on waiting captures from an answer, because a new format judges them again.
+func forgetOpenVerdicts(answer any) {
+	fields, _ := answer.(map[string]any)
+	captures, _ := fields["captures"].([]any)
+	for _, c := range captures {
+		if capture, _ := c.(map[string]any); capture["state"] == "AwaitingApproval" {
+			delete(capture, "approvalReasons")
+			delete(capture, "revision")
+		}
 	}
 }
 

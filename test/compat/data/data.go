@@ -21,8 +21,8 @@ import (
 // Clusters returns the names of all recorded clusters.
 func Clusters() []string {
 	return []string{
-		Single, Three, Informed, Gated, Tagged, Lenient, Narrowed, Checked, Watched, Captured, Limited,
-		Guarded, Incident, Team, Refused,
+		Single, Three, Informed, Gated, Extended, Tagged, Lenient, Narrowed, Checked, Watched, Captured, Limited,
+		Guarded, Incident, Pacific, Team, Tails, Refused,
 	}
 }
 

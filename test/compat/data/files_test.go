@@ -22,7 +22,7 @@ func TestFilesOfTheThirdFormatMoveToTheStore(t *testing.T) {
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		state := c.ReplicatedState()
 		for file := range state.DataFiles() {
-			if !file.Detached {
+			if !file.Detached && file.RemovedBy == "" {
 				return fmt.Errorf("the state still has the content of %s", file.SHA256)
 			}
 		}

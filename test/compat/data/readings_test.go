@@ -43,6 +43,21 @@ func TestNextDeploymentReadsLenientFilesByTheNewestRules(t *testing.T) {
 	}
 }
 
+// 0.10.0 did not cut shapes, and took a time without a zone for UTC. The next deployment corrects both.
+func TestNextDeploymentReadsPacificFilesByTheNewestRules(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Pacific)
+	start(c)
+	finishUpgrade(t, c)
+	c.Repo.Write("environments/production/appsettings.json", `{"Ogc": {"DefaultLimit": 20}}`)
+	deploy(t, c, "Lengthen the pages", "reviewer")
+	wantReadings(t, c, data.Pacific,
+		reading{"events", `08:30:00Z"`, `08:30:00"`},
+		reading{"zones", `[180.5`, `"MultiPolygon"`},
+		reading{"boundary", `"Polygon"`, `"MultiPolygon"`},
+	)
+}
+
 // wantReadings checks that each layer of production had one reading and not the other, both then and now.
 func wantReadings(t *testing.T, c *harness.Cluster, name string, readings ...reading) {
 	t.Helper()

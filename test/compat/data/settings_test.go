@@ -11,6 +11,19 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
+// 0.3.0 moved /ogc to an added environment at the next restart. Each node keeps what it served before its upgrade.
+func TestUpgradeKeepsTheDefaultEnvironment(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Extended)
+	start(c)
+	for id, want := range map[string]string{"node1": "staging", "node2": "development", "node3": "staging"} {
+		if r, err := c.Node(id).Get(t.Context(), "/ogc"); !strings.Contains(string(r.Body), "Honua: "+want) {
+			t.Errorf("%s serves %.80s at /ogc, want %s: %v", id, r.Body, want, err)
+		}
+	}
+	c.AwaitEqualStates()
+}
+
 // The settings that were applied with 0.4.0 differ from the node's file, which has not changed since.
 func TestUpgradeKeepsAppliedSettings(t *testing.T) {
 	t.Parallel()

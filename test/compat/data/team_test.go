@@ -3,12 +3,10 @@
 package data_test
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/compat/data"
 )
 
@@ -63,11 +61,7 @@ func TestRecordedPausesAndRollbackRequestsDoNotExpire(t *testing.T) {
 	}
 	expires := func(at int64) bool { return at != 0 && at < horizon.UnixMilli() }
 	for _, name := range data.Clusters() {
-		state, err := fsm.ReadSnapshot(bytes.NewReader(data.File(t, name, "backup.snap")))
-		if err != nil {
-			t.Fatal(name, err)
-		}
-		for environment := range state.Environments() {
+		for environment := range recordedState(t, name).Environments() {
 			if pause := environment.Pause; pause != nil && expires(pause.Until) {
 				t.Errorf("%s: the pause of %s expires", name, environment.Name)
 			}
