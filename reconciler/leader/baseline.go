@@ -11,7 +11,9 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -51,6 +53,11 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 		return capture.LastChanges(state, env.Name, compare)
 	}
 	b.signs.ServedCapture = func(layerID string) *model.Model { return capture.ServedModel(w.versions, state, env.Name, layerID) }
+	if state.FormatEnabled(format.NewReadings) {
+		b.oldReading = func(compare planning.Compare) *pb.OldReading {
+			return w.readings.compare(w.versions, state, env, compare)
+		}
+	}
 	b.commit = env.SyncedCommit
 	if b.commit == "" {
 		b.commit = env.Active.Commit

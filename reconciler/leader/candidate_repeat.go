@@ -12,6 +12,9 @@ func (c *Candidate) mayRepeat(b *baseline) bool {
 	if c == nil || c.reading == nil || c.Digest == "" || c.Code != "" || len(c.Problems) > 0 || c.newestDialect != b.dialect {
 		return false
 	}
+	if c.replacesActive != b.replaceActive {
+		return false
+	}
 	return (b.oneDialect && c.dialect == b.dialect) || slices.Equal(c.digestsInUse, b.digests)
 }
 

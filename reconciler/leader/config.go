@@ -122,6 +122,7 @@ type Leader struct {
 	transferred sync.Map
 	access      gitAccess
 	steps       stepWatch
+	readings    readings
 	// jobs admits the downloads.
 	jobs *scheduler.Scheduler
 	// rows is nil without Config.WatchRows.

@@ -49,6 +49,7 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 		transferred: &l.transferred,
 		access:      &l.access,
 		steps:       &l.steps,
+		readings:    &l.readings,
 		graphs:      newGraphQueue(),
 		jobs:        l.jobs,
 		events:      make(chan func()),
@@ -76,6 +77,7 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	}
 	t.workers.Go(func() { t.handOverWhenStuck(ctx) })
 	t.workers.Go(func() { t.recordGraphs(ctx) })
+	t.workers.Go(func() { t.compareReadings(ctx) })
 	t.run(ctx)
 	return nil
 }
@@ -100,10 +102,11 @@ type controlLoop struct {
 	uploads    *semaphore.Weighted
 	// requestSlots has a semaphore for each node, which limits the requests in flight.
 	requestSlots map[string]*semaphore.Weighted
-	// `transferred`, `access` and `steps` point to fields of the Leader, so that their contents outlive this Raft term.
+	// `transferred`, `access`, `steps` and `readings` point to fields of the Leader, so that their contents outlive this Raft term.
 	transferred *sync.Map
 	access      *gitAccess
 	steps       *stepWatch
+	readings    *readings
 	graphs      *graphQueue
 	jobs        *scheduler.Scheduler
 	// captures may be nil.
@@ -152,6 +155,7 @@ func (l *controlLoop) reconcile(ctx context.Context) time.Duration {
 	actions := l.planner.Look(Observation{
 		State: state, Format: fsm.FormatVersion, Now: now.UnixMilli(), Uptime: now.Sub(l.begun),
 		Voters: l.Group.Voters(), Members: members, Silence: l.Group.Silence,
+		OldReadings: !state.FormatEnabled(fsm.FormatVersion) && len(l.readings.unconfirmed(state)) > 0,
 	})
 	l.publishTime(ctx, actions, now.Sub(l.begun))
 	if l.captures != nil {
@@ -161,12 +165,17 @@ func (l *controlLoop) reconcile(ctx context.Context) time.Duration {
 		l.start(ctx, action)
 	}
 	for _, branch := range actions.Reread {
-		if p := l.pollers[branch]; p != nil {
-			p.kick()
-		}
+		l.pollSoon(branch)
 	}
 	l.handOverIfUnable(ctx)
 	return actions.Wake
+}
+
+// pollSoon has a branch polled now, if it is watched.
+func (l *controlLoop) pollSoon(branch string) {
+	if p := l.pollers[branch]; p != nil {
+		p.kick()
+	}
 }
 
 // start carries out an action in its own goroutine. The action returns a function that the loop runs, or nil if it

@@ -110,6 +110,9 @@ type Config struct {
 	Warnings func() []string
 	// RepositoryError returns why this node last failed to read the repository, or ""; optional.
 	RepositoryError func() string
+	// UpgradeBackupError and OldReadings return the fields of these names in the node's status; optional.
+	UpgradeBackupError func() string
+	OldReadings        func() []*pb.OldReading
 	// RemovedData returns where this node still has data files that were removed; optional.
 	RemovedData func() []string
 	// ScrubIndexes verifies the indexes of the files that include selects, and reports whether one was damaged and will be

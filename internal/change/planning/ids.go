@@ -2,6 +2,7 @@ package planning
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -10,30 +11,37 @@ import (
 )
 
 // announceReassignedIDs warns of the features that get other ids because their layer enters or leaves
-// format.DialectVisibleIDs. That raises no risk: nobody has edited anything, and an upgrade must hold no load.
+// format.DialectVisibleIDs. That raises no risk, because nobody has edited anything.
 func (r Request) announceReassignedIDs(plan *catalog.Plan, changes []catalog.LayerData) {
-	warn := func(changes []catalog.LayerData) {
-		for _, c := range changes {
-			if c.Change.ReassignedIDs == 0 {
-				continue
-			}
-			cause := "no longer take"
-			if !c.Layer.VisibleIDs {
-				cause = "again take"
-			}
-			plan.Warnings = append(plan.Warnings, fmt.Sprintf("%s: %s, because rows that the filter hides %s the ids of visible rows",
-				c.Layer.ID, quantity.Count(c.Change.ReassignedIDs, "feature id changes", "feature ids change"), cause))
+	for _, c := range slices.Concat(changes, compareCapturedIDs(r.Before.Model, r.After.Model, r.Compare, r.Signs.ServedCapture)) {
+		if c.Change.ReassignedIDs == 0 {
+			continue
+		}
+		cause := "no longer take"
+		if !c.Layer.VisibleIDs {
+			cause = "again take"
+		}
+		plan.Warnings = append(plan.Warnings, fmt.Sprintf("%s: %s, because rows that the filter hides %s the ids of visible rows",
+			c.Layer.ID, reassignedIDs(c.Change.ReassignedIDs), cause))
+	}
+}
+
+func reassignedIDs(count int) string {
+	return quantity.Count(count, "feature id changes", "feature ids change")
+}
+
+// compareCapturedIDs compares the served captures of the layers that gain VisibleIDs with themselves, because a
+// comparison of the two models reads no captures. Either function may be nil.
+func compareCapturedIDs(before, after *model.Model, compare Compare, servedCapture func(layerID string) *model.Model) (changes []catalog.LayerData) {
+	if compare == nil || servedCapture == nil {
+		return nil
+	}
+	for _, id := range gainingVisibleIDs(before, after) {
+		if served := servedCapture(id); served != nil {
+			changes = append(changes, compare(served, served.MapLayers(func(layer *model.Layer) { layer.VisibleIDs = true }))...)
 		}
 	}
-	warn(changes)
-	if r.Compare == nil || r.Signs.ServedCapture == nil {
-		return
-	}
-	for _, id := range gainingVisibleIDs(r.Before.Model, r.After.Model) { // `changes` has no captures
-		if served := r.Signs.ServedCapture(id); served != nil {
-			warn(r.Compare(served, served.MapLayers(func(layer *model.Layer) { layer.VisibleIDs = true })))
-		}
-	}
+	return changes
 }
 
 // gainingVisibleIDs returns the ids of the layers that have a filter in both models, and VisibleIDs only in the later one.

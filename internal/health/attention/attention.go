@@ -32,6 +32,8 @@ type Cluster struct {
 	ShortTerms int
 	// Denials counts the recently denied calls of each identity.
 	Denials map[string]int
+	// UpgradeBackupError is why the leader cannot save the backup that precedes the upgrade of the stored state, or "".
+	UpgradeBackupError string
 	// RepositoryConflict is nil unless a restore has left one.
 	RepositoryConflict *RepositoryConflict
 }

@@ -122,6 +122,9 @@ func unfinishedUpgrade(c Cluster) []*pb.AttentionEntry {
 	if !c.Status.GetHasQuorum() { // the node may not have read its log yet, and then does not know the enabled format
 		return nil
 	}
+	if c.UpgradeBackupError != "" {
+		return clusterEntry(health.UpgradeBackupFailed.With(c.UpgradeBackupError))
+	}
 	enabled, newest := c.Status.GetFormat(), uint32(0)
 	for _, n := range c.Nodes {
 		newest = max(newest, n.GetFormat())
@@ -142,10 +145,14 @@ func unfinishedUpgrade(c Cluster) []*pb.AttentionEntry {
 			Remedy:  "upgrade " + strings.Join(outdated, ", "),
 		})
 	}
+	remedy := "honua cluster finish-upgrade enables it, or it is enabled automatically once all nodes have run for a day"
+	if slices.ContainsFunc(c.Environments, func(e Environment) bool { return len(e.OldReadings) > 0 }) {
+		remedy = "only honua cluster finish-upgrade enables it, because this release may read some files differently"
+	}
 	return clusterEntry(health.Finding{
 		Code:    health.UpgradeUnfinished.Code,
 		Message: fmt.Sprintf("format %d is enabled, and every node supports format %d", enabled, newest),
-		Remedy:  "honua cluster finish-upgrade enables it, or it is enabled automatically once all nodes have run for a day; until then each node can be downgraded",
+		Remedy:  remedy + "; until then each node can be downgraded",
 	})
 }
 

@@ -26,6 +26,8 @@ type Environment struct {
 	UnrestoredControls []string
 	// Notices are about the waiting deployments.
 	Notices []health.Finding
+	// OldReadings are what this release would serve differently.
+	OldReadings []health.Finding
 	// OutdatedTables are behind their database, or serve a capture from before an erasure.
 	OutdatedTables []*pb.CapturedTable
 
@@ -41,7 +43,7 @@ func environmentRules() []environmentRule {
 	return []environmentRule{
 		failedRollback, undoneRollback, reexposedData, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
 		pendingErasures, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
-		closedGates, onHold, stoppedCommit, notices, planning,
+		oldReadings, closedGates, onHold, stoppedCommit, notices, planning,
 	}
 }
 
@@ -275,3 +277,5 @@ func (e Environment) latestFailed() bool {
 	}
 	return hold.GetCommit() == d.GetCommit() && hold.GetCommit() == e.GetLatestCommit()
 }
+
+func oldReadings(e Environment) []health.Finding { return e.OldReadings }

@@ -32,6 +32,14 @@ func (srv *Server) repositoryClient(id string) (pb.RepositoryServiceClient, erro
 // created before srv.leader, so they call this method instead of srv.leader.RepositoryError.
 func (srv *Server) repositoryError() string { return srv.leader.RepositoryError() }
 
+// oldReadings returns the results of srv.leader while this node leads. A follower compares no readings.
+func (srv *Server) oldReadings() []*pb.OldReading {
+	if status := srv.cluster.Status(); status.LeaderID != status.NodeID {
+		return nil
+	}
+	return srv.leader.OldReadings()
+}
+
 // impaired reports whether this node would be a poor leader: it cannot read the repository, or it is unready because it
 // cannot serve the active version, as with a full disk.
 func (srv *Server) impaired() bool {
