@@ -235,7 +235,7 @@ func TestRevisionsWithoutGitAndInHooks(t *testing.T) {
 			t.Errorf("%s: %s", variable[0], diff)
 		}
 		for _, revision := range []string{"nowhere", "--all"} {
-			if _, err := ReadRevision(t.Context(), origin, revision, "production", Limits{}); !errors.Is(err, ErrConfig) {
+			if _, err := ReadLocal(t.Context(), origin, Request{Commit: revision, Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
 				t.Errorf("%s, revision %s: %v", variable[0], revision, err)
 			}
 		}

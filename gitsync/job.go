@@ -222,7 +222,7 @@ func (j job) login() protocol.Login {
 }
 
 // identity names the repository and branch of a mirror. A mirror with another identity is not used.
-func (j job) identity() string { return Redact(j.URL) + " " + j.Branch }
+func (j job) identity() string { return protocol.Redact(j.URL) + " " + j.Branch }
 
 func isDamage(err error) bool {
 	return errors.Is(err, ErrDamaged) || errors.Is(err, ErrMissingObject)

@@ -24,17 +24,17 @@ func Place(dir, fallback string) (mirrorDir, origin string, err error) {
 	if owned {
 		return dir, "", nil
 	}
-	origin, err = OriginOf(dir)
+	origin, err = originOf(dir)
 	if err != nil && !errors.Is(err, ErrUnavailable) && !errors.Is(err, ErrConfig) {
 		return "", "", err
 	}
 	return fallback, origin, nil
 }
 
-// OriginOf returns the URL of the remote "origin" of the clone in dir. It only reads. It fails
+// originOf returns the URL of the remote "origin" of the clone in dir. It only reads. It fails
 // with ErrUnavailable if dir holds no repository, and with ErrConfig if that has no origin.
-// The URL may hold a password: show it through Redact.
-func OriginOf(dir string) (url string, err error) {
+// The URL may hold a password: show it through protocol.Redact.
+func originOf(dir string) (url string, err error) {
 	found, err := repository.FindObjects(dir)
 	if err != nil {
 		return "", err

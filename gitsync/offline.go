@@ -26,8 +26,10 @@ func ReadWorkingTree(dir, environment string, limits Limits) (files []File, poli
 	return reading.Files, reading.Policy, nil
 }
 
-// ReadLocal reads the configuration in dir, which may be any folder of a repository. The request's Commit is a revision
-// as for ReadRevision, or empty for the files on disk. An environment without a folder on disk is ErrConfig.
+// ReadLocal reads the configuration in dir, which may be any folder of a repository. The request's Commit is empty for
+// the files on disk, or a revision as git rev-parse understands it: a branch, a tag, "HEAD~2", a commit or its beginning.
+// The rules and limits are those of Mirror.Read. An unknown revision, or an environment without a folder on disk, is
+// ErrConfig.
 func ReadLocal(ctx context.Context, dir string, request Request, limits Limits) (*Reading, error) {
 	if err := validateEnvironment(request.Environment); err != nil {
 		return nil, err
@@ -144,14 +146,6 @@ func ListEnvironments(dir string) ([]string, error) {
 		}
 	}
 	return names, nil
-}
-
-// ReadRevision reads an environment of the local repository that dir is in, at a revision as git
-// rev-parse understands it: a branch, a tag, "HEAD~2", a commit or its beginning. It fails with
-// ErrConfig if there is no such revision, otherwise as Mirror.Read does. There is no deployed
-// commit to compare with.
-func ReadRevision(ctx context.Context, dir, revision, environment string, limits Limits) (*Reading, error) {
-	return readRevision(ctx, dir, Request{Commit: revision, Environment: environment}, limits.withDefaults())
 }
 
 // ResolveRevision returns the commit that a revision names in the local repository that dir is in. It fails with ErrConfig

@@ -39,13 +39,14 @@ func TestOffline(t *testing.T) {
 	gitserver.Git(t, dir, "diff", "--exit-code", "HEAD")
 
 	must(t, os.WriteFile(filepath.Join(dir, metadata), []byte("changed"), 0o600))
-	files, policy, err := ReadWorkingTree(dir, "production", Limits{})
+	onDisk, err := ReadLocal(t.Context(), dir, Request{Environment: "production"}, Limits{})
 	must(t, err)
+	files, policy := onDisk.Files, onDisk.Policy
 	if string(policy) != "p" || len(files) != 2 || string(files[1].Content) != "changed" {
 		t.Errorf("working tree: %v %q", paths(files), policy)
 	}
 	for _, revision := range []string{"HEAD", "main", commit, commit[:10]} {
-		reading, err := ReadRevision(t.Context(), dir, revision, "production", Limits{})
+		reading, err := ReadLocal(t.Context(), dir, Request{Commit: revision, Environment: "production"}, Limits{})
 		must(t, err)
 		want := []File{{Path: "environments/common/shared-config.json", Content: []byte("{}")}, {Path: metadata, Content: []byte("{}")}}
 		if diff := cmp.Diff(want, reading.Files); diff != "" || reading.Commit.SHA != commit {
@@ -53,20 +54,20 @@ func TestOffline(t *testing.T) {
 		}
 	}
 	gitserver.Git(t, dir, "commit", "-qam", "Second")
-	if reading, err := ReadRevision(t.Context(), dir, "HEAD~1", "production", Limits{}); err != nil || reading.Commit.SHA != commit {
+	if reading, err := ReadLocal(t.Context(), dir, Request{Commit: "HEAD~1", Environment: "production"}, Limits{}); err != nil || reading.Commit.SHA != commit {
 		t.Errorf("HEAD~1: %v", err)
 	}
-	if _, err := ReadRevision(t.Context(), dir, "nothing", "production", Limits{}); !errors.Is(err, ErrConfig) {
+	if _, err := ReadLocal(t.Context(), dir, Request{Commit: "nothing", Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
 		t.Errorf("no such revision: %v", err)
 	}
-	if _, err := ReadRevision(t.Context(), t.TempDir(), "HEAD", "production", Limits{}); !errors.Is(err, ErrConfig) {
+	if _, err := ReadLocal(t.Context(), t.TempDir(), Request{Commit: "HEAD", Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
 		t.Errorf("no repository: %v", err)
 	}
-	if _, _, err := ReadWorkingTree(dir, "nowhere", Limits{}); !errors.Is(err, ErrConfig) {
+	if _, err := ReadLocal(t.Context(), dir, Request{Environment: "nowhere"}, Limits{}); !errors.Is(err, ErrConfig) {
 		t.Errorf("no environment: %v", err)
 	}
 	must(t, os.Symlink("metadata.json", filepath.Join(dir, "environments/production/link")))
-	if _, _, err := ReadWorkingTree(dir, "production", Limits{}); !errors.Is(err, ErrRejectedTree) {
+	if _, err := ReadLocal(t.Context(), dir, Request{Environment: "production"}, Limits{}); !errors.Is(err, ErrRejectedTree) {
 		t.Errorf("a link: %v", err)
 	}
 }
@@ -105,12 +106,12 @@ func TestOriginOf(t *testing.T) {
 		dir := t.TempDir()
 		must(t, os.MkdirAll(filepath.Join(dir, ".git", "objects"), 0o700))
 		must(t, os.WriteFile(filepath.Join(dir, ".git", "config"), []byte(text), 0o600))
-		got, err := OriginOf(dir)
+		got, err := originOf(dir)
 		if got != want || (err != nil) != (want == "") {
 			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
-	if _, err := OriginOf(t.TempDir()); !errors.Is(err, ErrUnavailable) {
+	if _, err := originOf(t.TempDir()); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("no repository: %v", err)
 	}
 }
@@ -123,7 +124,7 @@ func TestShallowClone(t *testing.T) {
 	tip := s.repo.Commit(gitserver.Change{Files: sample(map[string]string{"x": ""})})
 	clone := filepath.Join(t.TempDir(), "clone")
 	gitserver.Git(t, s.root, "clone", "-q", "--depth", "1", s.fileURL(), clone)
-	reading, err := ReadRevision(t.Context(), clone, "HEAD", "production", Limits{})
+	reading, err := ReadLocal(t.Context(), clone, Request{Commit: "HEAD", Environment: "production"}, Limits{})
 	must(t, err)
 	if reading.Commit.SHA != tip || len(reading.Files) != 4 || !reading.Truncated {
 		t.Errorf("%s, %d files, truncated %v", reading.Commit.SHA, len(reading.Files), reading.Truncated)
@@ -135,13 +136,13 @@ func TestShallowClone(t *testing.T) {
 		"origin/v2026":    "fetch --unshallow origin v2026:refs/remotes/origin/v2026",
 		"origin/v2026~2^": "fetch --unshallow origin v2026:refs/remotes/origin/v2026",
 	} {
-		if _, err := ReadRevision(t.Context(), clone, revision, "production", Limits{}); err == nil || !strings.HasSuffix(err.Error(), "run git -C "+clone+" "+command) {
+		if _, err := ReadLocal(t.Context(), clone, Request{Commit: revision, Environment: "production"}, Limits{}); err == nil || !strings.HasSuffix(err.Error(), "run git -C "+clone+" "+command) {
 			t.Errorf("%s: %v", revision, err)
 		}
 	}
 	gitserver.Git(t, clone, "fetch", "-q", "--unshallow", "origin", "topic:refs/remotes/origin/topic")
 	for _, revision := range []string{"HEAD~1", first, "origin/topic"} {
-		if _, err := ReadRevision(t.Context(), clone, revision, "production", Limits{}); err != nil {
+		if _, err := ReadLocal(t.Context(), clone, Request{Commit: revision, Environment: "production"}, Limits{}); err != nil {
 			t.Errorf("%s, after the command: %v", revision, err)
 		}
 	}
@@ -154,8 +155,8 @@ func TestMisnamedPolicyIsRefused(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "config")
 		_, err := InitRepository(dir, firstCommit(map[string]string{"environments/production/metadata.json": "{}", ".gitops/" + name: "p"}))
 		must(t, err)
-		_, _, onDisk := ReadWorkingTree(dir, "production", Limits{})
-		_, inGit := ReadRevision(t.Context(), dir, "HEAD", "production", Limits{})
+		_, onDisk := ReadLocal(t.Context(), dir, Request{Environment: "production"}, Limits{})
+		_, inGit := ReadLocal(t.Context(), dir, Request{Commit: "HEAD", Environment: "production"}, Limits{})
 		for where, err := range map[string]error{"files": onDisk, "commit": inGit} {
 			var rejected *RejectedTreeError
 			if !errors.As(err, &rejected) || rejected.Path != ".gitops/"+name || !strings.Contains(rejected.Reason, "deployment-policy.yaml") {

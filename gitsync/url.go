@@ -2,10 +2,6 @@ package gitsync
 
 import "github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 
-// Redact returns a repository URL without user information, query and fragment, for logs, errors and API responses. A
-// string that looks like a URL but cannot be parsed safely is replaced altogether.
-func Redact(address string) string { return protocol.Redact(address) }
-
 // SplitLogin removes the user and the password from an http or https address,
 // so that other nodes can see it. The user of an SSH address is no secret, and
 // stays. An address that cannot be parsed is returned as it is. If it may

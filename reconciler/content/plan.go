@@ -17,8 +17,8 @@ import (
 // Bounds of a stored plan, in bytes. A plan is a part of the command that
 // records its deployment, which has to stay small for raft.
 const (
-	// MaxPlan is the most that a stored plan may have.
-	MaxPlan = 128 << 10
+	// maxPlan is the most that a stored plan may have.
+	maxPlan = 128 << 10
 	// plainPlan is the size up to which a plan is stored as plain JSON.
 	plainPlan = 4 << 10
 	// maxPlanJSON limits the size of an unpacked plan.
@@ -29,8 +29,8 @@ const (
 // MaxReasons is how many reasons of a plan the cluster stores and sends.
 const MaxReasons = 100
 
-// ErrPlan means that a stored plan cannot be read.
-var ErrPlan = errors.New("the stored plan is not readable")
+// errPlan means that a stored plan cannot be read.
+var errPlan = errors.New("the stored plan is not readable")
 
 // EncodePlan returns the stored form of a plan: JSON, which is compressed if it
 // is large. If it is still too large, the lists are shortened, and the missing
@@ -38,11 +38,11 @@ var ErrPlan = errors.New("the stored plan is not readable")
 func EncodePlan(plan catalog.Plan) ([]byte, error) {
 	for keep := 1 << 20; ; keep /= 2 {
 		encoded, err := encodePlan(shortened(plan, keep))
-		if err != nil || len(encoded) <= MaxPlan {
+		if err != nil || len(encoded) <= maxPlan {
 			return encoded, err
 		}
 		if keep == 1 {
-			return nil, fmt.Errorf("the plan has more than %d bytes even with one line in each list: a name, such as that of a column, is too long", MaxPlan)
+			return nil, fmt.Errorf("the plan has more than %d bytes even with one line in each list: a name, such as that of a column, is too long", maxPlan)
 		}
 	}
 }
@@ -65,16 +65,16 @@ func DecodePlan(stored []byte) (catalog.Plan, error) {
 	if len(stored) > 0 && stored[0] == packedPlan {
 		size, n := binary.Uvarint(stored[1:])
 		if n <= 0 || size > maxPlanJSON {
-			return plan, fmt.Errorf("%w: its size is missing", ErrPlan)
+			return plan, fmt.Errorf("%w: its size is missing", errPlan)
 		}
 		text, err := bundle.Decompress(stored[1+n:], int64(size), maxPlanJSON)
 		if err != nil {
-			return plan, fmt.Errorf("%w: %w", ErrPlan, err)
+			return plan, fmt.Errorf("%w: %w", errPlan, err)
 		}
 		stored = text
 	}
 	if err := json.Unmarshal(stored, &plan); err != nil {
-		return plan, fmt.Errorf("%w: %w", ErrPlan, err)
+		return plan, fmt.Errorf("%w: %w", errPlan, err)
 	}
 	return plan.WithReasons(), nil
 }

@@ -30,7 +30,7 @@ func TestPlanSurvives(t *testing.T) {
 	for _, layers := range []int{0, 1, 40, 10_000} {
 		want := planOf(layers, "")
 		stored, err := EncodePlan(want)
-		if err != nil || len(stored) > MaxPlan {
+		if err != nil || len(stored) > maxPlan {
 			t.Fatalf("%d layers: %d bytes, %v", layers, len(stored), err)
 		}
 		got, err := DecodePlan(stored)
@@ -45,7 +45,7 @@ func TestPlanSurvives(t *testing.T) {
 
 func TestPlanIsCutToFit(t *testing.T) {
 	stored, err := EncodePlan(planOf(60_000, "salt"))
-	if err != nil || len(stored) > MaxPlan {
+	if err != nil || len(stored) > maxPlan {
 		t.Fatalf("%d bytes, %v", len(stored), err)
 	}
 	got, err := DecodePlan(stored)
@@ -60,7 +60,7 @@ func TestPlanIsCutToFit(t *testing.T) {
 
 func TestDamagedPlan(t *testing.T) {
 	for _, stored := range []string{"", "Z", "Z\xff", "Z\x05hello", "{", "nonsense"} {
-		if _, err := DecodePlan([]byte(stored)); !errors.Is(err, ErrPlan) {
+		if _, err := DecodePlan([]byte(stored)); !errors.Is(err, errPlan) {
 			t.Errorf("%q: %v", stored, err)
 		}
 	}
@@ -74,7 +74,7 @@ func TestPlansWithManyColumns(t *testing.T) {
 	}
 	columns := &datachange.ColumnChanges{Added: names}
 	plan := catalog.Plan{Risk: model.RiskHigh, Modified: []catalog.Change{{Item: catalog.Item{Data: &datachange.Summary{Columns: columns}}}}}
-	if stored, err := EncodePlan(plan); err != nil || len(stored) > MaxPlan || len(plan.Modified[0].Data.Columns.Added) != len(names) {
+	if stored, err := EncodePlan(plan); err != nil || len(stored) > maxPlan || len(plan.Modified[0].Data.Columns.Added) != len(names) {
 		t.Errorf("%d bytes, %v", len(stored), err)
 	}
 	columns.Added = []string{strings.Join(names, "")}

@@ -103,7 +103,7 @@ func TestJournalThatFailsUnderMany(t *testing.T) {
 			l, disk := severalActivated(t, 3)
 			disk.refused = refused
 			n := l.open()
-			if _, err := n.CatchUp(t.Context(), l.store.State()); !errors.Is(err, ErrJournal) || !errors.Is(err, errNoSpace) {
+			if _, err := n.CatchUp(t.Context(), l.store.State()); !errors.Is(err, errJournal) || !errors.Is(err, errNoSpace) {
 				t.Fatalf("the node goes on: %v", err)
 			}
 			if _, _, serves := l.registry.Current("env-000"); serves == (refused == 1) {
@@ -171,7 +171,7 @@ func TestActivationOnAFullDisk(t *testing.T) {
 	l.begin("points.geojson", "cities")
 	l.activate()
 	disk.full = true
-	if _, err := n.CatchUp(t.Context(), l.store.State()); !errors.Is(err, ErrDisk) || !errors.Is(err, syscall.ENOSPC) {
+	if _, err := n.CatchUp(t.Context(), l.store.State()); !errors.Is(err, errDisk) || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("it goes on: %v", err)
 	}
 }

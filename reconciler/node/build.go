@@ -88,7 +88,7 @@ func (n *Node) model(state *fsm.State, environment, digest string) (*model.Model
 // store puts a bundle on disk. If that fails, this node ends.
 func (n *Node) store(digest string, content *fsm.Bundle) error {
 	err := n.bundles.put(digest, content.Compressed, content.RawSize)
-	if errors.Is(err, ErrDisk) {
+	if errors.Is(err, errDisk) {
 		n.fail(err)
 	}
 	return err

@@ -18,12 +18,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/failpoint"
 )
 
-// ErrBundle means that a stored bundle cannot be read or written, or is damaged.
-var ErrBundle = errors.New("the stored content")
+// errBundle means that a stored bundle cannot be read or written, or is damaged.
+var errBundle = errors.New("the stored content")
 
-// ErrDisk means that a bundle could not be written. The content of the disk is
+// errDisk means that a bundle could not be written. The content of the disk is
 // then unknown, and the node must end.
-var ErrDisk = errors.New("a write to this node's disk failed")
+var errDisk = errors.New("a write to this node's disk failed")
 
 // bundleMagic begins a file of the store; the size of the content follows.
 const bundleMagic = "HONUABND"
@@ -49,7 +49,7 @@ type bundleStore struct {
 
 func openBundleStore(files durable.Files, directory string) (*bundleStore, error) {
 	if err := files.MkdirAll(directory, 0o700); err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrBundle, err)
+		return nil, fmt.Errorf("%w: %w", errBundle, err)
 	}
 	s := &bundleStore{files: files, directory: directory}
 	if err := s.removeTempFiles(); err != nil {
@@ -66,7 +66,7 @@ func (s *bundleStore) adopt() error {
 		err = s.files.SyncDirectory(s.directory)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrBundle, err)
+		return fmt.Errorf("%w: %w", errBundle, err)
 	}
 	for _, name := range names {
 		if digest, ok := strings.CutSuffix(name, bundleSuffix); ok {
@@ -89,7 +89,7 @@ func (s *bundleStore) path(digest string) string {
 // bundle at once, because both write the same file.
 func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error {
 	if !digestPattern.MatchString(digest) {
-		return fmt.Errorf("%w: %q is no digest", ErrBundle, digest)
+		return fmt.Errorf("%w: %q is no digest", errBundle, digest)
 	}
 	if _, kept := s.synced.Load(digest); kept {
 		if _, err := s.get(digest); err == nil {
@@ -102,9 +102,9 @@ func (s *bundleStore) put(digest string, compressed []byte, rawSize int64) error
 	content.Write(compressed)
 	failpoint.Reach(failpoint.BeforeStageSync)
 	if err := s.write(digest, content.Bytes()); outOfDescriptors(err) {
-		return fmt.Errorf("%w %s: %w", ErrBundle, digest, err)
+		return fmt.Errorf("%w %s: %w", errBundle, digest, err)
 	} else if err != nil {
-		return fmt.Errorf("%w: %w %s: %w", ErrDisk, ErrBundle, digest, err)
+		return fmt.Errorf("%w: %w %s: %w", errDisk, errBundle, digest, err)
 	}
 	s.synced.Store(digest, nil)
 	failpoint.Reach(failpoint.AfterStageSync)
@@ -120,19 +120,19 @@ func outOfDescriptors(err error) bool {
 func (s *bundleStore) get(digest string) ([]byte, error) {
 	data, err := s.files.ReadFile(s.path(digest))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrBundle, err)
+		return nil, fmt.Errorf("%w: %w", errBundle, err)
 	}
 	header := len(bundleMagic) + 8
 	if len(data) < header || string(data[:len(bundleMagic)]) != bundleMagic {
-		return nil, fmt.Errorf("%w %s: it is damaged: its beginning is not a bundle's", ErrBundle, digest)
+		return nil, fmt.Errorf("%w %s: it is damaged: its beginning is not a bundle's", errBundle, digest)
 	}
 	rawSize := int64(binary.BigEndian.Uint64(data[len(bundleMagic):header]))
 	encoded, err := bundle.Decompress(data[header:], rawSize, maxStored)
 	if err != nil {
-		return nil, fmt.Errorf("%w %s: it is damaged: %w", ErrBundle, digest, err)
+		return nil, fmt.Errorf("%w %s: it is damaged: %w", errBundle, digest, err)
 	}
 	if got := bundle.Digest(encoded); got != digest {
-		return nil, fmt.Errorf("%w %s: it is damaged: its digest is %s", ErrBundle, digest, got)
+		return nil, fmt.Errorf("%w %s: it is damaged: its digest is %s", errBundle, digest, got)
 	}
 	return encoded, nil
 }
@@ -149,7 +149,7 @@ func (s *bundleStore) prune(wanted func(digest string) bool) error {
 func (s *bundleStore) remove(unwanted func(name string) bool) error {
 	names, err := s.files.ReadDir(s.directory)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrBundle, err)
+		return fmt.Errorf("%w: %w", errBundle, err)
 	}
 	for _, name := range names {
 		if !unwanted(name) {
@@ -157,7 +157,7 @@ func (s *bundleStore) remove(unwanted func(name string) bool) error {
 		}
 		s.synced.Delete(strings.TrimSuffix(name, bundleSuffix))
 		if err := s.files.Remove(filepath.Join(s.directory, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("%w: %w", ErrBundle, err)
+			return fmt.Errorf("%w: %w", errBundle, err)
 		}
 	}
 	return nil

@@ -33,7 +33,7 @@ func TestBundleStore(t *testing.T) {
 		t.Fatal(err)
 	}
 	encoded, compressed, digest := encodedContent(t, "{}")
-	if _, err := store.get(digest); !errors.Is(err, ErrBundle) {
+	if _, err := store.get(digest); !errors.Is(err, errBundle) {
 		t.Errorf("read what is not there: %v", err)
 	}
 	if err := store.put(digest, compressed, int64(len(encoded))); err != nil {
@@ -45,7 +45,7 @@ func TestBundleStore(t *testing.T) {
 	}
 	for offset := range 40 {
 		damage(t, store.path(digest), offset)
-		if found, err := store.get(digest); !errors.Is(err, ErrBundle) && !bytes.Equal(found, encoded) {
+		if found, err := store.get(digest); !errors.Is(err, errBundle) && !bytes.Equal(found, encoded) {
 			t.Fatalf("a flipped bit at %d changed what was read: %v", offset, err)
 		}
 		damage(t, store.path(digest), offset)
@@ -57,7 +57,7 @@ func TestBundleStore(t *testing.T) {
 	if _, err := store.get(digest); err != nil {
 		t.Errorf("a damaged file was not replaced: %v", err)
 	}
-	if err := store.put("../x", compressed, 1); !errors.Is(err, ErrBundle) {
+	if err := store.put("../x", compressed, 1); !errors.Is(err, errBundle) {
 		t.Errorf("a path was taken for a digest: %v", err)
 	}
 }
@@ -123,7 +123,7 @@ func TestFailedDiskEndsTheNode(t *testing.T) {
 	if response, err := n.Stage(t.Context(), l.question()); status.Code(err) != codes.Unavailable {
 		t.Errorf("%v, %v", response, err)
 	}
-	if err := wait.Receive(t, done); !errors.Is(err, ErrDisk) || !strings.Contains(err.Error(), "bundles") {
+	if err := wait.Receive(t, done); !errors.Is(err, errDisk) || !strings.Contains(err.Error(), "bundles") {
 		t.Errorf("the node ends with %v", err)
 	}
 	if err := n.Close(); err != nil {
@@ -145,7 +145,7 @@ func TestBundleStoreReportsAFailedCleanup(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "unfinished"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := openBundleStore(durable.Files{FS: stuckDisk{}}, dir); !errors.Is(err, ErrBundle) {
+	if _, err := openBundleStore(durable.Files{FS: stuckDisk{}}, dir); !errors.Is(err, errBundle) {
 		t.Errorf("%v", err)
 	}
 }
@@ -168,7 +168,7 @@ func TestFilesThatAreNoBundles(t *testing.T) {
 		if err := os.WriteFile(store.path(other), content, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := store.get(other); !errors.Is(err, ErrBundle) {
+		if _, err := store.get(other); !errors.Is(err, errBundle) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -97,7 +97,7 @@ func (l *captureLoader) step(ctx context.Context, state *fsm.State) bool {
 	}
 	l.dropUnwanted()
 	err := errors.Join(errs...)
-	if errors.Is(err, ErrDisk) {
+	if errors.Is(err, errDisk) {
 		n.fail(err)
 	}
 	return err == nil

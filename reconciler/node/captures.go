@@ -59,7 +59,7 @@ func (n *Node) savedBindingOf(entry Entry) (capture.Binding, error) {
 }
 
 // saveBindings syncs the captures of activations to their file. The one that is still served stays too, because the process
-// may die before the journal has the new one. The error wraps ErrDisk.
+// may die before the journal has the new one. The error wraps errDisk.
 func (n *Node) saveBindings(ready []*activation) error {
 	next := map[string][]savedBinding{}
 	maps.Copy(next, n.savedBindings)
@@ -79,7 +79,7 @@ func (n *Node) saveBindings(ready []*activation) error {
 		return nil
 	}
 	if err := n.files.WriteRecord(n.capturesPath(), next); err != nil {
-		return fmt.Errorf("%w: %w", ErrDisk, err)
+		return fmt.Errorf("%w: %w", errDisk, err)
 	}
 	n.savedBindings = next
 	return nil
@@ -107,7 +107,7 @@ func (n *Node) rebind(ctx context.Context, earlier *registry.Catalog, captures c
 }
 
 // swapCaptures serves the published captures for which loaded is true, by swapping one pointer. That is no activation, so
-// the journal does not have it. An error that wraps ErrDisk means that this node must stop.
+// the journal does not have it. An error that wraps errDisk means that this node must stop.
 func (n *Node) swapCaptures(ctx context.Context, environment string, loaded func(capture.File) bool) error {
 	n.activating.Lock()
 	defer n.activating.Unlock()

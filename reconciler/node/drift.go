@@ -76,7 +76,7 @@ func (n *Node) report(ctx context.Context, s Serving, found inspection) {
 	var broken []Drift
 	for _, d := range found.drift {
 		switch {
-		case d.Corrected && d.Kind != DriftFile: // the writer of the files logs this itself
+		case d.Corrected && d.Kind != driftFile: // the writer of the files logs this itself
 			n.config.Logger.WarnContext(ctx, msgDriftCorrected, "environment", s.Environment, "kind", d.Kind,
 				"object", d.Object, "problem", d.Message)
 		case !d.Corrected:
@@ -151,7 +151,7 @@ func (n *Node) InspectDrift(ctx context.Context, request *pb.InspectDriftRequest
 		}
 		response.Digest, response.DataFiles = found.digest, n.layerFiles(ctx, s.Environment)
 		for _, d := range found.drift {
-			if d.Kind == DriftData {
+			if d.Kind == driftData {
 				continue // the caller compares DataFiles, which are newer than what the nodes told each other
 			}
 			response.Findings = append(response.Findings, &pb.DriftFinding{

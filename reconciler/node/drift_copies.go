@@ -31,7 +31,7 @@ func outvoted(own map[string]string, peers map[string]map[string]string) []Drift
 		}
 		for hash, ids := range holders {
 			if hash != "" && hash != own[name] && 2*len(ids) > len(peers)+1 {
-				found = append(found, Drift{Kind: DriftData, Object: name, Message: fmt.Sprintf("%s differs from the file on %s", name, strings.Join(ids, ", "))})
+				found = append(found, Drift{Kind: driftData, Object: name, Message: fmt.Sprintf("%s differs from the file on %s", name, strings.Join(ids, ", "))})
 			}
 		}
 	}

@@ -14,16 +14,16 @@ import (
 
 // The kinds of drift: where the difference is.
 const (
-	// DriftContent means that the stored bundle does not have the digest under which it is stored.
-	DriftContent = "content"
+	// driftContent means that the stored bundle does not have the digest under which it is stored.
+	driftContent = "content"
 	// DriftCatalog means that the services differ from the content.
 	DriftCatalog = "catalog"
-	// DriftFile means that somebody changed a state or approval file.
-	DriftFile = "file"
+	// driftFile means that somebody changed a state or approval file.
+	driftFile = "file"
 	// DriftSource means that a layer does not fit its live data source any more.
 	DriftSource = "source"
-	// DriftData means that a file in the data directory differs from its copies on most nodes.
-	DriftData = "data"
+	// driftData means that a file in the data directory differs from its copies on most nodes.
+	driftData = "data"
 )
 
 // fileCheckTimeout is how long an inspection waits for the writer of the files, which
@@ -74,7 +74,7 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 	}
 	results, ok := n.probeLayers(ctx, s.Environment, scope)
 	if (files || slices.ContainsFunc(results, n.failsOnDataFile(s.Environment))) && n.repairData(ctx, s.Environment) {
-		found.drift = append(found.drift, Drift{Kind: DriftContent, Object: s.Environment, Message: "a data file was damaged or missing on this node's disk", Corrected: true})
+		found.drift = append(found.drift, Drift{Kind: driftContent, Object: s.Environment, Message: "a data file was damaged or missing on this node's disk", Corrected: true})
 		results, ok = n.probeLayers(ctx, s.Environment, scope)
 	}
 	found.drift = append(found.drift, layerDrift(results)...)
@@ -130,7 +130,7 @@ func (n *Node) inspectBundle(s Serving) ([]byte, []Drift) {
 	if err == nil {
 		return encoded, nil
 	}
-	drift := Drift{Kind: DriftContent, Object: s.Digest, Message: err.Error()}
+	drift := Drift{Kind: driftContent, Object: s.Digest, Message: err.Error()}
 	if stored := n.config.Store.State().Bundle(s.Digest); stored != nil {
 		if err = n.store(s.Digest, stored); err == nil {
 			encoded, err = n.bundles.get(s.Digest)
@@ -151,11 +151,11 @@ func (n *Node) inspectCatalog(ctx context.Context, s Serving, encoded []byte) []
 	}
 	model, err := n.parse(s.Environment, encoded)
 	if err != nil {
-		return []Drift{{Kind: DriftContent, Object: s.Digest, Message: err.Error()}}
+		return []Drift{{Kind: driftContent, Object: s.Digest, Message: err.Error()}}
 	}
 	want, err := model.Fingerprint()
 	if err != nil {
-		return []Drift{{Kind: DriftContent, Object: s.Digest, Message: err.Error()}}
+		return []Drift{{Kind: driftContent, Object: s.Digest, Message: err.Error()}}
 	}
 	difference := n.catalogDifference(s, want)
 	if difference == "" {
@@ -260,5 +260,5 @@ func (n *Node) inspectIndexes(ctx context.Context, environment string) []Drift {
 	if !n.config.ScrubIndexes(ctx, served, func(int) {}) {
 		return nil
 	}
-	return []Drift{{Kind: DriftContent, Object: environment, Message: "an index was damaged on this node's disk", Corrected: true}}
+	return []Drift{{Kind: driftContent, Object: environment, Message: "an index was damaged on this node's disk", Corrected: true}}
 }

@@ -36,14 +36,14 @@ func (m *driftMeter) record(environment string, found inspection) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	before, now := m.open[environment], map[openKey]bool{}
-	for _, kind := range []string{DriftContent, DriftCatalog, DriftFile, DriftSource, DriftData} {
+	for _, kind := range []string{driftContent, DriftCatalog, driftFile, DriftSource, driftData} {
 		m.count(environment, kind).Open = 0
 	}
 	for _, d := range found.drift {
 		count := m.count(environment, d.Kind)
 		key := (openKey{d.Kind, d.Object})
 		switch {
-		case d.Kind == DriftFile && d.Corrected: // counted by the files' writer
+		case d.Kind == driftFile && d.Corrected: // counted by the files' writer
 		case d.Corrected:
 			count.Found++
 			count.Corrected++

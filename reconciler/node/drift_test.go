@@ -237,7 +237,7 @@ func TestFileDriftIsCorrected(t *testing.T) {
 			t.Errorf("%s: %s, %v", what, got, err)
 		}
 	}
-	if c := count(t, n, DriftFile); c.Found != 2 || c.Corrected != 2 {
+	if c := count(t, n, driftFile); c.Found != 2 || c.Corrected != 2 {
 		t.Errorf("%+v", c)
 	}
 }

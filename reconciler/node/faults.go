@@ -43,7 +43,7 @@ func (n *Node) refreshLayers(ctx context.Context, s Serving) {
 	results, ok := n.probeLayers(ctx, s.Environment, registry.ProbeFailing)
 	known, _, _ := n.served(s.Environment)
 	drift := slices.DeleteFunc(slices.Clone(known.drift), func(d Drift) bool { return d.Kind == DriftSource })
-	at := slices.IndexFunc(drift, func(d Drift) bool { return d.Kind == DriftData }) // the order of an inspection
+	at := slices.IndexFunc(drift, func(d Drift) bool { return d.Kind == driftData }) // the order of an inspection
 	if at < 0 {
 		at = len(drift)
 	}
@@ -90,7 +90,7 @@ func (d Drift) fault() *pb.ServingFaultValue {
 		fault.Kind = fsm.FaultDatabase
 	case d.Kind == DriftSource:
 		fault.Kind = fsm.FaultFile
-	case d.Kind == DriftData:
+	case d.Kind == driftData:
 		fault.Kind = fsm.FaultCopy
 	default:
 		fault.Kind = fsm.FaultNode

@@ -6,7 +6,7 @@ import (
 )
 
 func TestGroupedFaultsNameEveryLayer(t *testing.T) {
-	drift := []Drift{{Kind: DriftData, Object: "a.gpkg", Message: "it differs"}}
+	drift := []Drift{{Kind: driftData, Object: "a.gpkg", Message: "it differs"}}
 	for i := range 600 {
 		drift = append(drift,
 			Drift{Kind: DriftSource, Object: fmt.Sprint("t", i), Message: "refused", source: "gis", remote: true},

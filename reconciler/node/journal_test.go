@@ -24,7 +24,7 @@ func entry(environment string, index uint64, phase Phase) Entry {
 
 func TestJournalKeepsTheLastEntryOfEachEnvironment(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal.jsonl")
-	journal, last, err := OpenJournal(durable.Files{FS: durable.Disk{}}, path)
+	journal, last, err := openJournal(durable.Files{FS: durable.Disk{}}, path)
 	if err != nil || len(last) != 0 {
 		t.Fatal(last, err)
 	}
@@ -36,7 +36,7 @@ func TestJournalKeepsTheLastEntryOfEachEnvironment(t *testing.T) {
 	if err := journal.Close(); err != nil {
 		t.Fatal(err)
 	}
-	journal, last, err = OpenJournal(durable.Files{FS: durable.Disk{}}, path)
+	journal, last, err = openJournal(durable.Files{FS: durable.Disk{}}, path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func cutsTornTail(t *testing.T, whole []byte, tail string) {
 	if err := os.WriteFile(path, torn, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	journal, last, err := OpenJournal(durable.Files{FS: durable.Disk{}}, path)
+	journal, last, err := openJournal(durable.Files{FS: durable.Disk{}}, path)
 	if err != nil || last["a"].ActivationIndex != 1 {
 		t.Fatal(last, err)
 	}
@@ -106,8 +106,8 @@ func TestJournalRefusesDamage(t *testing.T) {
 		if err := os.WriteFile(path, []byte(string(whole)+"\n"+line+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, _, err := OpenJournal(durable.Files{FS: durable.Disk{}}, path)
-		if !errors.Is(err, ErrJournal) || !strings.Contains(err.Error(), "line 2") {
+		_, _, err := openJournal(durable.Files{FS: durable.Disk{}}, path)
+		if !errors.Is(err, errJournal) || !strings.Contains(err.Error(), "line 2") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -117,7 +117,7 @@ func TestJournalRefusesDamage(t *testing.T) {
 // incomplete one.
 func TestFlippedBitInTheJournalIsFound(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "journal.jsonl")
-	journal, _, err := OpenJournal(durable.Files{FS: durable.Disk{}}, path)
+	journal, _, err := openJournal(durable.Files{FS: durable.Disk{}}, path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestFlippedBitInTheJournalIsFound(t *testing.T) {
 
 // After a failed write nothing more is written, because the content of the disk is unknown.
 func TestJournalStopsAtTheFirstFailure(t *testing.T) {
-	journal, _, err := OpenJournal(durable.Files{FS: durable.Disk{}}, filepath.Join(t.TempDir(), "journal.jsonl"))
+	journal, _, err := openJournal(durable.Files{FS: durable.Disk{}}, filepath.Join(t.TempDir(), "journal.jsonl"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -157,7 +157,7 @@ func TestJournalStopsAtTheFirstFailure(t *testing.T) {
 	}
 	first := journal.Append(entry("a", 1, Intent))
 	second := journal.Append(entry("a", 1, Intent))
-	if !errors.Is(first, ErrJournal) || !errors.Is(second, first) {
+	if !errors.Is(first, errJournal) || !errors.Is(second, first) {
 		t.Errorf("%v, %v", first, second)
 	}
 }
@@ -255,7 +255,7 @@ func TestOrderOfActivationsAcrossEpochs(t *testing.T) {
 // I2: however long a node runs, its journal is bounded, and has the last activation of a quiet environment.
 func TestJournalIsCompacted(t *testing.T) {
 	files, path := durable.Files{FS: durable.Disk{}}, filepath.Join(t.TempDir(), "journal.jsonl")
-	journal, _, err := OpenJournal(files, path)
+	journal, _, err := openJournal(files, path)
 	if err != nil {
 		t.Fatal(err)
 	}

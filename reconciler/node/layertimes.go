@@ -25,7 +25,7 @@ func (n *Node) loadLayerTimes() {
 	}
 }
 
-// saveLayerTimes syncs the times of activations to their file if they have changed. Its error wraps ErrDisk.
+// saveLayerTimes syncs the times of activations to their file if they have changed. Its error wraps errDisk.
 func (n *Node) saveLayerTimes(ready []*activation) error {
 	next := map[string][]fsm.LayerTime{}
 	maps.Copy(next, n.savedTimes)
@@ -38,7 +38,7 @@ func (n *Node) saveLayerTimes(ready []*activation) error {
 		return nil
 	}
 	if err := n.files.WriteRecord(n.layerTimesPath(), next); err != nil {
-		return fmt.Errorf("%w: %w", ErrDisk, err)
+		return fmt.Errorf("%w: %w", errDisk, err)
 	}
 	n.savedTimes = next
 	return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// ErrNoPreview says that a deployment cannot be looked at before it is active.
-var ErrNoPreview = errors.New("there is no preview")
+// errNoPreview says that a deployment cannot be looked at before it is active.
+var errNoPreview = errors.New("there is no preview")
 
 // Preview builds the catalog of a deployment, or of the layers of a capture, without activating it. It also returns the
 // data sources that were left out, because nobody has approved them yet. The caller releases the catalog.
@@ -28,14 +28,14 @@ func (n *Node) Preview(ctx context.Context, id string) (*registry.Catalog, []reg
 	}
 	bound := n.previewBinding(deployment).Preview(allowed)
 	if err := n.loadData(ctx, bound, n.data.Fetch, nil); errors.Is(err, errDataMissing) { // a failed import costs only its layer
-		return nil, nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
+		return nil, nil, fmt.Errorf("%w: %w", errNoPreview, err)
 	}
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: deployment.Environment, Digest: deployment.Digest, ActivationLabel: "preview of " + id,
 		Model: allowed, Bound: bound, Checks: registry.Structural,
 	})
 	if built == nil {
-		return nil, nil, fmt.Errorf("%w: %s", ErrNoPreview, problems[0].Message)
+		return nil, nil, fmt.Errorf("%w: %s", errNoPreview, problems[0].Message)
 	}
 	return built, withheld, nil
 }
@@ -60,14 +60,14 @@ func (n *Node) previewed(id string) (*fsm.Deployment, *model.Model, []registry.W
 	state := n.config.Store.State()
 	deployment := state.Deployment(id)
 	if deployment == nil {
-		return nil, nil, nil, fmt.Errorf("%w: no deployment %q", ErrNoPreview, id)
+		return nil, nil, nil, fmt.Errorf("%w: no deployment %q", errNoPreview, id)
 	}
 	if state.Bundle(deployment.Digest) == nil {
-		return nil, nil, nil, fmt.Errorf("%w: the content of %s is not kept", ErrNoPreview, id)
+		return nil, nil, nil, fmt.Errorf("%w: the content of %s is not kept", errNoPreview, id)
 	}
 	next, err := n.model(state, deployment.Environment, deployment.Digest)
 	if err != nil {
-		return nil, nil, nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
+		return nil, nil, nil, fmt.Errorf("%w: %w", errNoPreview, err)
 	}
 	var active *model.Model
 	if current, release, ok := n.config.Registry.Current(deployment.Environment); ok {
@@ -95,23 +95,23 @@ func (n *Node) previewCapture(ctx context.Context, state *fsm.State, c *fsm.Capt
 	tables, err := capture.ReadersOf(n.config.Versions, state, c)
 	table := capture.Named(tables, c.Table)
 	if table == nil {
-		return nil, errors.Join(fmt.Errorf("%w: no layer reads the table of capture %s", ErrNoPreview, c.ID), err)
+		return nil, errors.Join(fmt.Errorf("%w: no layer reads the table of capture %s", errNoPreview, c.ID), err)
 	}
 	if mismatch := table.Mismatch(c); mismatch != capture.NoMismatch {
-		return nil, fmt.Errorf("%w: capture %s %s", ErrNoPreview, c.ID, mismatch)
+		return nil, fmt.Errorf("%w: capture %s %s", errNoPreview, c.ID, mismatch)
 	}
 	// As in a served catalog, the model names the table, so that the exposure of the two can be compared.
 	m := table.Live(c.Environment)
 	m.Settings = model.DefaultSettings() // they have the page sizes
 	bound := table.Model(c.Environment, capture.FileOf(c))
 	if err := n.loadData(ctx, bound, n.data.Fetch, nil); errors.Is(err, errDataMissing) {
-		return nil, fmt.Errorf("%w: %w", ErrNoPreview, err)
+		return nil, fmt.Errorf("%w: %w", errNoPreview, err)
 	}
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: c.Environment, Digest: c.SHA256, ActivationLabel: "preview of " + c.ID, Model: m, Bound: bound,
 	})
 	if built == nil {
-		return nil, fmt.Errorf("%w: %s", ErrNoPreview, problems[0].Message)
+		return nil, fmt.Errorf("%w: %s", errNoPreview, problems[0].Message)
 	}
 	return built, nil
 }

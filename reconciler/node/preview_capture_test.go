@@ -26,7 +26,7 @@ func TestCaptureThatServesNoLayerHasNoPreview(t *testing.T) {
 			Retained: true, Scope: []byte(`{"database":"another"}`),
 		}
 		built, err := n.previewCapture(t.Context(), l.store.State(), c)
-		if built != nil || !errors.Is(err, ErrNoPreview) || !strings.Contains(err.Error(), want) {
+		if built != nil || !errors.Is(err, errNoPreview) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", table, err, want)
 		}
 	}

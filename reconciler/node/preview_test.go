@@ -102,10 +102,10 @@ func TestPreviewOfADeletedVersionFails(t *testing.T) {
 	for _, layer := range []string{"second", "third", "fourth", "fifth"} {
 		l.record("points.geojson", layer)
 	}
-	if _, _, err := n.Preview(t.Context(), first); !errors.Is(err, ErrNoPreview) || !strings.Contains(err.Error(), "not kept") {
+	if _, _, err := n.Preview(t.Context(), first); !errors.Is(err, errNoPreview) || !strings.Contains(err.Error(), "not kept") {
 		t.Errorf("%v", err)
 	}
-	if _, _, err := n.Preview(t.Context(), "nothing"); !errors.Is(err, ErrNoPreview) || !strings.Contains(err.Error(), "no deployment") {
+	if _, _, err := n.Preview(t.Context(), "nothing"); !errors.Is(err, errNoPreview) || !strings.Contains(err.Error(), "no deployment") {
 		t.Errorf("%v", err)
 	}
 }
@@ -114,7 +114,7 @@ func TestUnknownPreviewsAreRefused(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	defer func() { _ = n.Close() }()
-	if _, _, err := n.Preview(t.Context(), "my-env-1"); !errors.Is(err, ErrNoPreview) || !strings.Contains(err.Error(), "no deployment") {
+	if _, _, err := n.Preview(t.Context(), "my-env-1"); !errors.Is(err, errNoPreview) || !strings.Contains(err.Error(), "no deployment") {
 		t.Errorf("an unknown deployment: %v", err)
 	}
 }
@@ -130,7 +130,7 @@ func TestPreviewIsOfItsDeployment(t *testing.T) {
 	}
 	built.Release()
 	l.beginWithFile("nobody sends it")
-	if _, _, err := n.Preview(t.Context(), l.environment().CurrentID); !errors.Is(err, ErrNoPreview) {
+	if _, _, err := n.Preview(t.Context(), l.environment().CurrentID); !errors.Is(err, errNoPreview) {
 		t.Errorf("without its data: %v", err)
 	}
 }

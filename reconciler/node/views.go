@@ -238,7 +238,7 @@ func (v *views) drifted(ctx context.Context, environment, path string) {
 		log = log.With("command", "honua deployment approve "+strings.TrimSuffix(filepath.Base(path), ".json"))
 	}
 	log.WarnContext(ctx, msgDrift)
-	v.node.meter.corrected(environment, DriftFile)
+	v.node.meter.corrected(environment, driftFile)
 }
 
 // inspect writes edited files again, those of one environment, or of all if environment is empty.
@@ -258,7 +258,7 @@ func (v *views) inspect(ctx context.Context, environment string) []Drift {
 			continue
 		}
 		v.drifted(ctx, file.environment, path)
-		drift := Drift{Kind: DriftFile, Object: path, Message: "the file was not as it was written", Corrected: true}
+		drift := Drift{Kind: driftFile, Object: path, Message: "the file was not as it was written", Corrected: true}
 		err := errors.Join(v.node.files.MkdirAll(filepath.Dir(path), 0o700), v.replace(ctx, path, file.content))
 		if err != nil {
 			err = unwritten(path, err)

@@ -31,7 +31,7 @@ func TestEachLimitOfAPolicy(t *testing.T) {
 		for i, alter := range tests {
 			wrong := good
 			alter(&wrong)
-			if err := wrong.check(); !errors.Is(err, ErrRange) || !strings.Contains(err.Error(), name) {
+			if err := wrong.check(); !errors.Is(err, errRange) || !strings.Contains(err.Error(), name) {
 				t.Errorf("%s, case %d: %v", name, i, err)
 			}
 		}
@@ -48,7 +48,7 @@ func TestEachLimitOfAWindow(t *testing.T) {
 		"a blackout that never ends": {Blackouts: []Blackout{{From: from, To: from.Add(maxBlackout + 1)}}},
 		"a blackout that ends first": {Blackouts: []Blackout{{From: from, To: from}}},
 	} {
-		if _, err := w.resolved(); !errors.Is(err, ErrWindow) {
+		if _, err := w.resolved(); !errors.Is(err, errWindow) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -132,14 +132,14 @@ func removedFeatures(f field) (RemovedFeatures, bool) {
 
 func (g Gate) check() error {
 	if g.HealthyFor != 0 && (g.Environment == "" || g.HealthyFor < minTimeout || g.HealthyFor > maxApprovalTimeout) {
-		return fmt.Errorf("%w: after.healthyFor must be from 1 second to 365 days", ErrRange)
+		return fmt.Errorf("%w: after.healthyFor must be from 1 second to 365 days", errRange)
 	}
 	return nil
 }
 
 func (r RemovedFeatures) check() error {
 	if !(r.Share >= 0 && r.Share <= 1) || r.Risk < model.RiskLow || r.Risk > model.RiskCritical {
-		return fmt.Errorf("%w: removedFeaturesRisk has a share from 0 to 1 and a risk level", ErrRange)
+		return fmt.Errorf("%w: removedFeaturesRisk has a share from 0 to 1 and a risk level", errRange)
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func canonicalRemovedFeatures(r lossRule) any {
 	}{json.Number(fmt.Sprintf("%g", r.Share)), r.Risk}
 }
 
-// Earlier returns the policy without the keys that need the third format of the log, and whether it has such keys.
+// Earlier returns the policy without the keys that 0.3.0 added, and whether it has such keys.
 func (p Policy) Earlier() (Policy, bool) {
 	before := p
 	before.After, before.RemovedFeaturesRisk = Gate{}, defaultRemovedFeatures()

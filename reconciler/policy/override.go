@@ -8,8 +8,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// ErrRange is wrapped by the errors of values outside what a policy allows.
-var ErrRange = errors.New("out of range")
+// errRange is wrapped by the errors of values outside what a policy allows.
+var errRange = errors.New("out of range")
 
 // The limits of a policy's values.
 const (
@@ -20,7 +20,7 @@ const (
 )
 
 // Resolve returns the policy of an environment. It applies the override from the repository's file to the defaults, or
-// else the one from the node's settings. Either override may be nil. Errors wrap ErrWindow or ErrRange.
+// else the one from the node's settings. Either override may be nil. Errors wrap errWindow or errRange.
 func Resolve(environment string, file, settings *Override) (Policy, error) {
 	base := Default(environment)
 	switch {
@@ -50,19 +50,19 @@ func (o Override) over(base Policy) (Policy, error) {
 func (p Policy) check() error {
 	switch {
 	case p.MinimumApprovers < 1 || p.MinimumApprovers > maxApprovers:
-		return fmt.Errorf("%w: minimumApprovers must be from 1 to %d", ErrRange, maxApprovers)
+		return fmt.Errorf("%w: minimumApprovers must be from 1 to %d", errRange, maxApprovers)
 	case p.ApprovalTimeout < minTimeout || p.ApprovalTimeout > maxApprovalTimeout:
-		return fmt.Errorf("%w: approvalTimeout must be from 1 second to 365 days", ErrRange)
+		return fmt.Errorf("%w: approvalTimeout must be from 1 second to 365 days", errRange)
 	case p.HealthCheckTimeout < minTimeout || p.HealthCheckTimeout > maxStepTimeout:
-		return fmt.Errorf("%w: healthCheckTimeout must be from 1 second to 24 hours", ErrRange)
+		return fmt.Errorf("%w: healthCheckTimeout must be from 1 second to 24 hours", errRange)
 	case p.StagingTimeout < minTimeout || p.StagingTimeout > maxStepTimeout:
-		return fmt.Errorf("%w: stagingTimeout must be from 1 second to 24 hours", ErrRange)
+		return fmt.Errorf("%w: stagingTimeout must be from 1 second to 24 hours", errRange)
 	case p.AfterRollback != Approve && p.AfterRollback != Auto:
-		return fmt.Errorf("%w: afterRollback must be %s or %s", ErrRange, Approve, Auto)
+		return fmt.Errorf("%w: afterRollback must be %s or %s", errRange, Approve, Auto)
 	case p.ForcePush != Approve && p.ForcePush != Allow:
-		return fmt.Errorf("%w: forcePush must be %s or %s", ErrRange, Approve, Allow)
+		return fmt.Errorf("%w: forcePush must be %s or %s", errRange, Approve, Allow)
 	case p.MinimumRiskLevelForApproval < model.RiskLow || p.MinimumRiskLevelForApproval > model.RiskCritical:
-		return fmt.Errorf("%w: minimumRiskLevelForApproval must be a risk level", ErrRange)
+		return fmt.Errorf("%w: minimumRiskLevelForApproval must be a risk level", errRange)
 	}
 	return errors.Join(p.After.check(), p.RemovedFeaturesRisk.check())
 }

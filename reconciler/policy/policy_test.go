@@ -62,20 +62,20 @@ func TestResolveRefuses(t *testing.T) {
 		override Override
 		want     error
 	}{
-		"approvers":        {Override{MinimumApprovers: &zero}, ErrRange},
-		"approval timeout": {Override{ApprovalTimeout: &none}, ErrRange},
-		"health timeout":   {Override{HealthCheckTimeout: &none}, ErrRange},
-		"staging timeout":  {Override{StagingTimeout: &none}, ErrRange},
-		"after rollback":   {Override{AfterRollback: &word}, ErrRange},
-		"force push":       {Override{ForcePush: &word}, ErrRange},
-		"risk":             {Override{MinimumRiskLevelForApproval: &risk}, ErrRange},
-		"zone":             {Override{TimeZone: &zone}, ErrWindow},
-		"empty hours":      {Override{AllowedHours: &Hours{60, 60}}, ErrWindow},
-		"hours":            {Override{AllowedHours: &Hours{60, 6000}}, ErrWindow},
-		"begins too late":  {Override{AllowedHours: &Hours{minutesPerDay, 60}}, ErrWindow},
-		"blackout":         {Override{Blackouts: []Blackout{{}}}, ErrWindow},
-		"blackouts":        {Override{Blackouts: make([]Blackout, maxBlackouts+1)}, ErrWindow},
-		"no such day":      {Override{AllowedDays: []time.Weekday{9}}, ErrWindow},
+		"approvers":        {Override{MinimumApprovers: &zero}, errRange},
+		"approval timeout": {Override{ApprovalTimeout: &none}, errRange},
+		"health timeout":   {Override{HealthCheckTimeout: &none}, errRange},
+		"staging timeout":  {Override{StagingTimeout: &none}, errRange},
+		"after rollback":   {Override{AfterRollback: &word}, errRange},
+		"force push":       {Override{ForcePush: &word}, errRange},
+		"risk":             {Override{MinimumRiskLevelForApproval: &risk}, errRange},
+		"zone":             {Override{TimeZone: &zone}, errWindow},
+		"empty hours":      {Override{AllowedHours: &Hours{60, 60}}, errWindow},
+		"hours":            {Override{AllowedHours: &Hours{60, 6000}}, errWindow},
+		"begins too late":  {Override{AllowedHours: &Hours{minutesPerDay, 60}}, errWindow},
+		"blackout":         {Override{Blackouts: []Blackout{{}}}, errWindow},
+		"blackouts":        {Override{Blackouts: make([]Blackout, maxBlackouts+1)}, errWindow},
+		"no such day":      {Override{AllowedDays: []time.Weekday{9}}, errWindow},
 	}
 	for name, c := range cases {
 		if _, err := Resolve("production", &c.override, nil); !errors.Is(err, c.want) {
