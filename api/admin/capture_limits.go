@@ -33,7 +33,7 @@ func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 		if name != active.Name && !strings.EqualFold(name, layer.ID) {
 			continue
 		}
-		found := limitedLayer{Layer: layer, limits: layer.Limits(), inEffect: len(layer.Limits()) > 0}
+		found := limitedLayer{Layer: layer, limits: layer.LimitsInEffect(), inEffect: len(layer.LimitsInEffect()) > 0}
 		if !found.inEffect {
 			found.limits = changelimit.Set{layer.DefaultLimits()}
 		}

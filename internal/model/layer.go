@@ -34,7 +34,7 @@ type Layer struct {
 	MinZoom int  `json:",omitempty"`
 	MaxZoom *int `json:",omitempty"`
 	// ChangeLimits are those that this version gives the layer. They are nil for a live table, for a file without the key, and
-	// in earlier dialects.
+	// in earlier dialects. Use LimitsInEffect for all that apply.
 	ChangeLimits *changelimit.Limits `json:",omitempty"`
 	// RetainedLimits apply too, because a rollback or a restore kept them; see Model.WithLimits.
 	RetainedLimits changelimit.Set `json:",omitempty"`
@@ -47,12 +47,14 @@ type Layer struct {
 	// VisibleIDs means that the rows which Filter hides do not compete for feature ids. The parser sets it for filtered
 	// layers on files of the repository and on captures, from format.DialectVisibleIDs on.
 	VisibleIDs bool `json:",omitempty"`
-	// RefinedSigns applies format.DialectRefinedSigns to a captured layer. Files in the repository have their own dialect.
-	RefinedSigns bool `json:",omitempty"`
-	// BarePhones likewise applies format.DialectBarePhones.
-	BarePhones bool `json:",omitempty"`
-	// SignDialect replaces those two from format.DialectPhoneLists on: it is the dialect of a captured layer's signs.
-	SignDialect Dialect `json:",omitempty"`
+	// RefinedSigns, BarePhones and SignDialect decide nothing. Dialects 10 to 12 set them for a captured layer, and the
+	// digests that clusters have stored cover them.
+	RefinedSigns bool    `json:",omitempty"`
+	BarePhones   bool    `json:",omitempty"`
+	SignDialect  Dialect `json:",omitempty"`
+	// ImpliedLimits gives the default limits to a captured layer whose dialect precedes change limits. Setting ChangeLimits
+	// instead would change the stored digests of its version.
+	ImpliedLimits bool `json:"-" digest:"-"`
 }
 
 // Property is a column that features show. Type is one of PropertyTypes.

@@ -10,8 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
-// DefaultLimits returns the change limits of a captured layer that does not set changeLimits. They are always enforced
-// as in this release (changelimit.NewestRules), even if an older release deployed the layer.
+// DefaultLimits returns the change limits of a captured layer that does not set changeLimits.
 func (l *Layer) DefaultLimits() changelimit.Limits {
 	expected := l.ExpectedChanges()
 	return changelimit.Limits{Dialect: changelimit.NewestRules, Expects: changelimit.Expectations{
@@ -23,7 +22,16 @@ func (l *Layer) DefaultLimits() changelimit.Limits {
 	}}
 }
 
-// Limits returns all change limits that apply to the layer, its own first. l may be nil.
+// LimitsInEffect returns all change limits that judge the layer's data, its own first. l may be nil.
+func (l *Layer) LimitsInEffect() changelimit.Set {
+	if l != nil && l.ImpliedLimits {
+		return changelimit.Set{l.DefaultLimits()}.With(l.RetainedLimits...)
+	}
+	return l.Limits()
+}
+
+// Limits is LimitsInEffect without implied limits. It decides what a capture of the layer records. If implied limits
+// counted there, an upgrade alone would replace the capture, and with it the layer's edition and download URLs.
 func (l *Layer) Limits() changelimit.Set {
 	switch {
 	case l == nil:

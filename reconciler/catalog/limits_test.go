@@ -50,7 +50,7 @@ func TestChangeLimitsAreObeyedOrRefused(t *testing.T) {
 	limitedModel(t, listed+`"changeLimits": {"columns": {"status": "any", "ref": "1 %"}}`)
 }
 
-func TestOnlyCapturedLayersOfTheNewDialectHaveDefaultLimits(t *testing.T) {
+func TestOnlyCapturedLayersHaveDefaultLimits(t *testing.T) {
 	for _, test := range []struct {
 		dialect          model.Dialect
 		capture, members string
@@ -59,7 +59,8 @@ func TestOnlyCapturedLayersOfTheNewDialectHaveDefaultLimits(t *testing.T) {
 	}{
 		{model.NewestDialect, `{}`, "", 1, ""},
 		{model.NewestDialect, `null`, `"changeLimits": {"added": 3}`, 0, "has no effect"},
-		{format.DialectCaptures, `{}`, `"changeLimits": {"added": 3}`, 0, "unknown property"},
+		{format.DialectCaptures, `{}`, `"changeLimits": {"added": 3}`, 1, "unknown property"},
+		{format.DialectCaptures, `null`, "", 0, ""},
 	} {
 		parsed := ParseIn(test.dialect, "production", limitedFiles(test.capture, test.members))
 		layer, _ := parsed.Model.Layer("roads")
@@ -67,8 +68,8 @@ func TestOnlyCapturedLayersOfTheNewDialectHaveDefaultLimits(t *testing.T) {
 		for _, problem := range parsed.Problems {
 			warning += problem.Message
 		}
-		if len(layer.Limits()) != test.want || !strings.Contains(warning, test.warning) || (warning == "") != (test.warning == "") {
-			t.Errorf("%+v: the limits are %+v, and the warning is %q", test, layer.Limits(), warning)
+		if len(layer.LimitsInEffect()) != test.want || !strings.Contains(warning, test.warning) || (warning == "") != (test.warning == "") {
+			t.Errorf("%+v: the limits are %+v, and the warning is %q", test, layer.LimitsInEffect(), warning)
 		}
 	}
 }

@@ -29,10 +29,14 @@ func boundsKeys() []string { return []string{"min", "max", "bbox"} }
 // changeLimits gives a layer its limits, once its data source and its columns are known. v is zero if it lacks the key.
 func (p *parser) changeLimits(v value, l *model.Layer) {
 	i, found := p.sources[fold(l.DataSource)]
-	if !found || p.problems.dialect < format.DialectChangeLimits {
+	if !found {
 		return
 	}
 	source := &p.model.DataSources[i]
+	if p.problems.dialect < format.DialectChangeLimits {
+		l.ImpliedLimits = source.Capture != nil
+		return
+	}
 	limits := l.DefaultLimits()
 	if p.problems.dialect < changelimit.NewestRules {
 		limits.Dialect = 0

@@ -65,6 +65,7 @@ var tables = map[string][]field{
 		{name: "RefinedSigns", aspect: None},
 		{name: "BarePhones", aspect: None},
 		{name: "SignDialect", aspect: None},
+		{name: "ImpliedLimits", aspect: Limits},
 	},
 	"DataSource": {
 		{name: "ID", aspect: SourceName},

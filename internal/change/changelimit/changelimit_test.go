@@ -24,13 +24,14 @@ func TestParseAcceptsPercentagesCountsAndAny(t *testing.T) {
 
 func TestPercentageAllowsAFewFeaturesAndCountIsExact(t *testing.T) {
 	for _, test := range []struct {
-		limit                    Limit
-		features, want, released int
+		limit          Limit
+		features, want int
 	}{
-		{"5%", 100, 5, 5}, {"5%", 119, 5, 5}, {"5%", 20, 4, 4}, {"5%", 19, 3, 4}, {"5%", 12, 2, 4}, {"5%", 4, 1, 4}, {"5%", 0, 1, 4},
-		{"0%", 1000, 4, 4}, {"0.07%", 10_000, 7, 7}, {"0", 100, 0, 0}, {"2", 0, 2, 2},
+		{"5%", 100, 5}, {"5%", 119, 5}, {"5%", 20, 4}, {"5%", 19, 3}, {"5%", 12, 2}, {"5%", 4, 1}, {"5%", 0, 1},
+		{"0%", 1000, 4}, {"0.07%", 10_000, 7}, {"0", 100, 0}, {"2", 0, 2},
 	} {
-		for dialect, want := range map[int]int{NewestRules: test.want, 0: test.released} {
+		want := test.want
+		for _, dialect := range []int{NewestRules, 0} {
 			limits := Set{{Added: test.limit, Dialect: dialect}}
 			adding := func(count int) Counts {
 				return Counts{Before: test.features, After: test.features + count, Added: count, Compared: true}
@@ -89,7 +90,7 @@ func TestViolations(t *testing.T) {
 		"later dates":                {Limits{}, column("loaded", 1000, 800), ""},
 		"later dates with own limit": {Limits{Columns: map[string]Limit{"loaded": "50%"}}, column("loaded", 501, 501), "loaded changes in 501 of 1,000 features; the limit is 50 %"},
 		"dates in the future":        {Limits{Dialect: NewestRules}, future, "loaded changes in 201 of 1,000 features; the limit is 20 %"},
-		"the same in 0.8.0":          {Limits{}, future, ""},
+		"the same in 0.8.0":          {Limits{}, future, "loaded changes in 201 of 1,000 features; the limit is 20 %"},
 		"a column without a limit":   {Limits{Columns: map[string]Limit{"status": Any}}, column("status", 1000, 0), ""},
 		"renumbered ids":             {renumbered, load(Counts{IDs: 1000, Removed: 50, Added: 50}), ""},
 

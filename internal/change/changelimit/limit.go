@@ -19,8 +19,7 @@ type Limit string
 const Any Limit = "any"
 
 // A percentage limit always permits a minimum number of features to change, so that a small layer can still be edited.
-// This number, the allowance, is a fifth of the layer's features, clamped to the range below. For a version that 0.8.0
-// deployed, the allowance is always mostAllowance.
+// This number, the allowance, is a fifth of the layer's features, clamped to the range below.
 const (
 	leastAllowance = 1
 	mostAllowance  = 4

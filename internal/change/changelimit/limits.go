@@ -14,8 +14,8 @@ const (
 	defaultOther   Limit = "20%"
 )
 
-// Limits are the change limits of a layer in one deployed version. The zero value applies the default limits, under the
-// rules of 0.8.0. The replicated state stores Limits as JSON, so the names of the fields never change.
+// Limits are the change limits of a layer in one deployed version. The zero value applies the default limits.
+// The replicated state stores Limits as JSON, so the names of the fields never change.
 type Limits struct {
 	// These are empty unless the layer states them.
 	Removed Limit `json:"removed,omitempty"`
@@ -28,13 +28,13 @@ type Limits struct {
 	Bounds *Bounds `json:"bounds,omitempty"`
 
 	Expects Expectations `json:"expects,omitzero"`
-	// Dialect selects the rules by which the limits are applied, so that a version keeps the rules under which it was
-	// deployed. It is 0 for the rules of 0.8.0, and otherwise NewestRules.
+	// Dialect is 0 for a version that 0.8.0 deployed, and otherwise NewestRules. Stored digests cover it, and only
+	// Set.ReplacesLossRule depends on it.
 	Dialect int `json:"dialect,omitempty"`
 }
 
-// NewestRules is the value of Limits.Dialect that selects the current rules, which date from 0.9.0.
-const NewestRules = format.DialectTighterLimits
+// NewestRules is the value of Limits.Dialect for versions that were deployed from 0.9.0 on.
+const NewestRules = format.DialectOneLossRule
 
 // Expectations are the entries of expectedChanges that affect limits. They lift defaults, and never a stated limit.
 type Expectations struct {
@@ -109,12 +109,9 @@ func (e Expectations) lift(measure Measure) bool {
 
 func (l Limits) ofColumn(name string) Limit { return cmp.Or(l.Columns[name], l.Of(Changed)) }
 
-// allowance returns how many features may always change under a percentage limit, however low the percentage is.
+// allowanceFor returns how many features may always change under a percentage limit, however low the percentage is.
 // `features` is the size of the layer.
-func (l Limits) allowance(features int) int {
-	if l.Dialect < format.DialectTighterLimits {
-		return mostAllowance
-	}
+func allowanceFor(features int) int {
 	return min(max(features/5, leastAllowance), mostAllowance)
 }
 
@@ -139,14 +136,13 @@ func (l Limits) Raises(next Limits) (raised []string) {
 		raised = append(raised, name+" from "+was.String()+" to "+is.String())
 	}
 	raised = l.Bounds.raises(next.Bounds)
-	allowance := l.allowance(0)
 	for _, measure := range []Measure{Removed, Added, Moved, Changed} {
 		liftedByBounds := next.Bounds != nil && l.stated(measure) == "" && next.stated(measure) == "" // as named above
-		if next.Of(measure).above(l.Of(measure), allowance) && !liftedByBounds {
+		if next.Of(measure).above(l.Of(measure), leastAllowance) && !liftedByBounds {
 			note(string(measure), l.Of(measure), next.Of(measure))
 		}
 	}
-	if l.Of(Removed) == Any && next.Of(NetLoss).above(l.Of(NetLoss), allowance) {
+	if l.Of(Removed) == Any && next.Of(NetLoss).above(l.Of(NetLoss), leastAllowance) {
 		note(string(NetLoss), l.Of(NetLoss), next.Of(NetLoss))
 	}
 	names := slices.Concat(l.ColumnNames(), next.ColumnNames())
@@ -156,15 +152,12 @@ func (l Limits) Raises(next Limits) (raised []string) {
 		is := next.ofColumn(name)
 		// Without its own limit, a column's later dates and coordinates no longer count.
 		countsLess := next.Columns[name] == "" && was != Any
-		if is.above(was, allowance) || countsLess {
+		if is.above(was, leastAllowance) || countsLess {
 			note("column "+name, was, is)
 		}
 	}
 	if next.Expects.NotCompared && !l.Expects.NotCompared {
 		raised = append(raised, "only the totals of a layer that is too large to compare")
-	}
-	if next.Dialect < l.Dialect {
-		raised = append(raised, "small layers and dates in the future are judged as in 0.8.0")
 	}
 	return raised
 }

@@ -18,7 +18,7 @@ func (l *Limits) allow(exceeded []Usage, c Counts) {
 		// enough for u. In that case `raise` returns the limit unchanged.
 		raise := func(current Limit) Limit {
 			u.Limit = current
-			if current != "" && u.Count <= l.allowed(u, c) {
+			if current != "" && u.Count <= allowedCount(u, c) {
 				return current
 			}
 			return u.raised(min(c.Before, c.After))

@@ -31,12 +31,12 @@ func TestRaisesNamesEachLimitThatAllowsMore(t *testing.T) {
 		"any percentage":  {added("1000"), added("1%"), "added from 1000 to 1 %"},
 		"0 % after three": {added("3"), added("0%"), "added from 3 to 0 %"},
 		"0 % after four":  {added("4"), added("0%"), ""},
-		"four after 0 %":  {added("0%"), added("4"), ""},
+		"one after 0 %":   {added("0%"), added("1"), ""},
 		"five after 90 %": {added("90%"), added("5"), "added from 90 % to 5"},
 
 		"two of a small layer": {Limits{Dialect: NewestRules}, Limits{Added: "2", Dialect: NewestRules}, "added from 20 % to 2"},
 		"the newest rules":     {Limits{}, Limits{Dialect: NewestRules}, ""},
-		"the rules of 0.8.0":   {Limits{Dialect: NewestRules}, Limits{}, "small layers and dates in the future are judged as in 0.8.0"},
+		"the rules of 0.8.0":   {Limits{Dialect: NewestRules}, Limits{}, ""},
 
 		"the net loss":       {replaces, shrinks, "net loss from 5 % to any"},
 		"the same net loss":  {replaces, replaces, ""},

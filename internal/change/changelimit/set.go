@@ -53,6 +53,9 @@ func (s Set) StatesBounds() bool {
 
 // ReplacesLossRule reports whether s exempts the layer from the default rule that a load has the risk High if it removes
 // more than half of the features. A removedFeaturesRisk that the policy sets explicitly still applies.
+//
+// Limits of 0.8.0 exempt nothing. Whoever wrote `removed: any` then relied on that rule, and the stored policy does not
+// tell whether it stated the rule. The exemption therefore needs a deployment, whose plan reports it.
 func (s Set) ReplacesLossRule() bool {
 	return s.StatesRemoved() && s.all(func(l Limits) bool { return l.Dialect >= format.DialectOneLossRule })
 }

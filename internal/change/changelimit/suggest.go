@@ -88,7 +88,7 @@ func (l Limits) comeAndGo(changes []Change) bool {
 	if l.Removed.allowsAll() { // 0.8.0 suggested this limit for feeds
 		return true
 	}
-	defaults := Set{{Dialect: l.Dialect}}
+	defaults := Set{{}}
 	var turnovers, resizings, unfit int
 	for i, c := range changes {
 		_, fits := l.covering(c)

@@ -70,7 +70,7 @@ func braces(members []string) string {
 // Consequence returns a sentence that says how much l lets one load change without review. `features` is the size of the
 // layer.
 func (l Limits) Consequence(features int) string {
-	removable := min(features, l.Of(Removed).allowed(features, l.allowance(features)))
+	removable := min(features, l.Of(Removed).allowed(features, allowanceFor(features)))
 	share := quantity.Number(removable) + " of " + quantity.Count(features, "feature", "features")
 	if l.Bounds != nil {
 		return fmt.Sprintf("Without review, one load could then replace %s with others anywhere in the box, and leave as few as %s.", share, quantity.Number(l.Bounds.Min))

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -67,17 +66,17 @@ func (l Limits) Usages(c Counts) []Usage {
 		usages = l.differences(c)
 	}
 	for i, u := range usages {
-		usages[i].allowed = l.allowed(u, c)
+		usages[i].allowed = allowedCount(u, c)
 	}
 	return append(l.Bounds.usages(c.To), usages...)
 }
 
-// allowed returns the highest Count that u could have without exceeding its limit.
-func (l Limits) allowed(u Usage, c Counts) int {
-	allowance := l.allowance(c.Before)
+// allowedCount returns the highest Count that u could have without exceeding its limit.
+func allowedCount(u Usage, c Counts) int {
+	allowance := allowanceFor(c.Before)
 	isLoss := u.Measure == Removed || u.Measure == NetLoss
 	leavesNothing := c.After == c.LostGeometry
-	if isLoss && leavesNothing && l.Dialect >= format.DialectTighterLimits {
+	if isLoss && leavesNothing {
 		allowance = 0 // otherwise a load could remove a layer's only feature without approval
 	}
 	return u.Limit.allowed(c.Before, allowance)
@@ -130,12 +129,9 @@ func (l Limits) columnUsages(c Counts) []Usage {
 	name := l.idName(c)
 	usages := []Usage{{Measure: Changed, Column: name, IDs: true, Count: c.IDs, Features: c.Before, Limit: l.ofColumn(name)}}
 	for _, column := range c.Columns {
-		count := column.unusual()
-		switch {
-		case l.Columns[column.Name] != "":
+		count := column.unusual() + column.Future
+		if l.Columns[column.Name] != "" {
 			count = column.Changed
-		case l.Dialect >= format.DialectTighterLimits:
-			count += column.Future
 		}
 		if column.Name == name { // the id column is also published
 			usages[0].Count = max(usages[0].Count, count)

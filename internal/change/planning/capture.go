@@ -13,7 +13,6 @@ func Capture(state *fsm.State, environment string, changes []catalog.LayerData) 
 	r := captureRequest(state, environment)
 	plan := catalog.Plan{Environment: environment, Risk: model.RiskLow}
 	r.addData(&plan, changes)
-	warnOfDefaultLimits(&plan, changes)
 	var errs []model.Problem
 	for _, change := range changes {
 		errs = append(errs, addDataWarnings(&plan, change)...)

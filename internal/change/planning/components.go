@@ -76,7 +76,7 @@ func dataDigest(source model.DataSource) string {
 	return Digest(hashes)
 }
 
-// Digest hashes parts of a model. It ignores positions in files, and fields that are zero.
+// Digest hashes parts of a model. It ignores positions in files, fields that are zero, and those with the tag digest:"-".
 func Digest(values ...any) string { return new(digester).digest(values...) }
 
 // digester computes many digests with one buffer.
@@ -99,8 +99,12 @@ func appendValue(text []byte, v reflect.Value) []byte {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if field := v.Field(i); !field.IsZero() && field.Type() != reflect.TypeFor[model.Position]() {
-				text = append(text, v.Type().Field(i).Name...)
+			field := v.Field(i)
+			if field.IsZero() || field.Type() == reflect.TypeFor[model.Position]() {
+				continue
+			}
+			if declared := v.Type().Field(i); declared.Tag.Get("digest") != "-" {
+				text = append(text, declared.Name...)
 				text = appendValue(text, field)
 			}
 		}

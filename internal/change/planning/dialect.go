@@ -10,15 +10,13 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// announceCorrections explains the rules that start with an environment's first deployment in dialect 11. They can
+// announceCorrections explains the rules for reading files that start with an environment's first deployment in dialect 11. They can
 // change features that nobody has edited.
 func (r Request) announceCorrections(plan *catalog.Plan, changes []catalog.LayerData) {
 	before, after := dataDialect(r.Before.Model), dataDialect(r.After.Model)
-	if before == 0 || before >= format.DialectBarePhones || after < format.DialectBarePhones {
+	if before == 0 || before >= format.DialectLocalTimes || after < format.DialectLocalTimes {
 		return
 	}
-	plan.Warnings = append(plan.Warnings, "from this deployment on, ten or eleven digits with a leading zero count as a phone number, "+
-		"except in a column of ids or codes. The first one in a column raises the sign contact-details")
 	isJSON := map[string]bool{}
 	for _, source := range r.After.Model.DataSources {
 		isJSON[source.ID] = source.Type == fileformat.GeoJSON || source.Type == fileformat.JSON
@@ -34,17 +32,10 @@ func (r Request) announceCorrections(plan *catalog.Plan, changes []catalog.Layer
 	}
 }
 
-// dataDialect returns the dialect whose rules apply to a model's files and captures, or 0 if it has none. For captures, it
-// only tells whether format.DialectBarePhones applies.
+// dataDialect returns the dialect in which a model's files are read, or 0 if it has none.
 func dataDialect(m *model.Model) (dialect model.Dialect) {
 	for _, l := range layersWithSources(model.OrEmpty(m)) {
-		switch {
-		case l.layer.BarePhones:
-			return format.DialectBarePhones
-		case l.source == nil:
-		case l.source.Capture != nil:
-			dialect = max(dialect, format.DialectCaptures)
-		default:
+		if l.source != nil {
 			dialect = max(dialect, l.source.Dialect)
 		}
 	}

@@ -91,8 +91,6 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	default:
 		plan.AddPolicy(r.Environment, policy.File, r.policyChanges())
 	}
-	r.announceDefaultLimits(&plan)
-	r.announceNewestRules(&plan)
 	r.announceReassignedIDs(&plan, changes)
 	r.announceCorrections(&plan, changes)
 	plan, errs := r.complete(plan, changes)

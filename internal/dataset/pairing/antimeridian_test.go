@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -28,20 +27,14 @@ func islands(more ...[2]float64) Side {
 func TestOutliersOfALayerAcrossTheAntimeridian(t *testing.T) {
 	for lon, want := range map[float64]bool{177: false, -177: false, 180: false, -180: false, 155: true, -155: true, 20: true} {
 		after := islands([2]float64{lon, -17})
-		if got := raises(t, model.SignOutliers, model.NewestDialect, islands(), after); got != want {
+		if got := raises(t, model.SignOutliers, islands(), after); got != want {
 			t.Errorf("a new island at %v°: got the sign: %t", lon, got)
-		}
-		after.SignDialect = format.DialectNarrowExtents - 1
-		if raises(t, model.SignOutliers, model.NewestDialect, islands(), after) {
-			t.Errorf("a new island at %v°: the earlier dialect has gained a sign", lon)
 		}
 	}
 }
 
 func TestExtentOfASideAcrossTheAntimeridian(t *testing.T) {
-	for dialect, want := range map[model.Dialect][2]float64{11: {-179.75, 180}, 12: {178.5, 181.25}} {
-		if got, _ := Extent(islands(), dialect); got.Left() != want[0] || got.Right() != want[1] {
-			t.Errorf("dialect %d: got %v, want the longitudes %v", dialect, got, want)
-		}
+	if got, _ := Extent(islands()); got.Left() != 178.5 || got.Right() != 181.25 {
+		t.Errorf("got %v", got)
 	}
 }

@@ -31,7 +31,6 @@ func (r *Result) FirstContacts(ctx context.Context) Evidence {
 	// Next, search the features that exist in both versions. If a column could have contact details in the old version too,
 	// only its changed values need a search. Any other column is searched in full.
 	old := m.old.Side
-	old.SignDialect = m.next.SignDialect // a new rule is no change of the data
 	earlier := newContactSearch(old).open
 	isNew := func(name string) bool {
 		_, wasSearched := earlier[name]
@@ -76,10 +75,6 @@ func (s Side) idName() string {
 	return changelimit.DefaultIDName
 }
 
-func (s Side) detector(column string) profile.Detector {
-	return profile.DetectorIn(s.signDialect(), column)
-}
-
 // published returns feature i's value in the named column. For the id column (see idName), it returns the feature's id,
 // unless the feature has a property of that name.
 func (s *side) published(i int32, name string) []byte {
@@ -112,7 +107,7 @@ type contactSearch struct {
 func newContactSearch(s Side) *contactSearch {
 	search := &contactSearch{side: s, open: map[string]profile.Detector{}, hits: map[string]profile.Detector{}, openIDs: s.HasIDs}
 	for _, p := range s.Columns {
-		if detector := s.detector(p.Name); detector.Searches(p.Type) {
+		if detector := profile.DetectorFor(p.Name); detector.Searches(p.Type) {
 			search.open[p.Name] = detector
 		}
 	}
@@ -133,7 +128,7 @@ func (s *contactSearch) narrow(keep func(name string) bool) bool {
 func (s *contactSearch) visit(ctx context.Context, rows []int32) {
 	const rowsPerCheck = 4096
 	var scratch [24]byte
-	ids := s.side.detector(s.side.idName())
+	ids := profile.DetectorFor(s.side.idName())
 	for i, row := range rows {
 		if i%rowsPerCheck == 0 && ctx.Err() != nil {
 			return

@@ -9,7 +9,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // columnCount counts the pairs by what happens to their value in one column.
@@ -185,7 +184,7 @@ func (r *Result) countDisplaced(ways []float32) {
 	if len(ways) == 0 {
 		return
 	}
-	extent, _ := Extent(r.matcher.old.Side, r.matcher.next.SignDialect)
+	extent, _ := Extent(r.matcher.old.Side)
 	far := diagonal(extent) / 10
 	ways = slices.DeleteFunc(ways, func(way float32) bool { return float64(way) < far })
 	slices.Sort(ways)
@@ -194,13 +193,11 @@ func (r *Result) countDisplaced(ways []float32) {
 	}
 }
 
-// Extent returns the box around the features of a side, by the rules of a Side.SignDialect. From
-// format.DialectNarrowExtents on, it continues beyond 180 if it crosses the antimeridian. ok is false if no feature has a
-// geometry.
-func Extent(s Side, dialect model.Dialect) (extent orb.Bound, ok bool) {
-	s.SignDialect = dialect
+// Extent returns the box around the features of a side. It continues beyond 180 if it crosses the antimeridian. ok is false
+// if no feature has a geometry.
+func Extent(s Side) (extent orb.Bound, ok bool) {
 	extent, ok = usualExtent(s)
-	if !ok || !envelope.IsWide(extent) || !s.hasNarrowExtents() {
+	if !ok || !envelope.IsWide(extent) {
 		return extent, ok
 	}
 	var narrow envelope.Builder

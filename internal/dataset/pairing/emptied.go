@@ -5,7 +5,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -67,7 +66,7 @@ func (r *Result) emptiedColumns(t *tally) Evidence {
 		return Evidence{Code: sign.Code, Message: sign.Message, Rows: rows}
 	}
 	return Evidence{
-		Code: model.SignColumnEmptied, Since: format.DialectDefects, Rows: rows,
+		Code: model.SignColumnEmptied, Rows: rows,
 		Message: "a third or more of the values become empty or a marker such as NA, in " + listColumns(names),
 	}
 }
@@ -93,7 +92,7 @@ func (r *Result) emptiedCells(t *tally) Evidence {
 		return affected[column] && missing(is) && !missing(m.old.values(i).values[column])
 	})
 	return Evidence{
-		Code: model.SignCellsEmptied, Since: format.DialectValueSigns, Rows: rows,
+		Code: model.SignCellsEmptied, Rows: rows,
 		Message: quantity.Number(total) + " values become empty or a marker such as NA, in " + listColumns(names),
 	}
 }

@@ -33,7 +33,7 @@ func (k formKind) plural() string {
 
 // formOf returns the form of a JSON value that is not missing, and the magnitude of a number. Quotes make no difference to
 // numbers and booleans, because one bad cell turns a whole column of a CSV file into strings.
-func (m *matcher) formOf(value []byte) (_ form, magnitude float64) {
+func formOf(value []byte) (_ form, magnitude float64) {
 	if value[0] == '[' {
 		return form{kind: listForm}, 0
 	}
@@ -47,7 +47,7 @@ func (m *matcher) formOf(value []byte) (_ form, magnitude float64) {
 	if date, ok := datePattern(text); ok {
 		return date, 0
 	}
-	if m.tolerantForms && bytes.ContainsAny(text, "_xX") { // Go would read 12_31 and 0x1p3 as numbers
+	if bytes.ContainsAny(text, "_xX") { // Go would read 12_31 and 0x1p3 as numbers
 		return form{}, 0
 	}
 	number, err := strconv.ParseFloat(strings.Replace(string(text), ",", ".", 1), 64)

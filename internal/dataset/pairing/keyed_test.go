@@ -4,18 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
-
-	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/model"
 )
-
-// dialectTable is a table that was read in some dialect.
-type dialectTable struct {
-	Table
-	dialect model.Dialect
-}
-
-func (t dialectTable) Dialect() model.Dialect { return t.dialect }
 
 func TestNamedFeaturesStayPairedWhenAllMove(t *testing.T) {
 	for _, perCluster := range []int{10, 500} {
@@ -29,16 +18,12 @@ func TestNamedFeaturesStayPairedWhenAllMove(t *testing.T) {
 			}
 			return export{noIDs: true}.side(features)
 		}
-		for dialect, staysPaired := range map[model.Dialect]bool{format.DialectKeyedMoves: true, format.DialectKeyedMoves - 1: false} {
-			after := scatter(2)
-			after.Table = dialectTable{after.Table, dialect}
-			result, err := Compare(t.Context(), scatter(1), after)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if c := result.Change; (c.Removed+c.Columns.Changed["name"] == 0) != staysPaired {
-				t.Errorf("dialect %d, clusters of %d: %s", dialect, perCluster, c)
-			}
+		result, err := Compare(t.Context(), scatter(1), scatter(2))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c := result.Change; c.Removed+c.Columns.Changed["name"] != 0 {
+			t.Errorf("clusters of %d: %s", perCluster, c)
 		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -108,12 +107,6 @@ type matcher struct {
 	differing []int
 	// rounded has the columns that the last call of diffValues left out, because their numbers are only rounded.
 	rounded []int
-	// tolerantForms means that format.DialectTolerantForms applies.
-	tolerantForms bool
-	// quietSigns makes two checks for broken exports require more evidence: the check for features far outside the old
-	// extent, and the check for values that ended up in the wrong column. It is set for versions deployed by 0.9.0 or
-	// later (format.DialectQuietSigns).
-	quietSigns bool
 }
 
 func newMatcher(before, after Side, renamed []datachange.RenamedColumn, seed maphash.Seed) *matcher {
@@ -121,8 +114,7 @@ func newMatcher(before, after Side, renamed []datachange.RenamedColumn, seed map
 	for _, r := range renamed {
 		formerName[r.To] = r.From
 	}
-	m := &matcher{seed: seed, by: datachange.MatchedByContent, tolerantForms: after.dialect() >= format.DialectTolerantForms}
-	m.quietSigns = after.dialect() >= format.DialectQuietSigns
+	m := &matcher{seed: seed, by: datachange.MatchedByContent}
 	var oldNames, newNames []string
 	for _, p := range after.Columns {
 		former := cmp.Or(formerName[p.Name], p.Name)
@@ -194,7 +186,7 @@ func (m *matcher) diffValues(i, j int32) []int {
 		was, is := a.values[column], b.values[column]
 		switch {
 		case is != nil && (bytes.Equal(was, is) || m.hashCell(column, was) == m.hashCell(column, is)):
-		case m.next.hasRefinedSigns() && isRounded(was, is) && !m.old.holdsID(i, column):
+		case isRounded(was, is) && !m.old.holdsID(i, column):
 			m.rounded = append(m.rounded, column)
 		default:
 			m.differing = append(m.differing, column)

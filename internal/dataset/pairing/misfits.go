@@ -7,7 +7,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -50,9 +49,9 @@ func (r *Result) changedForms(t *tally) Evidence {
 			if s.usual == (form{}) {
 				continue
 			}
-			found, magnitude := m.formOf(value)
+			found, magnitude := formOf(value)
 			switch {
-			case found != s.usual && m.tolerantForms && s.isHarmlessVariant(found, value):
+			case found != s.usual && s.isHarmlessVariant(found, value):
 				continue
 			case found != s.usual && !s.exceptions[m.hashUntyped(value)]:
 				broken[column]++
@@ -68,7 +67,7 @@ func (r *Result) changedForms(t *tally) Evidence {
 		return Evidence{}
 	}
 	return Evidence{
-		Code: model.SignFormChanged, Since: format.DialectValueSigns, Rows: m.rowsAmong(affected),
+		Code: model.SignFormChanged, Rows: m.rowsAmong(affected),
 		Message: quantity.List(append(clauses, m.formClauses(surveys, broken, tooLarge)...), maxNamedColumns),
 	}
 }
@@ -97,7 +96,7 @@ func (m *matcher) surveyForms() []formSurvey {
 		for column, value := range m.old.knownValues(i) {
 			s := &surveys[column]
 			s.total++
-			if found, magnitude := m.formOf(value); found != (form{}) {
+			if found, magnitude := formOf(value); found != (form{}) {
 				s.counts[found]++
 				s.largest = max(s.largest, magnitude)
 				s.hasFractions = s.hasFractions || magnitude != math.Trunc(magnitude)
@@ -132,7 +131,7 @@ func (m *matcher) collectExceptions(surveys []formSurvey) {
 			if s.exceptions == nil {
 				continue
 			}
-			if found, _ := m.formOf(value); found != s.usual {
+			if found, _ := formOf(value); found != s.usual {
 				s.exceptions[m.hashUntyped(value)] = true
 			}
 		}

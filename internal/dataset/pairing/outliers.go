@@ -9,7 +9,6 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -33,13 +32,9 @@ func (r *Result) outliers(t *tally) Evidence {
 	old := footprintOf(m.old)
 	extent, known := old.extent()
 	mirrors := mirrorsOf(extent) // on both sides of the antimeridian, a flipped longitude is no evidence
-	boundOf := (*shape).bound
-	if m.next.hasNarrowExtents() {
-		extent, _ = old.narrow.Bound()
-		boundOf = (*shape).narrowBound
-	}
+	extent, _ = old.narrow.Bound()
 	limit := max(outlierDiagonals*diagonal(extent), oneDegree)
-	if m.quietSigns && old.features < minExtentFeatures {
+	if old.features < minExtentFeatures {
 		limit = math.Inf(1)
 	}
 	atOrigin, outside, farthest := 0, 0, 0.0
@@ -53,7 +48,7 @@ func (r *Result) outliers(t *tally) Evidence {
 		}
 		away := 0.0
 		if known {
-			away = distanceBeyond(extent, boundOf(g))
+			away = distanceBeyond(extent, g.narrowBound())
 		}
 		i := m.next.partner[j]
 		switch {
@@ -80,7 +75,6 @@ func (r *Result) outliers(t *tally) Evidence {
 		found.Message = outliersMessage(atOrigin, outside, *r.Change.After, farthest)
 		return found
 	}
-	found.Since = format.DialectDefects
 	found.Message = outOf(len(affected), *r.Change.After) + " would be near the others only with swapped axes or a flipped sign"
 	return found
 }

@@ -22,14 +22,12 @@
 package pairing
 
 import (
-	"cmp"
 	"context"
 	"hash/maphash"
 
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -46,9 +44,6 @@ type Table interface {
 // BoundedTable is a Table that stores the box of each row.
 type BoundedTable interface{ Bound(row int) orb.Bound }
 
-// DialectTable is a Table that was built in a certain dialect.
-type DialectTable interface{ Dialect() model.Dialect }
-
 // Side is what a layer publishes of a table. Other rows and columns take no part in pairing. The zero value is empty.
 type Side struct {
 	Table   Table
@@ -58,9 +53,6 @@ type Side struct {
 	HasIDs bool
 	// IDColumn is the column from which the layer takes the ids, or "".
 	IDColumn string
-	// SignDialect selects the rules for signs from format.DialectRefinedSigns on; 0 stands for the newest. In a comparison,
-	// the new side decides.
-	SignDialect model.Dialect
 }
 
 // storedBound returns the box of a row if the table stores it, as an index does. That saves parsing the geometry.
@@ -71,20 +63,6 @@ func (s Side) storedBound(row int32) (box orb.Bound, ok bool) {
 	}
 	return box, ok && !box.IsEmpty()
 }
-
-// dialect returns that in which an index was built. It fixes the rules of the comparison, so that a version keeps its signs.
-func (s Side) dialect() model.Dialect {
-	if table, ok := s.Table.(DialectTable); ok {
-		return table.Dialect()
-	}
-	return model.NewestDialect
-}
-
-func (s Side) signDialect() model.Dialect { return cmp.Or(s.SignDialect, model.NewestDialect) }
-
-func (s Side) hasRefinedSigns() bool { return s.signDialect() >= format.DialectRefinedSigns }
-
-func (s Side) hasNarrowExtents() bool { return s.signDialect() >= format.DialectNarrowExtents }
 
 func encloses(outer, inner orb.Bound) bool {
 	return outer.Contains(inner.Min) && outer.Contains(inner.Max)

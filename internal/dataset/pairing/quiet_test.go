@@ -5,15 +5,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // raises compares two versions of the data, and reports whether the check named by `code`, such as model.SignOutliers,
-// finds evidence of a broken export. `dialect` selects which release's rules apply.
-func raises(t *testing.T, code string, dialect model.Dialect, before, after Side) bool {
+// finds evidence of a broken export.
+func raises(t *testing.T, code string, before, after Side) bool {
 	t.Helper()
-	after.Table = dialectTable{after.Table, dialect}
 	result, err := Compare(t.Context(), before, after)
 	if err != nil {
 		t.Fatal(err)
@@ -43,11 +41,8 @@ func TestOutliersNeedsEnoughEarlierFeatures(t *testing.T) {
 	} {
 		before := export{noIDs: true}.side(towns(test.earlier))
 		after := export{noIDs: true}.side(append(towns(test.earlier), feature{positions: [][2]float64{test.added}, values: map[string]any{"code": "new"}}))
-		if got := raises(t, model.SignOutliers, format.DialectQuietSigns, before, after); got != test.want {
+		if got := raises(t, model.SignOutliers, before, after); got != test.want {
 			t.Errorf("%v after %d features: got the sign: %t", test.added, test.earlier, got)
-		}
-		if !raises(t, model.SignOutliers, format.DialectQuietSigns-1, before, after) {
-			t.Errorf("%v after %d features: the earlier dialect has lost its sign", test.added, test.earlier)
 		}
 	}
 }
@@ -57,7 +52,7 @@ func TestOutlierOfATinyExtentIsOneDegreeAway(t *testing.T) {
 	for degrees, want := range map[float64]bool{0.99: false, 1.01: true} {
 		added := feature{positions: [][2]float64{{30, northernmost + degrees}}, values: map[string]any{"code": "new"}}
 		before, after := export{noIDs: true}.side(towns(10)), export{noIDs: true}.side(append(towns(10), added))
-		if got := raises(t, model.SignOutliers, model.NewestDialect, before, after); got != want {
+		if got := raises(t, model.SignOutliers, before, after); got != want {
 			t.Errorf("%v degrees away: got the sign: %t", degrees, got)
 		}
 	}
@@ -87,30 +82,23 @@ func TestColumnsShiftedNeedsAMoveOrManyCopies(t *testing.T) {
 		for _, side := range []*Side{&before, &after} {
 			side.Columns = slices.DeleteFunc(side.Columns, func(p model.Property) bool { return test.isHidden && p.Name == "province" })
 		}
-		if got := raises(t, model.SignColumnsShifted, format.DialectQuietSigns, before, after); got != test.want {
+		if got := raises(t, model.SignColumnsShifted, before, after); got != test.want {
 			t.Errorf("%s: got the sign: %t", name, got)
-		}
-		if !raises(t, model.SignColumnsShifted, format.DialectQuietSigns-1, before, after) {
-			t.Errorf("%s: the earlier dialect has lost its sign", name)
 		}
 	}
 }
 
-func TestEarlierVersionsKeepTheirRulesForValues(t *testing.T) {
+func TestRoundingLostZerosAndPhoneColumnsAreToldApart(t *testing.T) {
 	old, next := towns(30), towns(30)
 	for i := range old {
 		old[i].values = map[string]any{"depth": 38.8803, "zip": fmt.Sprint("010", i), "phone": "", "tract": ""}
 		next[i].values = map[string]any{"depth": 38.880300000000005, "zip": fmt.Sprint("10", i), "phone": "2025550100", "tract": "08001010000"}
 	}
-	for legacy, want := range map[bool]string{true: "0 30 false [tract]", false: "30 0 true [phone]"} {
-		before, after := export{}.side(old), export{}.side(next)
-		if legacy {
-			after.SignDialect = 9
-		}
-		r := mustCompare(t, before, after)
-		lostZeros := raises(t, model.SignFormChanged, model.NewestDialect, before, after)
-		if got := fmt.Sprint(r.Change.Rounded, r.Change.Columns.Changed["depth"], lostZeros, r.FirstContacts(t.Context()).Columns); got != want {
-			t.Errorf("legacy %t: got %s, want %s", legacy, got, want)
-		}
+	before, after := export{}.side(old), export{}.side(next)
+	r := mustCompare(t, before, after)
+	lostZeros := raises(t, model.SignFormChanged, before, after)
+	const want = "30 0 true [phone]"
+	if got := fmt.Sprint(r.Change.Rounded, r.Change.Columns.Changed["depth"], lostZeros, r.FirstContacts(t.Context()).Columns); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -93,7 +92,7 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 		return was != nil && m.hashUntyped(was) == m.hashUntyped(is)
 	})
 	return Evidence{
-		Code: model.SignColumnsShifted, Since: format.DialectDefects, Rows: rows,
+		Code: model.SignColumnsShifted, Rows: rows,
 		Message: "values move between columns: " + quantity.List(shifts, maxNamedColumns),
 	}
 }
@@ -102,7 +101,7 @@ func (r *Result) shiftedColumns(t *tally) Evidence {
 // all changes to the column that received the values. If quietSigns is set, values that were copied and not moved count
 // as a deliberate edit, unless that column changed in many features.
 func (r *Result) isShift(f inflow, target columnCount) bool {
-	if !r.matcher.quietSigns || 2*f.moved > f.count {
+	if 2*f.moved > f.count {
 		return true
 	}
 	changes := target.sample.seen
@@ -149,7 +148,7 @@ func (m *matcher) inflows(t *tally) []map[string]inflow {
 			is := m.next.values(m.old.partner[i]).values[column]
 			hash := m.hashUntyped(is)
 			// A 1 that is padded to 01 has not come from another column that has 01.
-			isRespelled := m.next.hasRefinedSigns() && (losesZeros(was, is) || losesZeros(is, was))
+			isRespelled := losesZeros(was, is) || losesZeros(is, was)
 			if isRespelled || len(holders[hash]) > maxHolders {
 				continue
 			}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -16,8 +15,6 @@ const maxNamedColumns = 3
 // Evidence is a sign of a broken export, with the rows that show it. The zero value is no sign.
 type Evidence struct {
 	Code, Message string
-	// Since is the first dialect in which the rule raises the risk, or 0. For files in earlier ones it only warns.
-	Since model.Dialect
 	// Rows yields the affected rows of the new table in ascending order. It may read both tables.
 	Rows iter.Seq[int]
 	// Columns lists the columns that contain contact details. It is set, instead of Message, only if Code is

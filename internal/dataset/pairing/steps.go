@@ -9,7 +9,6 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
-	"github.com/honua-io/honua-gitops/internal/format"
 )
 
 const (
@@ -25,7 +24,7 @@ func match(ctx context.Context, before, after Side, renamed []datachange.Renamed
 	m := fresh()
 	inPlace := m.pairByContent(ctx)
 	mostMove := 2*inPlace < min(len(before.Rows), len(after.Rows))
-	if mostMove && after.dialect() >= format.DialectKeyedMoves {
+	if mostMove {
 		m = cmp.Or(m.byUniqueName(ctx, fresh), m)
 	}
 	m.old.centres, m.next.centres = nil, nil
@@ -35,7 +34,7 @@ func match(ctx context.Context, before, after Side, renamed []datachange.Renamed
 	byID := fresh()
 	byID.by = datachange.MatchedByID
 	byID.pairBy(ctx, rule{key: byID.idKey})
-	if after.dialect() >= format.DialectRowNumberIDs && m.old.idsCountRows() && m.next.idsCountRows() && m.keepsUnchanged(byID) {
+	if m.old.idsCountRows() && m.next.idsCountRows() && m.keepsUnchanged(byID) {
 		return m
 	}
 	if byContent := m.differences(byID, math.MaxInt); byID.differences(m, byContent) <= byContent {

@@ -24,7 +24,7 @@ func losesZeros(was, is []byte) bool {
 // lostZeros returns a clause for each column whose codes lose their leading zeros, and the new features with these codes.
 func (m *matcher) lostZeros(t *tally) (clauses []string, features []int32) {
 	add := func(name string, unpadded []int32) {
-		if !m.next.hasRefinedSigns() || len(unpadded) < minUnpadded {
+		if len(unpadded) < minUnpadded {
 			return
 		}
 		clause := quantity.Number(len(unpadded)) + " codes lose their leading zeros in " + name

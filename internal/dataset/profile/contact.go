@@ -4,8 +4,6 @@ import (
 	"bytes"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
-	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // Detector finds contact details in the values of one column. The zero value is for a column whose name says nothing.
@@ -14,26 +12,11 @@ type Detector struct {
 	phoneColumn bool
 	// idColumn means that the column is named like an id or a code, so that a cell of nothing but digits is one.
 	idColumn bool
-	// legacy and ignoresBare select the rules before format.DialectRefinedSigns and before format.DialectBarePhones.
-	legacy, ignoresBare bool
-	// ignoresLists selects those before format.DialectPhoneLists.
-	ignoresLists bool
 }
 
 // DetectorFor returns the detector for a column.
 func DetectorFor(column string) Detector {
 	return Detector{phoneColumn: columnname.SuggestsPhone(column), idColumn: columnname.SuggestsID(column)}
-}
-
-// DetectorIn returns the detector for a column of a version that was deployed in a dialect.
-func DetectorIn(dialect model.Dialect, column string) Detector {
-	if dialect < format.DialectRefinedSigns {
-		return Detector{legacy: true, ignoresLists: true} // it ignores the names of columns, and takes some ids and dates for phone numbers
-	}
-	d := DetectorFor(column)
-	d.ignoresBare = dialect < format.DialectBarePhones
-	d.ignoresLists = dialect < format.DialectPhoneLists
-	return d
 }
 
 // Searches reports whether the column can have contact details if it has this one of model.PropertyTypes.

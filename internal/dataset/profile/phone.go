@@ -137,7 +137,7 @@ func (d Detector) endsNumber(c *candidate, after, before string, isSecond bool) 
 		return d.isPhone(c, before)
 	}
 	next, hasSlash := strings.CutPrefix(after, "/")
-	return hasSlash && !d.ignoresLists && d.isPhone(c, before) && (isSecond || d.startsWithPhone(next, before, true))
+	return hasSlash && d.isPhone(c, before) && (isSecond || d.startsWithPhone(next, before, true))
 }
 
 // endsToken reports whether a number before this text is complete.
@@ -188,14 +188,12 @@ func (d Detector) isPhone(c *candidate, before string) bool {
 		return c.count > 1 || strings.Trim(first, first[:1]) != "" // 9999999 stands for no number
 	case c.plus:
 		return first[0] != '0' && c.digits >= 8
-	case d.ignoresBare && c.count == 1:
-		return false
-	case !d.legacy && (c.isCompactDate() || c.listsDays() || c.listsTimes()):
+	case c.isCompactDate() || c.listsDays() || c.listsTimes():
 		return false
 	case strings.HasPrefix(first, "00"):
 		return c.count > 1 && len(first) > 2 && first[2] != '0' && c.digits >= 12
 	case first[0] == '0':
-		return c.isNational() || (!d.ignoresLists && c.isLongMobile())
+		return c.isNational() || c.isLongMobile()
 	case c.areaCode:
 		return (len(first) == 2 || len(first) == 3) && c.digits >= 9 && c.digits <= 11
 	}

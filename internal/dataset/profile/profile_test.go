@@ -11,7 +11,6 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
@@ -73,21 +72,17 @@ func TestBareNumbersArePhoneNumbersExceptAsIDs(t *testing.T) {
 			if got := DetectorFor(column).HasContactDetails(bare); got != want {
 				t.Errorf("a cell of %s: got %t", column, got)
 			}
-			for dialect, want := range map[model.Dialect]bool{9: true, 10: false, 11: true} {
-				if got := DetectorIn(dialect, column).HasContactDetails(sentence); got != want {
-					t.Errorf("a sentence in %s, in dialect %d: got %t", column, dialect, got)
-				}
+			if !DetectorFor(column).HasContactDetails(sentence) {
+				t.Errorf("a sentence in %s has no phone number", column)
 			}
 		}
 	}
 }
 
-func TestListsAndLongMobileNumbersCountFromDialect12(t *testing.T) {
+func TestListsAndLongMobileNumbersAreContactDetails(t *testing.T) {
 	for value, column := range map[string]string{`"07700900007/07700900008"`: "phone", `"015112345678"`: "remarks"} {
-		for dialect, want := range map[model.Dialect]bool{9: false, 11: false, 12: true} {
-			if got := DetectorIn(dialect, column).HasContactDetails([]byte(value)); got != want {
-				t.Errorf("%s in dialect %d: got %t", value, dialect, got)
-			}
+		if !DetectorFor(column).HasContactDetails([]byte(value)) {
+			t.Errorf("%s in the column %s has no phone number", value, column)
 		}
 	}
 }

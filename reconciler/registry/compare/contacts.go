@@ -7,9 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
@@ -88,39 +86,19 @@ func (s *contactSearch) complete(ctx context.Context, p catalog.DataPair, data *
 			signs = append(signs, datachange.ContactDetails(column))
 		}
 	}
-	for i, sign := range signs {
-		if sign.IsContactDetails() && dialectOf(p) < format.DialectContactDetails {
-			signs[i].Status = datachange.SignWarning
-		}
-	}
 	data.Change.Signs = signs
-}
-
-// dialectOf returns the dialect of p.After: the number that selects which Honua release's rules for detecting broken
-// exports apply. Normally that is the dialect of the layer's data source. A capture's data source always has
-// format.DialectCaptures, so for a captured layer dialectOf takes the highest dialect among the layer's change limits.
-func dialectOf(p catalog.DataPair) model.Dialect {
-	if p.NewSource.Type != fileformat.Capture {
-		return p.NewSource.Dialect
-	}
-	var newest model.Dialect
-	for _, limits := range p.After.Limits() {
-		newest = max(newest, model.Dialect(limits.Dialect))
-	}
-	return newest
 }
 
 // gainedColumns returns the columns of p.After that contain contact details. It omits a column that already showed
 // contact details to all readers of p.After before the change.
 func (s *contactSearch) gainedColumns(ctx context.Context, p catalog.DataPair) ([]string, error) {
-	dialect := signDialect(p.After, p.NewSource.Dialect) // for the old layers too, because a new rule reveals nothing
-	columns, err := s.contactColumns(ctx, p.NewSource, p.After, dialect)
+	columns, err := s.contactColumns(ctx, p.NewSource, p.After)
 	if len(columns) == 0 {
 		return nil, err
 	}
 	without := func(source *model.DataSource, layer *model.Layer) {
 		if layer != nil && layer.ReadersInclude(p.After) {
-			known, _ := s.contactColumns(ctx, source, layer, dialect) // if the old data cannot be read, the sign stays
+			known, _ := s.contactColumns(ctx, source, layer) // if the old data cannot be read, the sign stays
 			columns = slices.DeleteFunc(columns, func(column string) bool { return slices.Contains(known, column) })
 		}
 	}
@@ -145,13 +123,12 @@ func (s *contactSearch) servedFrom(key string) []catalog.DataPair {
 
 // contactColumns returns the columns of layer that contain contact details. That requires reading all features, so the result
 // is cached. It returns nil for a layer that is not backed by a file.
-func (s *contactSearch) contactColumns(ctx context.Context, source *model.DataSource, layer *model.Layer, dialect model.Dialect) (columns []string, err error) {
+func (s *contactSearch) contactColumns(ctx context.Context, source *model.DataSource, layer *model.Layer) (columns []string, err error) {
 	v, err := s.from.view(ctx, source, layer)
 	if v == nil {
 		return nil, err
 	}
 	defer v.close()
-	v.side.SignDialect = dialect
 	key := model.SignContactDetails + v.key()
 	if known, ok := s.known.Get(key); ok {
 		return slices.Clone(known.contactColumns), nil

@@ -99,10 +99,11 @@ func TestContactDetailsAreASignWhenReadersGainThem(t *testing.T) {
 	}
 }
 
-func TestContactDetailsOnlyWarnInAVersionOfTheLastRelease(t *testing.T) {
+func TestContactDetailsAreASignInADialectFromBeforeThatSign(t *testing.T) {
 	s := store{}
-	plan, _ := s.plan(t, s.wellVersionIn(t, format.DialectChangeLimits, wellRows(100)), s.wellVersionIn(t, format.DialectChangeLimits, withPhone(7)))
-	if plan.Risk != model.RiskLow || len(plan.Warnings) != 1 || !strings.Contains(plan.Warnings[0], "lists contact-details:status in") {
+	const dialect = format.DialectContactDetails - 1
+	plan, _ := s.plan(t, s.wellVersionIn(t, dialect, wellRows(100)), s.wellVersionIn(t, dialect, withPhone(7)))
+	if plan.Risk != model.RiskHigh || len(reasonsWith(plan, model.SignContactDetails)) != 1 {
 		t.Errorf("the reasons are %+v, and the warnings %q", plan.Reasons, plan.Warnings)
 	}
 }
@@ -140,34 +141,18 @@ func TestContactDetailsAreFoundInIdsAndNestedValuesAndFollowARename(t *testing.T
 	}
 }
 
-func TestBarePhoneNumbersAreASignFromTheirDialectOn(t *testing.T) {
+func TestBarePhoneNumbersAreASignUnlessReadersHadThem(t *testing.T) {
 	withBare := wellRows(100)
 	withBare[6].status = "warden on 07700900007"
 	for _, test := range []struct {
 		before, after model.Dialect
 		oldRows       []well
 		wantSigns     int
-	}{{10, 10, wellRows(100), 0}, {10, 11, wellRows(100), 1}, {11, 11, wellRows(100), 1}, {10, 11, withBare, 0}} {
+	}{{10, 10, wellRows(100), 1}, {10, 11, wellRows(100), 1}, {11, 11, wellRows(100), 1}, {10, 11, withBare, 0}} {
 		s := store{}
 		plan, _ := s.plan(t, s.wellVersionIn(t, test.before, test.oldRows), s.wellVersionIn(t, test.after, withBare))
-		announced := strings.Contains(fmt.Sprint(plan.Warnings), "leading zero")
-		if len(reasonsWith(plan, model.SignContactDetails)) != test.wantSigns || announced != (test.before < test.after) {
+		if len(reasonsWith(plan, model.SignContactDetails)) != test.wantSigns || len(plan.Warnings) > 0 {
 			t.Errorf("dialect %d to %d: the reasons are %+v, and the warnings %q", test.before, test.after, plan.Reasons, plan.Warnings)
-		}
-	}
-}
-
-func TestCapturedLayerHasTheSignsOfItsVersion(t *testing.T) {
-	const metadata = `{datasources: [{id: db, type: PostgreSQL, connectionString: "${DB}", capture: {every: 1h}}],
-  services: [{id: s, title: S, layers: [{id: a, title: A, datasource: db, table: a, geometryColumn: g, geometryType: Point, srid: 4326}]}]}`
-	files := []catalog.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}}
-	for _, dialect := range []model.Dialect{10, 11, 12} {
-		parsed := catalog.ParseIn(dialect, "production", files)
-		if parsed.Model == nil {
-			t.Fatal(parsed.Problems)
-		}
-		if got := signDialect(&parsed.Model.Services[0].Layers[0], format.DialectCaptures); got != dialect {
-			t.Errorf("dialect %d has the signs of %d", dialect, got)
 		}
 	}
 }

@@ -84,8 +84,8 @@ func TestIslandThatIsWrittenAsAHole(t *testing.T) {
 func TestCSVWithGapsAndLeadingZeros(t *testing.T) {
 	s := store{}
 	v := s.shown(t, s.csvModel("ref,zip,lat,lon\nW1,01061,48.105,11.51\nW2,01062,NA,NA\nW3,01063,48.115 ,11.53\n"))
-	if v.count() != 3 || !v.index.Bound(1).IsEmpty() || !slices.Equal(v.extent(model.NewestDialect), []float64{11.51, 48.105, 11.53, 48.115}) ||
+	if v.count() != 3 || !v.index.Bound(1).IsEmpty() || !slices.Equal(v.extent(), []float64{11.51, 48.105, 11.53, 48.115}) ||
 		!strings.Contains(string(v.index.Properties(0)), `"zip":"01061"`) {
-		t.Errorf("%d features in %v, the first with %s", v.count(), v.extent(model.NewestDialect), v.index.Properties(0))
+		t.Errorf("%d features in %v, the first with %s", v.count(), v.extent(), v.index.Properties(0))
 	}
 }

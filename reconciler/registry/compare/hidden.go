@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -83,7 +82,6 @@ func hiddenRowsSign(ctx context.Context, old, next *view, r revelation) []pairin
 	case len(found) > 0:
 		sign.Message = strings.Join(found, "; ")
 	case mostAppear:
-		sign.Since = format.DialectDefects
 		sign.Message = fmt.Sprintf("%s of %s hidden rows become visible", quantity.Number(r.revealed), quantity.Number(r.revealed+r.stillHidden))
 	default:
 		return nil

@@ -155,7 +155,7 @@ func TestFirstPlanOfTheNewRulesNamesWhoLosesTheDefaultRule(t *testing.T) {
 		after.Policy = lossPolicy(t, test.after)
 		after.PolicyFile, _ = policy.Parse(policy.File, []byte("environments: {production: {"+test.after+"}}"))
 		plan, _ := s.plan(t, before, after)
-		if plan.Risk != test.want || !strings.Contains(strings.Join(plan.Warnings, " "), "change limits are tighter") {
+		if plan.Risk != test.want {
 			t.Errorf("%s: the reasons are %+v, and the warnings %q", name, plan.Reasons, plan.Warnings)
 		}
 	}

@@ -56,6 +56,7 @@ func TestMistakesInFewRows(t *testing.T) {
 	const firstFive = "lines 2, 3, 4, 5, 6 of sites.csv"
 	const mirrored = "outliers: 1 of 62 features would be near the others only with swapped axes or a flipped sign"
 	const erased = "column-emptied: a third or more of the values become empty or a marker such as NA, in name"
+	const emptied = "cells-emptied: 20 values become empty or a marker such as NA, in name"
 	const shifted = "columns-shifted: values move between columns: from phone to name"
 	const line2 = "line 2 of sites.csv"
 	clean, wide := sites(60), sites(60, islandSite)
@@ -91,7 +92,7 @@ func TestMistakesInFewRows(t *testing.T) {
 		"a third become markers": {clean, edit(clean, `Site [01]\d`, "#N/A"), erased, firstFive + ", and more"},
 		"a third become empty":   {clean, edit(clean, `Site [01]\d`, ""), erased, firstFive + ", and more"},
 		"most of a small layer":  {sites(8), edit(sites(8), `Site 0[0-4]`, "null"), erased, firstFive},
-		"less than a third":      {before: sites(61), after: edit(sites(61), `Site [01]\d`, "NA")},
+		"less than a third":      {sites(61), edit(sites(61), `Site [01]\d`, "NA"), emptied, firstFive + ", and more"},
 		"nineteen values":        {before: sites(40), after: edit(sites(40), `Site (0\d|1[0-8])`, "NA")},
 		"markers replace blanks": {before: clean, after: edit(clean, ",\n", ",NA\n")},
 		"nine notes are cleared": {before: edit(clean, `(2\.0[0-8],47.5,)`, "${1}closed"), after: clean},
@@ -114,7 +115,8 @@ func TestMistakesInFewRows(t *testing.T) {
 				t.Errorf("got %+v, want the rows %q outside its key", plan.Reasons, test.rows)
 			}
 			plan = planSites(t, new(Comparer), model.DialectV5, model.DialectV5, test.before, test.after)
-			if plan.Risk != model.RiskLow || (len(plan.Warnings) == 0 && name != "a long row") {
+			needsDefectCounts := strings.HasPrefix(test.reason, model.SignNewDefects) // which that importer does not make
+			if !needsDefectCounts && describeReasons(plan) != test.reason {
 				t.Errorf("in dialect 5: %v, with the warnings %q", plan.Reasons, plan.Warnings)
 			}
 		})

@@ -14,8 +14,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// captureDropPercent is where count-dropped starts for the captures of a version without change limits. It is lower than
-// for files, because nobody has looked at a load before.
+// captureDropPercent is where count-dropped starts for the captures of a layer without change limits, such as a live layer
+// that stays captured after a rollback. It is lower than for files, because nobody has looked at a load before.
 const captureDropPercent = 5
 
 // findSigns returns the signs of a broken export, for plans, captures and reviews alike, and completes the result with what it
@@ -64,11 +64,7 @@ func signsOf(found []pairing.Evidence, old, next *view) (signs []datachange.Sign
 		if len(e.Columns) > 0 {
 			continue
 		}
-		sign := datachange.Sign{Code: e.Code, Message: e.Message, Rows: firstRows(e, old, next)}
-		if next.index.Dialect() < e.Since {
-			sign.Status = datachange.SignWarning
-		}
-		signs = append(signs, sign)
+		signs = append(signs, datachange.Sign{Code: e.Code, Message: e.Message, Rows: firstRows(e, old, next)})
 	}
 	return signs
 }

@@ -31,7 +31,7 @@ func planIn(t *testing.T, dialect model.Dialect, layer model.Layer, before, afte
 	return plan
 }
 
-func TestFormChangedToleratesVariantsFromItsDialectOn(t *testing.T) {
+func TestFormChangedToleratesVariants(t *testing.T) {
 	layer := model.Layer{Properties: []model.Property{{Name: "name", Type: "string"}, {Name: "v", Type: "json"}}}
 	for _, test := range []struct {
 		usual, added string
@@ -46,8 +46,8 @@ func TestFormChangedToleratesVariantsFromItsDialectOn(t *testing.T) {
 		{`"2030-12-31"`, `"31/12/2030"`, false},
 	} {
 		before, after := withValues(20, test.usual), withValues(20, test.usual, test.added)
-		for dialect, raises := range map[model.Dialect]bool{format.DialectValueSigns: true, format.DialectTolerantForms: !test.tolerated} {
-			if got := describeReasons(planIn(t, dialect, layer, before, after)); (got != "") != raises {
+		for _, dialect := range []model.Dialect{format.DialectValueSigns, format.DialectNewest} {
+			if got := describeReasons(planIn(t, dialect, layer, before, after)); (got == "") != test.tolerated {
 				t.Errorf("%s among %s in dialect %d: got %q", test.added, test.usual, dialect, got)
 			}
 		}
@@ -83,7 +83,7 @@ func TestValueSignsBeginAtTheirThresholds(t *testing.T) {
 		"nineteen cells":        {withValues(100, text), withValues(100, text, nulls[1:]...), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			plan := planIn(t, format.DialectValueSigns, layer, test.before, test.after)
+			plan := planIn(t, format.DialectNewest, layer, test.before, test.after)
 			if got := describeReasons(plan); got != test.want {
 				t.Fatalf("got %q, want %q", got, test.want)
 			}
@@ -93,8 +93,8 @@ func TestValueSignsBeginAtTheirThresholds(t *testing.T) {
 			if plan.Risk != model.RiskHigh || plan.Reasons[0].Rows == "" {
 				t.Errorf("got %+v, want High with rows", plan.Reasons)
 			}
-			plan = planIn(t, model.DialectV6, layer, test.before, test.after)
-			if plan.Risk != model.RiskLow || len(plan.Warnings) != 1 {
+			plan = planIn(t, format.DialectValueSigns-1, layer, test.before, test.after)
+			if plan.Risk != model.RiskHigh || describeReasons(plan) != test.want {
 				t.Errorf("in dialect 6: %v, with the warnings %q", plan.Reasons, plan.Warnings)
 			}
 		})

@@ -12,7 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -49,10 +48,7 @@ type indexTable struct {
 	ids *index.IDs
 }
 
-var (
-	_ pairing.BoundedTable = indexTable{}
-	_ pairing.DialectTable = indexTable{}
-)
+var _ pairing.BoundedTable = indexTable{}
 
 func (t indexTable) ID(row int, scratch []byte) []byte { return t.ids.At(row, scratch) }
 
@@ -67,7 +63,6 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 		ids := x.LayerIDs(layer)
 		v.side = pairing.Side{Table: indexTable{x, ids}, Rows: make([]int32, 0, x.Len()), Columns: x.Published(ctx, layer)}
 		v.side.HasIDs, v.side.IDColumn = ids.Given(), layer.IDColumn
-		v.side.SignDialect = signDialect(layer, x.Dialect())
 		for row := range x.Len() {
 			if visible(row) {
 				v.side.Rows = append(v.side.Rows, int32(row))
@@ -80,19 +75,6 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 		return nil, err
 	}
 	return v, nil
-}
-
-// signDialect returns the value of pairing.Side.SignDialect for a layer whose data are read in a dialect.
-func signDialect(layer *model.Layer, dialect model.Dialect) model.Dialect {
-	switch {
-	case layer.SignDialect != 0:
-		return layer.SignDialect
-	case layer.BarePhones:
-		return format.DialectBarePhones
-	case layer.RefinedSigns:
-		return format.DialectRefinedSigns
-	}
-	return max(dialect, format.DialectInitial)
 }
 
 // adoptIDRule makes the view assign its ids by the rule of a later layer, so that a new rule does not count as a change of the
@@ -161,7 +143,7 @@ func (v *view) guard(read func() error) error {
 
 // key names a view by everything on which a comparison depends.
 func (v *view) key() string {
-	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.layer.VisibleIDs, v.side.SignDialect, v.side.Columns}) // they were read from JSON
+	text, _ := json.Marshal([]any{v.indexKey, v.layer.IDColumn, v.layer.Filter, v.layer.VisibleIDs, v.side.Columns}) // they were read from JSON
 	return string(text)
 }
 
@@ -177,14 +159,13 @@ func (v *view) dateKey() string {
 }
 
 // isCounted reports whether a comparison of older data with v counts the changes for the change limits
-// (changelimit.Counts). A capture's changes are counted even if its layer has no limits, so that the plan can warn if
-// they exceed the default limits.
+// (changelimit.Counts). A capture's changes are counted even if its layer has no limits, because its history shows them.
 func (v *view) isCounted() bool { return v.limited || v.kind == captureView }
 
-// extent returns the box around the features, or nil if it is not known. `dialect` is as for pairing.Extent.
-func (v *view) extent(dialect model.Dialect) (box []float64) {
+// extent returns the box around the features, or nil if it is not known.
+func (v *view) extent() (box []float64) {
 	_ = v.guard(func() error {
-		if b, ok := pairing.Extent(v.side, dialect); ok {
+		if b, ok := pairing.Extent(v.side); ok {
 			box = []float64{b.Min[0], b.Min[1], b.Max[0], b.Max[1]}
 		}
 		return nil

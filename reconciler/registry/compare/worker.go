@@ -32,7 +32,6 @@ type jobSide struct {
 	Kind                              viewKind
 	SRID                              int
 	Limited, VisibleIDs               bool
-	SignDialect                       model.Dialect
 	AsOf                              time.Time
 }
 
@@ -40,7 +39,6 @@ func (v *view) jobSide() jobSide {
 	return jobSide{
 		Index: v.index.Path(), FileName: v.fileName, Kind: v.kind, Limited: v.limited, SRID: v.layer.SRID, AsOf: v.asOf,
 		IDColumn: v.layer.IDColumn, Filter: v.layer.Filter, Properties: v.layer.Properties, VisibleIDs: v.layer.VisibleIDs,
-		SignDialect: v.side.SignDialect,
 	}
 }
 
@@ -56,7 +54,6 @@ func (s jobSide) open(ctx context.Context) (*view, error) {
 	}
 	v.fileName = s.FileName
 	v.kind = s.Kind
-	v.side.SignDialect = s.SignDialect
 	v.limited = s.Limited
 	v.asOf = s.AsOf
 	return v, nil
