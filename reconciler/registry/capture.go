@@ -8,8 +8,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
+
+// Capturer is a Source whose tables can be captured.
+type Capturer interface {
+	Capture(ctx context.Context, request capturefile.Request, to io.Writer) (capturefile.Result, error)
+}
 
 // errNoCapture is the fault of a captured layer for which no capture is published. It never falls back on its table (I27).
 var errNoCapture = fmt.Errorf("%w: the table has no published capture that serves the layer; see honua capture list", geo.ErrUnavailable)
@@ -20,7 +24,7 @@ func (l *Layer) Capture(ctx context.Context, request capturefile.Request, to io.
 	if err != nil {
 		return capturefile.Result{}, err
 	}
-	source, ok := open.entry.source.(optional.Capturer)
+	source, ok := open.entry.source.(Capturer)
 	if !ok {
 		return capturefile.Result{}, errors.ErrUnsupported
 	}

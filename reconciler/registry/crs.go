@@ -5,8 +5,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
-	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
+
+// CRSChecker is a Source that may lack a CRS of one of its layers.
+type CRSChecker interface {
+	SupportsCRS(ctx context.Context, epsg int) (bool, error)
+}
 
 // SupportsCRS reports whether the layer can return its features in its own CRS or an additional one, and select them by areas
 // in it. It never asks a database, which always can. If the source is unavailable, the result is true: requests then fail
@@ -22,7 +26,7 @@ func (l *Layer) SupportsCRS(ctx context.Context, epsg int) bool {
 	if err != nil {
 		return true
 	}
-	checker, ok := open.entry.source.(optional.CRSChecker)
+	checker, ok := open.entry.source.(CRSChecker)
 	if !ok {
 		return true
 	}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/change/aspect"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // Dataset is a data source with files of the repository, as one layer reads it. The layer takes part because it chooses
@@ -159,9 +158,14 @@ func (r *Registry) Prune(keep []*model.Model, removed func(sha256 string) bool) 
 	return r.config.Importer.Prune(kept, removed)
 }
 
+// CaptureEvictor is an Importer that can close the indexes of captures while they are in use.
+type CaptureEvictor interface {
+	EvictCaptures(retained func(sha256 string) bool)
+}
+
 // EvictCaptures gives up the indexes of the captures that are not retained, even if they are in use. Prune deletes them.
 func (r *Registry) EvictCaptures(retained func(sha256 string) bool) {
-	if importer, ok := r.config.Importer.(optional.CaptureEvictor); ok {
+	if importer, ok := r.config.Importer.(CaptureEvictor); ok {
 		importer.EvictCaptures(retained)
 	}
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // Discoverer is a Source that can write the definition of a layer for one of its tables.
@@ -51,6 +50,16 @@ func (l *Layer) Discover(ctx context.Context) (Discovery, error) {
 	return found, nil
 }
 
+// Surveyor is a Source that can tell which columns of a table are keys.
+type Surveyor interface {
+	SurveyColumns(ctx context.Context, table string, columns []string) (map[string]geo.ColumnSurvey, error)
+}
+
+// TextScanner is a Source that can read columns of a table without its geometries.
+type TextScanner interface {
+	ScanText(ctx context.Context, table string, columns []string, visit func(values []string)) error
+}
+
 // TableLister is a Source that can list its tables.
 type TableLister interface {
 	// ListTables returns the tables and views of all schemas, sorted, without those of the system and of extensions.
@@ -91,7 +100,7 @@ func (l *Layer) SurveyColumns(ctx context.Context, columns []string) (map[string
 	if err != nil {
 		return nil, err
 	}
-	source, ok := open.entry.source.(optional.Surveyor)
+	source, ok := open.entry.source.(Surveyor)
 	if !ok {
 		return nil, fmt.Errorf("survey the table of layer %q: %w", l.definition.ID, errors.ErrUnsupported)
 	}
@@ -109,7 +118,7 @@ func (l *Layer) ScanText(ctx context.Context, columns []string, visit func(value
 	if err != nil {
 		return err
 	}
-	source, ok := open.entry.source.(optional.TextScanner)
+	source, ok := open.entry.source.(TextScanner)
 	if !ok {
 		return fmt.Errorf("scan the table of layer %q: %w", l.definition.ID, errors.ErrUnsupported)
 	}

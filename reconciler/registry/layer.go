@@ -13,7 +13,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // Layer is one layer of a catalog with its data source. It is valid as long as the caller holds the catalog.
@@ -97,7 +96,7 @@ func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte
 // If the error wraps geo.ErrRestart, discard the features emitted so far, and call ReadSnapshot again.
 func (l *Layer) ReadSnapshot(ctx context.Context, q geo.Query, emit func(feature []byte) error) error {
 	return l.read(ctx, q, emit, func(source Source, q geo.Query, emit func([]byte) error) error {
-		if reader, ok := source.(optional.SnapshotReader); ok {
+		if reader, ok := source.(SnapshotReader); ok {
 			return reader.ReadSnapshot(ctx, l.keyed(), q, emit)
 		}
 		_, err := source.Query(ctx, l.keyed(), q, emit)

@@ -88,6 +88,12 @@ type Prober interface {
 	Probe(ctx context.Context, layer *model.Layer) ([]geo.Finding, error)
 }
 
+// SnapshotReader is an optional interface of a Source. The source's Query may read a large result in several steps, each
+// of which sees a different state of the data. ReadSnapshot reads the whole result from one snapshot.
+type SnapshotReader interface {
+	ReadSnapshot(ctx context.Context, layer *model.Layer, q geo.Query, emit func(feature []byte) error) error
+}
+
 // FailoverDriver is a Driver whose connection strings can name several hosts.
 type FailoverDriver interface {
 	// FailoverTimeout returns how long the driver may wait for other hosts before it tries the last one.

@@ -5,8 +5,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
+
+// GeometryTyper is a Source that knows the type of all its geometries, hidden ones included.
+type GeometryTyper interface {
+	GeometryType(ctx context.Context) (string, error)
+}
 
 // Summary describes the features that a layer shows. Hidden rows do not affect it.
 type Summary struct {
@@ -24,7 +28,7 @@ func (l *Layer) Summarize(ctx context.Context) (Summary, error) {
 	if err != nil {
 		return Summary{}, err
 	}
-	typer, isFile := source.(optional.GeometryTyper)
+	typer, isFile := source.(GeometryTyper)
 	if isFile && summary.GeometryType == "Geometry" { // the parser's default for files
 		summary.GeometryType = ""
 	}

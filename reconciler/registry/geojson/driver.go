@@ -13,7 +13,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/datadir"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // ErrConfig says that a Config cannot be used.
@@ -56,14 +55,14 @@ func (c Config) Validate() error {
 // The registry finds these optional interfaces by type assertion.
 var (
 	_ registry.Warmer         = (*Driver)(nil)
-	_ optional.CaptureEvictor = (*Driver)(nil)
+	_ registry.CaptureEvictor = (*Driver)(nil)
 	_ registry.Bounded        = (*source)(nil)
 	_ registry.Describer      = (*source)(nil)
 	_ registry.Inspector      = (*source)(nil)
 	_ registry.Selector       = (*source)(nil)
 	_ registry.Tiler          = (*source)(nil)
-	_ optional.CRSChecker     = (*source)(nil)
-	_ optional.GeometryTyper  = (*source)(nil)
+	_ registry.CRSChecker     = (*source)(nil)
+	_ registry.GeometryTyper  = (*source)(nil)
 )
 
 // Driver opens files as data sources.

@@ -11,7 +11,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/internal/optional"
 )
 
 // ErrConfig says that a Config cannot be used.
@@ -54,11 +53,11 @@ var (
 	_ registry.Selector        = (*source)(nil)
 	_ registry.TableLister     = (*source)(nil)
 	_ registry.Tiler           = (*source)(nil)
-	_ optional.Capturer        = (*source)(nil)
-	_ optional.CaptureSurveyor = (*source)(nil)
-	_ optional.SnapshotReader  = (*source)(nil)
-	_ optional.Surveyor        = (*source)(nil)
-	_ optional.TextScanner     = (*source)(nil)
+	_ registry.Capturer        = (*source)(nil)
+	_ registry.CaptureSurveyor = (*source)(nil)
+	_ registry.SnapshotReader  = (*source)(nil)
+	_ registry.Surveyor        = (*source)(nil)
+	_ registry.TextScanner     = (*source)(nil)
 )
 
 // Driver opens PostgreSQL databases as data sources.
