@@ -29,8 +29,6 @@ type Model struct {
 	// AsOf is when the data files were committed, or when the captured table was read. Zero means the current time. When
 	// change limits are checked, AsOf decides whether a date in the data lies in the future.
 	AsOf time.Time `json:",omitzero"`
-	// RiskDialect selects the risk rules of a plan that leads to this model. Zero means the newest ones.
-	RiskDialect Dialect `json:",omitempty"`
 }
 
 // Service is a named group of layers.

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -86,7 +87,6 @@ func TestRiskOfANewLayer(t *testing.T) {
 	for name, test := range map[string]struct {
 		connection, table string
 		private, captured bool
-		dialect           model.Dialect
 		want              model.Risk
 	}{
 		"public":                     {connection: sameDatabase, table: "railroads", want: model.RiskMedium},
@@ -97,11 +97,9 @@ func TestRiskOfANewLayer(t *testing.T) {
 		"through a placeholder":      {connection: "${DB}", table: "roads", want: model.RiskHigh},
 		"of another database":        {connection: "Host=db;Database=archive", table: "roads", want: model.RiskMedium},
 		"captured too":               {connection: sameDatabase, table: "roads", captured: true, want: model.RiskMedium},
-		"during the upgrade":         {connection: sameDatabase, table: "roads", dialect: format.DialectNewLayerRisks - 1, want: model.RiskLow},
 	} {
 		before, _ := Parse("production", capturedFiles(`{}`))
 		after, _ := Parse("production", capturedFiles(`{}`))
-		after.RiskDialect = test.dialect
 		source := model.DataSource{ID: "second", Type: model.TypePostgreSQL, ConnectionString: test.connection}
 		if test.captured {
 			source.Capture = &model.Capture{}
@@ -118,6 +116,28 @@ func TestRiskOfANewLayer(t *testing.T) {
 		}
 		if plan := Diff(nil, after); plan.Risk != model.RiskLow && !test.private {
 			t.Errorf("%s: a first deployment has the reasons %+v", name, plan.Reasons)
+		}
+	}
+}
+
+// Clusters have stored digests that cover these fields, although nothing else reads them.
+func TestCapturedLayerKeepsTheDigestedFieldsOfItsDialect(t *testing.T) {
+	for dialect, want := range map[model.Dialect]string{
+		7:                   "false false 0 no limits",
+		8:                   "false false 0 0",
+		9:                   "false false 0 9",
+		10:                  "true false 0 9",
+		11:                  "true true 0 9",
+		12:                  "true true 12 9",
+		model.NewestDialect: "true true 12 9",
+	} {
+		layer := ParseWith(dialect, "production", capturedFiles(`{}`), nil).Model.Services[0].Layers[0]
+		limits := "no limits"
+		if layer.ChangeLimits != nil {
+			limits = fmt.Sprint(layer.ChangeLimits.Dialect)
+		}
+		if got := fmt.Sprintf("%t %t %d %s", layer.RefinedSigns, layer.BarePhones, layer.SignDialect, limits); got != want {
+			t.Errorf("dialect %d: got %s, want %s", dialect, got, want)
 		}
 	}
 }

@@ -21,7 +21,7 @@ func TestComposition(t *testing.T) {
   {"id": "base", "type": "GeoJSON", "connectionString": "secret-name.geojson"}],
  "settings": {"Ogc": {"MaxLimit": 50, "DefaultLimit": 20}, "ResponseCaching": {"MaxAgeSeconds": 90}}}`)},
 	}
-	got := Compose("production", files)
+	got := ComposeIn(model.NewestDialect, "production", files)
 	settings := map[string]model.ComposedSetting{}
 	for _, s := range got.Settings {
 		settings[s.Name] = s

@@ -71,17 +71,6 @@ func (c Counts) Trimmed(limit int) Counts {
 	return c
 }
 
-// InFormat8 returns the counts without the fields that state format 8 (0.8.0) lacks.
-func (c Counts) InFormat8() Counts {
-	c.From = nil
-	c.To = nil
-	c.Columns = slices.Clone(c.Columns)
-	for i := range c.Columns {
-		c.Columns[i].Future = 0
-	}
-	return c
-}
-
 // reversed returns the removals and additions with which the layer would return to its size.
 func (c Counts) reversed() Counts {
 	replaced := min(c.Removed, c.Added)

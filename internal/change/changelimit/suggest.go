@@ -21,11 +21,11 @@ type Change struct {
 
 // Suggest returns limits under which the loads in `changes` would need no approval. `changes` must be sorted newest
 // first. If all loads pass already, Suggest returns l. It never raises a limit so far that one load could remove or move
-// all features. A layer with such loads needs Bounds instead, which Suggest proposes only if withBounds is set.
+// all features. A layer with such loads needs Bounds instead.
 //
 // The newest load may still await review, and may then be a broken export. Suggest never widens the bounds to fit such a
 // load. If it suggests no bounds, it also ignores an unreviewed load that grows the layer more than fivefold.
-func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
+func (l Limits) Suggest(changes []Change) Limits {
 	if !slices.ContainsFunc(changes, func(c Change) bool { return !l.Passes(c) }) {
 		return l
 	}
@@ -33,7 +33,7 @@ func (l Limits) Suggest(changes []Change, withBounds bool) Limits {
 	if !changes[0].Published {
 		published = changes[1:]
 	}
-	if bounds := l.boundsFor(changes); bounds != nil && withBounds {
+	if bounds := l.boundsFor(changes); bounds != nil {
 		fitting := published
 		if bounds.admits(changes[0].To) {
 			fitting = changes

@@ -74,7 +74,7 @@ func TestSuggestionFitsTheRecentLoads(t *testing.T) {
 		"limits beside the bounds": {statesBoth, []Change{step(20, 20, 20)}, "{ bounds: { min: 10, max: 40, bbox: [9.5, 49, 13, 53] }, moved: 0 }"},
 	} {
 		test.own.Dialect = NewestRules
-		if got := test.own.Suggest(test.changes, true).Format(YAML); got != test.want {
+		if got := test.own.Suggest(test.changes).Format(YAML); got != test.want {
 			t.Errorf("%s: got %s, want %s", name, got, test.want)
 		}
 	}
@@ -88,13 +88,7 @@ func TestOlderLoadDoesNotExcludeANewerOne(t *testing.T) {
 	older := step(100, 0, 0)
 	older.Moved = 56
 	own := Limits{Moved: "30", Dialect: NewestRules}
-	if got := own.Suggest([]Change{newest, older}, true).Format(YAML); got != "{ moved: 30 }" {
-		t.Errorf("got %s", got)
-	}
-}
-
-func TestNoBoundsAreSuggestedBeforeTheirDialect(t *testing.T) {
-	if got := (Limits{Removed: Any, Added: "110%"}).Suggest([]Change{step(24, 6, 40)}, false).Format(YAML); got != "{ removed: 80%, added: 44 }" {
+	if got := own.Suggest([]Change{newest, older}).Format(YAML); got != "{ moved: 30 }" {
 		t.Errorf("got %s", got)
 	}
 }
@@ -136,7 +130,7 @@ func TestSuggestedLimitsAllowAPublishedLoad(t *testing.T) {
 			for i := range changes {
 				changes[i] = Change{Counts: randomCounts(random), Published: true}
 			}
-			suggested := own.Suggest(changes, true)
+			suggested := own.Suggest(changes)
 			if suggested.Equal(own) && own.Passes(changes[0]) {
 				continue
 			}

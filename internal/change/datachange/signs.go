@@ -13,9 +13,7 @@ type Sign struct {
 	Code string `json:"code"`
 	// Message has counts, distances and column names, and never a feature's values, id or position.
 	Message string `json:"message"`
-	// Status says how the sign affects the risk: SignRaised, SignExpected or SignWarning. catalog.Plan.AddData sets it.
-	// A version deployed by an older release keeps that release's rules. If those rules lack this sign, package compare
-	// presets SignWarning. For a layer that reads a file, AddData does not escalate that preset to SignRaised.
+	// Status says how the sign affects the risk. catalog.Plan.AddData sets it.
 	Status string `json:"status,omitempty"`
 	// Rows names the first affected rows, such as "lines 12, 17 of stops.csv".
 	Rows string `json:"rows,omitempty"`
@@ -45,13 +43,12 @@ func ContactDetails(column string) Sign {
 const (
 	SignRaised   = "raised"   // it makes the risk High
 	SignExpected = "expected" // the layer expects it
-	SignWarning  = "warning"  // it will make the risk High once the upgrade is finished
+	SignWarning  = "warning"  // it only warns: in the review of a file, and in plans that were stored before 0.13.0
 	SignUndone   = "undone"   // it only reflects the change that a rollback undoes; AddData keeps this status
 )
 
-// EstablishedSigns returns those signs of a broken export whose checks are older than 0.5.0. Unlike newer signs, these
-// make the risk High even before the cluster has finished its upgrade to 0.5.0 (format.ExportSigns). They are derived
-// from the counts in c, so they are also available for plans that earlier releases stored.
+// EstablishedSigns returns the signs of a broken export that follow from the counts in c. They are therefore also
+// available for plans that releases before 0.5.0 stored.
 func (c Summary) EstablishedSigns() (signs []Sign) {
 	add := func(code, template string, args ...any) {
 		signs = append(signs, Sign{Code: code, Message: fmt.Sprintf(template, args...)})

@@ -57,10 +57,6 @@ type advisor struct {
 	records   []changelimit.Record
 	reviewing bool
 
-	// `upgraded` means that the cluster has finished the upgrade to 0.9.0. Such a cluster enforces limits according to
-	// changelimit.NewestRules. It also supports changeLimits.bounds: a range for the number of features, and a box that
-	// must contain them.
-	upgraded bool
 	lossRule policy.RemovedFeatures
 	// keepsLossRule means that lossRule (the policy's removedFeaturesRisk) applies even to a layer that sets its own
 	// limit on removed features. If it is false, the layer's limit replaces lossRule.
@@ -68,10 +64,9 @@ type advisor struct {
 }
 
 func (r Request) advisor(layer *model.Layer, isFeed bool) *advisor {
-	upgraded := r.enables(changelimit.NewestRules)
 	return &advisor{
-		layer: layer, isFeed: isFeed, upgraded: upgraded,
-		lossRule: policy.LossIn(r.policyOf(r.Before)), keepsLossRule: r.hasOwnLossRule() || !upgraded,
+		layer: layer, isFeed: isFeed,
+		lossRule: policy.LossIn(r.policyOf(r.Before)), keepsLossRule: r.hasOwnLossRule(),
 	}
 }
 
@@ -83,7 +78,7 @@ func (a *advisor) advise() (suggestions []catalog.Suggestion, passes bool) {
 	}
 	own := a.ownLimits()
 	changes := a.changes()
-	limits := own.Suggest(changes, a.upgraded)
+	limits := own.Suggest(changes)
 	passes = limits.Passes(changes[0])
 	signs := a.signsToExpect(passes)
 	if slices.Contains(signs, model.SignDuplicates) && limits.Added == "" && limits.Bounds == nil {
@@ -106,10 +101,7 @@ func (a *advisor) ownLimits() changelimit.Limits {
 	if a.layer.ChangeLimits != nil {
 		own = *a.layer.ChangeLimits
 	}
-	own.Dialect = 0
-	if a.upgraded {
-		own.Dialect = changelimit.NewestRules
-	}
+	own.Dialect = changelimit.NewestRules
 	if a.isFeed {
 		return own.ForFeed()
 	}

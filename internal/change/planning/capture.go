@@ -2,7 +2,6 @@ package planning
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
@@ -21,9 +20,5 @@ func Capture(state *fsm.State, environment string, changes []catalog.LayerData) 
 }
 
 func captureRequest(state *fsm.State, environment string) Request {
-	r := Request{Environment: environment, Before: Version{Policy: fsm.PolicyInForce(state, environment).Canonical}, capturing: true}
-	if !state.FormatEnabled(format.DialectBounds) {
-		r.ClusterDialect = format.DialectChangeLimits
-	}
-	return r
+	return Request{Environment: environment, Before: Version{Policy: fsm.PolicyInForce(state, environment).Canonical}, capturing: true}
 }

@@ -42,9 +42,6 @@ func (r Request) hasOwnLossRule() bool {
 // replacesCountDropped reports whether the policy's own rule turns off the sign count-dropped. Only the policy of r.Before
 // can do that, or a commit could free its own data.
 func (r Request) replacesCountDropped() bool {
-	if !r.enables(format.DialectStatedLossRule) {
-		return r.hasOwnLossRule()
-	}
 	return statesLossRule(r.policyOf(r.Before))
 }
 
@@ -82,7 +79,7 @@ func defaultLossRuleSuffix() []byte {
 // those, the result omits such a rule too. Otherwise an unchanged policy file would look changed after an upgrade.
 func (r Request) withoutNewDefaultLossRule() []byte {
 	wouldBeStored := r.Before.Model != nil && (r.Before.Dialect == 0 || r.Before.Dialect >= format.DialectOneLossRule)
-	if wouldBeStored && r.enables(format.DialectStatedLossRule) {
+	if wouldBeStored {
 		return r.After.Policy
 	}
 	rest, statesDefault := bytes.CutSuffix(r.After.Policy, defaultLossRuleSuffix())

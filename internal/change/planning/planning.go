@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -51,8 +50,6 @@ type Request struct {
 	Before, After Version
 	// Fallback is the normalised policy of a version that has none. If it is empty, that is the environment's default.
 	Fallback []byte
-	// ClusterDialect is the newest dialect that every node can read. Zero stands for the newest of this build.
-	ClusterDialect model.Dialect
 	// Signs say how the cluster judges the signs of a broken export.
 	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
@@ -102,10 +99,7 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 // `catalog` (the environment's title, description and so on) are listed in the plan, but do not raise the risk. No client
 // depends on earlier values yet, and most settings are just what `honua init` wrote.
 func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
-	// Exempt the settings from the risk only once every node supports the exemption. Otherwise a node of an older release
-	// could become the leader and plan the deployment again. That leader would count the settings as a risk that the
-	// approvers have not seen, and discard the approvals given so far.
-	if r.Before.Model != nil || r.After.Model == nil || !r.enables(format.DialectFirstSettings) {
+	if r.Before.Model != nil || r.After.Model == nil {
 		return catalog.DiffWithData(r.earlierModel(), r.laterModel(), changes)
 	}
 	rated, unrated := splitSettings(r.After.Model)
@@ -116,11 +110,6 @@ func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
 	return plan
 }
 
-// enables reports whether every node knows the rules of a dialect.
-func (r Request) enables(dialect model.Dialect) bool {
-	return r.ClusterDialect == 0 || r.ClusterDialect >= dialect
-}
-
 // laterModel returns r.After.Model with the fields that only a plan needs. It may be nil.
 func (r Request) laterModel() *model.Model {
 	if r.After.Model == nil {
@@ -128,7 +117,6 @@ func (r Request) laterModel() *model.Model {
 	}
 	later := *r.After.Model // it is shared
 	later.AsOf = r.After.Time
-	later.RiskDialect = r.ClusterDialect
 	return &later
 }
 
@@ -159,10 +147,6 @@ func (r Request) replacesRules() bool {
 // adoptsPolicy reports whether the repository only takes over the policy in effect. The opposite move stays a risk,
 // because later changes of the policy would bypass the review.
 func (r Request) adoptsPolicy() bool {
-	// A leader of an earlier build would find a new risk when it plans again, and drop the approvals.
-	if !r.enables(format.DialectAdoptedPolicy) {
-		return false
-	}
 	return len(r.Before.Policy) == 0 && len(catalog.DiffJSON(r.policyOf(r.Before), r.After.Policy)) == 0
 }
 

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
@@ -173,22 +172,16 @@ func TestAdoptingThePolicyInEffectRaisesNoRisk(t *testing.T) {
 	m := &model.Model{}
 	for name, test := range map[string]struct {
 		request  Request
-		risks    []string
 		warnings int
 	}{
-		"a first deployment": {request: Request{Fallback: inEffect, ClusterDialect: 8}},
-		"a later deployment": {request: Request{Before: Version{Model: m}, Fallback: inEffect, ClusterDialect: 8}},
+		"a first deployment": {request: Request{Fallback: inEffect}},
+		"a later deployment": {request: Request{Before: Version{Model: m}, Fallback: inEffect}},
 		"offline":            {request: Request{Before: Version{Model: m}}, warnings: 1},
-		// The text is that of 0.7.0, whose leaders compare its digest.
-		"beside 0.7.0": {
-			request: Request{Fallback: inEffect, ClusterDialect: 7},
-			risks:   []string{"Policy production: source: the settings of the cluster -> the repository, with the same values"},
-		},
 	} {
 		test.request.Environment = "production"
 		test.request.After = Version{Model: m, Policy: inEffect}
 		plan, _ := Make(test.request)
-		if !slices.Equal(plan.Risks, test.risks) || (plan.Risk == model.RiskLow) != (test.risks == nil) {
+		if len(plan.Risks) > 0 || plan.Risk != model.RiskLow {
 			t.Errorf("%s: risk %s, because of %q", name, plan.Risk, plan.Risks)
 		}
 		if len(plan.Modified) != 1 || len(plan.Warnings) != test.warnings {
@@ -204,9 +197,8 @@ func TestSettingsOfAFirstDeploymentAreNoReason(t *testing.T) {
 		request Request
 		want    model.Risk
 	}{
-		"the first deployment":           {Request{After: version(t, layer, caching)}, model.RiskLow},
-		"a later one":                    {Request{Before: version(t, layer, ""), After: version(t, layer, caching)}, model.RiskMedium},
-		"before the upgrade is finished": {Request{After: version(t, layer, caching), ClusterDialect: format.DialectFirstSettings - 1}, model.RiskMedium},
+		"the first deployment": {Request{After: version(t, layer, caching)}, model.RiskLow},
+		"a later one":          {Request{Before: version(t, layer, ""), After: version(t, layer, caching)}, model.RiskMedium},
 	} {
 		plan, _ := Make(test.request)
 		isListed := slices.ContainsFunc(plan.Added, func(item catalog.Item) bool { return item.ID == "ResponseCaching.Enabled" })

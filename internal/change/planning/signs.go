@@ -17,10 +17,6 @@ import (
 type SignRules struct {
 	// Feeds are the layers in after.feeds of the gates at which the environment waits, or is waited for.
 	Feeds []string
-	// WarnOnly means that format 5 is not enabled yet.
-	WarnOnly bool
-	// TablesWarnOnly means that format 6, which brings the signs of database layers, is not enabled yet.
-	TablesWarnOnly bool
 	// IgnoreLimits means that change limits do not judge the data, as in a rollback.
 	IgnoreLimits bool
 	// Undone is set for a rollback. It reports whether a sign of a layer only reflects the change that is undone.
@@ -61,12 +57,9 @@ func (r Request) applySignRules(changes []catalog.LayerData) {
 	ownLossRule := r.replacesCountDropped()
 	for i := range changes {
 		c := &changes[i]
-		c.Feed, c.WarnOnly = rules.IsFeed(c.Layer.ID), rules.WarnOnly
-		if c.Table != nil {
-			c.WarnOnly = rules.TablesWarnOnly
-			if c.Table.Replaced && !c.WarnOnly {
-				c.Change.Risk = max(c.Change.Risk, policy.LossIn(r.policyOf(r.Before)).Judge(c.Change))
-			}
+		c.Feed = rules.IsFeed(c.Layer.ID)
+		if c.Table != nil && c.Table.Replaced {
+			c.Change.Risk = max(c.Change.Risk, policy.LossIn(r.policyOf(r.Before)).Judge(c.Change))
 		}
 		if rules.Undone != nil {
 			rules.markUndone(c)

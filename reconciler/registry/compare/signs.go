@@ -20,7 +20,7 @@ const captureDropPercent = 5
 
 // findSigns returns the signs of a broken export, for plans, captures and reviews alike, and completes the result with what it
 // learns on the way. result is nil if the features could not be paired. Plan.AddData adds the signs that follow from the
-// counts alone, which plans of earlier releases have too.
+// counts alone.
 func findSigns(ctx context.Context, old, next *view, result *pairing.Result) ([]pairing.Evidence, error) {
 	if result == nil {
 		// A layer may expect that it is not compared. That must not switch off the guard of its filter.

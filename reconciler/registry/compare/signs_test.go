@@ -231,11 +231,11 @@ func TestWhichSignsCount(t *testing.T) {
 	shifted, swapped := homes(40, first(40, north(50))), edit(before, `\[([\d.]+),([\d.]+)\]`, "[$2,$1]")
 	cut, gutted := homes(24, nil), homes(10, nil)
 	const ownGate, nextGate = "production: {after: {environment: staging, feeds: [Trees]}}", "live: {after: {environment: production, feeds: [trees]}}"
-	feed, upgrading := planning.SignRules{Feeds: []string{"trees"}}, planning.SignRules{WarnOnly: true}
+	feed := planning.SignRules{Feeds: []string{"trees"}}
 	for name, test := range map[string]struct {
 		after, old, next, policy string
 		rules                    planning.SignRules
-		reasons, warning         string
+		reasons                  string
 	}{
 		"expected":                     {after: shifted, old: "most-moved", next: "most-moved"},
 		"another one is expected":      {after: shifted, old: "duplicates", next: "duplicates", reasons: "most-moved"},
@@ -249,11 +249,7 @@ func TestWhichSignsCount(t *testing.T) {
 		"a feed loses most features":   {after: gutted, rules: feed, reasons: "features-removed"},
 		"an own share":                 {after: cut, policy: "production: {removedFeaturesRisk: {share: 0.6, risk: High}}"},
 		"the default share, stated":    {after: cut, policy: "production: {removedFeaturesRisk: {share: 0.5, risk: High}}"},
-		"before format 5":              {after: shifted, rules: upgrading, warning: "unless the layer lists most-moved in expectedChanges"},
-		"expected before format 5":     {after: shifted, old: "most-moved", next: "most-moved", rules: upgrading},
-		"what was High stays High": {
-			after: swapped, rules: planning.SignRules{Feeds: feed.Feeds, WarnOnly: true}, reasons: "most-moved", warning: "(outliers)",
-		},
+		"a feed with swapped axes":     {after: swapped, rules: feed, reasons: "outliers"},
 	} {
 		files := store{}
 		request := between(files.model(expecting(model.Layer{}, test.old), before), files.model(expecting(model.Layer{}, test.next), test.after))
@@ -264,7 +260,7 @@ func TestWhichSignsCount(t *testing.T) {
 		if got := strings.Join(codesOf(plan), " "); got != test.reasons || (plan.Risk == model.RiskLow) != (got == "") {
 			t.Errorf("%s: the risk is %v because of %q, want %q", name, plan.Risk, got, test.reasons)
 		}
-		if (len(plan.Warnings) > 0) != (test.warning != "") || !strings.Contains(fmt.Sprint(plan.Warnings), test.warning) {
+		if len(plan.Warnings) > 0 {
 			t.Errorf("%s: the warnings are %q", name, plan.Warnings)
 		}
 	}
@@ -291,7 +287,6 @@ func TestUnfinishedComparison(t *testing.T) {
 	files, indexes := store{}, onDisk(t)
 	layer := expecting(model.Layer{}, strings.Join(model.SignCodes(), `","`))
 	request := between(files.model(layer, collection(tree(1, 7, ballast()))), files.model(layer, collection(tree(1, 7, ballast()), tree(2, 7, ""))))
-	request.Signs.WarnOnly = true
 	_, request.Fallback = policyFile(t, "production: {removedFeaturesRisk: {share: 1, risk: Low}}")
 	for deaths, want := range map[int]string{2: "", 3: "comparison-failed"} {
 		program, log := dyingWorker(t, deaths)

@@ -182,7 +182,6 @@ func TestPlanTellsGoodTablesFromBrokenOnes(t *testing.T) {
 		added := p.plan(homesLayer("homes", "homes"), homesLayer("new", "next", listsName))
 		expectInPlan(t, added, "ids from phone", "the primary key phone is not in properties", "the layer is empty")
 
-		p.signs.TablesWarnOnly = true
 		early := p.plan(homesLayer("homes", "next"))
 		expectInPlan(t, early, "once the upgrade is finished")
 		if len(early.Risks) != 1 {
