@@ -21,7 +21,7 @@ import (
 // Clusters returns the names of all recorded clusters.
 func Clusters() []string {
 	return []string{
-		Single, Three, Informed, Gated, Extended, Tagged, Lenient, Narrowed, Checked, Watched, Captured, Limited,
+		Single, Three, Informed, Gated, Extended, Tagged, Lenient, Narrowed, Checked, Watched, Captured, Projected, Limited,
 		Guarded, Incident, Pacific, Team, Tails, Refused,
 	}
 }

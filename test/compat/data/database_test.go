@@ -4,6 +4,8 @@ package data_test
 
 import (
 	"fmt"
+	"math"
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/view"
@@ -80,4 +82,36 @@ func TestDecisionsOfTheSeventhReleaseHoldBackNewLoads(t *testing.T) {
 
 	c.sql("UPDATE kiosks SET name = 'moved' WHERE id = 2")
 	c.take("kiosks", "AwaitingApproval")
+}
+
+// I29: 0.7.0 had no change limits. Its tables have them once a version is deployed after the upgrade.
+func TestTableOfTheSeventhReleaseGainsChangeLimits(t *testing.T) {
+	c := upgradeWithDatabase(t, data.Projected, data.PlacesTable)
+	c.Repo.Write("environments/production/appsettings.json", `{"Ogc": {"DefaultLimit": 20}}`)
+	deploy(t, c.Cluster, "Lengthen the pages", "reviewer")
+	c.sql("INSERT INTO places SELECT id + 40, name || ' b', ST_Translate(geom, 0, 100) FROM places")
+	if reasons := strings.Join(c.take("places", "AwaitingApproval").Reasons, "; "); !strings.Contains(reasons, "the limit is 20 %") {
+		t.Errorf("the capture waits because of %q, want the limit", reasons)
+	}
+}
+
+// 0.7.0 captured only longitudes and latitudes. The next capture adds the table's own coordinates, and moves nothing.
+func TestCaptureOfTheSeventhReleaseGainsItsOwnCoordinates(t *testing.T) {
+	c := upgradeWithDatabase(t, data.Projected, data.PlacesTable)
+	c.CLI("capture", "take", "places", "-e", "production", "--exit-code").Expect(t, 0)
+	c.take("places", "Unchanged")
+	wantReleasedFeatures(t, c.Cluster, data.Projected)
+
+	const first = "/environments/production/ogc/collections/places/items/1?crs=http://www.opengis.net/def/crs/EPSG/0/27200"
+	response, err := c.Nodes[0].Get(t.Context(), first)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var place struct {
+		Geometry struct{ Coordinates [2]float64 }
+	}
+	err = response.Decode(&place)
+	if at := place.Geometry.Coordinates; err != nil || math.Hypot(at[0]-2660100, at[1]-5990000) > 0.001 {
+		t.Errorf("want the stored coordinates: %v %.300s", err, response.Body)
+	}
 }
