@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
+	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -122,7 +123,7 @@ func spellingsIn(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 // written before the upgrade to 0.9.0 stores no identity, so Identities derives one from the retained versions.
 func Identities(versions *planning.Versions, state *fsm.State, env *fsm.Environment) map[string]*pb.TableIdentity {
 	ids := map[string]*pb.TableIdentity{}
-	complete := true
+	complete := state.FormatEnabled(format.Floor) // only the upgrade marks the old records as Unidentified
 	for t := range state.CapturedTables(env.Name) {
 		ids[t.Name] = &pb.TableIdentity{Layers: slices.Clone(t.Layers), Relations: slices.Clone(t.Relations), BaseTables: t.BaseTables}
 		complete = complete && !t.Unidentified

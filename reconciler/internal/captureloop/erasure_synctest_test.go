@@ -291,6 +291,22 @@ func TestErasureReleasesAFileThatTwoBackupsNameDifferently(t *testing.T) {
 	}
 }
 
+// I30: a request can arrive while the leader still raises the format. Its origins then come from a state whose records do
+// not identify their tables, and must cover the captures of other roles all the same.
+func TestErasureThatIsPreparedBeforeTheUpgradeCoversOtherRoles(t *testing.T) {
+	inClusterWith(t, setup{format: format.Erasures}, func(c *cluster) {
+		c.deployAll(version{role: "web"})
+		c.in(staging).deployAll(version{role: "guest"})
+		state := c.store.State()
+		origins := capture.Find(c.versions, state, c.environment(), "a").Erasure(c.versions, state, false).Origins
+		for _, origin := range state.CaptureOrigins(c.in(staging).table("a")) {
+			if !slices.Contains(origins, origin) {
+				t.Errorf("the erasure covers %q, but not %s", origins, origin)
+			}
+		}
+	})
+}
+
 // I30: a new cluster does not know which rows were erased after a backup was taken. A restore with --without-captures
 // must therefore take no rows from the backup, and read the tables again.
 func TestRestoreWithoutCapturesReadsTheTablesAgain(t *testing.T) {
