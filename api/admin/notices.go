@@ -17,10 +17,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// SettingsNotice is the prefix of the notice that a node's settings file differs from the cluster's settings. A restart with the
-// right file clears the notice, so it does not block a rolling restart. Do not change the text: released CLIs match it.
-const SettingsNotice = health.SettingsNotice
-
 // notices lists the problems of a member, each with the remedy.
 func (v serverView) notices() []string {
 	problems, reachable := v.problems()

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/config/sharedsettings"
+	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -155,7 +156,7 @@ func TestStatusNamesAKeyThatIsNotApplied(t *testing.T) {
 	named := slices.ContainsFunc(entries, func(e *pb.AttentionEntry) bool {
 		// The prefix keeps the notice from blocking a rolling restart.
 		return e.GetCode() == "settings_not_applied" && !e.GetInformational() &&
-			strings.HasPrefix(e.GetMessage(), SettingsNotice) && strings.Contains(e.GetMessage(), "GitOps.HistoryLimit")
+			strings.HasPrefix(e.GetMessage(), health.SettingsNotice) && strings.Contains(e.GetMessage(), "GitOps.HistoryLimit")
 	})
 	if !named {
 		t.Errorf("the entries are %v", entries)

@@ -81,8 +81,8 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// AdminIdentity is the name of callers with Config.AdminToken.
-const AdminIdentity = "admin-token"
+// adminIdentity is the name of callers with Config.AdminToken.
+const adminIdentity = "admin-token"
 
 // Authenticator identifies callers. It implements admin.Authenticator.
 type Authenticator struct {

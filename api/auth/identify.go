@@ -93,7 +93,7 @@ func parseBearer(values []string) (string, error) {
 
 func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Identity) error {
 	if a.isAdminToken(token) {
-		to.Name, to.Authentication = AdminIdentity, ByToken
+		to.Name, to.Authentication = adminIdentity, ByToken
 		to.Roles = Grants{admin.AllEnvironments: admin.Admin}
 		return nil
 	}

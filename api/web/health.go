@@ -76,7 +76,7 @@ type staleCache struct {
 }
 
 // Stale returns the reasons why the layers of an environment may be out of
-// date, as the value of StaleHeader. It is empty if there are none.
+// date, as the value of staleHeader. It is empty if there are none.
 func (h *Health) Stale(environment string) string {
 	now := h.now()
 	g := h.last.Load()

@@ -25,7 +25,7 @@ func TestHealthDocuments(t *testing.T) {
 		if kind := answer.Header().Get("Content-Type"); kind != "application/json" {
 			t.Errorf("%s is %s", path, kind)
 		}
-		if stale := answer.Header().Get(StaleHeader); stale != "" {
+		if stale := answer.Header().Get(staleHeader); stale != "" {
 			t.Errorf("%s is stale: %s", path, stale)
 		}
 		golden(t, file, answer.Body.Bytes())
@@ -120,8 +120,8 @@ func TestReadiness(t *testing.T) {
 			tt.alter(node, cluster)
 			server, _ := newTestServer(t, node, after(tt.at))
 			answer := request(server, http.MethodGet, "/health/ready")
-			if answer.Code != tt.code || answer.Header().Get(StaleHeader) != tt.stale {
-				t.Errorf("%d, stale %q", answer.Code, answer.Header().Get(StaleHeader))
+			if answer.Code != tt.code || answer.Header().Get(staleHeader) != tt.stale {
+				t.Errorf("%d, stale %q", answer.Code, answer.Header().Get(staleHeader))
 			}
 			if !strings.Contains(answer.Body.String(), tt.words) {
 				t.Errorf("%s does not say %q", answer.Body, tt.words)

@@ -39,7 +39,7 @@ type readyEnvironment struct {
 
 // ready answers 200 while the node serves an activated content of every
 // environment that it needs, and has not halted. If that may be out of date, the
-// body and StaleHeader say so. It also has to keep up with its peers (I23).
+// body and staleHeader say so. It also has to keep up with its peers (I23).
 func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 	v := look(h.node)
 	if h.terse {
@@ -47,7 +47,7 @@ func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 	}
 	document, stale := h.check(v, readiness.Purpose(r.URL.Query().Get("for")))
 	if stale != "" {
-		w.Header().Set(StaleHeader, stale)
+		w.Header().Set(staleHeader, stale)
 	}
 	answer(w, codeOf(document.Status), document)
 }
@@ -83,7 +83,7 @@ func (h *Health) check(v view, purpose readiness.Purpose) (document readyDocumen
 	return document, stale
 }
 
-// readyDocumentOf judges a view; it also returns the value of StaleHeader.
+// readyDocumentOf judges a view; it also returns the value of staleHeader.
 func readyDocumentOf(v view, now time.Time) (document readyDocument, stale string) {
 	document = readyDocument{
 		NodeID: v.contact.NodeID, LeaderID: v.contact.LeaderID, AppliedIndex: v.contact.AppliedIndex,

@@ -8,9 +8,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/health"
 )
 
-// StaleHeader is the header of an answer that may be out of date. Its value is
+// staleHeader is the header of an answer that may be out of date. Its value is
 // the codes of the reasons, separated by commas.
-const StaleHeader = "Honua-Stale"
+const staleHeader = "Honua-Stale"
 
 // notice is a problem in words, with the remedy.
 type notice struct {

@@ -41,7 +41,7 @@ type Config struct {
 	ClusterTime func() time.Time
 	// Observe counts one delivery by provider and result. Default: nothing does.
 	Observe func(provider, result string)
-	// Limits bound the number of deliveries. The default is DefaultLimits.
+	// Limits bound the number of deliveries. The default is defaultLimits.
 	Limits Limits
 }
 
@@ -71,7 +71,7 @@ func New(c Config) (*Handler, error) {
 		c.Observe = func(string, string) {}
 	}
 	if c.Limits == (Limits{}) {
-		c.Limits = DefaultLimits()
+		c.Limits = defaultLimits()
 	}
 	return &Handler{Config: c, sources: newSources(c.Limits), accepted: c.Limits.accepted(), reading: make(chan struct{}, c.Limits.AtOnce)}, nil
 }

@@ -330,7 +330,7 @@ func (e *endless) Read([]byte) (int, error) {
 // The number of slow senders is limited, so that they cannot fill the memory.
 func TestSlowSendersAreBounded(t *testing.T) {
 	r := newRig(t, func(c *Config) {
-		c.Limits = DefaultLimits()
+		c.Limits = defaultLimits()
 		c.Limits.AtOnce = 1
 	})
 	slow := &endless{begun: make(chan struct{}), release: make(chan struct{})}
@@ -407,7 +407,7 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 	good.Now, good.Observe, good.Limits = nil, nil, Limits{}
 	h, err := New(good)
-	if err != nil || h.Limits != DefaultLimits() || h.Now().IsZero() {
+	if err != nil || h.Limits != defaultLimits() || h.Now().IsZero() {
 		t.Errorf("%+v, %v", h, err)
 	}
 	h.Observe("", "")

@@ -21,11 +21,11 @@ type Limits struct {
 	AtOnce int
 }
 
-// DefaultLimits returns limits that a busy repository does not reach. One
+// defaultLimits returns limits that a busy repository does not reach. One
 // stored delivery a second is 86,400 a day. That is less than the number of
 // requests that the state machine remembers, so that webhooks do not push out
 // the requests of operators.
-func DefaultLimits() Limits {
+func defaultLimits() Limits {
 	return Limits{SourceRate: 5, SourceBurst: 60, AcceptedRate: 1, AcceptedBurst: 120, AtOnce: 16}
 }
 

@@ -95,8 +95,8 @@ func (s Settings) Values() map[string]any {
 	if s.HasAccess() {
 		values[AccessSetting] = AccessText(s.Ogc.Private)
 	}
-	if _, given := s.Sources[ConsistentPagingSetting]; given { // earlier dialects do not have the setting
-		values[ConsistentPagingSetting] = s.Ogc.ConsistentPaging
+	if _, given := s.Sources[consistentPagingSetting]; given { // earlier dialects do not have the setting
+		values[consistentPagingSetting] = s.Ogc.ConsistentPaging
 	}
 	for name, value := range s.Extra {
 		values[name] = value

@@ -116,7 +116,7 @@ const ExpectedChangesKey = "expectedChanges"
 //
 // The list has no field of its own. Releases before 0.5.0 treat expectedChanges as an unknown key and put it in
 // Layer.Extra, so later releases keep it there too. All releases thus compute the same digest for the layer, which
-// matters because promotion gates compare digests. The list also works while a cluster is still upgrading to 0.5.0.
+// matters because promotion gates compare digests.
 func (l *Layer) ExpectedChanges() (codes []string) {
 	for name, raw := range l.Extra {
 		if !IsExpectedChangesKey(name) {

@@ -60,9 +60,9 @@ func DefaultSettings() Settings {
 	}
 }
 
-// ConsistentPagingSetting is the name of the setting that makes all pages of a result come from the same state of the
+// consistentPagingSetting is the name of the setting that makes all pages of a result come from the same state of the
 // data.
-const ConsistentPagingSetting = "Ogc.ConsistentPaging"
+const consistentPagingSetting = "Ogc.ConsistentPaging"
 
 // AccessSetting is the name of the setting that makes all layers of an environment private.
 const AccessSetting = "Ogc.Access"

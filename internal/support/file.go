@@ -18,8 +18,8 @@ type File struct {
 	Err error
 }
 
-// MaxFileBytes is the largest size of one file in a bundle.
-const MaxFileBytes = 4 << 20
+// maxFileBytes is the largest size of one file in a bundle.
+const maxFileBytes = 4 << 20
 
 // JSON returns a file with a value in JSON.
 func JSON(name string, value any) File {
@@ -33,10 +33,10 @@ func JSON(name string, value any) File {
 	return Text(name, content.Bytes())
 }
 
-// Text returns a file with these bytes, cut off at MaxFileBytes.
+// Text returns a file with these bytes, cut off at maxFileBytes.
 func Text(name string, content []byte) File {
-	if len(content) > MaxFileBytes {
-		return File{Name: name, Content: content[:MaxFileBytes], Err: fmt.Errorf("cut off: it has %d bytes, the first %d are here", len(content), MaxFileBytes)}
+	if len(content) > maxFileBytes {
+		return File{Name: name, Content: content[:maxFileBytes], Err: fmt.Errorf("cut off: it has %d bytes, the first %d are here", len(content), maxFileBytes)}
 	}
 	return File{Name: name, Content: content}
 }

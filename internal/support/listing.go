@@ -15,14 +15,14 @@ type Entry struct {
 	Modified string `json:"modified"`
 }
 
-// MaxEntries is the largest number of entries in a listing.
-const MaxEntries = 2000
+// maxEntries is the largest number of entries in a listing.
+const maxEntries = 2000
 
 var errFull = errors.New("full")
 
-// List describes a folder and everything below it. It does not follow links. It
+// list describes a folder and everything below it. It does not follow links. It
 // leaves out what it cannot read, and returns the first such error.
-func List(root string) (entries []Entry, complaint error) {
+func list(root string) (entries []Entry, complaint error) {
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			if complaint == nil {
@@ -34,7 +34,7 @@ func List(root string) (entries []Entry, complaint error) {
 		if err != nil {
 			return nil //nolint:nilerr // it vanished meanwhile
 		}
-		if len(entries) == MaxEntries {
+		if len(entries) == maxEntries {
 			return errFull
 		}
 		entries = append(entries, Entry{

@@ -69,7 +69,7 @@ func listing(c *config.Config) File {
 	var all []Entry
 	var problems []error
 	for _, dir := range []string{c.Cluster.DataDirectory, c.GitOps.StateDirectory, c.GitOps.ApprovalDirectory} {
-		entries, err := List(dir)
+		entries, err := list(dir)
 		all = append(all, entries...)
 		problems = append(problems, err)
 	}
@@ -91,7 +91,7 @@ func views(name, dir string) iter.Seq[File] {
 		})
 		slices.SortFunc(found, func(a, b fs.DirEntry) int { return cmp.Compare(modified(b), modified(a)) })
 		for _, e := range found[:min(len(found), bundledViews)] {
-			if !yield(Tail(name+"/"+e.Name(), filepath.Join(dir, e.Name()), MaxFileBytes)) {
+			if !yield(Tail(name+"/"+e.Name(), filepath.Join(dir, e.Name()), maxFileBytes)) {
 				return
 			}
 		}

@@ -73,10 +73,10 @@ func TestTail(t *testing.T) {
 }
 
 func TestFilesAreBounded(t *testing.T) {
-	if f := Text("x", make([]byte, MaxFileBytes)); f.Err != nil || len(f.Content) != MaxFileBytes {
+	if f := Text("x", make([]byte, maxFileBytes)); f.Err != nil || len(f.Content) != maxFileBytes {
 		t.Errorf("within the bound: %d, %v", len(f.Content), f.Err)
 	}
-	if f := Text("x", make([]byte, MaxFileBytes+1)); f.Err == nil || len(f.Content) != MaxFileBytes {
+	if f := Text("x", make([]byte, maxFileBytes+1)); f.Err == nil || len(f.Content) != maxFileBytes {
 		t.Errorf("one more: %d, %v", len(f.Content), f.Err)
 	}
 	if f := JSON("x", func() {}); f.Err == nil {
@@ -92,22 +92,22 @@ func TestList(t *testing.T) {
 	if err := os.Symlink("/etc", filepath.Join(dir, "a")); err != nil {
 		t.Fatal(err)
 	}
-	entries, err := List(dir)
+	entries, err := list(dir)
 	if err != nil || len(entries) != 3 {
 		t.Fatalf("%v, %v", entries, err)
 	}
 	if e := entries[2]; e.Path != filepath.Join(dir, "b") || e.Size != 5 || e.Mode != "-rw-------" {
 		t.Errorf("%+v", e)
 	}
-	if _, err := List(filepath.Join(dir, "none")); !errors.Is(err, os.ErrNotExist) {
+	if _, err := list(filepath.Join(dir, "none")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("got %v", err)
 	}
-	for i := range MaxEntries {
+	for i := range maxEntries {
 		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("c%d", i)), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if entries, err := List(dir); len(entries) != MaxEntries || err == nil {
+	if entries, err := list(dir); len(entries) != maxEntries || err == nil {
 		t.Errorf("%d entries, %v", len(entries), err)
 	}
 }

@@ -16,7 +16,7 @@ func TestComposition(t *testing.T) {
 		{Path: AppSettingsPath("production"), Content: []byte(`{"Ogc": {"MaxLimit": 500}, "Note": {"a": [1]}}`)},
 		{Path: DataSourcesPath("production"), Content: []byte(`{"datasources": [
   {"id": "Main", "type": "PostgreSQL", "connectionString": "${PROD}"}]}`)},
-		{Path: SharedConfigPath, Content: []byte(`{"datasources": [
+		{Path: sharedConfigPath, Content: []byte(`{"datasources": [
   {"id": "main", "type": "GeoJSON", "connectionString": "a.geojson"},
   {"id": "base", "type": "GeoJSON", "connectionString": "secret-name.geojson"}],
  "settings": {"Ogc": {"MaxLimit": 50, "DefaultLimit": 20}, "ResponseCaching": {"MaxAgeSeconds": 90}}}`)},
@@ -26,7 +26,7 @@ func TestComposition(t *testing.T) {
 	for _, s := range got.Settings {
 		settings[s.Name] = s
 	}
-	app, shared := AppSettingsPath("production"), SharedConfigPath
+	app, shared := AppSettingsPath("production"), sharedConfigPath
 	for _, want := range []model.ComposedSetting{
 		{Name: "Ogc.MaxLimit", Value: 500, Origin: model.FromEnvironment, Source: model.Position{File: app, Line: 1, Column: 22},
 			Overrides: model.Position{File: shared, Line: 4, Column: 35}},
@@ -67,7 +67,7 @@ func TestSharedDefaultFollowsTheEnvironmentsMaximum(t *testing.T) {
 	} {
 		model, problems := Parse("production", []File{
 			{Path: MetadataPath("production"), Content: []byte(`{"services": []}`)},
-			{Path: SharedConfigPath, Content: []byte(test.shared)}, {Path: AppSettingsPath("production"), Content: []byte(test.own)},
+			{Path: sharedConfigPath, Content: []byte(test.shared)}, {Path: AppSettingsPath("production"), Content: []byte(test.own)},
 		})
 		switch {
 		case test.problem == "" && (model == nil || model.Settings.Ogc.DefaultLimit != test.limit):

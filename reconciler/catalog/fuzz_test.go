@@ -43,6 +43,6 @@ func FuzzParseMetadata(f *testing.F) {
 		}
 		checkNeed(t, "fuzz", []File{{MetadataPath("fuzz"), content}, sources})
 		Parse("fuzz", []File{{MetadataPath("fuzz"), []byte(`{"services":[]}`)}, {DataSourcesPath("fuzz"), content},
-			{AppSettingsPath("fuzz"), content}, {SharedConfigPath, content}})
+			{AppSettingsPath("fuzz"), content}, {sharedConfigPath, content}})
 	})
 }

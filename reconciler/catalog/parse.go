@@ -17,8 +17,8 @@ type File struct {
 	Content []byte
 }
 
-// SharedConfigPath is the file whose data sources and settings every environment inherits.
-const SharedConfigPath = model.CommonFolder + "shared-config.json"
+// sharedConfigPath is the file whose data sources and settings every environment inherits.
+const sharedConfigPath = model.CommonFolder + "shared-config.json"
 
 // MetadataPath returns the file with an environment's services and layers.
 func MetadataPath(environment string) string { return "environments/" + environment + "/metadata.json" }
@@ -177,7 +177,7 @@ func (p *parser) index(files []File) {
 // paths returns the files with a meaning of their own.
 func (p *parser) paths() []string {
 	environment := p.model.Environment
-	return []string{MetadataPath(environment), DataSourcesPath(environment), AppSettingsPath(environment), SharedConfigPath}
+	return []string{MetadataPath(environment), DataSourcesPath(environment), AppSettingsPath(environment), sharedConfigPath}
 }
 
 // spellings returns the possible names of one of these files. From format.DialectLenient on it can also be YAML.

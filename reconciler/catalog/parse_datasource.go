@@ -12,7 +12,7 @@ import (
 
 // readDataSources reads the environment's data sources, then the shared ones that it does not override.
 func (p *parser) readDataSources() {
-	p.sourceFiles = []string{p.written(DataSourcesPath(p.model.Environment)), p.written(SharedConfigPath)}
+	p.sourceFiles = []string{p.written(DataSourcesPath(p.model.Environment)), p.written(sharedConfigPath)}
 	expected := len(p.ownIncludes) + len(p.commonIncludes) // usually each has one
 	p.sources = make(map[string]int, expected)
 	p.selfDescribing = make(map[string]bool, expected)
@@ -40,7 +40,7 @@ func (p *parser) readDataSources() {
 }
 
 func (p *parser) readSharedConfig(taken map[string]model.Position) {
-	root, present, ok := p.open(SharedConfigPath)
+	root, present, ok := p.open(sharedConfigPath)
 	if !ok {
 		p.complete = p.complete && !present
 		return

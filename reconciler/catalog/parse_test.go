@@ -18,7 +18,7 @@ func TestParseMeaning(t *testing.T) {
 {"id": "cities", "title": "Cities", "datasource": "PG", "table": "public.cities", "geometryColumn": "geom", "geometryType": "point",
  "srid": 4326, "properties": [{"name": "name", "type": "text"}], "idColumn": "gid", "bbox": [-1, -2, 3, 4.5]}]}]}`)},
 		{Path: DataSourcesPath("production"), Content: []byte(`{"datasources": [{"id": "pg", "type": "postgresql", "connectionString": "${DB}"}]}`)},
-		{Path: SharedConfigPath, Content: []byte(`{"datasources": [{"id": "PG", "type": "GeoJSON", "connectionString": "x"},
+		{Path: sharedConfigPath, Content: []byte(`{"datasources": [{"id": "PG", "type": "GeoJSON", "connectionString": "x"},
 {"id": "files", "type": "GeoJSON", "connectionString": "cities.geojson"}]}`)},
 		{Path: "environments/production/README.md", Content: []byte("hello")},
 	})
@@ -36,8 +36,8 @@ func TestParseMeaning(t *testing.T) {
 	}
 	sources := []model.DataSource{
 		{ID: "pg", Type: model.TypePostgreSQL, ConnectionString: "${DB}", Pos: model.Position{File: DataSourcesPath("production"), Line: 1, Column: 18},
-			Overrides: model.Position{File: SharedConfigPath, Line: 1, Column: 18}},
-		{ID: "files", Type: model.TypeGeoJSON, ConnectionString: "cities.geojson", Shared: true, Pos: model.Position{File: SharedConfigPath, Line: 2, Column: 1}},
+			Overrides: model.Position{File: sharedConfigPath, Line: 1, Column: 18}},
+		{ID: "files", Type: model.TypeGeoJSON, ConnectionString: "cities.geojson", Shared: true, Pos: model.Position{File: sharedConfigPath, Line: 2, Column: 1}},
 	}
 	if diff := cmp.Diff(sources, m.DataSources); diff != "" {
 		t.Errorf("data sources (-want +got):\n%s", diff)
@@ -55,7 +55,7 @@ func TestParseSettingsPrecedence(t *testing.T) {
 	m := mustParse(t, []File{
 		{Path: MetadataPath("production"), Content: []byte(`{"services": []}`)},
 		{Path: AppSettingsPath("production"), Content: []byte(`{"Ogc": {"MaxLimit": 5}, "Cors": {"MaxAgeSeconds": 60}}`)},
-		{Path: SharedConfigPath, Content: []byte(`{"settings": {"Ogc": {"MaxLimit": 50},
+		{Path: sharedConfigPath, Content: []byte(`{"settings": {"Ogc": {"MaxLimit": 50},
 "Cors": {"Enabled": true, "AllowedOrigins": ["https://a.example:8080"], "MaxAgeSeconds": 1}}}`)},
 	})
 	want := model.DefaultSettings()
@@ -64,12 +64,12 @@ func TestParseSettingsPrecedence(t *testing.T) {
 	want.Sources = map[string]model.Position{
 		"Ogc.MaxLimit":        {File: AppSettingsPath("production"), Line: 1, Column: 22},
 		"Cors.MaxAgeSeconds":  {File: AppSettingsPath("production"), Line: 1, Column: 52},
-		"Cors.Enabled":        {File: SharedConfigPath, Line: 2, Column: 21},
-		"Cors.AllowedOrigins": {File: SharedConfigPath, Line: 2, Column: 45},
+		"Cors.Enabled":        {File: sharedConfigPath, Line: 2, Column: 21},
+		"Cors.AllowedOrigins": {File: sharedConfigPath, Line: 2, Column: 45},
 	}
 	want.Overridden = map[string]model.Position{
-		"Ogc.MaxLimit":       {File: SharedConfigPath, Line: 1, Column: 35},
-		"Cors.MaxAgeSeconds": {File: SharedConfigPath, Line: 2, Column: 90},
+		"Ogc.MaxLimit":       {File: sharedConfigPath, Line: 1, Column: 35},
+		"Cors.MaxAgeSeconds": {File: sharedConfigPath, Line: 2, Column: 90},
 	}
 	if diff := cmp.Diff(want, m.Settings); diff != "" {
 		t.Errorf("settings (-want +got):\n%s", diff)

@@ -51,7 +51,7 @@ func TestDataInThePlan(t *testing.T) {
 	if err := WriteText(&text, plan); err != nil {
 		t.Fatal(err)
 	}
-	if err := WriteWideText(&wide, plan); err != nil {
+	if err := (TextFormat{Wide: true}).Write(&wide, plan); err != nil {
 		t.Fatal(err)
 	}
 	if err := WriteMarkdown(&markdown, plan); err != nil {
@@ -119,7 +119,7 @@ func TestColumnsInWords(t *testing.T) {
 	}
 	plan := Plan{Risk: model.RiskLow, Modified: []Change{{Item: Item{Kind: KindLayer, ID: "streets", Data: &change}}}}
 	var text, wide strings.Builder
-	if err := errors.Join(WriteText(&text, plan), WriteWideText(&wide, plan)); err != nil {
+	if err := errors.Join(WriteText(&text, plan), (TextFormat{Wide: true}).Write(&wide, plan)); err != nil {
 		t.Fatal(err)
 	}
 	for got, want := range map[string]string{

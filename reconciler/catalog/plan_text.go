@@ -19,12 +19,9 @@ const maxTextReasons = 10
 // something is.
 func WriteText(w io.Writer, p Plan) error { return TextFormat{}.Write(w, p) }
 
-// WriteWideText is WriteText with all reasons, all changed columns, and the place of each change as file:line:column.
-func WriteWideText(w io.Writer, p Plan) error { return TextFormat{Wide: true}.Write(w, p) }
-
 // TextFormat selects a variant of a plan's text. The zero value is that of WriteText.
 type TextFormat struct {
-	// Wide is the text of WriteWideText.
+	// Wide adds all reasons, all changed columns, and the place of each change as file:line:column.
 	Wide bool
 	// OmitEmpty leaves out the sections that would only say "None".
 	OmitEmpty bool

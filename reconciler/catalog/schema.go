@@ -74,7 +74,7 @@ func withInfo(s Schema, translated ...string) Schema {
 func dataSourceSchema(n names) Schema {
 	return object(n.dataSource, Schema{
 		"capture": object(captureKeys(), Schema{"approval": suggested(captureApprovals())}),
-		"type":    suggested(DataSourceTypes()), "delimiter": suggested([]string{",", ";", "tab", "|"}),
+		"type":    suggested(dataSourceTypes()), "delimiter": suggested([]string{",", ";", "tab", "|"}),
 		"encoding": suggested([]string{"utf-8", "utf-16le", "windows-1252"}),
 	}, "id")
 }

@@ -26,8 +26,8 @@ type StateDeployment struct {
 	StartedAt, CompletedAt                     time.Time
 }
 
-// DeploymentStates returns the states that a record may have, as files spell them.
-func DeploymentStates() []string {
+// deploymentStates returns the states that a record may have, as files spell them.
+func deploymentStates() []string {
 	return []string{"Pending", "AwaitingApproval", "Applying", "Completed", "Failed", "RolledBack", "Superseded"}
 }
 
@@ -190,15 +190,15 @@ func deployedOf(v value) string {
 // unended reports whether a state is one of Honua.Server's for a deployment that is under way, such as Validating or
 // BackingUp. This program does not have these states.
 func unended(state string) bool {
-	return strings.Contains(strings.ToLower(state), "ing") && model.Spelled(state, DeploymentStates()) == ""
+	return strings.Contains(strings.ToLower(state), "ing") && model.Spelled(state, deploymentStates()) == ""
 }
 
 func stateOf(v value) string {
 	text := v.text()
-	state := model.Spelled(text, DeploymentStates())
+	state := model.Spelled(text, deploymentStates())
 	if state == "" && v.kind() == kindString {
 		v.fail(model.CodeUnknownValue, "unknown state %s (known: %s)%s",
-			excerpt.Quote(text), strings.Join(DeploymentStates(), ", "), levenshtein.Suggest(text, DeploymentStates()))
+			excerpt.Quote(text), strings.Join(deploymentStates(), ", "), levenshtein.Suggest(text, deploymentStates()))
 	}
 	return state
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
-// DataSourceTypes returns the types of data sources that are known.
-func DataSourceTypes() []string { return dataSourceTypesIn(model.NewestDialect) }
+// dataSourceTypes returns the types of data sources that are known.
+func dataSourceTypes() []string { return dataSourceTypesIn(model.NewestDialect) }
 
 // dataSourceTypesIn returns the types that take a connection string, and the other file formats that a dialect reads.
 func dataSourceTypesIn(dialect model.Dialect) []string {

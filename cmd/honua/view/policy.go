@@ -19,8 +19,8 @@ type EffectivePolicy struct {
 	Retained bool `json:"retained"`
 }
 
-// NewEffectivePolicy converts a policy, which may be nil.
-func NewEffectivePolicy(m *pb.EffectivePolicy) *EffectivePolicy {
+// newEffectivePolicy converts a policy, which may be nil.
+func newEffectivePolicy(m *pb.EffectivePolicy) *EffectivePolicy {
 	if m == nil {
 		return nil
 	}

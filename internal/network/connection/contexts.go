@@ -38,8 +38,8 @@ type Context struct {
 	Login *login.Session `json:"login,omitempty"`
 }
 
-// NoCredential is the Credential of a context that has only addresses.
-const NoCredential = "none"
+// noCredential is the Credential of a context that has only addresses.
+const noCredential = "none"
 
 // Credential names the kind of the context's credentials.
 func (c *Context) Credential() string {
@@ -51,7 +51,7 @@ func (c *Context) Credential() string {
 	case c.Cert != "":
 		return "certificate"
 	}
-	return NoCredential
+	return noCredential
 }
 
 // LoadTLS returns the TLS configuration for the gRPC connections of the context, or nil for none.

@@ -81,7 +81,7 @@ func Resolve(flags Options, env func(string) string) (Target, error) {
 	case o.Address == "":
 		target.Addresses = saved.Addresses
 	}
-	if o.Token+o.Cert+o.Key == "" && target.TokenSource == nil && saved.Credential() != NoCredential {
+	if o.Token+o.Cert+o.Key == "" && target.TokenSource == nil && saved.Credential() != noCredential {
 		o.Cert, o.Key, target.allowed, target.TokenSource = saved.Cert, saved.Key, saved.Addresses, store.tokenSource(name, saved)
 	}
 	target.Context, target.CertFile = name, o.Cert

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Stagger is the head start that an attempt to connect has over the next one, as RFC 8305 recommends.
-const Stagger = 250 * time.Millisecond
+// stagger is the head start that an attempt to connect has over the next one, as RFC 8305 recommends.
+const stagger = 250 * time.Millisecond
 
 // Race connects to one of the targets, which must not be empty. It starts with the first, and adds the next one after
-// Stagger or a failure. It returns the first connection, and passes later ones to discard. If all attempts fail, it
+// stagger or a failure. It returns the first connection, and passes later ones to discard. If all attempts fail, it
 // returns the first error. connect must return soon after its context has ended.
 func Race[Target, Conn any](
 	ctx context.Context, targets []Target, connect func(context.Context, Target) (Conn, error), discard func(Conn),
@@ -35,7 +35,7 @@ func Race[Target, Conn any](
 		var headStart <-chan time.Time
 		if next < len(targets) {
 			running++
-			headStart = time.After(Stagger)
+			headStart = time.After(stagger)
 			go func(target Target) {
 				conn, err := connect(ctx, target)
 				results <- attempt{conn, err}

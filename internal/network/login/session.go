@@ -95,7 +95,7 @@ func (s *Session) accept(answer *oauth2.Token) error {
 	now := time.Now().Unix()
 	s.Token, s.Expires = id, time.Unix(min(int64(expires), now+int64(expires-issued)), 0)
 	if slices.ContainsFunc(s.Claims, func(name string) bool { return claims[name] == nil }) {
-		s.Token = JoinTokens(id, answer.AccessToken)
+		s.Token = joinTokens(id, answer.AccessToken)
 		if !answer.Expiry.IsZero() && answer.Expiry.Before(s.Expires) { // Okta's access tokens can expire long before its ID tokens
 			s.Expires = answer.Expiry.Round(0)
 		}

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// JoinTokens returns a bearer token that has an access token beside the ID token, so that a node can ask UserInfo.
-func JoinTokens(id, access string) string {
+// joinTokens returns a bearer token that has an access token beside the ID token, so that a node can ask UserInfo.
+func joinTokens(id, access string) string {
 	return id + "~" + base64.RawURLEncoding.EncodeToString([]byte(access))
 }
 
-// SplitTokens undoes JoinTokens. Any other text is returned as the ID token.
+// SplitTokens undoes joinTokens. Any other text is returned as the ID token.
 func SplitTokens(bearer string) (id, access string) {
 	id, encoded, _ := strings.Cut(bearer, "~")
 	decoded, err := base64.RawURLEncoding.DecodeString(encoded)

@@ -49,7 +49,7 @@ func (p passed) checked() passed {
 	if p.scheme != "http" && p.scheme != "https" {
 		p.scheme = ""
 	}
-	if !IsHost(p.host) {
+	if !isHost(p.host) {
 		p.host = ""
 	}
 	p.path, _ = cleanPath(p.path)

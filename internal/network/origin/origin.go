@@ -26,16 +26,16 @@ func (o Origin) URL() string { return o.Scheme + "://" + o.Host + o.Path }
 
 type key struct{}
 
-// Known returns the address if it differs, or may differ, from the one in the request itself: it is configured, or a
+// known returns the address if it differs, or may differ, from the one in the request itself: it is configured, or a
 // trusted proxy named it.
-func Known(r *http.Request) (Origin, bool) {
+func known(r *http.Request) (Origin, bool) {
 	o, ok := r.Context().Value(key{}).(Origin)
 	return o, ok
 }
 
 // Of returns the address at which the client reached this node.
 func Of(r *http.Request) Origin {
-	if o, ok := Known(r); ok {
+	if o, ok := known(r); ok {
 		return o
 	}
 	return direct(r)
@@ -47,7 +47,7 @@ func direct(r *http.Request) Origin {
 	if r.TLS != nil {
 		o.Scheme = "https"
 	}
-	if !IsHost(o.Host) {
+	if !isHost(o.Host) {
 		o.Host = "localhost" // the request has no Host (HTTP/1.0), or one with characters that must not get into links
 	}
 	return o
@@ -57,8 +57,8 @@ func (o Origin) in(r *http.Request) *http.Request {
 	return r.WithContext(context.WithValue(r.Context(), key{}, o))
 }
 
-// IsHost reports whether a text consists only of characters that can occur in host:port.
-func IsHost(text string) bool {
+// isHost reports whether a text consists only of characters that can occur in host:port.
+func isHost(text string) bool {
 	return text != "" && len(text) <= 260 && consistsOf(text, "-._~:[]%")
 }
 
@@ -100,7 +100,7 @@ func Parse(text string) (Origin, bool) {
 		return Origin{}, false
 	}
 	isHTTP := u.Scheme == "http" || u.Scheme == "https"
-	hasHost := IsHost(u.Host) && u.Hostname() != ""
+	hasHost := isHost(u.Host) && u.Hostname() != ""
 	hasExtras := u.User != nil || u.RawQuery != "" || u.Fragment != "" || u.ForceQuery
 	if !isHTTP || !hasHost || hasExtras {
 		return Origin{}, false
