@@ -166,7 +166,7 @@ func (f *fakeAPI) GetStatus(context.Context, *pb.GetStatusRequest) (*pb.GetStatu
 
 // WaitForCommit judges by the last watched message, which never changes.
 func (f *fakeAPI) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest) (*pb.WaitForCommitResponse, error) {
-	if r.GetAfterIndex() > 0 {
+	if len(f.watched) == 0 || r.GetAfterIndex() > 0 {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
