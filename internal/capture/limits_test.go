@@ -123,24 +123,3 @@ func (l *lab) readAdding(features int, problems ...string) string {
 	comparison := &pb.CaptureComparison{Risk: uint32(fsm.Low), Counts: counts, Problems: problems}
 	return l.readWith(tableOf(l.t, version{}), "", comparison)
 }
-
-func TestLastChangesAreThoseOfTheNewestRead(t *testing.T) {
-	for name, test := range map[string]struct {
-		then      func(l *lab, first string)
-		wantAdded int
-	}{
-		"a waiting capture": {func(l *lab, _ string) { l.readAdding(2) }, 2},
-		"a failed capture":  {func(l *lab, _ string) { l.readAdding(2, "a check fails") }, 1},
-		"a rollback":        {func(l *lab, first string) { l.rollBackRows(first) }, 1},
-		"a live table":      {func(l *lab, _ string) { l.deploy(version{capture: "null"}) }, 0},
-	} {
-		l := newLab(t)
-		l.deploy(version{})
-		first := l.published()
-		l.publish(l.readAdding(1))
-		test.then(l, first)
-		if got := LastChanges(l.state(), environment, nil)["homes"].Counts.Added; got != test.wantAdded {
-			t.Errorf("after %s, the last capture adds %d features, want %d", name, got, test.wantAdded)
-		}
-	}
-}

@@ -49,9 +49,6 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
 	b.dialect, b.signs = dialect, planning.SignRulesOf(state, env.Name)
-	b.signs.LastCaptures = func(compare planning.Compare) map[string]planning.LastCapture {
-		return capture.LastChanges(state, env.Name, compare)
-	}
 	b.signs.ServedCapture = func(layerID string) *model.Model { return capture.ServedModel(w.versions, state, env.Name, layerID) }
 	if state.FormatEnabled(format.NewReadings) {
 		b.oldReading = func(compare planning.Compare) *pb.OldReading {

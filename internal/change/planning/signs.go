@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
@@ -21,17 +20,8 @@ type SignRules struct {
 	IgnoreLimits bool
 	// Undone is set for a rollback. It reports whether a sign of a layer only reflects the change that is undone.
 	Undone func(layerID, code string) bool
-	// LastCaptures returns what the last capture of each layer changed, by the layer's id in lower case. It may be nil.
-	LastCaptures func(Compare) map[string]LastCapture
 	// ServedCapture returns a model with only one layer, which reads its published capture, or nil. It may be nil itself.
 	ServedCapture func(layerID string) *model.Model
-}
-
-// LastCapture describes the changes that a layer's newest capture made.
-type LastCapture struct {
-	Counts changelimit.Counts
-	// ContactDetails means that the capture put contact details into a column that had none.
-	ContactDetails bool
 }
 
 // SignRulesOf returns the rules of an environment.

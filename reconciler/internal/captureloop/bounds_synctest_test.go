@@ -1,7 +1,6 @@
 package captureloop_test
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -113,7 +112,7 @@ func TestEmptyReadIsRepeatedOnce(t *testing.T) {
 	})
 }
 
-func TestVersionOfTheLastReleaseKeepsItsRulesUntilTheNextDeployment(t *testing.T) {
+func TestVersionOfDialect8HasTheNewestRulesButKeepsTheLossRule(t *testing.T) {
 	withPhone := places(12)
 	withPhone[0].phone = true
 	for name, test := range map[string]struct {
@@ -121,9 +120,9 @@ func TestVersionOfTheLastReleaseKeepsItsRulesUntilTheNextDeployment(t *testing.T
 		rows                    []row
 		heldBefore, heldAfterIt bool
 	}{
-		"a third of a small layer": {"", places(8), false, true},
+		"a third of a small layer": {"", places(8), true, true},
 		"a sixth of it":            {"", places(10), false, false},
-		"a phone number":           {"", withPhone, false, true},
+		"a phone number":           {"", withPhone, true, true},
 		"a loss within the limit":  {`{"removed": "90%"}`, places(3), true, false},
 	} {
 		inCluster(t, func(c *cluster) {
@@ -132,11 +131,6 @@ func TestVersionOfTheLastReleaseKeepsItsRulesUntilTheNextDeployment(t *testing.T
 			c.loadAndTake("a", test.rows)
 			if held := c.waiting("a") != nil; held != test.heldBefore {
 				t.Errorf("%s: held is %t before the deployment", name, held)
-			}
-			next := version{serial: 2, capture: `{}`, limits: test.limits}
-			warnings := strings.Join(c.planFor(next).Warnings, " ")
-			if strings.Contains(warnings, "The last capture of a would have waited") != test.heldAfterIt {
-				t.Errorf("%s: the plan warns: %s", name, warnings)
 			}
 		})
 		inCluster(t, func(c *cluster) {
@@ -160,9 +154,6 @@ func (c *cluster) planFor(v version) catalog.Plan {
 	plan, _ := planning.Make(planning.Request{
 		Environment: c.env, Before: active, After: planning.Version{Model: next},
 		Signs: planning.SignRules{
-			LastCaptures: func(compare planning.Compare) map[string]planning.LastCapture {
-				return capture.LastChanges(state, c.env, compare)
-			},
 			ServedCapture: func(layer string) *model.Model { return capture.ServedModel(c.versions, state, c.env, layer) },
 		},
 		Compare: c.compare,

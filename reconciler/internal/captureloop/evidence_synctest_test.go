@@ -172,8 +172,7 @@ func TestNewRuleForIDsIsAnnouncedAndHoldsNoCapture(t *testing.T) {
 		c.deployAll(version{filtered: true})
 		c.finishUpgrade()
 		next := version{filtered: true, capture: `{}`, renamed: true}
-		// The upgrade enables dialect 11 too, which announces its own rule.
-		want := []string{"a: 36 feature ids change", "from this deployment on, ten or eleven digits"}
+		want := []string{"a: 36 feature ids change"}
 		if warnings := c.planFor(next).Warnings; !slices.EqualFunc(warnings, want, strings.HasPrefix) {
 			t.Errorf("the plan warns: %q", warnings)
 		}

@@ -9,7 +9,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 func (c *cluster) loadAndTake(name string, rows []row) {
@@ -94,21 +93,14 @@ func TestCommitCannotRaiseTheLimitsOfItsOwnCapture(t *testing.T) {
 	})
 }
 
-func TestVersionOfTheLastReleaseKeepsItsRulesAndWarns(t *testing.T) {
+func TestVersionOfDialect7HasTheDefaultLimits(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, capture: `{}`, legacy: true})
-		c.db.locked(func() { c.db.definition = "another view" })
 		c.loadAndTake("a", places(200))
-		c.want("a", 200, -1)
-		plan, err := content.DecodePlan(c.store.State().Capture(c.table("a").Published()).Comparison.Plan)
-		if err != nil || len(plan.Warnings) != 1 || !strings.Contains(plan.Warnings[0], "gains 100; the limit is 20 %") {
-			t.Errorf("the capture has the warnings %q (%v)", plan.Warnings, err)
-		}
-		c.loadAndTake("a", places(190))
-		c.want("a", 200, 190)
+		c.want("a", 100, 200)
 		c.reject("a")
-		c.loadAndTake("a", places(199))
-		c.want("a", 199, -1)
+		c.loadAndTake("a", places(110))
+		c.want("a", 110, -1)
 	})
 }
 

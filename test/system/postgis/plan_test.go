@@ -181,12 +181,6 @@ func TestPlanTellsGoodTablesFromBrokenOnes(t *testing.T) {
 		d.run(copyHomes + "TRUNCATE next; ALTER TABLE next DROP id, ADD PRIMARY KEY (phone)")
 		added := p.plan(homesLayer("homes", "homes"), homesLayer("new", "next", listsName))
 		expectInPlan(t, added, "ids from phone", "the primary key phone is not in properties", "the layer is empty")
-
-		early := p.plan(homesLayer("homes", "next"))
-		expectInPlan(t, early, "once the upgrade is finished")
-		if len(early.Risks) != 1 {
-			t.Errorf("before format 6, the risks are %q", early.Risks)
-		}
 	}
 }
 
