@@ -36,7 +36,7 @@ func checkProgramWorks(t *testing.T, source string) {
 		Unready: true, Policies: map[string]harness.Section{"development": {"RequiresApproval": true}},
 	})
 	c.AwaitSettings()
-	out, err := exec.CommandContext(t.Context(), program, c.Nodes[0].GRPC, c.Repo.Dir, "development").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), program, c.Nodes[0].GRPC, "development", "1").CombinedOutput()
 	if err != nil || !strings.HasSuffix(string(out), "on 3 servers\n") {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -1,6 +1,6 @@
-// Command client is a program as people write it outside of this module. It reads a repository, approves a deployment
-// and pauses an environment. The tests also build it with the packages of the released build, so it can only use what
-// they offer.
+// Command client is a program as people write it outside of this module. It approves a deployment and pauses an
+// environment over plain gRPC, and reads the status with api/client. It may import only the public packages, and the
+// tests also build it with those of the latest release.
 package main
 
 import (
@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -17,9 +18,8 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
-	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/api/client"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func main() {
@@ -29,10 +29,10 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, address, repository, environment string) error {
+func run(ctx context.Context, address, environment, layerCount string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	layers, err := read(repository, environment)
+	layers, err := strconv.Atoi(layerCount)
 	if err != nil {
 		return err
 	}
@@ -48,29 +48,17 @@ func run(ctx context.Context, address, repository, environment string) error {
 	if err := pause(ctx, conn, environment, "change-of-"+id); err != nil {
 		return fmt.Errorf("pause: %w", err)
 	}
-	cluster, err := pb.NewClusterServiceClient(conn).GetStatus(ctx, &pb.GetStatusRequest{})
+	api, err := client.New(client.Config{Addresses: []string{address}})
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	cluster, err := api.Cluster().GetStatus(ctx, &pb.GetStatusRequest{})
 	if err != nil {
 		return err
 	}
 	fmt.Printf("%s has %d layers on %d servers\n", id, layers, len(cluster.GetServers()))
 	return nil
-}
-
-// read returns the number of layers of an environment. It needs no cluster.
-func read(repository, environment string) (int, error) {
-	files, _, err := gitsync.ReadWorkingTree(repository, environment, gitsync.Limits{})
-	if err != nil {
-		return 0, err
-	}
-	var read []catalog.File
-	for _, f := range files {
-		read = append(read, catalog.File{Path: f.Path, Content: f.Content})
-	}
-	model, problems := catalog.Parse(environment, read)
-	if model == nil {
-		return 0, fmt.Errorf("the files are not valid: %v", problems)
-	}
-	return model.LayerCount(), nil
 }
 
 // approve follows the deployments of an environment until one is completed, and approves those that need it.
