@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -91,6 +92,15 @@ func (n *Node) awaitFloor(ctx context.Context) error {
 			return ErrNoLeader
 		}
 	}
+}
+
+// awaitReadable holds back the leader's linearizable reads until format.Floor is enabled, so that nobody derives a command
+// from an earlier format. If the backup has failed, commands are refused anyway, and an operator may want to save one.
+func (n *Node) awaitReadable(ctx context.Context) error {
+	if err := n.awaitFloor(ctx); !errors.Is(err, ErrNotUpgraded) {
+		return err
+	}
+	return nil
 }
 
 // admitBelowFloor holds back every command until format.Floor is enabled, except those with which the leader founds a

@@ -185,6 +185,31 @@ func TestLeaderBacksUpAndRaisesAnOldFormatFirst(t *testing.T) {
 	})
 }
 
+// A command that is derived from a read, such as an erasure, must not rest on the records of an earlier format.
+func TestReadsWaitForTheFloor(t *testing.T) {
+	bubble(t, func(l *lab) {
+		var backups floorBackups
+		machines := l.stoppedOldCluster(&backups)
+		for _, m := range machines {
+			m.cfg.BackUpBeforeUpgrade = func(ctx context.Context, state *fsm.State) error {
+				time.Sleep(5 * time.Second)
+				return backups.save(ctx, state)
+			}
+			m.start()
+		}
+		var reads sync.WaitGroup
+		for _, m := range machines {
+			reads.Go(func() {
+				state, err := m.node.Linearize(l.t.Context())
+				if err != nil || state.Meta().Format != format.Floor {
+					l.t.Errorf("%s reads an earlier format, or fails: %v", m.cfg.NodeID, err)
+				}
+			})
+		}
+		reads.Wait()
+	})
+}
+
 // cutAtCommand calls cut before a log stores its nth command.
 type cutAtCommand struct {
 	raft.LogStore
@@ -269,8 +294,8 @@ func TestFailedBackupHoldsBackTheFloor(t *testing.T) {
 					if !errors.Is(err, ErrNotUpgraded) || !NotExecuted(err) || !strings.Contains(err.Error(), "finish-upgrade") {
 						l.t.Errorf("a command at %s: %v", m.cfg.NodeID, err)
 					}
-					if got := m.node.Store().State().Meta().Format; got != oldFormat {
-						l.t.Errorf("%s has format %d without a backup", m.cfg.NodeID, got)
+					if state, err := m.node.Linearize(l.t.Context()); err != nil || state.Meta().Format != oldFormat {
+						l.t.Errorf("%s does not read the earlier format: %v", m.cfg.NodeID, err)
 					}
 				}
 

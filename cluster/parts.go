@@ -61,6 +61,7 @@ func (n *Node) assemble() {
 	}
 	n.reads = readindex.New(readindex.Config{
 		Group: n.group, Disk: n.disk, Store: n.store, Tasks: &n.tasks, Leading: n.leading.Load, Fetch: n.fetchReadIndex,
+		AwaitReadable: n.awaitReadable,
 	})
 	n.compactor = compaction.New(compaction.Config{
 		Group: n.group, Disk: n.disk, Store: n.store, Identity: n.identity, Logger: n.log,

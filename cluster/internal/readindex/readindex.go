@@ -26,6 +26,8 @@ type Config struct {
 	Tasks *task.Group
 	// Leading returns this node's established term, or nil.
 	Leading func() *raftgroup.Term
+	// AwaitReadable waits until the leader's state may be read. It may be nil.
+	AwaitReadable func(context.Context) error
 	// Fetch requests the read index from the leader.
 	Fetch func(context.Context) (uint64, error)
 }
@@ -56,6 +58,11 @@ func (r *Resolver) Index(ctx context.Context) (uint64, error) {
 
 // LeaderIndex is like Index, but fails unless this node leads.
 func (r *Resolver) LeaderIndex(ctx context.Context) (uint64, error) {
+	if r.cfg.AwaitReadable != nil {
+		if err := r.cfg.AwaitReadable(ctx); err != nil {
+			return 0, err
+		}
+	}
 	return r.confirmed.join(ctx, r.cfg.Tasks, r.confirmedIndex)
 }
 

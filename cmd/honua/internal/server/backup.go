@@ -7,7 +7,6 @@ import (
 	"github.com/honua-io/honua-gitops/api/web"
 	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -33,7 +32,7 @@ func (srv *Server) openBackups(context.Context) (err error) {
 // stateForBackup returns the newest state. It also waits for the leader's time, because the backup is named after that.
 func (srv *Server) stateForBackup(ctx context.Context) (*fsm.State, error) {
 	state, err := srv.cluster.Linearize(ctx)
-	if err == nil && state.FormatEnabled(format.ClusterClock) {
+	if err == nil {
 		ctx, cancel := context.WithTimeout(ctx, clockWait)
 		defer cancel()
 		srv.clock.Await(ctx)
