@@ -13,13 +13,11 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// limitedLayer is a captured layer with its change limits. It has at least one set of them: if none is in effect yet, the
-// defaults that the next deployment brings.
+// limitedLayer is a captured layer with its change limits, of which it has at least one set.
 type limitedLayer struct {
 	*model.Layer
 
-	limits   changelimit.Set
-	inEffect bool
+	limits changelimit.Set
 }
 
 // limitedLayers returns layers of a captured table, each with its change limits. If `name` is a layer id, it returns
@@ -33,11 +31,7 @@ func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 		if name != active.Name && !strings.EqualFold(name, layer.ID) {
 			continue
 		}
-		found := limitedLayer{Layer: layer, limits: layer.LimitsInEffect(), inEffect: len(layer.LimitsInEffect()) > 0}
-		if !found.inEffect {
-			found.limits = changelimit.Set{layer.DefaultLimits()}
-		}
-		layers = append(layers, found)
+		layers = append(layers, limitedLayer{Layer: layer, limits: layer.Limits()})
 	}
 	return layers
 }
@@ -45,7 +39,7 @@ func limitedLayers(active *capture.Table, name string) (layers []limitedLayer) {
 func (l limitedLayer) messages() (list []*pb.LayerLimits) {
 	for _, limits := range l.limits {
 		m := &pb.LayerLimits{
-			Layer: l.ID, InEffect: l.inEffect, Columns: map[string]string{},
+			Layer: l.ID, InEffect: true, Columns: map[string]string{},
 			Removed: string(limits.Of(changelimit.Removed)), Added: string(limits.Of(changelimit.Added)),
 			Moved: string(limits.Of(changelimit.Moved)), Changed: string(limits.Of(changelimit.Changed)),
 		}

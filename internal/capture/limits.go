@@ -18,9 +18,10 @@ import (
 // maxCountedColumns is how many columns of each layer the record of a capture has counts for.
 const maxCountedColumns = 10
 
-// Limited reports whether change limits apply to a layer of the table. They do not if an earlier release deployed its version.
-func (t *Table) Limited() bool {
-	return slices.ContainsFunc(t.Layers, func(layer *model.Layer) bool { return len(layer.Limits()) > 0 })
+// StoresIDProperties reports whether the table's captures also store their id columns as properties. Those of a version
+// that 0.7.0 deployed do not, because the cluster recognises the rows that were rejected then only by their file's hash.
+func (t *Table) StoresIDProperties() bool {
+	return slices.ContainsFunc(t.Layers, func(layer *model.Layer) bool { return layer.ChangeLimits != nil || len(layer.RetainedLimits) > 0 })
 }
 
 // UnknownLimitColumns returns a message for each limit on a column that a capture does not give its layer.

@@ -16,17 +16,17 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
-func TestTableIsLimitedIfAnyLayerIs(t *testing.T) {
+func TestOnlyTablesOfTheSeventhDialectStoreNoIDProperties(t *testing.T) {
 	for name, test := range map[string]struct {
 		second model.Layer
 		want   bool
 	}{
-		"no limits":       {model.Layer{}, false},
+		"implied limits":  {model.Layer{ImpliedLimits: true}, false},
 		"its own limits":  {model.Layer{ChangeLimits: &changelimit.Limits{}}, true},
 		"retained limits": {model.Layer{RetainedLimits: changelimit.Set{{}}}, true},
 	} {
 		table := &Table{Layers: []*model.Layer{{}, &test.second}}
-		if got := table.Limited(); got != test.want {
+		if got := table.StoresIDProperties(); got != test.want {
 			t.Errorf("%s: got %t, want %t", name, got, test.want)
 		}
 	}

@@ -34,7 +34,7 @@ type Layer struct {
 	MinZoom int  `json:",omitempty"`
 	MaxZoom *int `json:",omitempty"`
 	// ChangeLimits are those that this version gives the layer. They are nil for a live table, for a file without the key, and
-	// in earlier dialects. Use LimitsInEffect for all that apply.
+	// in earlier dialects. Use Limits for all that apply.
 	ChangeLimits *changelimit.Limits `json:",omitempty"`
 	// RetainedLimits apply too, because a rollback or a restore kept them; see Model.WithLimits.
 	RetainedLimits changelimit.Set `json:",omitempty"`

@@ -22,20 +22,13 @@ func (l *Layer) DefaultLimits() changelimit.Limits {
 	}}
 }
 
-// LimitsInEffect returns all change limits that judge the layer's data, its own first. l may be nil.
-func (l *Layer) LimitsInEffect() changelimit.Set {
-	if l != nil && l.ImpliedLimits {
-		return changelimit.Set{l.DefaultLimits()}.With(l.RetainedLimits...)
-	}
-	return l.Limits()
-}
-
-// Limits is LimitsInEffect without implied limits. It decides what a capture of the layer records. If implied limits
-// counted there, an upgrade alone would replace the capture, and with it the layer's edition and download URLs.
+// Limits returns all change limits that apply to the layer, its own first. l may be nil.
 func (l *Layer) Limits() changelimit.Set {
 	switch {
 	case l == nil:
 		return nil
+	case l.ImpliedLimits:
+		return changelimit.Set{l.DefaultLimits()}.With(l.RetainedLimits...)
 	case l.ChangeLimits == nil:
 		return l.RetainedLimits
 	}

@@ -18,8 +18,8 @@ const (
 // changeLimits adds an entry to the list if the layer's old and new change limits differ. A captured layer gets the
 // default limits automatically, so going from no limits to those defaults adds no entry.
 func (l *fieldList) changeLimits(p DataPair) {
-	before := p.Before.LimitsInEffect()
-	after := p.After.LimitsInEffect()
+	before := p.Before.Limits()
+	after := p.After.Limits()
 	change := fieldChange{field: changeLimitsKey, rule: changeLimitRaised, before: limitsText(before), after: limitsText(after)}
 	var effects []string
 	switch {

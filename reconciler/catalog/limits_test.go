@@ -68,8 +68,8 @@ func TestOnlyCapturedLayersHaveDefaultLimits(t *testing.T) {
 		for _, problem := range parsed.Problems {
 			warning += problem.Message
 		}
-		if len(layer.LimitsInEffect()) != test.want || !strings.Contains(warning, test.warning) || (warning == "") != (test.warning == "") {
-			t.Errorf("%+v: the limits are %+v, and the warning is %q", test, layer.LimitsInEffect(), warning)
+		if len(layer.Limits()) != test.want || !strings.Contains(warning, test.warning) || (warning == "") != (test.warning == "") {
+			t.Errorf("%+v: the limits are %+v, and the warning is %q", test, layer.Limits(), warning)
 		}
 	}
 }

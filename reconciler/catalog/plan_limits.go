@@ -27,7 +27,7 @@ func (l *LayerData) Limits() changelimit.Set {
 	if l.Unlimited || (!l.Replaced && !l.counts().First) {
 		return nil
 	}
-	limits := l.LimitsBefore.With(l.Layer.LimitsInEffect()...)
+	limits := l.LimitsBefore.With(l.Layer.Limits()...)
 	if l.Feed {
 		return limits.ForFeed()
 	}

@@ -60,7 +60,7 @@ func refusedReadings(problems []model.Problem) (differences []*pb.ReadingDiffere
 	return differences
 }
 
-// definitionDifferences returns the lines of a plan, except those of files, which readers do not get.
+// definitionDifferences returns the lines of a plan, except those of files and change limits, which readers do not get.
 func definitionDifferences(plan catalog.Plan) (differences []*pb.ReadingDifference) {
 	add := func(item catalog.Item, message string) {
 		if item.Kind != catalog.KindFile {
@@ -74,7 +74,9 @@ func definitionDifferences(plan catalog.Plan) (differences []*pb.ReadingDifferen
 		add(item, "removed")
 	}
 	for _, change := range plan.Modified {
-		add(change.Item, strings.Join(change.Fields, ", ")+" changed")
+		if fields := slices.DeleteFunc(change.Fields, func(field string) bool { return field == "changeLimits" }); len(fields) > 0 {
+			add(change.Item, strings.Join(fields, ", ")+" changed")
+		}
 	}
 	return differences
 }

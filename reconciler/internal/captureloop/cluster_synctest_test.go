@@ -63,7 +63,7 @@ type version struct {
 	surveyIn string
 	// capture are the settings of the data source, as JSON.
 	capture string
-	// limits is the value of changeLimits, or "". legacy gives the version the dialect of 0.7.0, which has no limits.
+	// limits is the value of changeLimits, or "". legacy gives the version the dialect of 0.7.0, which cannot state limits.
 	limits string
 	legacy bool
 	// ownLimits is the value of changeLimits for layer "a" only, or "".
@@ -599,7 +599,7 @@ func (c *cluster) requestRollback(name string) bool {
 	command := &pb.RollbackCaptureCommand{Environment: c.env, Table: c.tableName(name), Reason: "wrong"}
 	active, err := capture.Active(c.versions, state, state.Environment(c.env))
 	c.must(err)
-	if table := capture.Named(active, command.GetTable()); table != nil && state.FormatEnabled(format.VisibleRollbacks) {
+	if table := capture.Named(active, command.GetTable()); table != nil && state.FormatEnabled(format.RetainedTargetRecord) {
 		target := table.RollbackTarget(state, c.env, c.compare)
 		if target == nil {
 			return false

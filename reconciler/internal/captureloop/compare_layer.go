@@ -263,7 +263,7 @@ func scopeSigns(published capture.Scope, rows rowSet, layer *model.Layer) (signs
 	if published.Header.RowSecurity && !rows.Header.RowSecurity { // a load that recreates a table drops its policies
 		signs = append(signs, datachange.Sign{Code: model.SignHiddenRowsAppear, Message: "the table had row-level security and has lost it"})
 	}
-	if len(layer.Limits()) > 0 && published.Changed(rows.Definition) {
+	if published.Changed(rows.Definition) {
 		signs = append(signs, datachange.Sign{
 			Code: model.SignDefinitionChanged, Message: "the views or the row-level security that select the rows have changed",
 		})

@@ -107,8 +107,7 @@ func relax(request *capturefile.Request, err error) bool {
 // the columns of the filters that are active, so that the comparison can leave out the rows which those hide.
 func (t *target) request(state *fsm.State) capturefile.Request {
 	request := capturefile.Request{Layers: t.Layers, Key: capture.ScopeOf(state.Capture(t.record(state).Published())).Header.Key}
-	request.IDProperties = t.Limited()
-	request.AllowVersion2 = true
+	request.IDProperties = t.StoresIDProperties()
 	request.Known = capture.ScopeOf(t.lastPublished(state)).Definition
 	// Two hashes detect a change to a view: SQL is the hash of the view's text, and Catalog is the hash of its system
 	// catalog entries. Getting the text can block on a lock, so the read may normally skip the text and rely on

@@ -198,7 +198,7 @@ func (d *database) Capture(_ context.Context, request capturefile.Request, to io
 			Name: "geom", Type: capturefile.TypeStorageGeometry, LayerSRID: layer.SRID, SRID: layer.SRID,
 		})
 	}
-	if d.format < format.IndexLimits {
+	if d.format < format.Erasures {
 		request.MaxIndexBytes = 0
 	}
 	var written bytes.Buffer

@@ -113,25 +113,24 @@ func TestNextRead(t *testing.T) {
 	}
 }
 
-func TestShrunkenTableCountsOnceItHasSettled(t *testing.T) {
-	// Each case has the row counts of reads that are one minute apart. Only the last read counts.
-	for name, reads := range map[string][]int64{
-		"it stays as it is":       {50, 50},
-		"a load fills it":         {0, 20, 40, 40},
-		"a missing table returns": {-1, 0, 0},
-		"a load empties it first": {50, 0, 30, 30},
-		"it goes on shrinking":    {50, 40, 30},
+func TestTableCountsOnceItHasSettled(t *testing.T) {
+	found := func(hash string) rowSet { return rowSet{file: capture.File{SHA256: hash}} }
+	// Each case has the hashes of reads that are one minute apart. Only the last read counts.
+	for name, reads := range map[string][]string{
+		"it stays as it is":       {"half", "half"},
+		"a load fills it":         {"empty", "half", "full", "full"},
+		"a load empties it first": {"half", "empty", "half", "half"},
 	} {
 		var wait *settling
-		for i, rows := range reads {
-			wait = wait.settle(rows, minute(i))
+		for i, hash := range reads {
+			wait = wait.rest(found(hash), minute(i))
 			if last := i == len(reads)-1; (wait == nil) != last {
 				t.Errorf("%s: after read %d the wait is %+v", name, i+1, wait)
 			}
 		}
 	}
-	growing := &settling{since: minute(0), rows: 10}
-	if growing.settle(11, minute(59)) == nil || growing.settle(11, minute(60)) != nil {
+	growing := &settling{since: minute(0), file: "half"}
+	if growing.rest(found("full"), minute(59)) == nil || growing.rest(found("full"), minute(60)) != nil {
 		t.Error("the wait for a table that never rests does not end after an hour")
 	}
 }

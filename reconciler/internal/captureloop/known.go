@@ -36,7 +36,7 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 // repeats reports whether the read found the same rows and view definition as the published capture, and wrote them in
 // the same file format. If so, no new capture is needed. A changed view definition needs a review even if the rows are
 // equal. A capture from 0.7.0 stores no definition, so it never matches, and a new capture is made to store the
-// definition. Definitions are ignored if the layers have no change limits.
+// definition.
 func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 	scope := capture.ScopeOf(published)
 	sameFile := published.SHA256 == rows.file.SHA256
@@ -46,7 +46,7 @@ func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
 		definition.Catalog = scope.Catalog
 	}
 	recorded := scope.SQL != "" || scope.Catalog != ""
-	return sameRows && (!on.Limited() || (recorded && !scope.Changed(definition)))
+	return sameRows && recorded && !scope.Changed(definition)
 }
 
 // unrefreshedViews returns the materialized views that must still be refreshed before `honua capture erase` is complete
@@ -101,7 +101,7 @@ func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, 
 func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows rowSet, published *fsm.Capture) {
 	known := capture.ScopeOf(published).Definition
 	definition := known
-	if on.Limited() && rows.SQL != "" && !known.Changed(rows.Definition) {
+	if rows.SQL != "" && !known.Changed(rows.Definition) {
 		definition = rows.Definition
 	}
 	isNew := func(table string) bool { return !slices.Contains(published.BaseTables, table) }

@@ -100,7 +100,7 @@ func TestVersionOfDialect7HasTheDefaultLimits(t *testing.T) {
 		c.want("a", 100, 200)
 		c.reject("a")
 		c.loadAndTake("a", places(110))
-		c.want("a", 110, -1)
+		c.want("a", 100, 110) // a rejection counts as in any dialect (I27)
 	})
 }
 
@@ -262,25 +262,22 @@ func TestChangedDefinitionPassesOnlyIfItWasExpectedBefore(t *testing.T) {
 	}
 }
 
-func TestVersionWithoutLimitsTakesNoCaptureForAChangedDefinition(t *testing.T) {
+func TestVersionOfDialect7HoldsBackAChangedDefinition(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(version{serial: 1, capture: `{}`, legacy: true})
-		first := c.table("a").Published()
 		c.db.locked(func() { c.db.definition = "another view" })
-		c.loadAndTake("a", places(100))
-		if table := c.table("a"); table.Answer != first {
-			t.Errorf("the read is answered by %q, want %s", table.Answer, first)
-		}
+		c.loadAndTake("a", places(101))
+		c.want("a", 100, 101)
 	})
 }
 
-func TestOnlyATableWithLimitsHasToRestBeforeItsReview(t *testing.T) {
-	for legacy, wantWaiting := range map[bool]int{false: -1, true: 101} {
+func TestTableOfAnyDialectHasToRestBeforeItsReview(t *testing.T) {
+	for _, legacy := range []bool{false, true} {
 		inCluster(t, func(c *cluster) {
 			c.deploy(version{serial: 1, capture: alwaysApproved, legacy: legacy})
 			c.db.load("a", places(101))
 			time.Sleep(time.Hour + 10*time.Second)
-			c.want("a", 100, wantWaiting)
+			c.want("a", 100, -1)
 		})
 	}
 }

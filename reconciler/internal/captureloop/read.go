@@ -98,17 +98,11 @@ func (t *tenure) unsettled(r *reading, rows rowSet) *settling {
 	if rows.areThoseOf(state.Capture(record.Waiting)) {
 		return nil
 	}
-	switch {
-	case r.target.Limited():
-		return r.settling.rest(rows, t.config.Now())
-	case len(rows.misfits) > 0:
-		return r.settling.settle(-1, t.config.Now())
-	}
-	return r.settling.settle(int64(rows.count), t.config.Now())
+	return r.settling.rest(rows, t.config.Now())
 }
 
 // needsRest reports whether rows that would need a person have to wait for another read.
 func (r *reading) needsRest(rows rowSet, now time.Time) bool {
 	scheduled := r.request == 0 && r.target.owner == ""
-	return scheduled && r.target.Limited() && r.settling.rest(rows, now) != nil
+	return scheduled && r.settling.rest(rows, now) != nil
 }

@@ -55,7 +55,7 @@ func checks() []check {
 		{rule: "I30: an erased capture is retained only while it keeps its audience", atEntry: checkErasedCaptures},
 		{rule: "I30: no capture has the row of a finished erasure", atEntry: checkErasedRows},
 		{rule: "I30: a verified erasure leaves its row to no rollback", atEntry: checkVerifiedRows},
-		{rule: "a rollback of a capture changes what readers get", since: format.VisibleRollbacks, atEntry: checkRollbackIsVisible},
+		{rule: "a rollback of a capture changes what readers get", since: format.RetainedTargetRecord, atEntry: checkRollbackIsVisible},
 		{rule: "a table and its captures agree on which ones are in use", atEntry: checkCapturesInUse},
 		{rule: "I20: the cluster has the files of retained captures, and no others", since: format.TableIdentities, atEntry: checkFileReferences},
 		{rule: "a deployment that does not progress says why", since: format.TableIdentities, atRest: checkWaitsHaveReasons},

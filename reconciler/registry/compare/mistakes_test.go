@@ -104,7 +104,7 @@ func TestMistakesInFewRows(t *testing.T) {
 		"one value many times":  {before: edit(clean, `555-0.`, "x"), after: edit(clean, `Site 0.`, "x")},
 	} {
 		t.Run(name, func(t *testing.T) {
-			plan := planSites(t, new(Comparer), model.DialectV6, model.DialectV6, test.before, test.after)
+			plan := planSites(t, new(Comparer), model.Dialect(6), model.Dialect(6), test.before, test.after)
 			if got := describeReasons(plan); got != test.reason {
 				t.Fatalf("got %q, want %q", got, test.reason)
 			}
@@ -114,7 +114,7 @@ func TestMistakesInFewRows(t *testing.T) {
 			if plan.Risk != model.RiskHigh || plan.Reasons[0].Rows != test.rows || strings.Contains(plan.Risks[0], "sites.csv") {
 				t.Errorf("got %+v, want the rows %q outside its key", plan.Reasons, test.rows)
 			}
-			plan = planSites(t, new(Comparer), model.DialectV5, model.DialectV5, test.before, test.after)
+			plan = planSites(t, new(Comparer), model.Dialect(5), model.Dialect(5), test.before, test.after)
 			needsDefectCounts := strings.HasPrefix(test.reason, model.SignNewDefects) // which that importer does not make
 			if !needsDefectCounts && describeReasons(plan) != test.reason {
 				t.Errorf("in dialect 5: %v, with the warnings %q", plan.Reasons, plan.Warnings)
@@ -124,7 +124,7 @@ func TestMistakesInFewRows(t *testing.T) {
 }
 
 func TestDefectsOnlyWarnAgainstBaselineWithoutCounts(t *testing.T) {
-	plan := planSites(t, new(Comparer), model.DialectV5, model.DialectV6, sites(20), sites(20, shortSite))
+	plan := planSites(t, new(Comparer), model.Dialect(5), model.Dialect(6), sites(20), sites(20, shortSite))
 	if plan.Risk != model.RiskLow || len(plan.NewWarnings()) != 1 {
 		t.Errorf("%v, with the warnings %q", plan.Reasons, plan.Warnings)
 	}
@@ -133,7 +133,7 @@ func TestDefectsOnlyWarnAgainstBaselineWithoutCounts(t *testing.T) {
 func TestDefectsCountInChildAndWithoutPairs(t *testing.T) {
 	large := goodSite + strings.Repeat("x", inlineBytes)
 	for _, c := range []*Comparer{{Executable: os.Args[0], Indexes: onDisk(t)}, {MaxFeatures: 5}} {
-		plan := planSites(t, c, model.DialectV6, model.DialectV6, sites(20, large), sites(20, large, shortSite))
+		plan := planSites(t, c, model.Dialect(6), model.Dialect(6), sites(20, large), sites(20, large, shortSite))
 		if len(plan.Reasons) == 0 || plan.Reasons[0].Code != model.SignNewDefects || plan.Reasons[0].Rows != "line 3 of sites.csv" {
 			t.Errorf("%#v", plan.Reasons)
 		}
@@ -153,7 +153,7 @@ func TestPlanSeparatesNewWarnings(t *testing.T) {
 		"more ids":        {[]string{repeated}, []string{repeated, repeated}, 1, 0},
 		"one is repaired": {[]string{shortSite, otherShort}, []string{shortSite}, 0, 1},
 	} {
-		plan := planSites(t, new(Comparer), model.DialectV6, model.DialectV6, sites(20, test.before...), sites(20, test.after...))
+		plan := planSites(t, new(Comparer), model.Dialect(6), model.Dialect(6), sites(20, test.before...), sites(20, test.after...))
 		if len(plan.Warnings) != test.added+test.existing || !slices.Equal(plan.Warnings[test.added:], plan.ExistingWarnings) {
 			t.Errorf("%s: new %q, existing %q", name, plan.NewWarnings(), plan.ExistingWarnings)
 		}
@@ -174,7 +174,7 @@ func TestAbsentPropertyIsRefusedOnlyIfNeeded(t *testing.T) {
 		refused bool
 	}{
 		"only listed":       {},
-		"in dialect 5":      {dialect: model.DialectV5, refused: true},
+		"in dialect 5":      {dialect: model.Dialect(5), refused: true},
 		"the id":            {layer: model.Layer{IDColumn: "rare"}, refused: true},
 		"in the filter":     {layer: model.Layer{Filter: "rare IS NULL"}, refused: true},
 		"in a condition":    {layer: model.Layer{Checks: []model.Check{{Every: "rare IS NULL"}}}, refused: true},
@@ -184,7 +184,7 @@ func TestAbsentPropertyIsRefusedOnlyIfNeeded(t *testing.T) {
 		test.layer.Properties = listing("name", "rare").Properties
 		before := files.model(test.layer, homes(20, first(1, func(r *row) { r.properties += `,"rare":"x"` })))
 		after := files.model(test.layer, homes(20, nil))
-		after.DataSources[0].Dialect = cmp.Or(test.dialect, model.DialectV6)
+		after.DataSources[0].Dialect = cmp.Or(test.dialect, model.Dialect(6))
 		plan, problems := planOf(t, new(Comparer), files, between(before, after))
 		if (len(problems) > 0) != test.refused || (!test.refused && (plan.Risk != model.RiskLow || len(plan.Warnings) != 1)) {
 			t.Errorf("%s: %v; %v; %q", name, problems, plan.Reasons, plan.Warnings)
@@ -198,11 +198,11 @@ func TestIntegerAcceptsOnlyExactIntegers(t *testing.T) {
 		"10.0": true, "-0.00": true, "1.5E+3": true, "9007199254740993.0": true,
 		"10.5": false, "10.00000000000000000001": false, "1e-1": false, "1e19": false, "1e99999999999999999999": false,
 	} {
-		for _, dialect := range []model.Dialect{model.DialectV5, model.DialectV6} {
+		for _, dialect := range []model.Dialect{model.Dialect(5), model.Dialect(6)} {
 			files := store{}
 			m := files.model(layer, collection(tree(1, 7, `"n":1.0`), tree(2, 7, `"n":`+number)))
 			m.DataSources[0].Dialect = dialect
-			if _, problems := planOf(t, new(Comparer), files, between(nil, m)); (len(problems) == 0) != (fits && dialect == model.DialectV6) {
+			if _, problems := planOf(t, new(Comparer), files, between(nil, m)); (len(problems) == 0) != (fits && dialect == model.Dialect(6)) {
 				t.Errorf("%s in dialect %d: %v", number, dialect, problems)
 			}
 		}

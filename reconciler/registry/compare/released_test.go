@@ -100,7 +100,7 @@ func configurationPlans(t *testing.T) (plans []catalog.Plan) {
 	var removed *model.Model // only its restrictions remain
 	for _, version := range versions {
 		plans = append(plans, catalog.Diff(base, version), catalog.Diff(version, base))
-		for _, dialect := range []model.Dialect{model.DialectV4, model.DialectV5} {
+		for _, dialect := range []model.Dialect{model.Dialect(4), model.Dialect(5)} {
 			plans = append(plans, catalog.Diff(removed.Restricted(base.RestrictionsIn(dialect)), version))
 		}
 	}

@@ -134,7 +134,7 @@ func TestQuotedCoordinatesAreReadFromDialect7(t *testing.T) {
 	for position, readable := range map[string]bool{
 		`"4.3","51.2"`: true, `4.3,51.2,"NaN"`: true, `" 4.3",51.2,""`: true, `"4,3","51,2"`: false, `4.3,"NaN"`: false,
 	} {
-		for dialect, want := range map[model.Dialect]bool{model.DialectV6: false, format.DialectQuotedCoordinates: readable} {
+		for dialect, want := range map[model.Dialect]bool{model.Dialect(6): false, format.DialectQuotedCoordinates: readable} {
 			change := planIn(t, dialect, model.Layer{}, point("4.3,51.2"), point(position)).Modified[0].Data
 			if change.Invisible() != want || strings.Contains(change.Reason, "a string, not a number") == want {
 				t.Errorf("[%s] in dialect %d: %v", position, dialect, change)

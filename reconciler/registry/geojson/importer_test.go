@@ -32,7 +32,7 @@ func newSite(t *testing.T, content string) *site {
 	driver, data := testDriver(t, map[string]string{hash: content, "local.geojson": content})
 	s := &site{
 		t: t, data: data, indexes: t.TempDir(), local: model.DataSource{Type: model.TypeGeoJSON, ConnectionString: "local.geojson"},
-		committed: model.DataSource{Type: model.TypeGeoJSON, Dialect: model.DialectV4, Data: model.DataFile{Path: "f.geojson", SHA256: hash, Size: int64(len(content))}},
+		committed: model.DataSource{Type: model.TypeGeoJSON, Dialect: model.Dialect(4), Data: model.DataFile{Path: "f.geojson", SHA256: hash, Size: int64(len(content))}},
 	}
 	driver.config.Indexes = dataset.NewCache(dataset.Config{Directory: s.indexes, Locate: func(f model.DataFile) string { return filepath.Join(data, f.SHA256) }})
 	t.Cleanup(driver.config.Indexes.Close)

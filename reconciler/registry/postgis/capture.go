@@ -243,20 +243,13 @@ func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []
 		for _, propertyType := range wanted {
 			stored := capturefile.Column{Name: c.name, Type: propertyType, Natural: propertyType == c.natural()}
 			if c.hasType("bpchar") && propertyType != "json" { // JSON keeps the padding
-				stored.Padded = r.useVersion2()
+				stored.Padded = true
+				r.header.Version = capturefile.Version2
 			}
 			r.add(stored, c, c.form(propertyType))
 		}
 	}
 	return nil
-}
-
-// useVersion2 switches to version 2 of the layout, or returns false if that is not allowed.
-func (r *captureRead) useVersion2() bool {
-	if r.request.AllowVersion2 {
-		r.header.Version = capturefile.Version2
-	}
-	return r.request.AllowVersion2
 }
 
 func (r *captureRead) add(stored capturefile.Column, c *column, f form) {
@@ -274,7 +267,8 @@ func (r *captureRead) add(stored capturefile.Column, c *column, f form) {
 func (r *captureRead) addID(p *plan) {
 	stored := capturefile.Column{Name: p.id.name, Type: capturefile.TypeID}
 	if p.id.hasType("uuid") {
-		stored.UUID = r.useVersion2()
+		stored.UUID = true
+		r.header.Version = capturefile.Version2
 	}
 	r.add(stored, p.id, p.idForm)
 	r.unique = r.unique || p.key() != ""
@@ -302,13 +296,14 @@ func (r *captureRead) addGeometry(ctx context.Context, q rowQuerier, p *plan, sk
 		leftOut = p.outside(skipped.domain) + " OR " + listed
 	}
 	r.addShape(stored, shape, leftOut)
-	if p.srid != geo.WGS84 && !r.request.OmitStorageGeometry && r.useVersion2() {
+	if p.srid != geo.WGS84 && !r.request.OmitStorageGeometry {
+		r.header.Version = capturefile.Version2
 		stored.Type = capturefile.TypeStorageGeometry
 		stored.SRID = p.srid
 		r.addShape(stored, p.searched(), leftOut)
 	}
 	if p.mayHaveEmptyPoints() {
-		r.useVersion2() // the import of version 1 drops such a geometry altogether
+		r.header.Version = capturefile.Version2 // the import of version 1 drops such a geometry altogether
 	}
 	if !r.unique {
 		r.order = append(r.order, p.function("ST_AsEWKB")+"("+p.geometry.quoted+r.table.geometryCast+")")

@@ -24,8 +24,6 @@ type Request struct {
 	IDProperties bool
 	// SkipUnconvertible stores no geometry for the rows that cannot be converted to WGS 84. Finding them takes more reads.
 	SkipUnconvertible bool
-	// AllowVersion2 lets the driver use Version2 if the table needs it.
-	AllowVersion2 bool
 	// OmitStorageGeometry stores geometries only in WGS 84, as Version1 does.
 	OmitStorageGeometry bool
 	// MaxIndexBytes is as in NewWriter.

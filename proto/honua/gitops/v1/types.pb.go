@@ -4905,7 +4905,7 @@ type LayerLimits struct {
 	Moved   string                 `protobuf:"bytes,4,opt,name=moved,proto3" json:"moved,omitempty"`
 	Changed string                 `protobuf:"bytes,5,opt,name=changed,proto3" json:"changed,omitempty"`
 	Columns map[string]string      `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// False for the defaults of a version that an earlier release deployed. They apply from the next deployment on.
+	// True, except that a node of 0.12 does not enforce the defaults of a version that 0.7 deployed.
 	InEffect bool `protobuf:"varint,7,opt,name=in_effect,json=inEffect,proto3" json:"in_effect,omitempty"`
 	// Missing unless the layer states them.
 	Bounds        *LayerBounds `protobuf:"bytes,8,opt,name=bounds,proto3" json:"bounds,omitempty"`

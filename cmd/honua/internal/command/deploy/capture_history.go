@@ -79,7 +79,7 @@ func (h captureHistoryView) printChanges(w io.Writer, layer string) error {
 	out := cli.NewTable(w, []string{"ID", "REMOVED", "ADDED", "MOVED", "CHANGED", "FEATURES"}[:columns]...)
 	for _, limits := range h.Limits {
 		if limits.Layer == layer {
-			cells := []string{limitsLabel(limits), limits.Removed, limits.Added, limits.Moved, changedLimits(limits), boundsCell(limits)}
+			cells := []string{"limits", limits.Removed, limits.Added, limits.Moved, changedLimits(limits), boundsCell(limits)}
 			out.Row(cells[:columns]...)
 		}
 	}
@@ -115,13 +115,6 @@ func loadCell(c view.LayerChanges) string {
 		}
 	}
 	return text
-}
-
-func limitsLabel(limits view.LayerLimits) string {
-	if limits.InEffect {
-		return "limits"
-	}
-	return "limits from the next deployment"
 }
 
 func changedLimits(limits view.LayerLimits) string {
