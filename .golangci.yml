@@ -57,8 +57,6 @@ linters:
           msg: take the caller's context; only main and tests begin one
         - pattern: ^print(ln)?$
           msg: left over from debugging
-        - pattern: ^((fsm\.)?(Second|Third|Fourth|Fifth|Sixth)Format|((catalog|model)\.)?DialectV\d+)$
-          msg: name the feature, with a constant of internal/format
     gocritic:
       disabled-checks:
         - ifElseChain # a matter of taste
@@ -141,14 +139,6 @@ linters:
       - path: (_test\.go|^test/)
         text: (exported|ST1005)
         linters: [revive, staticcheck]
-      # The forwarders of released names also forward those that were deprecated before they moved.
-      - path: /deprecated\.go$
-        text: SA1019
-        linters: [staticcheck]
-      # Tests of upgrades are about releases, and the earlier names of dialects stand for their numbers.
-      - path: (_test\.go|/deprecated\.go)$
-        text: name the feature
-        linters: [forbidigo]
       # Functions in a table have one signature, whether each needs all of it or not.
       - text: result \d+ .* is always nil
         linters: [unparam]

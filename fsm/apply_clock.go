@@ -123,53 +123,6 @@ func (c *change) capturesNotAfter(now int64) {
 	notAfter(&c.captures, now+captureDay, func(capture *Capture) []*int64 { return []*int64{&capture.MutedUntil} })
 }
 
-// historyNotAfter clamps the timestamps of past deployments, approvals and activations to now. Only formats before 12
-// do this.
-func (c *change) historyNotAfter(now int64) {
-	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
-		if d.Updated <= now {
-			return nil
-		}
-		d.Approvals = slices.Clone(d.Approvals)
-		stamps := append(approvalTimes(d.Approvals), &d.Created, &d.Started, &d.Updated, &d.CompletedAt, &d.AwaitingSince)
-		d.History = slices.Clone(d.History)
-		for i := range d.History {
-			stamps = append(stamps, &d.History[i].At)
-		}
-		return stamps
-	})
-	notAfter(&c.rollbacks, now, func(r *rollbackRecord) []*int64 { return []*int64{&r.Outcome.At} })
-	notAfter(&c.activations, now, func(a *Activation) []*int64 { return []*int64{&a.At} })
-	notAfter(&c.tokens, now, func(t *Token) []*int64 { return []*int64{&t.Created} })
-	c.layerTimesNotAfter(now)
-	notAfter(&c.environments, now, func(env *Environment) (stamps []*int64) {
-		if env.Active != nil {
-			active := *env.Active
-			env.Active = &active
-			stamps = append(stamps, &active.At)
-		}
-		if env.LastOutcome != nil {
-			outcome := *env.LastOutcome
-			env.LastOutcome = &outcome
-			stamps = append(stamps, &outcome.At)
-		}
-		if env.Operation != nil {
-			op := *env.Operation
-			op.Approvals = slices.Clone(op.Approvals)
-			env.Operation = &op
-			stamps = append(stamps, approvalTimes(op.Approvals)...)
-		}
-		return stamps
-	})
-}
-
-func approvalTimes(approvals []Approval) (stamps []*int64) {
-	for i := range approvals {
-		stamps = append(stamps, &approvals[i].At)
-	}
-	return stamps
-}
-
 // notAfter clamps the timestamps of a table's records to now.
 func notAfter[T any](in *table[T], now int64, stamps func(*T) []*int64) {
 	for record := range in.all("") {

@@ -16,7 +16,7 @@ const month = 30 * 24 * hour
 func inThirdFormat(t *testing.T, environments ...*pb.EnvironmentValue) *lab {
 	t.Helper()
 	l := newLab(t, environments...)
-	l.raise(fsm.ThirdFormat)
+	l.raise(thirdFormat)
 	return l
 }
 
@@ -131,7 +131,7 @@ func TestReplayRequestFromTheFuture(t *testing.T) {
 		t.Errorf("the third format says: %s", got)
 	}
 	l := newLab(t)
-	l.raise(fsm.FourthFormat)
+	l.raise(fourthFormat)
 	if got := early(l); !strings.Contains(got, "issued 120 minutes after the time of the cluster. If the nodes' clocks were just set") {
 		t.Errorf("the fourth format says: %s", got)
 	}

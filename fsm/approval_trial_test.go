@@ -24,7 +24,7 @@ func TestReplayApprovalTimeoutStartsWhenTheGateFirstOpens(t *testing.T) {
 	g := newLayered(t, fiveMinuteTrialAndTimeout)
 	id := g.both(mistake)
 	g.wantExpiry(id, g.deployment(id).AwaitingSince+5*minute)
-	g.raise(fsm.SixthFormat)
+	g.raise(sixthFormat)
 	expire := func() fsm.Result {
 		return g.lead(&pb.ExpireApproval{Environment: "production", ExpectedSequence: g.env("production").Sequence, DeploymentId: id})
 	}

@@ -74,7 +74,7 @@ func TestRevokedSessions(t *testing.T) {
 func TestReplayWhenANewSessionKeyIsNeeded(t *testing.T) {
 	l := newLab(t)
 	before := l.state.NeedsSessionKey(l.now)
-	l.raise(fsm.ThirdFormat)
+	l.raise(thirdFormat)
 	without := l.state.NeedsSessionKey(l.now)
 	l.ok(l.lead(&pb.AddSessionKey{Key: make([]byte, fsm.SessionKeyBytes)}))
 	if got := []bool{before, without, l.state.NeedsSessionKey(l.now + fsm.SessionKeyLife - 1), l.state.NeedsSessionKey(l.now + fsm.SessionKeyLife)}; !slices.Equal(got, []bool{false, true, false, true}) {

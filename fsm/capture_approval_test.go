@@ -15,7 +15,7 @@ const renamedRoads = "gis:roads"
 func newReviewLab(t *testing.T) captureLab {
 	t.Helper()
 	l := newCaptureLabWith(t, reviewPolicy("first"))
-	l.raise(format.LayerProtection)
+	l.raise(format.Erasures)
 	return l
 }
 

@@ -154,28 +154,6 @@ func (c *change) noteRejection(t *CapturedTable, capture *Capture) {
 	c.rejectInPredecessors(t, capture)
 }
 
-// rejectInPredecessors copies the rejection of a capture to the tables that the capture's layers read in the active
-// version. For example, if a waiting deployment renames the data source gis to db, a rejection for "db:roads" is copied
-// to "gis:roads".
-//
-// It is used instead of spreadGuard before state format 9 (0.9.0). Those older formats cannot tell that two names refer
-// to the same database table.
-func (c *change) rejectInPredecessors(t *CapturedTable, capture *Capture) {
-	for _, name := range capture.Comparison.Predecessors {
-		known := c.capturedTables.get(join(t.Environment, name))
-		if known == nil {
-			continue
-		}
-		former := *known
-		former.Rejected = t.Rejected
-		former.RejectedAt = t.RejectedAt
-		if waiting := c.captures.get(former.Waiting); waiting.Scheduled() && waiting.Required == 0 {
-			c.endCapture(&former, CaptureSuperseded, "capture "+capture.ID+" of its layers was rejected")
-		}
-		c.decideTable(&former)
-	}
-}
-
 // noteRollback runs when a rollback of a capture is published. It sets a guard, so that a capture that changes the
 // table's rows needs approval.
 func (c *change) noteRollback(t *CapturedTable, rollback *Capture) {

@@ -84,21 +84,3 @@ func (s *State) asSuccessor(t CapturedTable, predecessors []string) CapturedTabl
 	}
 	return s.withProtection(t, predecessors)
 }
-
-// moveHistory keeps the records of t's captures from being dropped along with t. It reassigns them to the table that
-// t's layers read instead, if there is one. It is used only before state format 9 (0.9.0). Later formats keep t, and
-// mark it as Dormant.
-func (c *change) moveHistory(t *CapturedTable) {
-	for successor := range c.capturedTables.all(t.Environment + "\x00") {
-		if !slices.Contains(successor.Predecessors, t.Name) {
-			continue
-		}
-		for _, known := range slices.Collect(c.capturesOf(t.Environment, t.Name)) {
-			c.releaseCapture(known)
-			moved := *c.captures.get(known.ID)
-			moved.Table = successor.Name
-			c.captures.put(&moved)
-		}
-		return
-	}
-}

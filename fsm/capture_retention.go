@@ -233,36 +233,5 @@ func (c *change) removeCaptures(hash, reason string) error {
 	return nil
 }
 
-// banEarlierCaptures is the rule of format 7, which also refuses the earlier files from then on.
-func (c *change) banEarlierCaptures(hash, reason string, inUse map[string]bool) {
-	var earlier []string
-	for t := range c.capturedTables.all("") {
-		found := false
-		for capture := range c.capturesOf(t.Environment, t.Name) {
-			found = found || capture.SHA256 == hash
-			if found && capture.Retained && capture.SHA256 != hash && !inUse[capture.SHA256] {
-				earlier = append(earlier, capture.SHA256)
-			}
-		}
-	}
-	slices.Sort(earlier)
-	earlier = slices.Compact(earlier)
-	for _, other := range earlier {
-		known := c.dataFiles.get(other)
-		c.releaseFile(other)
-		c.dataFiles.put(&DataFile{
-			SHA256: other, Path: known.Path, Size: known.Size,
-			RemovedBy: c.actor(), RemovedAtMs: c.now(), Reason: reason, RemovedIndex: c.entry.Index,
-		})
-		c.audit("data.remove", "", other, reason, known.Path)
-	}
-	for capture := range c.captures.all("") {
-		if capture.SHA256 == hash || slices.Contains(earlier, capture.SHA256) {
-			c.releaseCapture(capture)
-			c.touchByName(capture.Environment)
-		}
-	}
-}
-
 // CapturesInUse yields the captures of all environments that are served or wait.
 func (s *State) CapturesInUse() iter.Seq[*Capture] { return tablesOf(s).capturesInUse() }

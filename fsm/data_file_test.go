@@ -40,7 +40,7 @@ func (l *lab) storeData(data []byte) string {
 // dataLab is a lab in which format 3 is enabled.
 func dataLab(t *testing.T, limit int64) *lab {
 	l := newLab(t)
-	l.raise(fsm.ThirdFormat)
+	l.raise(thirdFormat)
 	settings := settings(environment("production", plainPolicy()))
 	settings.MaxDataBytes = limit
 	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings, Reason: "the limit"}))

@@ -26,7 +26,7 @@ func storeLab(t *testing.T, limit int64) *lab {
 }
 
 func (l *lab) enableStore() {
-	l.raise(fsm.FourthFormat)
+	l.raise(fourthFormat)
 }
 
 // referencesTo names files whose paths begin with their contents.
@@ -177,7 +177,7 @@ func TestOnlyNewClustersGetTheLargerLimit(t *testing.T) {
 	fresh, upgraded := empty(t), storeLab(t, 0)
 	unset := settings(environment("production", plainPolicy()))
 	fresh.ok(fresh.lead(&pb.InitCluster{ClusterId: "id", Settings: unset}))
-	fresh.ok(fresh.lead(&pb.RaiseFormat{Format: fsm.FourthFormat}))
+	fresh.ok(fresh.lead(&pb.RaiseFormat{Format: fourthFormat}))
 	for l, want := range map[*lab]int64{fresh: 4 << 30, upgraded: 512 << 20} {
 		l.ok(l.submit("admin", &pb.SetSettings{Settings: unset, Reason: "something else"}))
 		if got := l.state.MaxDataBytes(); got != want {

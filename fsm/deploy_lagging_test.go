@@ -19,16 +19,16 @@ func TestReplayLaggingNodeIsSkippedAtTheDeadline(t *testing.T) {
 		rejects    bool
 		reason     string
 	}{
-		"still importing":        {format: fsm.FifthFormat, staged: []string{"a", "b"}, lastReport: 90},
-		"silent for a timeout":   {format: fsm.FifthFormat, staged: []string{"a", "b"}, reason: "staging_timeout"},
-		"never reported":         {format: fsm.FifthFormat, staged: []string{"a", "b"}, lastReport: never, reason: "staging_timeout"},
-		"rejects at last":        {format: fsm.FifthFormat, staged: []string{"a", "b"}, lastReport: 90, rejects: true, reason: "staging_rejected"},
-		"no majority has staged": {format: fsm.FifthFormat, staged: []string{"a"}, lastReport: 90, reason: "staging_timeout"},
-		"before format 5":        {format: fsm.FourthFormat, staged: []string{"a", "b"}, lastReport: 90, reason: "staging_timeout"},
+		"still importing":        {format: fifthFormat, staged: []string{"a", "b"}, lastReport: 90},
+		"silent for a timeout":   {format: fifthFormat, staged: []string{"a", "b"}, reason: "staging_timeout"},
+		"never reported":         {format: fifthFormat, staged: []string{"a", "b"}, lastReport: never, reason: "staging_timeout"},
+		"rejects at last":        {format: fifthFormat, staged: []string{"a", "b"}, lastReport: 90, rejects: true, reason: "staging_rejected"},
+		"no majority has staged": {format: fifthFormat, staged: []string{"a"}, lastReport: 90, reason: "staging_timeout"},
+		"before format 5":        {format: fourthFormat, staged: []string{"a", "b"}, lastReport: 90, reason: "staging_timeout"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := storeLab(t, 100)
-			if test.format == fsm.FifthFormat {
+			if test.format == fifthFormat {
 				l.raise(test.format)
 			}
 			id := l.commit("production", "c1")
@@ -66,12 +66,12 @@ func TestReplaySkippedVoterIsSkippedAgain(t *testing.T) {
 		staged, lagging []string
 		skipped         bool
 	}{
-		"still lagging":         {fsm.SixthFormat, []string{"a", "b"}, []string{"c"}, true},
-		"caught up":             {fsm.SixthFormat, []string{"a", "b"}, nil, false},
-		"needed for a majority": {fsm.SixthFormat, []string{"a"}, []string{"c"}, false},
-		"never skipped":         {fsm.SixthFormat, []string{"a", "c"}, []string{"b"}, false},
-		"staged in time":        {fsm.SixthFormat, []string{"a", "b", "c"}, []string{"c"}, false},
-		"before format 6":       {fsm.FifthFormat, []string{"a", "b"}, []string{"c"}, false},
+		"still lagging":         {sixthFormat, []string{"a", "b"}, []string{"c"}, true},
+		"caught up":             {sixthFormat, []string{"a", "b"}, nil, false},
+		"needed for a majority": {sixthFormat, []string{"a"}, []string{"c"}, false},
+		"never skipped":         {sixthFormat, []string{"a", "c"}, []string{"b"}, false},
+		"staged in time":        {sixthFormat, []string{"a", "b", "c"}, []string{"c"}, false},
+		"before format 6":       {fifthFormat, []string{"a", "b"}, []string{"c"}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := storeLab(t, 100)

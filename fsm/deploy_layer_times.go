@@ -86,14 +86,3 @@ func (c *change) stampRestoredLayers(before *State) {
 		c.layerTimes.put(next)
 	}
 }
-
-// layerTimesNotAfter corrects the times that a wrong clock gave to layers.
-func (c *change) layerTimesNotAfter(now int64) {
-	notAfter(&c.layerTimes, now, func(t *layerTimes) (stamps []*int64) {
-		t.Layers = slices.Clone(t.Layers)
-		for i := range t.Layers {
-			stamps = append(stamps, &t.Layers[i].Updated)
-		}
-		return stamps
-	})
-}

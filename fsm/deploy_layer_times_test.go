@@ -37,11 +37,11 @@ func layerWith(fingerprint uint64) *pb.LayerValue { return &pb.LayerValue{Finger
 
 func TestReplayLayerTimesFollowActivations(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()))
-	l.raise(fsm.FourthFormat)
+	l.raise(fourthFormat)
 	l.deployLayers("c0", layerWith(1))
 	l.expectLayerTimes() // I11: a node of the previous release would not have the record
 
-	l.raise(fsm.FifthFormat)
+	l.raise(fifthFormat)
 	first := l.deployLayers("c1", layerWith(1), layerWith(2), layerWith(3))
 	second := l.deployLayers("c2", layerWith(1), layerWith(4), &pb.LayerValue{Fingerprint: 5, Equivalent: 3})
 	l.expectLayerTimes(first, second, first)
@@ -68,7 +68,7 @@ func TestRestoreUpdatesTheLayersThatItChanges(t *testing.T) {
 
 func TestReplayLayerTimesFollowTheClockThatIsSetBack(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()))
-	l.raise(fsm.FifthFormat)
+	l.raise(fifthFormat)
 	first := l.deployLayers("c1", layerWith(1))
 	right := first + 5000
 	l.advance(100 * fsm.ClockTolerance)

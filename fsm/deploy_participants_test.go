@@ -14,7 +14,7 @@ func TestReplayDeploymentStoresTheResponsesOfNodes(t *testing.T) {
 	if d := l.deployment(l.deploy("production", "c1")); d.Participants != nil {
 		t.Errorf("in the first format the record has %+v", d.Participants)
 	}
-	l.raise(fsm.SecondFormat)
+	l.raise(secondFormat)
 	says := func(id, node string, staged, verified fsm.Answer) {
 		t.Helper()
 		for _, p := range l.deployment(id).Participants {

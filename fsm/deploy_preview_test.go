@@ -21,7 +21,7 @@ func TestReplayDataSourcesAreOpenedByWhoMayApprove(t *testing.T) {
 	})
 	// In format 1 it is refused with the same text as by older builds.
 	l.refused(l.openSource("bea", id, "db"), fsm.ClassInvalid, "bad_action")
-	l.raise(fsm.SecondFormat)
+	l.raise(secondFormat)
 
 	l.refused(l.openSource("ann", id, "db"), fsm.ClassDenied, "contributor")
 	l.refused(l.openSource("bea", "production-none", "db"), fsm.ClassNotFound, "unknown_deployment")

@@ -21,7 +21,7 @@ func overtaken(t *testing.T, risk pb.RiskValue, decide func(l *lab, id string)) 
 	policy := approvers(1)
 	policy.RequiresApproval, policy.MinimumRisk, policy.ApproveRewrite = false, pb.RiskValue_RISK_VALUE_MEDIUM, true
 	l := newLab(t, environment("production", policy))
-	l.raise(fsm.FourthFormat)
+	l.raise(fourthFormat)
 	notifying := settings(environment("production", policy))
 	notifying.Notifications = []*pb.NotificationValue{hook("chat")}
 	l.ok(l.submit("admin", &pb.SetSettings{Settings: notifying}))
@@ -57,10 +57,10 @@ func TestI18NothingBeginsOnAStalePlan(t *testing.T) {
 
 func TestReplayI18RecordOfAnEarlierFormatIsPlannedAgain(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
-	l.raise(fsm.ThirdFormat)
+	l.raise(thirdFormat)
 	id := l.commit("production", "c1")
 	approvedByBea(l, id)
-	l.raise(fsm.FourthFormat)
+	l.raise(fourthFormat)
 	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonStalePlan)
 	l.ok(l.lead(l.replanning(id)))
 	l.run("production", id)

@@ -51,44 +51,6 @@ func (c *change) overruledProblems(op *Operation) (problems []string) {
 	return problems
 }
 
-// skipLagging is the rule before format 11 for the deadline. If a majority has staged, it skips the participants that are still
-// making progress, so that a slow node is no worse than a dead one. It reports whether that lets the operation go on.
-func (c *change) skipLagging(env *Environment, op *Operation) bool {
-	if c.meta.Format < format.SkipSlowVoters || 2*countStaged(op) <= c.voters() {
-		return false
-	}
-	timeout := c.policyOf(env, c.deployments.get(op.TargetID)).stagingTimeout()
-	var silent []*Participant
-	for i := range op.Participants {
-		if p := &op.Participants[i]; p.Staged == AnswerNone && c.rules().counts(p) {
-			silent = append(silent, p)
-		}
-	}
-	for _, p := range silent {
-		advances := func(report Progress) bool { return report.NodeID == p.NodeID && c.now()-report.Updated < timeout }
-		p.Lagging = slices.ContainsFunc(op.Progress, advances)
-	}
-	if len(silent) == 0 || slices.ContainsFunc(silent, func(p *Participant) bool { return !p.Lagging }) {
-		return false
-	}
-	op.Deadline = c.now() + timeout // for the activation
-	return true
-}
-
-// skipAgain skips the voters that the last activation left behind and that still lag, as soon as a majority has staged.
-// From format 11 on, the leader does that.
-func (c *change) skipAgain(env *Environment, op *Operation, lagging []string) {
-	if 2*countStaged(op) <= c.voters() {
-		return
-	}
-	for i := range op.Participants {
-		p := &op.Participants[i]
-		if p.Staged == AnswerNone && slices.Contains(lagging, p.NodeID) && slices.Contains(env.Skipped, p.NodeID) {
-			p.Lagging = true
-		}
-	}
-}
-
 // skippedBy returns the voters that an operation leaves behind. One that took no part stays as it was.
 func skippedBy(op *Operation, env *Environment, voters []string) (skipped []string) {
 	for _, id := range voters {

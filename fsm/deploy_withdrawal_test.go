@@ -12,7 +12,7 @@ import (
 // inFifthFormat returns a lab in which production serves c1, and messages go to a chat.
 func inFifthFormat(t *testing.T, policy *pb.PolicyValue) *lab {
 	l := newLab(t, environment("production", plainPolicy()))
-	l.raise(fsm.FifthFormat)
+	l.raise(fifthFormat)
 	l.deploy("production", "c1")
 	notifying := settings(environment("production", policy))
 	notifying.Notifications = []*pb.NotificationValue{hook("chat")}
@@ -139,7 +139,7 @@ func TestI16RevertedCorrectionIsAudited(t *testing.T) {
 
 func TestReplayCorrectionsWaitForTheFifthFormat(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
-	l.raise(fsm.FourthFormat)
+	l.raise(fourthFormat)
 	id := l.commit("production", "c1")
 	approvedByBea(l, id)
 	l.commit("production", "c2", correcting(id, "shelters"))
@@ -176,16 +176,16 @@ func TestReplayNewPlanThatNarrowsOrIsCorrected(t *testing.T) {
 		alter  func(m *pb.ReplanDeployment)
 		want   fsm.DeploymentState
 	}{
-		"narrowing":         {fsm.FifthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt = true }, fsm.Pending},
-		"before the format": {fsm.FourthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt = true }, fsm.AwaitingApproval},
-		"and another risk":  {fsm.FifthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt, m.NewRisks = true, []string{"a risk"} }, fsm.AwaitingApproval},
-		"corrected": {fsm.FifthFormat, func(m *pb.ReplanDeployment) {
+		"narrowing":         {fifthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt = true }, fsm.Pending},
+		"before the format": {fourthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt = true }, fsm.AwaitingApproval},
+		"and another risk":  {fifthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt, m.NewRisks = true, []string{"a risk"} }, fsm.AwaitingApproval},
+		"corrected": {fifthFormat, func(m *pb.ReplanDeployment) {
 			m.NarrowingExempt, m.Correction = true, &pb.CorrectionValue{DeploymentId: m.GetDeploymentId(), Digest: "d", Summary: "withheld"}
 		}, fsm.AwaitingApproval},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, id := overtaken(t, pb.RiskValue_RISK_VALUE_LOW, undecided)
-			if test.format == fsm.FifthFormat {
+			if test.format == fifthFormat {
 				l.raise(test.format)
 			}
 			m := l.replanning(id)
@@ -200,7 +200,7 @@ func TestReplayNewPlanThatNarrowsOrIsCorrected(t *testing.T) {
 }
 
 func TestReplayActivationAddsRestrictionsFromTheFifthFormatOn(t *testing.T) {
-	for format, want := range map[uint32][]string{fsm.FourthFormat: nil, fsm.FifthFormat: {"layer a s"}} {
+	for format, want := range map[uint32][]string{fourthFormat: nil, fifthFormat: {"layer a s"}} {
 		l := newLab(t, environment("production", plainPolicy()))
 		l.raise(format)
 		l.ok(l.begin("production", l.commit("production", "c1")))

@@ -26,6 +26,7 @@
 //   - pause: pausing and resuming.
 //   - policy: policies, signatures and restrictions.
 //   - record: the kinds of records, each with its encoding.
+//   - replay: rules that only the formats before the floor have. Stored logs still need them.
 //   - restore: restoring a backup.
 //   - rollback: rollbacks and their targets.
 //   - settings: the shared settings, and retired environments.

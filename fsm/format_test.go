@@ -88,10 +88,10 @@ func (l *lab) knows(format uint32, nodes ...string) {
 // A format comes into force once, when the build of every node knows it. A build that does not know it halts.
 func TestReplayFormatIsRaisedWhenAllKnowIt(t *testing.T) {
 	l := newLab(t)
-	if f := l.state.Meta().Format; f != fsm.FirstFormat {
+	if f := l.state.Meta().Format; f != firstFormat {
 		t.Fatalf("a new cluster begins with format %d", f)
 	}
-	l.refused(l.lead(&pb.RaiseFormat{Format: fsm.FirstFormat}), fsm.ClassExists, "format_in_force")
+	l.refused(l.lead(&pb.RaiseFormat{Format: firstFormat}), fsm.ClassExists, "format_in_force")
 	next := uint32(fsm.FormatVersion + 1)
 	l.knows(next, "a", "b")
 	l.refused(l.lead(&pb.RaiseFormat{Format: next}), fsm.ClassPrecondition, "old_node")
@@ -105,7 +105,7 @@ func TestReplayFormatIsRaisedWhenAllKnowIt(t *testing.T) {
 	if !errors.As(err, &fatal) || !strings.Contains(err.Error(), "upgrade this node") {
 		t.Fatalf("a build that does not know the format says %v", err)
 	}
-	if fsm.FormatVersion == fsm.FirstFormat {
+	if fsm.FormatVersion == firstFormat {
 		return
 	}
 	l.ok(l.lead(&pb.RaiseFormat{Format: fsm.FormatVersion}))
@@ -136,7 +136,7 @@ func TestReplayNewerBackupIsRefusedAlike(t *testing.T) {
 	container := bytes.Clone(file)
 	binary.BigEndian.PutUint32(container[8:], 99)
 	var messages []string
-	for _, backup := range [][]byte{later(fsm.FirstFormat + 1), later(99), container} {
+	for _, backup := range [][]byte{later(firstFormat + 1), later(99), container} {
 		l := newRestoreLab(t, "other", "lab")
 		r := l.restore(l.bringBackup(backup, 10_000), true)
 		l.refused(r, fsm.ClassPrecondition, "backup_newer")
@@ -152,7 +152,7 @@ func TestNewClusterKeepsItsOwnLimitOfData(t *testing.T) {
 		l := empty(t)
 		l.ok(l.lead(&pb.InitCluster{ClusterId: "id", Settings: settings(environment("production", plainPolicy()))}))
 		l.state.Settings().MaxDataBytes = own
-		l.ok(l.lead(&pb.RaiseFormat{Format: fsm.FourthFormat}))
+		l.ok(l.lead(&pb.RaiseFormat{Format: fourthFormat}))
 		if l.state.MaxDataBytes() != want {
 			t.Errorf("%d became %d", own, l.state.MaxDataBytes())
 		}

@@ -28,7 +28,7 @@ const (
 
 func newLayered(t *testing.T, alter ...func(*pb.PolicyValue)) *layered {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
-	l.raise(fsm.FourthFormat)
+	l.raise(fourthFormat)
 	production := gatedBy("staging")
 	for _, f := range alter {
 		f(production.GetPolicy())
@@ -192,9 +192,9 @@ func TestGateWithdrawsItsApprovalRequest(t *testing.T) {
 
 // Two commits in a row fail in staging. When a retry of the first succeeds, the gate's timer starts.
 func TestReplayGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
-	for _, format := range []uint32{fsm.FourthFormat, fsm.FifthFormat} {
+	for _, format := range []uint32{fourthFormat, fifthFormat} {
 		g := newLayered(t)
-		if format == fsm.FifthFormat {
+		if format == fifthFormat {
 			g.raise(format)
 		}
 		refuse := func(id string) {
@@ -208,7 +208,7 @@ func TestReplayGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
 		refuse(newer)
 		g.ok(g.submit("admin", &pb.RetryCommand{DeploymentId: original}))
 		g.serve(original)
-		if format == fsm.FifthFormat {
+		if format == fifthFormat {
 			g.opensAt(id, g.now+hour)
 		} else if !g.passage(id).Lost {
 			t.Errorf("format 4 is released, and its result has changed (I11): %+v", g.passage(id))
@@ -259,9 +259,9 @@ func TestReplayGateCountsACommitWhosePollWasNotRecorded(t *testing.T) {
 
 // Format 4 is released, so its audit chain must not get the record (I11).
 func TestReplayI16ClearedReasonAtAGateIsAudited(t *testing.T) {
-	for format, want := range map[uint32]bool{fsm.FourthFormat: false, fsm.FifthFormat: true} {
+	for format, want := range map[uint32]bool{fourthFormat: false, fifthFormat: true} {
 		g := newLayered(t, withApproval)
-		if format == fsm.FifthFormat {
+		if format == fifthFormat {
 			g.raise(format)
 		}
 		id := g.both(mistake)

@@ -15,7 +15,7 @@ type pair struct{ *lab }
 func newPair(t testing.TB) *pair {
 	t.Helper()
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
-	l.raise(fsm.ThirdFormat)
+	l.raise(thirdFormat)
 	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("staging"), environment("staging", plainPolicy())), Reason: "gate"}))
 	return &pair{lab: l}
 }
@@ -70,7 +70,7 @@ func (p *pair) serve(id string) {
 func (p *pair) health(good bool) {
 	p.t.Helper()
 	env := p.env("staging")
-	p.ok(p.lead(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: fsm.ThirdFormat, Serves: []*pb.ServedValue{{
+	p.ok(p.lead(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: thirdFormat, Serves: []*pb.ServedValue{{
 		Environment: "staging", Epoch: env.Active.Epoch, ActivationIndex: env.Active.Index, Digest: env.Active.Digest, Healthy: good, Message: "the table is gone",
 	}}}))
 }
@@ -429,7 +429,7 @@ func TestBranchGoesBackToAWaitingDeployment(t *testing.T) {
 // Nodes of earlier builds do not know gates. Until every node does, there is none.
 func TestReplayNoGateBeforeTheThirdFormat(t *testing.T) {
 	l := newLab(t)
-	l.raise(fsm.SecondFormat)
+	l.raise(secondFormat)
 	gate := plainPolicy()
 	gate.After = &pb.GateValue{Environment: "staging"}
 	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}))
@@ -457,7 +457,7 @@ func TestNewGateAppliesToAWaitingDeployment(t *testing.T) {
 // moved on.
 func TestReplayGateForAnEarlierCommit(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
-	l.raise(fsm.ThirdFormat)
+	l.raise(thirdFormat)
 	p := &pair{lab: l}
 	production := l.commit("production", "c1")
 	staging := l.commit("staging", "c1")
@@ -513,7 +513,7 @@ func TestGateWaitsForThePoll(t *testing.T) {
 
 // I5: the first deployment of an environment also needs what the policy in its own bundle requires.
 func TestReplayI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
-	for format, want := range map[uint32]fsm.DeploymentState{fsm.SecondFormat: fsm.Pending, fsm.ThirdFormat: fsm.AwaitingApproval} {
+	for format, want := range map[uint32]fsm.DeploymentState{secondFormat: fsm.Pending, thirdFormat: fsm.AwaitingApproval} {
 		l := newLab(t)
 		l.raise(format)
 		id := l.commit("production", "c1", func(m *pb.CreateDeployment) {
@@ -523,7 +523,7 @@ func TestReplayI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
 		if d := l.is(id, want); want == fsm.AwaitingApproval && d.Required != 2 {
 			t.Errorf("%d approvers are needed", d.Required)
 		}
-		if format < fsm.ThirdFormat {
+		if format < thirdFormat {
 			continue
 		}
 		l.refused(l.submit("ada", &pb.ApproveCommand{DeploymentId: id}), fsm.ClassDenied, "contributor")
@@ -540,7 +540,7 @@ func TestReplayI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
 
 // A rollback without a target never replaces the content that is served while a deployment is not active yet.
 func TestReplayRollbackDuringADeployment(t *testing.T) {
-	for _, format := range []uint32{fsm.SecondFormat, fsm.ThirdFormat} {
+	for _, format := range []uint32{secondFormat, thirdFormat} {
 		l := newLab(t)
 		l.raise(format)
 		l.deploy("production", "c1")
@@ -551,7 +551,7 @@ func TestReplayRollbackDuringADeployment(t *testing.T) {
 		if refusal := fsm.NotActiveYet(l.env("production"), l.deployment(hangs), ""); refusal == nil || !strings.Contains(refusal.Message, "honua deployment cancel "+hangs) {
 			t.Errorf("%v", refusal)
 		}
-		if format < fsm.ThirdFormat { // nodes of earlier builds decide so
+		if format < thirdFormat { // nodes of earlier builds decide so
 			l.ok(l.submit("admin", back))
 			continue
 		}
@@ -612,7 +612,7 @@ func TestReviewedHolds(t *testing.T) {
 
 // The message about a newer commit names the approved deployment that starts automatically before it.
 func TestReplayApprovalEventNamesTheEarlierDeployment(t *testing.T) {
-	for _, format := range []uint32{fsm.SecondFormat, fsm.ThirdFormat} {
+	for _, format := range []uint32{secondFormat, thirdFormat} {
 		l := newLab(t, environment("production", approvers(1)))
 		l.raise(format)
 		l.notify(hook("chat"))
@@ -630,7 +630,7 @@ func TestReplayApprovalEventNamesTheEarlierDeployment(t *testing.T) {
 			t.Fatalf("%+v", last)
 		}
 		named := last.EarlierID == faulty && last.EarlierSummary == "faulty0 FAULTY" && last.EarlierBegins == l.now+hour
-		if named != (format == fsm.ThirdFormat) || (!named && last.EarlierID != "") {
+		if named != (format == thirdFormat) || (!named && last.EarlierID != "") {
 			t.Errorf("format %d: %+v", format, last)
 		}
 		l.advance(23 * hour)
@@ -638,7 +638,7 @@ func TestReplayApprovalEventNamesTheEarlierDeployment(t *testing.T) {
 		for e := range l.state.Undelivered("chat") {
 			last = e
 		}
-		if last.Kind != fsm.EventReminder || (last.EarlierID == faulty) != (format == fsm.ThirdFormat) {
+		if last.Kind != fsm.EventReminder || (last.EarlierID == faulty) != (format == thirdFormat) {
 			t.Errorf("format %d: %+v", format, last)
 		}
 	}

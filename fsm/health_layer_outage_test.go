@@ -24,7 +24,7 @@ func (l *lab) reportFaults(node string, faults ...*pb.ServingFaultValue) {
 	if len(faults) > 0 {
 		served.Message = "something is broken"
 	}
-	l.ok(l.lead(&pb.ObserveNode{NodeId: node, Incarnation: node + "1", Available: true, Format: fsm.SixthFormat, Serves: []*pb.ServedValue{served}}))
+	l.ok(l.lead(&pb.ObserveNode{NodeId: node, Incarnation: node + "1", Available: true, Format: sixthFormat, Serves: []*pb.ServedValue{served}}))
 }
 
 // newHealthLab returns a lab whose target "health" lists only the events degraded and recovered.
@@ -60,7 +60,7 @@ func (l *lab) announced(want ...string) {
 }
 
 func TestEachLastingLayerFaultIsAnnouncedOnce(t *testing.T) {
-	l := newHealthLab(t, fsm.SixthFormat)
+	l := newHealthLab(t, sixthFormat)
 	l.reportFaults("a", tableGone("roads"))
 	l.elapse(10 * second)
 	l.reportFaults("b", tableGone("roads", "wells"))
@@ -92,7 +92,7 @@ func TestEachLastingLayerFaultIsAnnouncedOnce(t *testing.T) {
 }
 
 func TestOverlappingShortFaultsAreNotAnnounced(t *testing.T) {
-	l := newHealthLab(t, fsm.SixthFormat)
+	l := newHealthLab(t, sixthFormat)
 	for _, layer := range []string{"roads", "wells", "parcels", "roads"} {
 		l.reportFaults("a", tableGone(layer))
 		l.elapse(50 * second)
@@ -103,7 +103,7 @@ func TestOverlappingShortFaultsAreNotAnnounced(t *testing.T) {
 }
 
 func TestDamagedFeatureSilencesNoWorseFault(t *testing.T) {
-	l := newHealthLab(t, fsm.SixthFormat)
+	l := newHealthLab(t, sixthFormat)
 	damaged := tableGone("roads")
 	damaged.Partial = true
 	l.reportFaults("a", damaged)
@@ -116,14 +116,14 @@ func TestDamagedFeatureSilencesNoWorseFault(t *testing.T) {
 }
 
 func TestReplayUpgradeAndRestoreRepeatNoFault(t *testing.T) {
-	l := newHealthLab(t, fsm.FifthFormat)
+	l := newHealthLab(t, fifthFormat)
 	backup := l.save()
 	l.reportFaults("a", tableGone("roads"))
 	if faults := l.state.Node("a").Faults; len(faults) > 0 {
 		t.Errorf("format 5 stores %+v", faults)
 	}
 	l.elapse(5 * minute)
-	l.raise(fsm.SixthFormat)
+	l.raise(sixthFormat)
 	l.reportFaults("a", tableGone("roads"))
 	l.elapse(5 * minute)
 	l.ok(l.restore(l.bringBackup(backup, 4096), false))

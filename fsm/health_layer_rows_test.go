@@ -22,7 +22,7 @@ func (l *lab) observeRows(layers ...*pb.LayerRowsValue) {
 }
 
 func TestRowFindingsAreAnnouncedOnceAndLeaveHealthAlone(t *testing.T) {
-	l := newHealthLab(t, fsm.SixthFormat)
+	l := newHealthLab(t, sixthFormat)
 	l.observeRows(rowsOf("roads"), rowsOf("wells"))
 	l.observeRows(rowsOf("roads", "3 rows fail"), rowsOf("wells", "1 row fails"))
 	l.newTerm()
@@ -40,7 +40,7 @@ func TestRowFindingsAreAnnouncedOnceAndLeaveHealthAlone(t *testing.T) {
 }
 
 func TestRestoreResetsBaselines(t *testing.T) {
-	l := newHealthLab(t, fsm.SixthFormat)
+	l := newHealthLab(t, sixthFormat)
 	l.observeRows(rowsOf("roads"), rowsOf("wells"))
 	backup := l.save()
 	l.observeRows(rowsOf("roads", "3 rows fail"))
@@ -60,7 +60,7 @@ func TestReplayKeysNeedFormatSevenAndSurviveARestore(t *testing.T) {
 	keyed := func(layer, key string) *pb.LayerRowsValue {
 		return &pb.LayerRowsValue{Layer: layer, Key: key, KeyTable: layer}
 	}
-	l := newHealthLab(t, fsm.SixthFormat)
+	l := newHealthLab(t, sixthFormat)
 	l.observeRows(keyed("roads", "id"))
 	if record := l.state.LayerRows("staging", "roads"); record != nil {
 		t.Errorf("format 6 stores %+v", record)

@@ -15,7 +15,7 @@ func pager() *pb.NotificationValue {
 
 func newOutageLab(t *testing.T) *lab {
 	l := newMessageLab(t, nil)
-	l.raise(fsm.FourthFormat)
+	l.raise(fourthFormat)
 	l.notify(hook("all"), pager())
 	return l
 }

@@ -29,6 +29,16 @@ type lab struct {
 	history []fsm.Entry
 }
 
+// These are the early formats, for tests of their replay.
+const (
+	firstFormat = iota + 1
+	secondFormat
+	thirdFormat
+	fourthFormat
+	fifthFormat
+	sixthFormat
+)
+
 // start is when every lab begins, Unix milliseconds.
 const start = 1_700_000_000_000
 

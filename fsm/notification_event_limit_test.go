@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -38,7 +39,7 @@ func TestNoticeOfDroppedEvents(t *testing.T) {
 // The number of waiting events is limited. A target that did not get some of them gets one notice with their number.
 func TestEventsAreDroppedBeyondTheLimit(t *testing.T) {
 	c := newChange(New(), Entry{Index: 1}, &pb.Envelope{})
-	c.meta.Format, c.meta.ClusterID = SecondFormat, "id"
+	c.meta.Format, c.meta.ClusterID = format.Newest, "id"
 	c.meta.Settings = &Settings{Notifications: []Notification{
 		{Name: "all", Type: NotificationWebhook}, {Name: "failures", Type: NotificationMail, Events: []string{"failed"}}, {Name: "fast", Type: NotificationWebhook},
 	}}

@@ -22,7 +22,7 @@ func newMessageLab(t testing.TB, targets []*pb.NotificationValue, environments .
 		environments = []*pb.EnvironmentValue{environment("production", approvers(1)), environment("staging", plainPolicy())}
 	}
 	l := newLab(t, environments...)
-	l.raise(fsm.SecondFormat)
+	l.raise(secondFormat)
 	l.notify(targets...)
 	return l
 }
@@ -162,7 +162,7 @@ func TestHealthIsReportedAfterAMinute(t *testing.T) {
 	l.deploy("staging", "s1")
 	serves := func(healthy bool) {
 		active := l.env("staging").Active
-		l.ok(l.lead(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: fsm.SecondFormat, Serves: []*pb.ServedValue{
+		l.ok(l.lead(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: secondFormat, Serves: []*pb.ServedValue{
 			{Environment: "staging", Epoch: active.Epoch, ActivationIndex: active.Index, Digest: active.Digest, Healthy: healthy, Message: "the database is gone"},
 		}}))
 	}

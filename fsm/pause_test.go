@@ -16,10 +16,10 @@ func TestReplayRestoreEndsOnlyThePauseOfANewCluster(t *testing.T) {
 		reason string
 		stays  bool
 	}{
-		{fsm.FourthFormat, fsm.StartPausedReason, false},
-		{fsm.FourthFormat, "look first", true},
+		{fourthFormat, fsm.StartPausedReason, false},
+		{fourthFormat, "look first", true},
 		{format.RestoredDecisions, fsm.StartPausedReason, false},
-		{fsm.ThirdFormat, fsm.StartPausedReason, true}, // I11: as in earlier builds
+		{thirdFormat, fsm.StartPausedReason, true}, // I11: as in earlier builds
 	} {
 		l := newLab(t, environment("production", plainPolicy()))
 		l.raise(test.format)

@@ -109,7 +109,7 @@ func TestRollbackOutcomesAreBoundedAndSurviveARestore(t *testing.T) {
 }
 
 func TestReplayI24RollbackInstallsTheStricterPolicyFromFormat7(t *testing.T) {
-	for enabled, want := range map[uint32]string{fsm.SixthFormat: "current", format.StricterPolicy: "combined"} {
+	for enabled, want := range map[uint32]string{sixthFormat: "current", format.StricterPolicy: "combined"} {
 		l := newLab(t)
 		l.raise(enabled)
 		l.deploy("production", "c1", namedPolicy("target"))

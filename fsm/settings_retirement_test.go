@@ -56,7 +56,7 @@ func TestRemovedEnvironmentStaysRemovedAndKeepsItsIndex(t *testing.T) {
 }
 
 func TestEnvironmentThatABackupLacksIsListedUntilItIsRemoved(t *testing.T) {
-	for _, restoredIn := range []uint32{fsm.SixthFormat, format.EnvironmentRemoval} {
+	for _, restoredIn := range []uint32{sixthFormat, format.EnvironmentRemoval} {
 		l := newLab(t)
 		l.raise(restoredIn)
 		l.deploy("production", "c1")

@@ -53,7 +53,7 @@ func TestSettingsFollowAMajorityOfFiles(t *testing.T) {
 // A new cluster begins with the newest format, and with what only that one knows of its first leader's settings. As soon as
 // a node is registered, a majority has to report them.
 func TestFirstLeaderCompletesTheSettings(t *testing.T) {
-	for _, format := range []uint32{fsm.SecondFormat, fsm.ThirdFormat} {
+	for _, format := range []uint32{secondFormat, thirdFormat} {
 		l := empty(t)
 		plain := environment("production", plainPolicy())
 		l.ok(l.lead(&pb.InitCluster{ClusterId: "id", Settings: settings(plain, environment("staging", nil)), SettingsDigest: "file-1"}))
@@ -61,7 +61,7 @@ func TestFirstLeaderCompletesTheSettings(t *testing.T) {
 		gated := plainPolicy()
 		gated.After = &pb.GateValue{Environment: "staging"}
 		whole := &pb.SetSettings{Settings: settings(environment("production", gated), environment("staging", nil)), FileDigest: "file-2", Supporters: []string{"a"}}
-		if format < fsm.ThirdFormat {
+		if format < thirdFormat {
 			l.refused(l.lead(whole), fsm.ClassPrecondition, "no_majority")
 			continue
 		}

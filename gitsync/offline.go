@@ -15,17 +15,6 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
 )
 
-// ReadWorkingTree reads an environment from plain files, as they are on disk: a Git working
-// tree with changes not committed yet, or no repository at all. The rules and limits are those
-// of Mirror.Read. A folder that does not exist is ErrConfig.
-func ReadWorkingTree(dir, environment string, limits Limits) (files []File, policy []byte, err error) {
-	reading, err := ReadLocal(context.Background(), dir, Request{Environment: environment}, limits) //nolint:forbidigo // the released signature has no context
-	if err != nil {
-		return nil, nil, err
-	}
-	return reading.Files, reading.Policy, nil
-}
-
 // ReadLocal reads the configuration in dir, which may be any folder of a repository. The request's Commit is empty for
 // the files on disk, or a revision as git rev-parse understands it: a branch, a tag, "HEAD~2", a commit or its beginning.
 // The rules and limits are those of Mirror.Read. An unknown revision, or an environment without a folder on disk, is

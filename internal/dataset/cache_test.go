@@ -141,7 +141,7 @@ func TestKeys(t *testing.T) {
 		"content": func(s *model.DataSource, _ *model.Layer) { s.Data.SHA256 = "2" },
 		"type":    func(s *model.DataSource, _ *model.Layer) { s.Type = model.TypeGeoJSON },
 		"dialect": func(s *model.DataSource, _ *model.Layer) {
-			s.Type, s.Dialect = model.TypeGeoJSON, model.DialectV4
+			s.Type, s.Dialect = model.TypeGeoJSON, model.Dialect(4)
 		},
 		"option":     func(s *model.DataSource, _ *model.Layer) { s.Options.X = "east" },
 		"fileColumn": func(s *model.DataSource, _ *model.Layer) { s.Options.FileColumn = "f" },

@@ -116,7 +116,7 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)
 			source, layer := l.pointsIn(test.crs, test.xy), &model.Layer{SRID: test.srid, GeometryType: "Point"}
-			source.Dialect = model.DialectV5
+			source.Dialect = model.Dialect(5)
 			x := l.open(l.start(Config{}), SpecOf(source, layer))
 			findings := slices.DeleteFunc(x.Check(layer), func(f geo.Finding) bool { return f.Code != geo.CodeSRID })
 			refused := slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning })
@@ -144,7 +144,7 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 func TestGeoPackageWithUnmergedEditsIsRefused(t *testing.T) {
 	l := newLab(t)
 	files := []model.DataFile{l.store("my wells.gpkg", []byte("SQLite format 3\x00")), l.store("my wells.gpkg-wal", []byte("frames"))}
-	source := model.DataSource{Type: model.TypeGeoPackage, Dialect: model.DialectV5, Files: files}
+	source := model.DataSource{Type: model.TypeGeoPackage, Dialect: model.Dialect(5), Files: files}
 	_, err := l.start(Config{}).Open(t.Context(), SpecOf(source, &model.Layer{}))
 	if err == nil || !strings.Contains(err.Error(), "`sqlite3 'my wells.gpkg' 'PRAGMA wal_checkpoint(TRUNCATE)'`") {
 		t.Errorf("got %v", err)
@@ -158,7 +158,7 @@ func TestMessagesQuoteNoFeature(t *testing.T) {
 		collectionOf(shape("Point", "[1,2]"), shape("secret", "[1,2]")),
 		collectionOf(shape("Point", "[4711,4711]")),
 	} {
-		for _, dialect := range []model.Dialect{model.DialectV3, model.DialectV4, model.DialectV5} {
+		for _, dialect := range []model.Dialect{model.Dialect(3), model.Dialect(4), model.Dialect(5)} {
 			l := newLab(t)
 			spec := l.commit(text)
 			spec.Dialect = dialect

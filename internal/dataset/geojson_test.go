@@ -60,7 +60,7 @@ func TestRepairsFollowTheDialect(t *testing.T) {
 		if string(x.Geometry(1)) != test.want || !strings.Contains(found, test.warning) || (found == "") != (test.warning == "") || strings.Contains(found, "error:") {
 			t.Errorf("%s:\n got %s\nwant %s\n%s", test.in, x.Geometry(1), test.want, found)
 		}
-		spec.Dialect = model.DialectV3
+		spec.Dialect = model.Dialect(3)
 		if got := string(l.open(c, spec).Geometry(1)); got != map[bool]string{true: test.in}[test.servedBefore] {
 			t.Errorf("%s in the third dialect: %s", test.in, got)
 		}
@@ -78,15 +78,15 @@ func TestSystemOfAFile(t *testing.T) {
 		dialect model.Dialect
 		refusal string
 	}{
-		{degrees, 0, model.DialectV4, ""},
-		{metres, 3857, model.DialectV4, ""},
-		{named(metres, "EPSG:3857"), 0, model.DialectV4, ""},
-		{metres, 0, model.DialectV4, "set srid"},
-		{degrees, 3857, model.DialectV4, "leave srid out"},
-		{named(metres, "CRS84"), 0, model.DialectV4, "names the wrong system"},
-		{named(metres, "EPSG:3857"), 25832, model.DialectV4, "found 3857 in the file; expected 25832"},
-		{metres, 2, model.DialectV4, "EPSG:2, which cannot be converted"},
-		{metres, 3857, model.DialectV3, "found 4326"},
+		{degrees, 0, model.Dialect(4), ""},
+		{metres, 3857, model.Dialect(4), ""},
+		{named(metres, "EPSG:3857"), 0, model.Dialect(4), ""},
+		{metres, 0, model.Dialect(4), "set srid"},
+		{degrees, 3857, model.Dialect(4), "leave srid out"},
+		{named(metres, "CRS84"), 0, model.Dialect(4), "names the wrong system"},
+		{named(metres, "EPSG:3857"), 25832, model.Dialect(4), "found 3857 in the file; expected 25832"},
+		{metres, 2, model.Dialect(4), "EPSG:2, which cannot be converted"},
+		{metres, 3857, model.Dialect(3), "found 4326"},
 	} {
 		l, layer := newLab(t), &model.Layer{SRID: test.srid}
 		x := l.open(l.start(Config{}), SpecOf(model.DataSource{Type: model.TypeGeoJSON, Files: l.commit(test.file).Files, Dialect: test.dialect}, layer))
@@ -106,10 +106,10 @@ func TestFeatureWithoutItsTypeFollowsTheDialect(t *testing.T) {
 		dialect model.Dialect
 		served  bool
 	}{
-		{`{` + parts + `}`, model.DialectV4, true},
-		{`{"type":"feature",` + parts + `}`, model.DialectV4, true},
-		{`{"properties":{"n":1}}`, model.DialectV4, false},
-		{`{` + parts + `}`, model.DialectV3, false},
+		{`{` + parts + `}`, model.Dialect(4), true},
+		{`{"type":"feature",` + parts + `}`, model.Dialect(4), true},
+		{`{"properties":{"n":1}}`, model.Dialect(4), false},
+		{`{` + parts + `}`, model.Dialect(3), false},
 	} {
 		l := newLab(t)
 		spec := l.commit(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,` + parts + `},` + test.element + `]}`)

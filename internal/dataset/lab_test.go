@@ -55,7 +55,7 @@ func (l *lab) must(err error) {
 
 // commit stores GeoJSON files, named data/0.geojson and so on, as one data source.
 func (l *lab) commit(contents ...string) Spec {
-	source := model.DataSource{Type: model.TypeGeoJSON, Dialect: model.DialectV4}
+	source := model.DataSource{Type: model.TypeGeoJSON, Dialect: model.Dialect(4)}
 	for i, content := range contents {
 		file := model.DataFile{Path: fmt.Sprintf("data/%d.geojson", i), SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(content))), Size: int64(len(content))}
 		l.must(os.WriteFile(filepath.Join(l.data, file.SHA256), []byte(content), 0o600))

@@ -16,7 +16,7 @@ func TestSpecHasTheOptionsOfSourceAndLayer(t *testing.T) {
 	source.Options.X, source.Options.Y, source.Options.WKT, source.Options.Delimiter, source.Options.Encoding, source.Options.FileColumn = "x", "y", "wkt", ";", "latin1", "file"
 	layer := &model.Layer{Table: "t", IDColumn: "id", GeometryColumn: "shape", SRID: 25832, Properties: []model.Property{{Name: "n", Type: "integer"}}}
 	want := Spec{Type: "CSV", Files: []model.DataFile{file}, FileColumn: "file", IDColumn: "id", Options: reader.Options{
-		Dialect: model.DialectV4, X: "x", Y: "y", WKT: "wkt", Delimiter: ";", Encoding: "latin1", Table: "t", GeometryColumn: "shape", SRID: 25832, Types: map[string]string{"n": "integer"},
+		Dialect: model.Dialect(4), X: "x", Y: "y", WKT: "wkt", Delimiter: ";", Encoding: "latin1", Table: "t", GeometryColumn: "shape", SRID: 25832, Types: map[string]string{"n": "integer"},
 	}}
 	if got := SpecOf(source, layer); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)

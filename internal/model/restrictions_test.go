@@ -19,7 +19,7 @@ func TestFormOfRestrictions(t *testing.T) {
 			`{"source":{"location":"repository:h","contents":["1"]},"columns":["\tgeometry ","\tid","name"],"rows":["8a2f187bc0f78f8790ea015b"]}]} staff`,
 		"layer all staff",
 	}
-	if got := modeltest.FromText(extractAndWhole).RestrictionsIn(model.DialectV5); !slices.Equal(got, want) {
+	if got := modeltest.FromText(extractAndWhole).RestrictionsIn(model.Dialect(5)); !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
 }

@@ -31,7 +31,7 @@ func (a accessFiles) parse(dialect model.Dialect) Parsed {
 
 func (a accessFiles) model(t *testing.T) *model.Model {
 	t.Helper()
-	parsed := a.parse(model.DialectV4)
+	parsed := a.parse(model.Dialect(4))
 	if parsed.Model == nil {
 		t.Fatalf("%+v: %v", a, parsed.Problems)
 	}
@@ -46,8 +46,8 @@ func TestAnyPrivateWins(t *testing.T) {
 		{layer: isPublic, service: isPrivate}: {true, false}, {layer: isPublic, settings: allPrivate}: {true, true},
 		{settings: `"Ogc":{"Access":"public"},"honua":{"authentication":{"enforce":true}}`}: {},
 	} {
-		s, parsed := files.model(t).Services, files.parse(model.DialectV4)
-		if got := [2]bool{s[0].Layers[0].Private, s[1].Layers[0].Private}; got != want || !parsed.Must || parsed.Dialect != model.DialectV4 || parsed.Ignored.Line == 0 {
+		s, parsed := files.model(t).Services, files.parse(model.Dialect(4))
+		if got := [2]bool{s[0].Layers[0].Private, s[1].Layers[0].Private}; got != want || !parsed.Must || parsed.Dialect != model.Dialect(4) || parsed.Ignored.Line == 0 {
 			t.Errorf("%+v: %v, %+v", files, got, parsed)
 		}
 	}
@@ -63,7 +63,7 @@ func TestKeysThatWouldHideNothing(t *testing.T) {
 		{settings: `"Access":"private"`}, {settings: `"Ogc:Access":"private"`}, {settings: `"Ocg":{"Access":"private"}`}, {settings: `"Ogc":{"Acces":"private"}`},
 		{settings: `"honua":{"authentication":{"enforce":true}}`}, {settings: `"honua:authentication:enforce":"True"`},
 	} {
-		if now, earlier := files.parse(model.DialectV4), files.parse(model.DialectV3); now.Model != nil || earlier.Model == nil {
+		if now, earlier := files.parse(model.Dialect(4)), files.parse(model.Dialect(3)); now.Model != nil || earlier.Model == nil {
 			t.Errorf("%+v: %v; earlier %v", files, now.Problems, earlier.Problems)
 		}
 	}

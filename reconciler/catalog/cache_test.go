@@ -18,7 +18,7 @@ func TestCacheChangesNoResult(t *testing.T) {
 		for _, name := range []string{"a/metadata.json", "a/metadata.yaml", "b/metadata.json"} {
 			files := []File{{Path: "environments/" + name, Content: []byte(content)}}
 			for _, environment := range []string{"a", "b"} {
-				for dialect := model.NewestDialect; dialect >= model.DialectV1; dialect-- {
+				for dialect := model.NewestDialect; dialect >= model.Dialect(1); dialect-- {
 					got := cache.Parse(dialect, environment, files, nil)
 					if want := ParseIn(dialect, environment, files); !reflect.DeepEqual(got, want) {
 						t.Errorf("%s with %q in dialect %d: got %+v, want %+v", name, content, dialect, got, want)
@@ -44,7 +44,7 @@ func TestIgnoredFindsEverySpellingThatTheParserDoes(t *testing.T) {
 		`settings: {Ogc: {Access: private}}`:                     model.CommonFolder + "shared-config.yaml",
 	} {
 		files := []File{{Path: path, Content: []byte(content)}}
-		want := ParseIn(model.DialectV4, "a", files).Ignored
+		want := ParseIn(model.Dialect(4), "a", files).Ignored
 		if got := NewCache(nil).Ignored("a", files, nil); got != want || want.Message == "" {
 			t.Errorf("%s: got %v, want %v", content, got, want)
 		}

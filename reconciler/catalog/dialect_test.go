@@ -18,10 +18,10 @@ import (
 func checkNeed(t *testing.T, environment string, files []File) {
 	t.Helper()
 	parsed := ParseIn(model.NewestDialect, environment, files)
-	if parsed.Model == nil || parsed.Dialect > model.DialectV1 {
+	if parsed.Model == nil || parsed.Dialect > model.Dialect(1) {
 		return
 	}
-	strict := ParseIn(model.DialectV1, environment, files)
+	strict := ParseIn(model.Dialect(1), environment, files)
 	if strict.Model == nil {
 		t.Fatalf("the strict dialect refuses what is said to need no later one: %v", strict.Problems)
 	}
@@ -71,24 +71,24 @@ func TestWhatHidesDataIsObeyed(t *testing.T) {
 		`, "Properties": [{"Name": "name", "Type": "string"}]`:                                                   {"name string"},
 	}
 	for more, want := range cases {
-		parsed := ParseIn(model.DialectV2, "production", layerFile(more))
-		if parsed.Model == nil || !cmp.Equal(want, names(parsed.Model)) || !parsed.Must || parsed.Dialect != model.DialectV2 {
+		parsed := ParseIn(model.Dialect(2), "production", layerFile(more))
+		if parsed.Model == nil || !cmp.Equal(want, names(parsed.Model)) || !parsed.Must || parsed.Dialect != model.Dialect(2) {
 			t.Errorf("%s: must %v, dialect %d, %v", more, parsed.Must, parsed.Dialect, parsed.Problems)
 		}
-		if strict := ParseIn(model.DialectV1, "production", layerFile(more)); strict.Model == nil || len(layer(strict.Model).Properties) != 0 {
+		if strict := ParseIn(model.Dialect(1), "production", layerFile(more)); strict.Model == nil || len(layer(strict.Model).Properties) != 0 {
 			t.Errorf("%s: the strict dialect reads something else than before", more)
 		}
 	}
-	parsed := ParseIn(model.DialectV2, "production", layerFile(`, "fields": [{"name": "name", "type": "string", "alias": "Name"}]`))
+	parsed := ParseIn(model.Dialect(2), "production", layerFile(`, "fields": [{"name": "name", "type": "string", "alias": "Name"}]`))
 	if alias := layer(parsed.Model).Properties[0].Extra["alias"]; string(alias) != `"Name"` {
 		t.Errorf("the alias is %s", alias)
 	}
-	parsed = ParseIn(model.DialectV2, "production", layerFile(`, "enabled": false`))
+	parsed = ParseIn(model.Dialect(2), "production", layerFile(`, "enabled": false`))
 	if parsed.Model == nil || parsed.Model.LayerCount() != 0 || !parsed.Must {
 		t.Errorf("a layer that is not enabled: %v", parsed.Problems)
 	}
 	for filter, want := range map[string]string{`{"cql": " public = 1 "}`: "public = 1", `{"CQL": "a = 'b'"}`: "a = 'b'", `{"cql": ""}`: "", `{}`: "", `null`: ""} {
-		parsed = ParseIn(model.DialectV2, "production", layerFile(`, "query": {"autoFilter": `+filter+`}`))
+		parsed = ParseIn(model.Dialect(2), "production", layerFile(`, "query": {"autoFilter": `+filter+`}`))
 		if parsed.Model == nil || layer(parsed.Model).Filter != want || parsed.Must != (want != "") {
 			t.Errorf("%s: must %v, %v", filter, parsed.Must, parsed.Problems)
 		}
@@ -101,7 +101,7 @@ func TestWhatHidesDataIsObeyed(t *testing.T) {
 		`, "query": {"autoFilter": {"cql": ["public = 1"]}}`,
 		`, "sqlView": {"sql": "SELECT 1"}`,
 	} {
-		if parsed := ParseIn(model.DialectV2, "production", layerFile(more)); parsed.Model != nil {
+		if parsed := ParseIn(model.Dialect(2), "production", layerFile(more)); parsed.Model != nil {
 			t.Errorf("%s is let in", more)
 		}
 	}
@@ -131,8 +131,8 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 		"line comments":   change(`,`+"\n", ", // it's \"here\"\r\n"),
 		"upper case":      change(`"geometryType"`, `"GeometryType"`),
 	} {
-		parsed := ParseIn(model.DialectV2, "production", files)
-		if parsed.Model == nil || parsed.Dialect != model.DialectV2 {
+		parsed := ParseIn(model.Dialect(2), "production", files)
+		if parsed.Model == nil || parsed.Dialect != model.Dialect(2) {
 			t.Errorf("%s: dialect %d, %v", name, parsed.Dialect, parsed.Problems)
 			continue
 		}
@@ -184,7 +184,7 @@ func TestCommentsThatDoNotEnd(t *testing.T) {
 		`[,]`:         "expected a value, found ','",
 		`{"a": 1 # b`: "found '#'; comments begin with //",
 	} {
-		parsed := ParseIn(model.DialectV2, "production", []File{{MetadataPath("production"), []byte(content)}})
+		parsed := ParseIn(model.Dialect(2), "production", []File{{MetadataPath("production"), []byte(content)}})
 		if len(parsed.Problems) != 1 || !strings.Contains(parsed.Problems[0].Message, want) {
 			t.Errorf("%s: %v", content, parsed.Problems)
 		}
@@ -193,7 +193,7 @@ func TestCommentsThatDoNotEnd(t *testing.T) {
 
 // A layer has the keywords, times and links of its configuration. Links that would mislead clients are left out.
 func TestLayersAreDescribed(t *testing.T) {
-	parsed := ParseIn(model.DialectV2, "production", layerFile(`, "keywords": ["town"], "extent": {"bbox": [[1, 2, 3, 4]], "temporal": {"interval": [["2020-01-01T00:00:00Z", null], []]}},
+	parsed := ParseIn(model.Dialect(2), "production", layerFile(`, "keywords": ["town"], "extent": {"bbox": [[1, 2, 3, 4]], "temporal": {"interval": [["2020-01-01T00:00:00Z", null], []]}},
 "links": [{"href": "https://a.example/", "rel": "license"}, {"href": "https://b.example/", "rel": "self"}, {"href": "javascript:x", "rel": "about"}]`))
 	layer, found := parsed.Model.Layer("cities")
 	if !found || !cmp.Equal(layer.Keywords(), []string{"town"}) || !cmp.Equal(layer.Links(), []datasetinfo.Link{{Href: "https://a.example/", Rel: "license"}}) ||
@@ -221,13 +221,13 @@ func TestDataFileInTheRepository(t *testing.T) {
 	other := File{Path: "environments/common/data/b.geojson", Content: []byte("other")}
 	for _, file := range []File{own, common} {
 		parsed := ParseIn(model.NewestDialect, "production", dataSourceFiles(`"path": "data/a.geojson"`, file, other))
-		if parsed.Model == nil || parsed.Dialect != model.DialectV3 || len(parsed.Model.DataFiles()) != 1 || parsed.Model.DataFiles()[0].Path != file.Path || parsed.Model.DataFiles()[0].Size != int64(len(file.Content)) {
+		if parsed.Model == nil || parsed.Dialect != model.Dialect(3) || len(parsed.Model.DataFiles()) != 1 || parsed.Model.DataFiles()[0].Path != file.Path || parsed.Model.DataFiles()[0].Size != int64(len(file.Content)) {
 			t.Fatalf("%s: dialect %d, %+v", file.Path, parsed.Dialect, parsed.Problems)
 		}
 		if len(parsed.Model.Files) != 0 {
 			t.Errorf("files that nothing reads are part of the model: %v", parsed.Model.Files)
 		}
-		if ParseIn(model.DialectV2, "production", dataSourceFiles(`"path": "data/a.geojson"`, file)).Model != nil {
+		if ParseIn(model.Dialect(2), "production", dataSourceFiles(`"path": "data/a.geojson"`, file)).Model != nil {
 			t.Error("an earlier dialect accepts the path")
 		}
 	}
@@ -252,9 +252,9 @@ func TestDataFileInTheRepository(t *testing.T) {
 func TestNewSignCodesNeedDialect6(t *testing.T) {
 	for code, isNew := range map[string]bool{"outliers": false, "new-defects": true, "columns-shifted": true} {
 		files := layerFile(`, "expectedChanges": ["` + code + `"]`)
-		needed := ParseIn(model.DialectV6, "production", files).Dialect
-		refused := ParseIn(model.DialectV5, "production", files).Model == nil
-		if (needed == model.DialectV6) != isNew || refused != isNew {
+		needed := ParseIn(model.Dialect(6), "production", files).Dialect
+		refused := ParseIn(model.Dialect(5), "production", files).Model == nil
+		if (needed == model.Dialect(6)) != isNew || refused != isNew {
 			t.Errorf("%s needs dialect %d; refused in dialect 5: %t", code, needed, refused)
 		}
 	}
@@ -264,7 +264,7 @@ func TestValueSignCodesNeedDialect7(t *testing.T) {
 	for _, code := range []string{"form-changed", "cells-emptied"} {
 		files := layerFile(`, "expectedChanges": ["` + code + `"]`)
 		needed := ParseIn(model.NewestDialect, "production", files).Dialect
-		if needed != 7 || ParseIn(model.DialectV6, "production", files).Model != nil {
+		if needed != 7 || ParseIn(model.Dialect(6), "production", files).Model != nil {
 			t.Errorf("%s needs dialect %d, or dialect 6 accepts it", code, needed)
 		}
 	}

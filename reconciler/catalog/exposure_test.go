@@ -111,7 +111,7 @@ func TestGainsOfAFirstDeployment(t *testing.T) {
 
 func TestEmptyFilesAreNotTheSameData(t *testing.T) {
 	before, after := modeltest.FromText("x g=2; p@staff h=empty"), modeltest.FromText("x g=empty; p@staff h=empty")
-	for _, stored := range [][]string{nil, before.Restrictions(), before.RestrictionsIn(model.DialectV5)} {
+	for _, stored := range [][]string{nil, before.Restrictions(), before.RestrictionsIn(model.Dialect(5))} {
 		for count, want := range map[int]model.Risk{0: model.RiskLow, 1: model.RiskCritical} {
 			data := []LayerData{{Layer: &after.Services[0].Layers[0], Change: datachange.Summary{After: &count}}}
 			if plan := DiffWithData(before.Restricted(stored), after, data); plan.Risk != want {
@@ -172,7 +172,7 @@ func (e *restrictedEnvironment) activate(m *model.Model, dialect model.Dialect, 
 
 func (e *restrictedEnvironment) deploy(m *model.Model, dialect model.Dialect) {
 	lifts, added := DeploymentRestrictions(e.stored, e.active, m)
-	if dialect < model.DialectV5 {
+	if dialect < model.Dialect(5) {
 		lifts, added = m.Lifts(), nil
 	}
 	e.stored = slices.DeleteFunc(e.stored, lifts)
@@ -212,9 +212,9 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 		for upgraded := range min(len(test.deployed), 2) + 1 {
 			var e restrictedEnvironment
 			for i, text := range test.deployed {
-				dialect := model.DialectV5
+				dialect := model.Dialect(5)
 				if i < upgraded {
-					dialect = model.DialectV4
+					dialect = model.Dialect(4)
 				}
 				e.deploy(modeltest.FromText(text), dialect)
 				if e.kept() != "" {
@@ -227,14 +227,14 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 					t.Errorf("%s: the stored restrictions keep %q private", name, kept)
 				}
 			}
-			e.activate(target, model.DialectV4, RollbackRestrictions(e.stored, e.active, target))
+			e.activate(target, model.Dialect(4), RollbackRestrictions(e.stored, e.active, target))
 			if e.kept() != test.kept {
 				t.Errorf("%s, %d before the upgrade: %q is kept private, want %q", name, upgraded, e.kept(), test.kept)
 			}
 			if plan := Diff(target.Restricted(e.stored), target); (plan.Risk == model.RiskCritical) != (test.kept != "") {
 				t.Errorf("%s: deploying the same again is %s", name, plan.Risk)
 			}
-			e.deploy(target, model.DialectV5)
+			e.deploy(target, model.Dialect(5))
 			if e.kept() != "" {
 				t.Errorf("%s: the next deployment keeps %s private", name, e.kept())
 			}
@@ -244,15 +244,15 @@ func TestRollbacksKeepGainsPrivate(t *testing.T) {
 
 func TestRestrictionsOutliveThePrivateLayer(t *testing.T) {
 	var e restrictedEnvironment
-	e.deploy(modeltest.FromText(both), model.DialectV5)
+	e.deploy(modeltest.FromText(both), model.Dialect(5))
 	size := len(e.stored)
 	for i := range 5 {
-		e.deploy(modeltest.FromText(strings.ReplaceAll(both, "h=1", fmt.Sprint("h=", i+2))), model.DialectV5)
+		e.deploy(modeltest.FromText(strings.ReplaceAll(both, "h=1", fmt.Sprint("h=", i+2))), model.Dialect(5))
 	}
 	if len(e.stored) != size {
 		t.Errorf("data updates leave %q", e.stored)
 	}
-	e.deploy(modeltest.FromText("homes h=7 name where status = 'open'"), model.DialectV5)
+	e.deploy(modeltest.FromText("homes h=7 name where status = 'open'"), model.Dialect(5))
 	if got := exposureCodes(Diff(e.active.Restricted(e.stored), modeltest.FromText("homes h=7 name,phone where status = 'open'"))); got != "homes publishes-private-data Critical" {
 		t.Errorf("%q with %q", got, e.stored)
 	}
@@ -342,7 +342,7 @@ func TestExposureGrowsLinearly(t *testing.T) {
 			was, is := build(n)
 			before, after := modeltest.FromText(was), modeltest.FromText(is)
 			return testing.AllocsPerRun(1, func() {
-				stored := before.RestrictionsIn(model.DialectV5)
+				stored := before.RestrictionsIn(model.Dialect(5))
 				Diff(before.Restricted(stored), after)
 				DeploymentRestrictions(stored, before, after)
 				after.Exposures()

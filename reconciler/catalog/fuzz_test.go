@@ -38,7 +38,7 @@ func FuzzParseMetadata(f *testing.F) {
 				t.Fatalf("%v has no place in the file", problem)
 			}
 		}
-		if strict := ParseIn(model.DialectV1, "fuzz", []File{{MetadataPath("fuzz"), content}, sources}).Model; strict != nil && !json.Valid(content) {
+		if strict := ParseIn(model.Dialect(1), "fuzz", []File{{MetadataPath("fuzz"), content}, sources}).Model; strict != nil && !json.Valid(content) {
 			t.Fatal("accepted what encoding/json refuses")
 		}
 		checkNeed(t, "fuzz", []File{{MetadataPath("fuzz"), content}, sources})

@@ -30,7 +30,7 @@ func csvModel(t *testing.T, layers ...string) *model.Model {
 
 func TestEqualSidecarsDoNotIdentifyData(t *testing.T) {
 	nests, both := csvModel(t, "nests private"), csvModel(t, "nests private", "benches public")
-	stored := nests.RestrictionsIn(model.DialectV5)
+	stored := nests.RestrictionsIn(model.Dialect(5))
 	if !strings.Contains(fmt.Sprint(stored), "nests.csvt") {
 		t.Errorf("the stored form has changed: %v", stored)
 	}

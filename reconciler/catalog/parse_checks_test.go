@@ -27,8 +27,8 @@ services:
 
 func TestParseChecks(t *testing.T) {
 	const checks = `checks: [{every: " name IS NOT NULL", message: Named}, {unique: [a, b]}, {unique: a}, {count: {min: 1500, max: 3000}, severity: warning}]`
-	parsed := stopsWith(model.DialectV5, "csv", checks)
-	if len(parsed.Problems) > 0 || parsed.Dialect != model.DialectV5 || !parsed.Must {
+	parsed := stopsWith(model.Dialect(5), "csv", checks)
+	if len(parsed.Problems) > 0 || parsed.Dialect != model.Dialect(5) || !parsed.Must {
 		t.Fatalf("%+v", parsed)
 	}
 	var got []string
@@ -65,15 +65,15 @@ func TestMistakesInChecks(t *testing.T) {
 		`expectedChanges: [comparison-failed]`:                    "unknown sign",
 		`expectedChanges: most-moved`:                             "expectedChanges: must be",
 	} {
-		parsed := stopsWith(model.DialectV5, "csv", members)
+		parsed := stopsWith(model.Dialect(5), "csv", members)
 		if got := fmt.Sprint(parsed.Problems); parsed.Model != nil || !strings.Contains(got, want) || !strings.Contains(got, "metadata.yaml:7:") {
 			t.Errorf("%.60s: %.300s", members, got)
 		}
-		if stopsWith(model.DialectV4, "csv", members).Model == nil {
+		if stopsWith(model.Dialect(4), "csv", members).Model == nil {
 			t.Errorf("%.60s: a version that was deployed with this cannot be read any more", members)
 		}
 	}
-	if parsed := stopsWith(model.DialectV5, "pg", "checks: [{every: a}]"); parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "use constraints") {
+	if parsed := stopsWith(model.Dialect(5), "pg", "checks: [{every: a}]"); parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "use constraints") {
 		t.Errorf("a database: %v", parsed.Problems)
 	}
 }
@@ -81,10 +81,10 @@ func TestMistakesInChecks(t *testing.T) {
 // expectedChanges needs no dialect, so a list that was deployed before the upgrade does not count as added after it.
 func TestExpectedChangesInEveryDialect(t *testing.T) {
 	const listed = "expectedChanges: [Most-Moved, duplicates]"
-	before, after := stopsWith(model.DialectV4, "csv", listed), stopsWith(model.DialectV5, "csv", listed)
+	before, after := stopsWith(model.Dialect(4), "csv", listed), stopsWith(model.Dialect(5), "csv", listed)
 	for _, parsed := range []Parsed{before, after} {
 		codes := parsed.Model.Services[0].Layers[0].ExpectedChanges()
-		if len(parsed.Problems) > 0 || parsed.Dialect != model.DialectV4 || !slices.Equal(codes, []string{"duplicates", "most-moved"}) {
+		if len(parsed.Problems) > 0 || parsed.Dialect != model.Dialect(4) || !slices.Equal(codes, []string{"duplicates", "most-moved"}) {
 			t.Errorf("%q in dialect %d; %v", codes, parsed.Dialect, parsed.Problems)
 		}
 	}
@@ -92,7 +92,7 @@ func TestExpectedChangesInEveryDialect(t *testing.T) {
 		listed: model.RiskLow, "expectedChanges: [duplicates, most-moved]": model.RiskLow, "expectedChanges: [duplicates]": model.RiskLow, "": model.RiskLow,
 		"expectedChanges: [outliers]": model.RiskHigh,
 	} {
-		if plan := Diff(before.Model, stopsWith(model.DialectV5, "csv", members).Model); plan.Risk != want {
+		if plan := Diff(before.Model, stopsWith(model.Dialect(5), "csv", members).Model); plan.Risk != want {
 			t.Errorf("%s: %v because of %v", members, plan.Risk, plan.Reasons)
 		}
 	}

@@ -17,9 +17,9 @@ func TestFileOptions(t *testing.T) {
 		})
 	}
 	const csv = "type: CSV, path: data/a, "
-	parsed := parse(model.DialectV4, csv+"x: E, y: N, delimiter: tab, encoding: CP1250, fileColumn: f")
+	parsed := parse(model.Dialect(4), csv+"x: E, y: N, delimiter: tab, encoding: CP1250, fileColumn: f")
 	want := model.FileOptions{X: "E", Y: "N", Delimiter: "\t", Encoding: "CP1250", FileColumn: "f"}
-	if len(parsed.Problems) > 0 || parsed.Model.DataSources[0].Options != want || parsed.Dialect != model.DialectV4 || !parsed.Must {
+	if len(parsed.Problems) > 0 || parsed.Model.DataSources[0].Options != want || parsed.Dialect != model.Dialect(4) || !parsed.Must {
 		t.Fatalf("%+v", parsed)
 	}
 	if layer, _ := parsed.Model.Layer("a"); layer.GeometryType != "Geometry" || layer.SRID != 0 {
@@ -36,11 +36,11 @@ func TestFileOptions(t *testing.T) {
 		"type: CSV, connectionString: a.csv":          "from this repository only",
 		"type: GeoJSON, connectionString: a":          "srid: is required",
 	} {
-		if got := parse(model.DialectV4, source); got.Model != nil || !strings.Contains(fmt.Sprint(got.Problems), want) {
+		if got := parse(model.Dialect(4), source); got.Model != nil || !strings.Contains(fmt.Sprint(got.Problems), want) {
 			t.Errorf("%s: %v", source, got.Problems)
 		}
 	}
-	if got := parse(model.DialectV3, csv); !strings.Contains(fmt.Sprint(got.Problems), "unknown data-source type") {
+	if got := parse(model.Dialect(3), csv); !strings.Contains(fmt.Sprint(got.Problems), "unknown data-source type") {
 		t.Errorf("an earlier dialect: %v", got.Problems)
 	}
 }

@@ -49,12 +49,12 @@ func TestInclude(t *testing.T) {
 		for path, text := range all {
 			files = append(files, catalog.File{Path: inFolders(path), Content: []byte(text)})
 		}
-		parsed := catalog.ParseWith(model.DialectV4, "production", files, dataNamed("1 2 3"))
+		parsed := catalog.ParseWith(model.Dialect(4), "production", files, dataNamed("1 2 3"))
 		got := fmt.Sprint(parsed.Problems)
 		if parsed.Model != nil {
 			got += fmt.Sprint(" ", layersWithFiles(parsed.Model))
 		}
-		if !strings.Contains(got, c.want) || !parsed.Must || parsed.Dialect != model.DialectV4 {
+		if !strings.Contains(got, c.want) || !parsed.Must || parsed.Dialect != model.Dialect(4) {
 			t.Errorf("%s: %s, must %v, dialect %d", name, got, parsed.Must, parsed.Dialect)
 		}
 	}
@@ -74,7 +74,7 @@ func layersWithFiles(model *model.Model) (list []string) {
 // Earlier dialects ignore include, so they still need the services and their layers in metadata.json.
 func TestIncludeExcusesNothingInEarlierDialects(t *testing.T) {
 	for _, text := range []string{`{"include":["*.yaml"]}`, `{"include":["*.yaml"],"services":[{"id":"maps","title":"Maps"}]}`} {
-		for dialect, valid := range map[model.Dialect]bool{model.DialectV3: false, model.DialectV4: true} {
+		for dialect, valid := range map[model.Dialect]bool{model.Dialect(3): false, model.Dialect(4): true} {
 			parsed := catalog.ParseWith(dialect, "production", []catalog.File{{Path: catalog.MetadataPath("production"), Content: []byte(text)}}, nil)
 			if (parsed.Model != nil) != valid {
 				t.Errorf("%s in dialect %d: %v", text, dialect, parsed.Problems)

@@ -78,10 +78,10 @@ func TestDescriptionNeedsItsDialect(t *testing.T) {
 func TestKeysWithoutEffectKeepTheEarlierDialect(t *testing.T) {
 	const members = `crs: ["EPSG:4326", 3857], contact: null, links: [], translations: {}, storage: {temporalColumn: hidden}`
 	parsed := permitsWith(model.NewestDialect, "", "", members)
-	if parsed.Dialect != model.DialectV2 {
+	if parsed.Dialect != model.Dialect(2) {
 		t.Fatalf("%+v", parsed)
 	}
-	if diff := cmp.Diff(permitsWith(model.DialectV2, "", "", members).Model, parsed.Model); diff != "" {
+	if diff := cmp.Diff(permitsWith(model.Dialect(2), "", "", members).Model, parsed.Model); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -17,12 +17,12 @@ func TestCompanionsOfTablesDependOnTheDialect(t *testing.T) {
 		dialect                model.Dialect
 		sourceType, path, want string
 	}{
-		{model.DialectV5, model.TypeCSV, "/t/*", "t/a.csv t/a.csvt t/b.csv"},
-		{model.DialectV5, model.TypeCSV, "/t/a.csv", "t/a.csv t/a.csvt"},
-		{model.DialectV5, model.TypeGeoJSON, "/t/a.csv", "t/a.csv"},
-		{model.DialectV5, model.TypeGeoPackage, "/g/*", "g/a.gpkg g/a.gpkg-wal g/b.gpkg"},
-		{model.DialectV4, model.TypeCSV, "/t/a.csv", "t/a.csv"},
-		{model.DialectV4, model.TypeGeoPackage, "/g/*.gpkg", "g/a.gpkg g/b.gpkg"},
+		{model.Dialect(5), model.TypeCSV, "/t/*", "t/a.csv t/a.csvt t/b.csv"},
+		{model.Dialect(5), model.TypeCSV, "/t/a.csv", "t/a.csv t/a.csvt"},
+		{model.Dialect(5), model.TypeGeoJSON, "/t/a.csv", "t/a.csv"},
+		{model.Dialect(5), model.TypeGeoPackage, "/g/*", "g/a.gpkg g/a.gpkg-wal g/b.gpkg"},
+		{model.Dialect(4), model.TypeCSV, "/t/a.csv", "t/a.csv"},
+		{model.Dialect(4), model.TypeGeoPackage, "/g/*.gpkg", "g/a.gpkg g/b.gpkg"},
 	} {
 		metadata := `{"services": [], "datasources": [{"id": "a", "type": "` + test.sourceType + `", "path": "` + test.path + `"}]}`
 		parsed := ParseWith(test.dialect, "production", []File{{Path: MetadataPath("production"), Content: []byte(metadata)}}, data)
@@ -33,7 +33,7 @@ func TestCompanionsOfTablesDependOnTheDialect(t *testing.T) {
 		for _, file := range parsed.Model.DataSources[0].Files {
 			got = append(got, file.Path)
 		}
-		if strings.Join(got, " ") != test.want || parsed.Dialect > model.DialectV4 {
+		if strings.Join(got, " ") != test.want || parsed.Dialect > model.Dialect(4) {
 			t.Errorf("%+v: %q in dialect %d", test, got, parsed.Dialect)
 		}
 	}

@@ -53,7 +53,7 @@ func TestPaths(t *testing.T) {
 		{"GeoJSON", "/OTHER/data/s.json", "", "another environment"},
 	} {
 		files := withPath(c.sourceType, c.path)
-		parsed := catalog.ParseWith(model.DialectV4, "production", files, data)
+		parsed := catalog.ParseWith(model.Dialect(4), "production", files, data)
 		if said := fmt.Sprint(parsed.Problems); (parsed.Model == nil) != (c.problem != "") || !strings.Contains(said, c.problem) {
 			t.Errorf("%s: %s", c.path, said)
 		}
@@ -78,7 +78,7 @@ func TestPaths(t *testing.T) {
 func TestDigestOfSeveralFiles(t *testing.T) {
 	seen := map[string]string{}
 	for _, names := range []string{"a.shp a.dbf", "a.shp a.dbf=2", "a.shp a.dbf a.prj", "b.shp b.dbf", "a.shp a.dbf b.shp"} {
-		all := catalog.ParseWith(model.DialectV4, "production", withPath("Shapefile", "/*.shp"), dataNamed(names)).Model.DataSources[0].Data
+		all := catalog.ParseWith(model.Dialect(4), "production", withPath("Shapefile", "/*.shp"), dataNamed(names)).Model.DataSources[0].Data
 		if other, same := seen[all.SHA256]; same || all.Size != int64(len(strings.Fields(names))) {
 			t.Errorf("%s: %v, like %q", names, all, other)
 		}

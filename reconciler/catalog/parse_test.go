@@ -114,7 +114,7 @@ func TestParseRefusesSyntax(t *testing.T) {
 		strings.Repeat("\r\n", 3) + "{,": {4, 2, "found ','"},
 	}
 	for content, want := range cases {
-		parsed := ParseIn(model.DialectV1, "production", []File{{MetadataPath("production"), []byte(content)}})
+		parsed := ParseIn(model.Dialect(1), "production", []File{{MetadataPath("production"), []byte(content)}})
 		problems := parsed.Problems
 		if parsed.Model != nil || len(problems) != 1 {
 			t.Errorf("%q: model %v, problems %v", content, parsed.Model, problems)

@@ -18,7 +18,7 @@ var update = flag.Bool("update", false, "write the golden files anew")
 // Each archive holds the files of a repository; its last section lists every problem that is found in them. There is a
 // folder for each dialect. The results in the strict dialect must never change.
 func TestProblemsGolden(t *testing.T) {
-	for folder, dialect := range map[string]model.Dialect{"problems": model.DialectV1, "lenient": model.DialectV2} {
+	for folder, dialect := range map[string]model.Dialect{"problems": model.Dialect(1), "lenient": model.Dialect(2)} {
 		paths, err := filepath.Glob("testdata/" + folder + "/*.txtar")
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("no golden files: %v", err)

@@ -45,7 +45,7 @@ func TestRollbackAcrossHostsKeepsALayerPublic(t *testing.T) {
 		{"postgres://owner@a/gis", "postgres://web@b/gis", "open"},
 		{"${PRIMARY}", "${COPY}", "open"},
 	} {
-		for _, dialect := range []model.Dialect{model.DialectV4, model.DialectV5} {
+		for _, dialect := range []model.Dialect{model.Dialect(4), model.Dialect(5)} {
 			if kept := keptByRollback(dialect, connected(sharedTable, test.target), connected(sharedTable, test.active)); kept != test.kept {
 				t.Errorf("dialect %d, %q back to %q keeps %q private", dialect, test.active, test.target, kept)
 			}
@@ -69,7 +69,7 @@ func TestRollbackAcrossHostsPublishesNothingElse(t *testing.T) {
 			"open db:homes", connected("all@staff db:homes; open other:homes", "Host=a", "Host=b"), "open",
 		},
 	} {
-		if kept := keptByRollback(model.DialectV5, connected(test.target, "Host=a"), test.active); kept != test.kept {
+		if kept := keptByRollback(model.Dialect(5), connected(test.target, "Host=a"), test.active); kept != test.kept {
 			t.Errorf("%s: %q is kept private, want %q", name, kept, test.kept)
 		}
 	}

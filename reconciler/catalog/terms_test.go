@@ -18,8 +18,8 @@ func TestTermsAreInherited(t *testing.T) {
  {"id": "t", "attribution": "County", "license": {"name": "Ours", "url": "javascript:alert(1)"}, "layers": [{"id": "c", REST}]}]}`,
 			"REST", `"datasource": "d", "geometryType": "Point"`))}}
 	}
-	parsed := ParseIn(model.DialectV4, "production", files(`"CC-BY-4.0"`))
-	if parsed.Model == nil || parsed.Model.About.Title != "Maps" || parsed.Dialect != model.DialectV4 || parsed.Must || len(parsed.Problems) != 1 {
+	parsed := ParseIn(model.Dialect(4), "production", files(`"CC-BY-4.0"`))
+	if parsed.Model == nil || parsed.Model.About.Title != "Maps" || parsed.Dialect != model.Dialect(4) || parsed.Must || len(parsed.Problems) != 1 {
 		t.Fatalf("%+v", parsed)
 	}
 	for id, want := range map[string]model.Terms{
@@ -32,7 +32,7 @@ func TestTermsAreInherited(t *testing.T) {
 		}
 	}
 	var changed []string
-	for _, change := range Diff(parsed.Model, ParseIn(model.DialectV4, "production", files(`"CC0-1.0"`)).Model).Modified {
+	for _, change := range Diff(parsed.Model, ParseIn(model.Dialect(4), "production", files(`"CC0-1.0"`)).Model).Modified {
 		if slices.Contains(change.Fields, "license") {
 			changed = append(changed, change.ID)
 		}
@@ -40,7 +40,7 @@ func TestTermsAreInherited(t *testing.T) {
 	if !slices.Equal(changed, []string{"s", "a"}) {
 		t.Errorf("another licence changes %q", changed)
 	}
-	if earlier := ParseIn(model.DialectV3, "production", files(`"CC0-1.0"`)).Model; earlier.About != (model.About{}) || earlier.Services[1].Terms != (model.Terms{}) {
+	if earlier := ParseIn(model.Dialect(3), "production", files(`"CC0-1.0"`)).Model; earlier.About != (model.About{}) || earlier.Services[1].Terms != (model.Terms{}) {
 		t.Errorf("a version of an earlier dialect changes its meaning: %+v", earlier)
 	}
 }

@@ -29,7 +29,7 @@ func TestKeyIndentedWithNoBreakSpacesIsRefused(t *testing.T) {
 	if parsed.Model != nil || !strings.Contains(fmt.Sprint(parsed.Problems), "no-break space") {
 		t.Errorf("got %v", parsed.Problems)
 	}
-	if ParseIn(model.DialectV6, "production", files).Model == nil {
+	if ParseIn(model.Dialect(6), "production", files).Model == nil {
 		t.Error("a version of dialect 6 is no longer readable")
 	}
 }

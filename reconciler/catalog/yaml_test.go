@@ -34,12 +34,12 @@ func TestYAMLMeansTheSame(t *testing.T) {
 		{DataSourcesPath("production"), []byte(`{"datasources": [{"id": "pg", "type": "PostgreSQL", "connectionString": "${DB}"}]}`)},
 		{AppSettingsPath("production"), []byte(`{"Ogc": {"MaxLimit": 500}}`)},
 	})
-	parsed := ParseIn(model.DialectV2, "production", []File{
+	parsed := ParseIn(model.Dialect(2), "production", []File{
 		{"environments/production/metadata.yaml", []byte(metadataYAML)},
 		{"environments/production/datasources.yml", []byte("datasources:\r\n- {id: pg, type: PostgreSQL, connectionString: '${DB}'}\r\n")},
 		{"environments/production/appsettings.yaml", []byte("Ogc:\n  MaxLimit: 500\n")},
 	})
-	if parsed.Model == nil || parsed.Dialect != model.DialectV2 {
+	if parsed.Model == nil || parsed.Dialect != model.Dialect(2) {
 		t.Fatal(parsed.Problems)
 	}
 	got, expected := withoutPlaces(t, parsed.Model), withoutPlaces(t, want)
@@ -75,12 +75,12 @@ func TestYAMLTraps(t *testing.T) {
 		strings.Repeat("- ", 100) + "x":                    "nested deeper than 64 levels",
 		"services: []\nx: " + strings.Repeat("a", maxYAML): "YAML is limited to 4194304",
 	} {
-		parsed := ParseIn(model.DialectV2, "production", []File{{"environments/production/metadata.yaml", []byte(content)}})
+		parsed := ParseIn(model.Dialect(2), "production", []File{{"environments/production/metadata.yaml", []byte(content)}})
 		if parsed.Model != nil || !strings.Contains(listing(parsed.Problems), want) {
 			t.Errorf("%.80q:\n%swant %q", content, listing(parsed.Problems), want)
 		}
 	}
-	country := ParseIn(model.DialectV2, "production", []File{{"environments/production/metadata.yaml", []byte("services: []\ncountry: NO\nday: 2024-01-01\nat: 12:30\n")}})
+	country := ParseIn(model.Dialect(2), "production", []File{{"environments/production/metadata.yaml", []byte("services: []\ncountry: NO\nday: 2024-01-01\nat: 12:30\n")}})
 	if extra := country.Model.Extra["environments/production/metadata.yaml"]; string(extra["country"]) != `"NO"` ||
 		string(extra["day"]) != `"2024-01-01"` || string(extra["at"]) != `"12:30"` {
 		t.Errorf("texts became something else: %s", extra)
@@ -95,14 +95,14 @@ func TestYAMLAliasesEnd(t *testing.T) {
 	for i := 1; i < 10; i++ {
 		fmt.Fprintf(&bomb, "a%d: &a%d [%sx]\n", i, i, strings.Repeat(fmt.Sprintf("*a%d,", i-1), 99))
 	}
-	parsed := ParseIn(model.DialectV2, "production", []File{{"environments/production/metadata.yaml", []byte(bomb.String())}})
+	parsed := ParseIn(model.Dialect(2), "production", []File{{"environments/production/metadata.yaml", []byte(bomb.String())}})
 	if want := "aliases stand for more than"; !strings.Contains(listing(parsed.Problems), want) {
 		t.Errorf("%s", listing(parsed.Problems))
 	}
 }
 
 func TestTwoSpellingsOfOneFile(t *testing.T) {
-	parsed := ParseIn(model.DialectV2, "production", []File{
+	parsed := ParseIn(model.Dialect(2), "production", []File{
 		{MetadataPath("production"), []byte(`{"services": []}`)},
 		{"environments/production/metadata.yaml", []byte(`services: []`)},
 		{"environments/production/AppSettings.json", []byte(`{}`)},

@@ -45,16 +45,16 @@ func TestContentSurvives(t *testing.T) {
 // release gave it. The same files in a later dialect have another digest.
 func TestI6DialectIsPartOfTheDigest(t *testing.T) {
 	const released = "89f1f9b47f1134db7a4fe6471610c402f4eed0bac7504cb5f94f6270690c7148"
-	_, strict, err := content.Encode(content.Bundle{Files: files(), Dialect: model.DialectV1})
+	_, strict, err := content.Encode(content.Bundle{Files: files(), Dialect: model.Dialect(1)})
 	if err != nil || strict != released {
 		t.Fatalf("the digest is %s, it was %s (%v)", strict, released, err)
 	}
-	encoded, lenient, err := content.Encode(content.Bundle{Files: files(), Dialect: model.DialectV2})
+	encoded, lenient, err := content.Encode(content.Bundle{Files: files(), Dialect: model.Dialect(2)})
 	if err != nil || lenient == strict {
 		t.Fatalf("two dialects, one digest (%v)", err)
 	}
 	opened, err := content.Decode(encoded)
-	if err != nil || opened.Dialect != model.DialectV2 || len(opened.Files) != len(files()) {
+	if err != nil || opened.Dialect != model.Dialect(2) || len(opened.Files) != len(files()) {
 		t.Fatalf("it opens as %+v (%v)", opened, err)
 	}
 	encoded, _, err = content.Encode(content.Bundle{Files: files(), Dialect: model.NewestDialect + 1})

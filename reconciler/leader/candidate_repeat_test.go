@@ -49,7 +49,7 @@ func TestCandidateRepeatsOnlyTheSameFilesAndPolicy(t *testing.T) {
 			t.Errorf("%+v: unplanned is %t, with the digest %q", test, c.unplanned, c.Digest)
 		}
 	}
-	if earlier.mayRepeat(&baseline{dialect: model.DialectV5}) || earlier.mayRepeat(&baseline{dialect: b.dialect, digests: []string{"old"}}) {
+	if earlier.mayRepeat(&baseline{dialect: model.Dialect(5)}) || earlier.mayRepeat(&baseline{dialect: b.dialect, digests: []string{"old"}}) {
 		t.Error("a digest is repeated although another dialect may be chosen")
 	}
 }

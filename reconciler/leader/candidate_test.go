@@ -196,7 +196,7 @@ func TestCandidateClassifiesDataFiles(t *testing.T) {
 	if len(c.files) != 2 || len(c.data) != 1 || c.data[0].SHA256 != "b" {
 		t.Errorf("%d files, data %+v", len(c.files), c.data)
 	}
-	for dialect, want := range map[model.Dialect]bool{model.DialectV3: false, model.DialectV2: true} {
+	for dialect, want := range map[model.Dialect]bool{model.Dialect(3): false, model.Dialect(2): true} {
 		if c.lacks(content.Bundle{Files: []catalog.File{{Path: "x"}}}, dialect) != want {
 			t.Errorf("in dialect %d a file is missing: %t", dialect, !want)
 		}

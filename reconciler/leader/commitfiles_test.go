@@ -30,8 +30,8 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 		metadata string
 		read     func(string) *gitsync.Reading
 		next     model.Dialect
-	}{{named, withData, model.NewestDialect}, {emptyCatalog, unread, model.DialectV1}} {
-		old := prepare("prod", "main", baseline{dialect: model.DialectV3}, withData(c.metadata)).Digest
+	}{{named, withData, model.NewestDialect}, {emptyCatalog, unread, model.Dialect(1)}} {
+		old := prepare("prod", "main", baseline{dialect: model.Dialect(3)}, withData(c.metadata)).Digest
 		for _, b := range []baseline{{digest: old}, {digest: "other", inUse: func(digest string) bool { return digest == old }}} {
 			b.dialect, b.unnamed = model.NewestDialect, unnamed
 			if got := prepare("prod", "main", b, c.read(c.metadata)); got.Digest != old || len(got.Problems) > 0 {
@@ -59,7 +59,7 @@ func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 		})
 		return r
 	}
-	old := prepare("prod", "main", baseline{dialect: model.DialectV4}, read(metadata)).Digest
+	old := prepare("prod", "main", baseline{dialect: model.Dialect(4)}, read(metadata)).Digest
 	for _, dialect := range []model.Dialect{format.Floor, model.NewestDialect} {
 		var planned model.Dialect
 		b := baseline{digest: old, dialect: dialect}
@@ -91,7 +91,7 @@ func TestSidecarKeepsTheDigestOfTheFourthDialect(t *testing.T) {
 		r.Files = append([]gitsync.File{asData("environments/prod/a.csv", "x,y"), sidecar}, r.Files...)
 		return r
 	}
-	old := prepare("prod", "main", baseline{dialect: model.DialectV4}, read(false)).Digest
+	old := prepare("prod", "main", baseline{dialect: model.Dialect(4)}, read(false)).Digest
 	for _, dialect := range []model.Dialect{format.Floor, model.NewestDialect} {
 		if got := prepare("prod", "main", baseline{digest: old, dialect: dialect}, read(true)); old == "" || got.Digest != old {
 			t.Errorf("dialect %d: the digest changes; %v", dialect, got.Problems)

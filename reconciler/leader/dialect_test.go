@@ -64,7 +64,7 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 	r.raise(fsm.FormatVersion)
 	c = find(t, l, r, reading, 1)
 	opened, err := content.Decode(c.Encoded)
-	if c.Code != "" || err != nil || opened.Dialect != model.DialectV2 {
+	if c.Code != "" || err != nil || opened.Dialect != model.Dialect(2) {
 		t.Fatalf("it still waits: %q %q, %v", c.Code, c.Err, err)
 	}
 }
@@ -78,7 +78,7 @@ func TestWaitingIsNoFailure(t *testing.T) {
 	before := r.env().Counters.Success
 	r.carryOut()
 	e := r.env()
-	if e.Counters.Success != before+1 || e.LastPoll != r.in.Now || e.PollErrorCode != "" || !strings.Contains(e.PollError, WaitsForUpgrade) {
+	if e.Counters.Success != before+1 || e.LastPoll != r.in.Now || e.PollErrorCode != "" || !strings.Contains(e.PollError, waitsForUpgrade) {
 		t.Fatalf("%d successes after %d, last poll %d, error %q %q", e.Counters.Success, before, e.LastPoll, e.PollErrorCode, e.PollError)
 	}
 	if e.LatestCommit != "c1" || len(e.Waiting) > 0 {
@@ -108,7 +108,7 @@ func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(model.DialectV1, "prod", files).Model, dialect: model.DialectV1}
+	b := baseline{digest: digest, model: catalog.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.Dialect(1)}
 	c := prepare("prod", "main", b, reading)
 	if c.Code != "" || c.Digest != digest || !c.plan.Empty() || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "fields") {
 		t.Fatalf("code %q, digest %.7s, warnings %q", c.Code, c.Digest, c.Warnings)
@@ -128,7 +128,7 @@ func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(model.DialectV1, "prod", files).Model, dialect: model.NewestDialect}
+	b := baseline{digest: digest, model: catalog.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.NewestDialect}
 	if c := prepare("prod", "main", b, reading); len(c.Problems) > 0 || c.Digest != digest || len(c.Warnings) == 0 {
 		t.Errorf("problems %q, warnings %q", c.Problems, c.Warnings)
 	}

@@ -99,7 +99,7 @@ func TestReleasedDialectsKeepDigestsRestrictionsAndIndexKeys(t *testing.T) {
 func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 	const layer = `"title": "T", "datasource": "d", "table": "Wells", "geometryColumn": "geom", "geometryType": "Point"`
 	layers := `{"id": "all", "srid": 4326, ` + layer + `}`
-	if dialect >= model.DialectV4 {
+	if dialect >= model.Dialect(4) {
 		layers = `{"id": "all", "access": "private", "srid": 4326, ` + layer + `}, {"id": "extract", "access": "private",
 "srid": 3857, "idColumn": "code", "filter": "depth > 1", "properties": [{"name": "name", "type": "string"}], ` + layer + `}`
 	}
@@ -117,7 +117,7 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 		named := slices.ContainsFunc(selected.Data, func(pattern string) bool { return glob.Compile(pattern).Match(file.Path) })
 		inDataFolder := catalog.InDataFolder("prod", file.Path)
 		switch {
-		case named, inDataFolder && len(selected.Data) == 0 && dialect < model.DialectV4:
+		case named, inDataFolder && len(selected.Data) == 0 && dialect < model.Dialect(4):
 			file.SHA256 = bundle.Digest(file.Content)
 			file.Size = int64(len(file.Content))
 		case inDataFolder, !strings.HasPrefix(file.Path, "environments/"):

@@ -27,8 +27,8 @@ func TestStagingRefusesAccessThatWouldNotHold(t *testing.T) {
 		member, problem string
 	}{
 		{model.NewestDialect, true, `"access":"private"`, ""}, {model.NewestDialect, false, `"access":"private"`, "configure Auth"},
-		{model.NewestDialect, false, `"access":"public"`, ""}, {model.DialectV3, true, `"license":"CC0-1.0"`, ""},
-		{model.DialectV3, true, `"access":"private"`, "would be ignored"}, {model.DialectV1, true, `"filter":"name = 'a'"`, "would be ignored"},
+		{model.NewestDialect, false, `"access":"public"`, ""}, {model.Dialect(3), true, `"license":"CC0-1.0"`, ""},
+		{model.Dialect(3), true, `"access":"private"`, "would be ignored"}, {model.Dialect(1), true, `"filter":"name = 'a'"`, "would be ignored"},
 	} {
 		l := newLab(t)
 		n := l.open()

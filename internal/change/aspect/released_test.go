@@ -73,7 +73,7 @@ func storedDigests(t *testing.T) (lines []string) {
 	} {
 		m := sample("table")
 		m.DataSources[0].ConnectionString = connection
-		for _, restriction := range m.RestrictionsIn(model.DialectV6) {
+		for _, restriction := range m.RestrictionsIn(model.Dialect(6)) {
 			lines = append(lines, connection+" restriction "+restriction)
 		}
 	}
@@ -104,7 +104,7 @@ func sample(kind string) *model.Model {
 		source.Path = "/wells.csv"
 		source.Data = model.DataFile{Path: "wells.csv", SHA256: "ab", Size: 2}
 		source.Files = []model.DataFile{source.Data}
-		source.Dialect = model.DialectV6
+		source.Dialect = model.Dialect(6)
 		source.Options = model.FileOptions{X: "x", Y: "y", Delimiter: ";", Encoding: "gbk"}
 	}
 	if kind == "files" {
@@ -193,7 +193,7 @@ func fingerprintOf(model *model.Model) planning.LayerFingerprint {
 }
 
 func componentsOf(m *model.Model) (list []string) {
-	for _, c := range (planning.Version{Model: m, Dialect: model.DialectV6}).Components() {
+	for _, c := range (planning.Version{Model: m, Dialect: model.Dialect(6)}).Components() {
 		list = append(list, strings.TrimSpace(c.Name+" "+c.Definition+" "+c.Data))
 	}
 	return list

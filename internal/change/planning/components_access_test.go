@@ -30,7 +30,7 @@ func TestAccessOfALayerInAPrivateEnvironment(t *testing.T) {
 		layer := model.Layer{ID: "wells", Private: true, AccessFile: accessFile}
 		return Version{Dialect: dialect, Model: &model.Model{Services: []model.Service{{ID: "s", Layers: []model.Layer{layer}}}}}.Components()
 	}
-	for dialect, want := range map[model.Dialect][]string{model.DialectV4: nil, model.DialectV5: {"access to wells"}} {
+	for dialect, want := range map[model.Dialect][]string{model.Dialect(4): nil, model.Dialect(5): {"access to wells"}} {
 		var differing []string
 		for _, is := range fsm.ChangedComponents(components(dialect, ""), components(dialect, "wells.yaml")) {
 			differing = append(differing, is.Name)

@@ -22,7 +22,7 @@ import (
 func indexOf(t *testing.T, schema reader.Schema, features ...reader.Feature) *Index {
 	t.Helper()
 	var file bytes.Buffer
-	w := NewWriter(&file, Options{Dialect: model.DialectV4})
+	w := NewWriter(&file, Options{Dialect: model.Dialect(4)})
 	err := w.Begin(schema)
 	for i := range features {
 		err = errors.Join(err, w.Add(&features[i]))

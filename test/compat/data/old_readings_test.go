@@ -68,7 +68,7 @@ func TestUpgradeOffersTheNewReadingForApproval(t *testing.T) {
 	wantOutput(t, c.CLI("deployment", "plan", "-e", "production"), 0, "reads unchanged files differently: Layer events")
 	wantReleasedFeatures(t, c, data.Pacific)
 
-	c.CLI("deployment", "approve", "-e", "production", "--approver", "reviewer").Expect(t, 0)
+	c.CLI("deployment", "approve", "-e", "production", "--commit", c.Repo.Git("rev-parse", "HEAD"), "--approver", "reviewer").Expect(t, 0)
 	c.AwaitSettled("production")
 	wantReadings(t, c, data.Pacific, reading{"events", `08:30:00Z"`, `08:30:00"`}, reading{"boundary", `"Polygon"`, `"MultiPolygon"`})
 	if warnings := oldReadings(t, c); warnings != "" {

@@ -11,7 +11,7 @@ import (
 
 func readStrictly(t *testing.T, text, csvt string, options reader.Options) *readertest.Result {
 	t.Helper()
-	options.Dialect = model.DialectV5
+	options.Dialect = model.Dialect(5)
 	in := reader.Input{File: readertest.File("a.csv", text), Options: options}
 	if csvt != "" {
 		in.Sidecars = map[string]reader.File{".csvt": readertest.File("a.csvt", csvt)}
@@ -74,7 +74,7 @@ func TestNumbersNeverChangeAValue(t *testing.T) {
 		t.Run(test.values+test.listed+test.csvt, func(t *testing.T) {
 			position := strings.ReplaceAll(",48.1,11.5\n", ",", test.delimiter)
 			text := strings.ReplaceAll("v,lat,lon\n", ",", test.delimiter) + strings.ReplaceAll(test.values, "|", position) + position
-			options := reader.Options{Dialect: model.DialectV4, Types: map[string]string{"v": test.listed}}
+			options := reader.Options{Dialect: model.Dialect(4), Types: map[string]string{"v": test.listed}}
 			got := readStrictly(t, text, test.csvt, options)
 			got.Says(test.says)
 			if got.Err == nil && valuesOf(got) != test.want {
@@ -132,7 +132,7 @@ func TestOrdinaryLayouts(t *testing.T) {
 		}
 	}
 	readStrictly(t, "v,place\n1,\"-122.4, 37.8\"\n", "", reader.Options{}).Says("error: rename the column to lon_lat")
-	if got := read(t, "v,lat,lon\n#capacity,#geo+lat,#geo+lon\n"+rows, reader.Options{Dialect: model.DialectV4}); len(got.Properties) != 3 {
+	if got := read(t, "v,lat,lon\n#capacity,#geo+lat,#geo+lon\n"+rows, reader.Options{Dialect: model.Dialect(4)}); len(got.Properties) != 3 {
 		t.Errorf("the earlier dialect gives %q", got.Properties)
 	}
 }
@@ -153,7 +153,7 @@ func TestUTF8WinsOverTheOption(t *testing.T) {
 			t.Errorf("%s in %s is %s", test.want, test.encoding, valuesOf(got))
 		}
 	}
-	if got := valuesOf(read(t, "v,lat,lon\n北京,1.5,2.5\n", reader.Options{Dialect: model.DialectV4, Encoding: "gbk"})); got != `"鍖椾含"` {
+	if got := valuesOf(read(t, "v,lat,lon\n北京,1.5,2.5\n", reader.Options{Dialect: model.Dialect(4), Encoding: "gbk"})); got != `"鍖椾含"` {
 		t.Errorf("the earlier dialect gives %s", got)
 	}
 }
@@ -168,7 +168,7 @@ func TestErrorsQuoteNoRow(t *testing.T) {
 }
 
 func TestRowOfDashesIsNoFeatureFromDialect6(t *testing.T) {
-	for dialect, want := range map[model.Dialect]string{model.DialectV5: `"-" "a"`, model.DialectV6: `"a"`} {
+	for dialect, want := range map[model.Dialect]string{model.Dialect(5): `"-" "a"`, model.Dialect(6): `"a"`} {
 		in := reader.Input{File: readertest.File("a.csv", "v,lat,lon\n-,--,--\na,48.1,11.5\n"), Options: reader.Options{Dialect: dialect}}
 		if got := valuesOf(readertest.Read(t, Read, in)); got != want {
 			t.Errorf("dialect %d: got %s, want %s", dialect, got, want)

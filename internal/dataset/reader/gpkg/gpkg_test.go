@@ -47,7 +47,7 @@ func TestRead(t *testing.T) {
 		"photo":             {`ALTER TABLE "we""lls" ADD photo BLOB`, o{}, plain, `"photo" is left out`},
 		"damaged geometry":  {`UPDATE "we""lls" SET geom = x'4750' WHERE fid = 9`, o{}, plain, "geometry is damaged"},
 		"listed types":      {"", o{Types: map[string]string{"fid": "string", "seen": "datetime"}}, `5 Point [1,2] {"fid":"5","name":"7","open":true,"seen":"2030-01-02T00:00:00Z"}`, ""},
-		"code":              {`UPDATE "we""lls" SET name = '01067'`, o{Dialect: model.DialectV5, Types: map[string]string{"name": "integer"}}, "", "error: row 1: the value"},
+		"code":              {`UPDATE "we""lls" SET name = '01067'`, o{Dialect: model.Dialect(5), Types: map[string]string{"name": "integer"}}, "", "error: row 1: the value"},
 		"misfit":            {"", o{Types: map[string]string{"name": "integer"}}, "", `error: row 2: the value of column "name"`},
 	} {
 		t.Run(name, func(t *testing.T) {

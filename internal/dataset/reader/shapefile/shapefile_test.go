@@ -65,8 +65,8 @@ func TestFilesLooseAndPacked(t *testing.T) {
 	values := func(letter byte, a, b string) func(files) { return func(f files) { f[".dbf"] = dbf(letter, a, b) } }
 	metres := func(f files) { delete(f, ".prj"); copy(f[".shp"][36:], little(5e5, 5e6, 6e5, 6e6)) }
 	bessel := func(f files) { f[".prj"] = []byte(strings.ReplaceAll(wgs84, "WGS_1984", "Bessel_1841")) }
-	strict := o{Dialect: model.DialectV5}
-	strictWith := func(encoding string) o { return o{Dialect: model.DialectV5, Encoding: encoding} }
+	strict := o{Dialect: model.Dialect(5)}
+	strictWith := func(encoding string) o { return o{Dialect: model.Dialect(5), Encoding: encoding} }
 	declares := func(page, text string) func(files) {
 		return func(f files) { f[".dbf"], f[".cpg"] = dbf('C', text, "b"), []byte(page) }
 	}
@@ -109,9 +109,9 @@ func TestFilesLooseAndPacked(t *testing.T) {
 		"booleans":         {values('L', "T", "?"), o{}, "true 1,2 null 3,4", ""},
 		"listed":           {values('N', "7", ""), o{Types: map[string]string{"v": "string"}}, `"7" 1,2 null 3,4`, ""},
 
-		"code as integer":        {values('C', "7", "01067"), o{Dialect: model.DialectV5, Types: integer}, "", "error: row 2: the value of"},
-		"code in 0.4.0":          {values('C', "7", "01067"), o{Dialect: model.DialectV4, Types: integer}, "7 1,2 1067 3,4", ""},
-		"text as integer":        {values('C', "7", ""), o{Dialect: model.DialectV5, Types: integer}, "7 1,2 null 3,4", ""},
+		"code as integer":        {values('C', "7", "01067"), o{Dialect: model.Dialect(5), Types: integer}, "", "error: row 2: the value of"},
+		"code in 0.4.0":          {values('C', "7", "01067"), o{Dialect: model.Dialect(4), Types: integer}, "7 1,2 1067 3,4", ""},
+		"text as integer":        {values('C', "7", ""), o{Dialect: model.Dialect(5), Types: integer}, "7 1,2 null 3,4", ""},
 		"unknown page":           {declares("857", "\x98zmir"), strict, "", `error: the .cpg declares the code page "857"`},
 		"unknown page, option":   {declares("857", "\x98zmir"), strictWith("windows-1252"), "", `error: "857"`},
 		"unknown page, ASCII":    {declares("857", "a"), strict, both, ""},
@@ -123,7 +123,7 @@ func TestFilesLooseAndPacked(t *testing.T) {
 		"wrong .cpg":             {func(f files) { korean(f); f[".cpg"] = []byte("UTF-8") }, strictWith("euc-kr"), `"서울" 1,2 "b" 3,4`, ""},
 		"now UTF-8":              {declares("UTF-8", "北京"), strictWith("gbk"), `"北京" 1,2 "b" 3,4`, ""},
 		"now UTF-8, cut off":     {declares("", "서울시"), strictWith("euc-kr"), `"서울" 1,2 "b" 3,4`, "read as UTF-8"},
-		"UTF-8 in 0.4.0":         {declares("UTF-8", "北京"), o{Dialect: model.DialectV4, Encoding: "gbk"}, `"鍖椾含" 1,2 "b" 3,4`, ""},
+		"UTF-8 in 0.4.0":         {declares("UTF-8", "北京"), o{Dialect: model.Dialect(4), Encoding: "gbk"}, `"鍖椾含" 1,2 "b" 3,4`, ""},
 
 		"misfit": {values('C', "7", "1,234"), o{Types: map[string]string{"v": "number"}}, "", "error: row 2: the value of"},
 	} {
