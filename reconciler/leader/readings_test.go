@@ -194,6 +194,22 @@ func TestRefusedReadingKeepsTheActiveVersion(t *testing.T) {
 	}
 }
 
+// Before format.DialectCaptures, capture was an unknown key, so the tables were served live.
+func TestIgnoredCaptureKeyIsAnOldReading(t *testing.T) {
+	const metadata = `{"services": [{"id": "s", "title": "S", "layers": [{"id": "roads", "title": "Roads", "datasource": "gis",
+		"table": "roads", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326}]}]}`
+	const sources = `{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": "Host=db", "capture": {"every": "1h"}}]}`
+	r := newReadingsRig(t, format.DialectCaptures-1, &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "c1"}, Files: []gitsync.File{
+		{Path: "environments/prod/datasources.json", Content: []byte(sources)},
+		{Path: "environments/prod/metadata.json", Content: []byte(metadata)},
+	}})
+	result := r.compareReadings()
+	namesCapture := func(d *pb.ReadingDifference) bool { return strings.Contains(d.GetMessage(), "capture") }
+	if !slices.ContainsFunc(result.GetDifferences(), namesCapture) {
+		t.Errorf("the result is %v", result)
+	}
+}
+
 func TestUncomparedReadingCountsAsADifference(t *testing.T) {
 	r := newReadingsRig(t, format.DialectLocalTimes-1, concertCommit("c1", utcTime, ""))
 	r.raise(format.NewReadings)

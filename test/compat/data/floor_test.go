@@ -5,6 +5,7 @@ package data_test
 import (
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -63,6 +64,25 @@ func TestFloorLeavesABackupAndAWayBack(t *testing.T) {
 	c.AwaitSettings()
 	c.CLIOf(last, "cluster", "snapshot", "restore", saved, "--reason", "a test", "--force", "--yes").Expect(t, 0)
 	wantReleasedFeatures(t, c, data.Tagged)
+}
+
+// I30. The earlier release has removed a file too, which is not in the backup, and so is no reason to delete it.
+func TestRemovalOfADataFileDeletesTheUpgradeBackup(t *testing.T) {
+	t.Parallel()
+	const earlierTown = `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"name":"Biella",` +
+		`"population":7},"geometry":{"type":"Point","coordinates":[1,2]}}]}`
+	c := data.Open(t, data.Gated)
+	start(c)
+	awaitOutput(t, c, "format 12 is enabled", "status")
+	node := c.Nodes[0]
+	node.Stop()
+	start(c)
+	wantOutput(t, c.CLI("cluster", "snapshot", "inspect", upgradeBackup(node)), 0, "is intact")
+
+	c.CLI("data", "remove", fmt.Sprintf("%x", sha256.Sum256([]byte(earlierTown))), "--reason", "personal data").Expect(t, 0)
+	if _, err := os.Stat(upgradeBackup(node)); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the backup with the removed file is still there: %v", err)
+	}
 }
 
 // Readers get their layers throughout (I14).
