@@ -1,12 +1,14 @@
 package cluster
 
 import (
+	"errors"
 	"log/slog"
 	"slices"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // offlineNode returns a node that never runs, for what it decides without others. changes run before its parts are created.
@@ -20,6 +22,29 @@ func offlineNode(changes ...func(*Node)) *Node {
 	}
 	n.assemble()
 	return n
+}
+
+// foundCluster gives a node that does not run the state of a new cluster.
+func foundCluster(t *testing.T, n *Node) {
+	t.Helper()
+	settings := &pb.SettingsValue{
+		PollIntervalMs: 30_000,
+		Environments:   []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}},
+	}
+	first := &pb.InitCluster{ClusterId: "ours", SettingsDigest: "file-1", Settings: settings}
+	for i, payload := range []*pb.Payload{
+		{Command: &pb.Payload_InitCluster{InitCluster: first}},
+		raiseFormatCommand(0, fsm.FormatVersion, nil).Payload,
+	} {
+		data, err := fsm.Encode(fsm.Header{Proposer: n.cfg.NodeID, Term: 1, ProposedAt: 1}, payload)
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := n.store.Apply(fsm.Entry{Index: uint64(i + 1), Term: 1, Data: data})
+		if err := errors.Join(err, result.Err()); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // nodeWithLineage returns a node that does not run, on a data directory of its own, with this lineage.

@@ -83,6 +83,7 @@ func TestLeaderAmongIgnoresFollowersAndOtherClusters(t *testing.T) {
 
 func TestJoinRequestsAreValidated(t *testing.T) {
 	n := offlineNode()
+	foundCluster(t, n)
 	for name, test := range map[string]struct {
 		spoil func(*pb.JoinRequest)
 		want  error

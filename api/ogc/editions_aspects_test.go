@@ -71,6 +71,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.MinZoom":        {keepsEdition, func(l *layer, _ *source) { l.MinZoom = 3 }},
 		"Layer.MaxZoom":        {keepsEdition, func(l *layer, _ *source) { l.MaxZoom = new(9) }},
 		"Layer.ChangeLimits":   {keepsEdition, func(l *layer, _ *source) { l.ChangeLimits = &changelimit.Limits{} }},
+		"Layer.ImpliedLimits":  {keepsEdition, func(l *layer, _ *source) { l.ImpliedLimits = true }},
 		"Layer.RetainedLimits": {keepsEdition, func(l *layer, _ *source) { l.RetainedLimits = make(changelimit.Set, 1) }},
 		"Layer.Info":           {keepsEdition, func(l *layer, _ *source) { l.Info.Contact = &datasetinfo.Contact{Name: "Other"} }},
 		"Layer.Time":           {changesFeatures, func(l *layer, _ *source) { l.Time = &datasetinfo.Time{Start: "closed", End: "closed"} }},

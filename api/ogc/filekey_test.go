@@ -127,7 +127,7 @@ func TestNodeCatchesUpWithAKey(t *testing.T) {
 // Clients store these URLs, so they must stay as 0.12.0 gave them out. wget names the saved file after their end.
 func TestLinksToFilesArePinned(t *testing.T) {
 	b := fileBench(t, nil)
-	b.publishAt(towns(3, "a"), time.Unix(1e9, 0))
+	b.publishAt(towns(3, "a"), time.Unix(1e9, 0), func(m *model.Model) { m.DataSources[0].Dialect = 12 })
 	want := []string{
 		"/ogc/collections/towns/files/exact-3a07414eeb6688ec4bd806cf/towns.gpkg",
 		"/ogc/collections/towns/files/exact-cf5dfd46262996338f93c8ad/towns.parquet",
