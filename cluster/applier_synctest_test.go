@@ -76,7 +76,7 @@ func TestI11MinorityQuarantinesItself(t *testing.T) {
 			}
 		})
 		odd.cancel = nil
-		if !errors.Is(err, ErrDiverged) {
+		if !errors.Is(err, errDiverged) {
 			t.Fatalf("it ended with %v", err)
 		}
 		l.awaitLeader().mustPropose("the others go on")
@@ -127,7 +127,7 @@ func TestEqualStatesPassTheComparison(t *testing.T) {
 		if err := m.node.checker.Compare(l.t.Context(), index, own); err != nil {
 			l.t.Error(err)
 		}
-		if err := m.node.checker.Compare(l.t.Context(), index, [32]byte{1}); !errors.Is(err, ErrDiverged) || !strings.Contains(err.Error(), "2 of 3 voters") {
+		if err := m.node.checker.Compare(l.t.Context(), index, [32]byte{1}); !errors.Is(err, errDiverged) || !strings.Contains(err.Error(), "2 of 3 voters") {
 			l.t.Error(err)
 		}
 	})

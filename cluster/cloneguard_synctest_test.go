@@ -50,11 +50,11 @@ func TestCloneExits(t *testing.T) {
 		if original.ended() != nil {
 			stays, ends = clone, original
 		}
-		if err := ends.ended(); !errors.Is(err, ErrCopy) || stays.ended() != nil {
+		if err := ends.ended(); !errors.Is(err, errCopy) || stays.ended() != nil {
 			l.t.Fatalf("one ends with %v, the other with %v", err, stays.ended())
 		}
 		_ = ends.stop()
-		if _, err := Open(ends.cfg); !errors.Is(err, ErrCopy) {
+		if _, err := Open(ends.cfg); !errors.Is(err, errCopy) {
 			l.t.Errorf("the copy starts again: %v", err)
 		}
 		l.settle(stays)
@@ -87,7 +87,7 @@ func testCopyOfARunningNode(t *testing.T, unheard bool) {
 		clone.start()
 		l.eventually(10*time.Second, "the clone ends", func() bool { return clone.ended() != nil })
 		// There are two possible reasons: the clone lacks newer votes and entries, and the original is running.
-		if err := clone.ended(); !errors.Is(err, ErrCopy) && !errors.Is(err, ErrOldDisk) {
+		if err := clone.ended(); !errors.Is(err, errCopy) && !errors.Is(err, errOldDisk) {
 			l.t.Errorf("it ends with %v", err)
 		}
 		if clone.node.group.Transport().Enabled() || original.ended() != nil {
@@ -267,7 +267,7 @@ func TestI15CloneIsDetectedWithoutALeader(t *testing.T) {
 		ms[2].kill()
 		copied.Store(&pb.PeerIdentity{NodeId: "a", Incarnation: ms[0].node.Incarnation(), StartId: "the original"})
 		l.eventually(30*time.Second, "it ends", func() bool { return ms[0].ended() != nil })
-		if err := ms[0].ended(); !errors.Is(err, ErrCopy) {
+		if err := ms[0].ended(); !errors.Is(err, errCopy) {
 			l.t.Errorf("it ends with %v", err)
 		}
 	})
@@ -300,16 +300,16 @@ func testRetiredIncarnation(t *testing.T, successorRuns bool) {
 				l.t.Errorf("%s: got %v, want %v", incarnation, err, want)
 			}
 		}
-		refused("an empty disk", false, ErrDenied)
+		refused("an empty disk", false, errDenied)
 		if !successorRuns {
 			successor.kill()
 		}
-		refused(old.node.Incarnation(), false, ErrCopy) // as an older build joins
-		refused("retired before this leader joined", true, ErrCopy)
+		refused(old.node.Incarnation(), false, errCopy) // as an older build joins
+		refused("retired before this leader joined", true, errCopy)
 
 		old.start()
 		time.Sleep(time.Minute)
-		if err := old.stop(); !errors.Is(err, ErrCopy) || !inPlace() {
+		if err := old.stop(); !errors.Is(err, errCopy) || !inPlace() {
 			l.t.Errorf("the old machine ended with %v; the successor has its place: %t", err, inPlace())
 		}
 		if accepted := leader.node.starts.Of(id); accepted.Incarnation != successor.node.Incarnation() {

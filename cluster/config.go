@@ -135,14 +135,14 @@ type Config struct {
 	Network Network
 }
 
-// ErrConfig is in the chain of everything that Validate finds.
-var ErrConfig = failure.ErrConfig
+// errConfig is in the chain of everything that Validate finds.
+var errConfig = failure.ErrConfig
 
 // Validate returns all errors at once.
 func (c *Config) Validate() error {
 	var problems []error
 	wrong := func(format string, args ...any) {
-		problems = append(problems, fmt.Errorf("%w: %s", ErrConfig, fmt.Sprintf(format, args...)))
+		problems = append(problems, fmt.Errorf("%w: %s", errConfig, fmt.Sprintf(format, args...)))
 	}
 	if !gossip.ValidName(c.NodeID) {
 		wrong("NodeID %q: letters, digits, '-', '_' and '.', at most 64", c.NodeID)

@@ -45,7 +45,7 @@ func TestConfigValidate(t *testing.T) {
 		test.change(&c)
 		err := c.Validate()
 		switch {
-		case test.want == "" && err != nil, test.want != "" && !errors.Is(err, ErrConfig):
+		case test.want == "" && err != nil, test.want != "" && !errors.Is(err, errConfig):
 			t.Errorf("%s: %v", test.name, err)
 		case test.want != "" && !strings.Contains(err.Error(), test.want):
 			t.Errorf("%s: %v does not name %s", test.name, err, test.want)

@@ -41,7 +41,7 @@ func TestClusterRecoversWhenItsQuorumReturns(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		_, err := leader.propose(time.Second, poll("alone"))
-		if !errors.Is(err, ErrNoLeader) || !NotExecuted(err) {
+		if !errors.Is(err, ErrNoLeader) || !notExecuted(err) {
 			t.Fatalf("without a quorum: %v", err)
 		}
 		t.Log(err)

@@ -86,7 +86,7 @@ func (n *Node) awaitFloor(ctx context.Context) error {
 			return ErrNotLeader
 		}
 		if cause := n.UpgradeBackupError(); cause != "" {
-			return fmt.Errorf("%w: %s: fix that, or run honua cluster finish-upgrade to upgrade without a backup", ErrNotUpgraded, cause)
+			return fmt.Errorf("%w: %s: fix that, or run honua cluster finish-upgrade to upgrade without a backup", errNotUpgraded, cause)
 		}
 		if !n.awaitChange(ctx, changed) {
 			return ErrNoLeader
@@ -97,7 +97,7 @@ func (n *Node) awaitFloor(ctx context.Context) error {
 // awaitReadable holds back the leader's linearizable reads until format.Floor is enabled, so that nobody derives a command
 // from an earlier format. If the backup has failed, commands are refused anyway, and an operator may want to save one.
 func (n *Node) awaitReadable(ctx context.Context) error {
-	if err := n.awaitFloor(ctx); !errors.Is(err, ErrNotUpgraded) {
+	if err := n.awaitFloor(ctx); !errors.Is(err, errNotUpgraded) {
 		return err
 	}
 	return nil

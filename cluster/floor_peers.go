@@ -19,7 +19,7 @@ import (
 // floorRelease is the release that introduced format.Floor.
 const floorRelease = "0.12"
 
-// CheckPeerReleases returns ErrOldRelease if a peer runs an older release in a format before format.Floor. Call it
+// CheckPeerReleases returns errOldRelease if a peer runs an older release in a format before format.Floor. Call it
 // before Open. It only reads the data directory, so that the older release finds that as it has left it.
 //
 // It passes a directory that it cannot read, which Open reports. The running node repeats the check, also with the
@@ -78,7 +78,7 @@ func checkPeerReleases(clusterID string, known uint32, replies peerStates) error
 		staysBelowFloor := reply.GetNewestFormat() < fsm.FormatVersion && reply.GetHasState() && formatIsKnown
 		if lacksFloor || staysBelowFloor {
 			return fmt.Errorf("%w: %s runs an older release, in a format before %d. Either run %s on every node, and honua cluster finish-upgrade, "+
-				"before you install this release; or stop every node, and start them all with this release", ErrOldRelease, id, format.Floor, floorRelease)
+				"before you install this release; or stop every node, and start them all with this release", errOldRelease, id, format.Floor, floorRelease)
 		}
 	}
 	return nil

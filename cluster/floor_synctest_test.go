@@ -291,7 +291,7 @@ func TestFailedBackupHoldsBackTheFloor(t *testing.T) {
 				}
 				for _, m := range machines {
 					err := recordMarker(m, "refused")
-					if !errors.Is(err, ErrNotUpgraded) || !NotExecuted(err) || !strings.Contains(err.Error(), "finish-upgrade") {
+					if !errors.Is(err, errNotUpgraded) || !notExecuted(err) || !strings.Contains(err.Error(), "finish-upgrade") {
 						l.t.Errorf("a command at %s: %v", m.cfg.NodeID, err)
 					}
 					if state, err := m.node.Linearize(l.t.Context()); err != nil || state.Meta().Format != oldFormat {
@@ -320,7 +320,7 @@ func TestNodeExitsBesideAnOlderReleaseBelowTheFloor(t *testing.T) {
 		machines[1].start()
 		err := wait.Receive(l.t, machines[1].done)
 		machines[1].done <- nil // for the lab's cleanup
-		if !errors.Is(err, ErrOldRelease) {
+		if !errors.Is(err, errOldRelease) {
 			l.t.Errorf("the node exits with %v", err)
 		}
 	})
@@ -347,7 +347,7 @@ func TestCheckPeerReleases(t *testing.T) {
 		"an empty disk, and an old leader":   {0, peerStates{"b": {NewestFormat: floor, Format: oldFormat, HasState: true, LeaderId: "b"}}, true},
 	} {
 		err := checkPeerReleases("ours", test.known, test.peers)
-		if errors.Is(err, ErrOldRelease) != test.refused {
+		if errors.Is(err, errOldRelease) != test.refused {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -29,7 +29,7 @@ func (n *Node) registerSelf(ctx context.Context) error {
 		if err == nil {
 			return n.watchRemoval(ctx)
 		}
-		if errors.Is(peerError(err, true), ErrCopy) { // it would serve outdated layers, and compete for its name in gossip
+		if errors.Is(peerError(err, true), errCopy) { // it would serve outdated layers, and compete for its name in gossip
 			return n.clones.Retire("the cluster has replaced it with another data directory")
 		}
 		if ctx.Err() == nil {
@@ -90,8 +90,8 @@ func excludesCaller(leader *pb.GetPeerStateResponse) bool {
 	return leader != nil && !leader.GetKnowsCaller()
 }
 
-// pollPeers fetches the peers' states while there is no leader, and updates the wait reason. It returns ErrCopy if this
-// process is a clone, and ErrOldRelease if it cannot run beside a peer.
+// pollPeers fetches the peers' states while there is no leader, and updates the wait reason. It returns errCopy if this
+// process is a clone, and errOldRelease if it cannot run beside a peer.
 func (n *Node) pollPeers(ctx context.Context) (peerStates, error) {
 	responses := n.fetchPeerStates(ctx)
 	if err := n.checkPeerReleases(responses); err != nil {
@@ -173,13 +173,13 @@ func (n *Node) checkIncarnation(ctx context.Context, r *pb.JoinRequest) error {
 
 func (n *Node) checkJoin(r *pb.JoinRequest) error {
 	if r.GetClusterName() != n.cfg.ClusterName {
-		return fmt.Errorf("%w: %s belongs to cluster %q, this is %q", ErrForeignCluster, r.GetNodeId(), r.GetClusterName(), n.cfg.ClusterName)
+		return fmt.Errorf("%w: %s belongs to cluster %q, this is %q", errForeignCluster, r.GetNodeId(), r.GetClusterName(), n.cfg.ClusterName)
 	}
 	if id := n.clusterID(); r.GetClusterId() != "" && r.GetClusterId() != id {
-		return fmt.Errorf("%w: the data directory of %s belongs to cluster %s, this is %s", ErrForeignCluster, r.GetNodeId(), r.GetClusterId(), id)
+		return fmt.Errorf("%w: the data directory of %s belongs to cluster %s, this is %s", errForeignCluster, r.GetNodeId(), r.GetClusterId(), id)
 	}
 	if n.joinsFromOtherTimeline(r) {
-		return fmt.Errorf("%w: %s has a log from before a recovery: stop it and run there: %s", ErrOtherHistory, r.GetNodeId(), rejoinCommand)
+		return fmt.Errorf("%w: %s has a log from before a recovery: stop it and run there: %s", errOtherHistory, r.GetNodeId(), rejoinCommand)
 	}
 	if !gossip.ValidName(r.GetNodeId()) || r.GetIncarnation() == "" || r.GetRaftAddress() == "" || r.GetGrpcAddress() == "" {
 		return fmt.Errorf("%w: the request to join is incomplete", ErrUnapplicable)

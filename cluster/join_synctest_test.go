@@ -90,8 +90,8 @@ func TestJoinRequestsAreValidated(t *testing.T) {
 	}{
 		"a new node":                  {func(*pb.JoinRequest) {}, nil},
 		"one that was here before":    {func(r *pb.JoinRequest) { r.ClusterId = "ours" }, nil},
-		"one of another cluster name": {func(r *pb.JoinRequest) { r.ClusterName = "other" }, ErrForeignCluster},
-		"one with another's data":     {func(r *pb.JoinRequest) { r.ClusterId = "theirs" }, ErrForeignCluster},
+		"one of another cluster name": {func(r *pb.JoinRequest) { r.ClusterName = "other" }, errForeignCluster},
+		"one with another's data":     {func(r *pb.JoinRequest) { r.ClusterId = "theirs" }, errForeignCluster},
 		"an id that is no name":       {func(r *pb.JoinRequest) { r.NodeId = "b c" }, ErrUnapplicable},
 		"no data directory":           {func(r *pb.JoinRequest) { r.Incarnation = "" }, ErrUnapplicable},
 		"no address for raft":         {func(r *pb.JoinRequest) { r.RaftAddress = "" }, ErrUnapplicable},

@@ -31,10 +31,10 @@ const (
 
 // The errors of a change to the gossip keys.
 var (
-	ErrNoKeyring  = gossip.ErrNoKeyring
-	ErrBadKey     = gossip.ErrBadKey
-	ErrUnknownKey = gossip.ErrUnknownKey
-	ErrKeyInUse   = gossip.ErrKeyInUse
+	errNoKeyring  = gossip.ErrNoKeyring
+	errBadKey     = gossip.ErrBadKey
+	errUnknownKey = gossip.ErrUnknownKey
+	errKeyInUse   = gossip.ErrKeyInUse
 )
 
 // KeyChange is one step, about a key or, where it is known already, its fingerprint.
@@ -100,13 +100,13 @@ func checkKeyChange(c KeyChange, nodes []NodeKeys) error {
 	}
 	switch {
 	case c.Operation == UseKey && len(silent) > 0:
-		return fmt.Errorf("%w: %s may lack %s; %s", ErrUnknownKey, strings.Join(silent, ", "), c.Fingerprint, absentNodeRemedy)
+		return fmt.Errorf("%w: %s may lack %s; %s", errUnknownKey, strings.Join(silent, ", "), c.Fingerprint, absentNodeRemedy)
 	case c.Operation == UseKey && len(without) > 0:
-		return fmt.Errorf("%w: install %s first: it is missing on %s", ErrUnknownKey, c.Fingerprint, strings.Join(without, ", "))
+		return fmt.Errorf("%w: install %s first: it is missing on %s", errUnknownKey, c.Fingerprint, strings.Join(without, ", "))
 	case c.Operation == RemoveKey && len(using) > 0:
-		return fmt.Errorf("%w: %s by %s: use another one first", ErrKeyInUse, c.Fingerprint, strings.Join(using, ", "))
+		return fmt.Errorf("%w: %s by %s: use another one first", errKeyInUse, c.Fingerprint, strings.Join(using, ", "))
 	case c.Operation == RemoveKey && len(without) == len(nodes):
-		return fmt.Errorf("%w: %s", ErrUnknownKey, c.Fingerprint)
+		return fmt.Errorf("%w: %s", errUnknownKey, c.Fingerprint)
 	}
 	return nil
 }

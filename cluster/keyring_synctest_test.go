@@ -30,11 +30,11 @@ func TestStepsOfARotation(t *testing.T) {
 		want   error
 	}{
 		"all have it":             {KeyChange{Operation: UseKey, Fingerprint: fresh}, []NodeKeys{has("a", old, old, fresh), has("b", fresh, old, fresh)}, nil},
-		"one is without it":       {KeyChange{Operation: UseKey, Fingerprint: fresh}, []NodeKeys{has("a", old, old, fresh), has("b", old, old)}, ErrUnknownKey},
-		"one does not answer":     {KeyChange{Operation: UseKey, Fingerprint: fresh}, []NodeKeys{has("a", old, old, fresh), {NodeID: "b", Err: ErrUnreachable}}, ErrUnknownKey},
+		"one is without it":       {KeyChange{Operation: UseKey, Fingerprint: fresh}, []NodeKeys{has("a", old, old, fresh), has("b", old, old)}, errUnknownKey},
+		"one does not answer":     {KeyChange{Operation: UseKey, Fingerprint: fresh}, []NodeKeys{has("a", old, old, fresh), {NodeID: "b", Err: ErrUnreachable}}, errUnknownKey},
 		"nobody uses it":          {KeyChange{Operation: RemoveKey, Fingerprint: old}, []NodeKeys{has("a", fresh, old, fresh), has("b", fresh, fresh)}, nil},
-		"one uses it":             {KeyChange{Operation: RemoveKey, Fingerprint: old}, []NodeKeys{has("a", fresh, old, fresh), has("b", old, old, fresh)}, ErrKeyInUse},
-		"nobody has it":           {KeyChange{Operation: RemoveKey, Fingerprint: "x"}, []NodeKeys{has("a", fresh, fresh)}, ErrUnknownKey},
+		"one uses it":             {KeyChange{Operation: RemoveKey, Fingerprint: old}, []NodeKeys{has("a", fresh, old, fresh), has("b", old, old, fresh)}, errKeyInUse},
+		"nobody has it":           {KeyChange{Operation: RemoveKey, Fingerprint: "x"}, []NodeKeys{has("a", fresh, fresh)}, errUnknownKey},
 		"removed from a minority": {KeyChange{Operation: RemoveKey, Fingerprint: old}, []NodeKeys{has("a", fresh, fresh), has("b", fresh, old, fresh)}, nil},
 	} {
 		if err := checkKeyChange(test.change, test.nodes); !errors.Is(err, test.want) || (test.want == nil && err != nil) {

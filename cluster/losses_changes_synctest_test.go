@@ -167,7 +167,7 @@ func (r *lossRun) tryRefusedChanges(leader *machine) {
 	wantError("a transfer to a stranger", ErrUnknownNode, func(ctx context.Context) error { return called.node.Transfer(ctx, nil, "stranger") })
 	if len(r.voting()) == minVoters {
 		needed := r.someLeader().cfg.NodeID
-		wantError("a removal that loses the quorum", ErrWouldLoseQuorum, func(ctx context.Context) error { return second(called.node.Remove(ctx, nil, needed)) })
+		wantError("a removal that loses the quorum", errWouldLoseQuorum, func(ctx context.Context) error { return second(called.node.Remove(ctx, nil, needed)) })
 	}
 	var result fsm.Result
 	err := r.call(10*time.Second, func(ctx context.Context) (err error) {
@@ -202,7 +202,7 @@ func (r *lossRun) rotateGossipKey(leader *machine) {
 	step(KeyChange{Operation: InstallKey, Key: key})
 	r.powerOff(leader)
 	called, use := r.apart(leader)[0].node, KeyChange{Operation: UseKey, Fingerprint: KeyFingerprint(key)}
-	if err := r.call(10*time.Second, func(ctx context.Context) error { return second(called.ChangeGossipKey(ctx, use)) }); !errors.Is(err, ErrUnknownKey) {
+	if err := r.call(10*time.Second, func(ctx context.Context) error { return second(called.ChangeGossipKey(ctx, use)) }); !errors.Is(err, errUnknownKey) {
 		r.report("a key is used while %s is down: %v", leader, err)
 	}
 	r.begin(leader)

@@ -84,7 +84,7 @@ func (r *lossRun) damageFile(*machine) {
 	if chosen.harmless {
 		r.report("I14: %s has all that it needs, but refuses to start: %v", m, refusal)
 	}
-	if !strings.Contains(refusal.Error(), storage.JoinAnew) && !errors.Is(refusal, ErrOldDisk) {
+	if !strings.Contains(refusal.Error(), storage.JoinAnew) && !errors.Is(refusal, errOldDisk) {
 		r.report("%s refuses to start, and names no remedy: %v", m, refusal)
 	}
 	r.repair(m)

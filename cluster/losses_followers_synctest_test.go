@@ -217,7 +217,7 @@ func (r *lossRun) restartIfAllowed(m *machine) {
 	})
 	verdict := stopcheck.Cluster{HasLeader: err == nil, Members: members}.Check(m.cfg.NodeID)
 	r.note("ok-to-stop %s: %s", m, verdict.Reason)
-	if verdict.Reason != stopcheck.QuorumRemains || errors.Is(err, ErrRemoved) {
+	if verdict.Reason != stopcheck.QuorumRemains || errors.Is(err, errRemoved) {
 		return
 	}
 	r.stop(m)

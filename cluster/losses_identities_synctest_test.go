@@ -84,7 +84,7 @@ func (r *lossRun) putBackOldDisk(m *machine) {
 	if old.cancel != nil && old.node.group.Enabled() {
 		r.report("I15: %s takes part with an older copy of its disk", m)
 	}
-	r.awaitExit(old, "I15: a node does not vote on an older copy of its disk", ErrOldDisk)
+	r.awaitExit(old, "I15: a node does not vote on an older copy of its disk", errOldDisk)
 	r.begin(m)
 }
 
@@ -94,7 +94,7 @@ func (r *lossRun) startClone(m *machine) {
 	clone := r.copyOf(m)
 	r.begin(m)
 	r.ready()
-	r.expectExit(clone, "I15: the clone of a running node exits", ErrCopy, ErrOldDisk)
+	r.expectExit(clone, "I15: the clone of a running node exits", errCopy, errOldDisk)
 	r.writesGoOn("after a clone has run")
 }
 
@@ -147,6 +147,6 @@ func (r *lossRun) divergeState(leader *machine) {
 	var snapshot bytes.Buffer
 	r.must(errors.Join(err, fsm.WriteSnapshot(&snapshot, diverged)))
 	r.must(m.node.applier.Restore(io.NopCloser(&snapshot)))
-	r.awaitExit(m, "I11: a node with another state exits", ErrDiverged)
+	r.awaitExit(m, "I11: a node with another state exits", errDiverged)
 	r.begin(m)
 }

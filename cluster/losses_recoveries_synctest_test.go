@@ -67,7 +67,7 @@ func (r *lossRun) loseMajority(leader *machine) {
 	r.writesGoOn("after a recovery")
 	for _, m := range survivors {
 		if m != chosen {
-			r.expectExit(m, "I3: a node from before a recovery gives way", ErrRecoveredWithout)
+			r.expectExit(m, "I3: a node from before a recovery gives way", errRecoveredWithout)
 			r.begin(m)
 		}
 	}
@@ -266,7 +266,7 @@ func (r *lossRun) splitBrain(forced *machine) {
 	if r.failed() {
 		return
 	}
-	r.await(time.Minute, "the smaller side of a split brain refuses changes", func() bool { return errors.Is(forced.node.checkAvailable(), ErrYielded) })
+	r.await(time.Minute, "the smaller side of a split brain refuses changes", func() bool { return errors.Is(forced.node.checkAvailable(), errYielded) })
 	r.powerOff(forced)
 	r.must(forced.onFiles(func() error { return second(Rejoin(forced.cfg.DataDirectory, forced.cfg.Logger)) }))
 	r.begin(forced)

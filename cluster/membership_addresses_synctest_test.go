@@ -201,7 +201,7 @@ func TestAddressIsReusedByAnotherCluster(t *testing.T) {
 				l.settle(theirs[2])
 				c.kill()
 				time.Sleep(5 * time.Second)
-				if _, err := b.propose(3*time.Second, poll("alone")); err == nil || !NotExecuted(err) {
+				if _, err := b.propose(3*time.Second, poll("alone")); err == nil || !notExecuted(err) {
 					l.t.Errorf("I3: one node of three decides with another cluster's help: %v", err)
 				}
 				if id := theirs[2].node.clusterID(); id == b.node.clusterID() || id != theirs[0].node.clusterID() {

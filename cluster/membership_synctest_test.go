@@ -40,7 +40,7 @@ func TestReadReplicaIsNeverPromoted(t *testing.T) {
 			t.Fatalf("d is %q", got)
 		}
 		d.mustPropose("through a non-voter")
-		if err := d.node.Transfer(l.t.Context(), nil, "d"); !errors.Is(err, ErrNotVoter) {
+		if err := d.node.Transfer(l.t.Context(), nil, "d"); !errors.Is(err, errNotVoter) {
 			t.Errorf("the leadership for a non-voter: %v", err)
 		}
 	})
@@ -202,7 +202,7 @@ func TestJoinAtAnAddressInUseIsRefused(t *testing.T) {
 		leader, taken := l.awaitLeader(), l.followers()[0]
 		request := taken.node.joinRequest()
 		request.NodeId = "impostor"
-		if err := leader.node.handleJoin(l.t.Context(), request); !errors.Is(err, ErrAddressInUse) || !NotExecuted(err) {
+		if err := leader.node.handleJoin(l.t.Context(), request); !errors.Is(err, errAddressInUse) || !notExecuted(err) {
 			l.t.Errorf("%v", err)
 		}
 	})

@@ -62,7 +62,7 @@ func TestCommandsThatNeverEnterTheLog(t *testing.T) {
 		ms := l.three()
 		leader, follower := l.awaitLeader(), l.followers()[0]
 		big := poll("big")
-		big.Caller.Identity = strings.Repeat("x", MaxCommandBytes)
+		big.Caller.Identity = strings.Repeat("x", maxCommandBytes)
 		empty := poll("empty")
 		empty.Payload = &pb.Payload{}
 		for _, test := range []struct {
@@ -76,7 +76,7 @@ func TestCommandsThatNeverEnterTheLog(t *testing.T) {
 		} {
 			before := leader.node.Stats().LastLogIndex
 			for _, m := range []*machine{leader, follower} {
-				if _, err := m.propose(time.Second, test.command); !errors.Is(err, test.want) || !NotExecuted(err) {
+				if _, err := m.propose(time.Second, test.command); !errors.Is(err, test.want) || !notExecuted(err) {
 					l.t.Errorf("%s at %s: %v", test.name, m.cfg.NodeID, err)
 				}
 			}
@@ -147,7 +147,7 @@ func TestNotInAClusterYet(t *testing.T) {
 	bubble(t, func(l *lab) {
 		m := l.machine("a").start()
 		_, err := m.propose(time.Second, poll("early"))
-		if !errors.Is(err, ErrNoLeader) || !NotExecuted(err) {
+		if !errors.Is(err, ErrNoLeader) || !notExecuted(err) {
 			l.t.Errorf("%v", err)
 		}
 		if _, err := m.linear(time.Second); !errors.Is(err, ErrNoLeader) {
@@ -170,7 +170,7 @@ func TestRaftErrors(t *testing.T) {
 		{errors.New("input/output error"), true},
 	} {
 		err := raftgroup.ClassifyError(test.err)
-		if errors.Is(err, ErrUnknownOutcome) != test.executed || NotExecuted(err) == test.executed || !errors.Is(err, test.err) {
+		if errors.Is(err, ErrUnknownOutcome) != test.executed || notExecuted(err) == test.executed || !errors.Is(err, test.err) {
 			t.Errorf("%v became %v", test.err, err)
 		}
 	}
@@ -185,7 +185,7 @@ func TestOverload(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := p.acquire(ctx); !errors.Is(err, ErrOverloaded) || !NotExecuted(err) {
+	if err := p.acquire(ctx); !errors.Is(err, ErrOverloaded) || !notExecuted(err) {
 		t.Errorf("one too many: %v", err)
 	}
 	p.release(time.Now())
@@ -369,7 +369,7 @@ func TestRetriesPreserveAnUnknownOutcome(t *testing.T) {
 		limit    int
 	}{
 		{name: "at once", attempts: []error{nil}, limit: 1},
-		{name: "at the next leader", attempts: []error{ErrNotLeader, ErrNoLeader, ErrStopping, nil}, limit: 4},
+		{name: "at the next leader", attempts: []error{ErrNotLeader, ErrNoLeader, errStopping, nil}, limit: 4},
 		{name: "answered when repeated", attempts: []error{unknown, ErrNotLeader, unknown, nil}, limit: 4},
 		{name: "cannot be repeated", attempts: []error{unknown, nil}, once: true, want: ErrUnknownOutcome, executed: true, limit: 1},
 		{name: "cannot be repeated, and another leader has it", attempts: []error{ErrNotLeader, nil}, once: true, limit: 2},
@@ -379,7 +379,7 @@ func TestRetriesPreserveAnUnknownOutcome(t *testing.T) {
 		{name: "too large, after doubt", attempts: []error{unknown, ErrTooLarge, nil}, want: ErrTooLarge, executed: true, limit: 2},
 		{name: "unapplicable, after doubt", attempts: []error{unknown, ErrNotLeader, ErrUnapplicable}, want: ErrUnapplicable, executed: true, limit: 3},
 		{name: "overloaded, after doubt", attempts: []error{unknown, ErrOverloaded}, want: ErrOverloaded, executed: true, limit: 2},
-		{name: "denied, after doubt", attempts: []error{unknown, ErrDenied}, want: ErrDenied, executed: true, limit: 2},
+		{name: "denied, after doubt", attempts: []error{unknown, errDenied}, want: errDenied, executed: true, limit: 2},
 		{name: "halted, after doubt", attempts: []error{unknown, ErrHalted}, want: ErrHalted, executed: true, limit: 2},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -395,8 +395,8 @@ func TestRetriesPreserveAnUnknownOutcome(t *testing.T) {
 					}
 					return fsm.Result{Index: uint64(made)}, nil
 				})
-				if !errors.Is(err, test.want) || errors.Is(err, ErrUnknownOutcome) != test.executed || NotExecuted(err) != (err != nil && !test.executed) {
-					l.t.Errorf("%v; not executed: %v", err, NotExecuted(err))
+				if !errors.Is(err, test.want) || errors.Is(err, ErrUnknownOutcome) != test.executed || notExecuted(err) != (err != nil && !test.executed) {
+					l.t.Errorf("%v; not executed: %v", err, notExecuted(err))
 				}
 				if test.limit > 0 && made != test.limit {
 					l.t.Errorf("%d attempts were made, not %d", made, test.limit)

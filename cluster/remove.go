@@ -15,7 +15,7 @@ import (
 )
 
 // Remove removes a member, and returns the Raft index of the change. It can be called on any node. It fails with
-// ErrLastVoter or ErrWouldLoseQuorum if the cluster would not survive. A leader hands over before it is removed.
+// ErrLastVoter or errWouldLoseQuorum if the cluster would not survive. A leader hands over before it is removed.
 func (n *Node) Remove(ctx context.Context, caller *pb.Caller, nodeID string) (index uint64, err error) {
 	return n.remove(ctx, caller, nodeID, false)
 }
@@ -46,7 +46,7 @@ func (n *Node) proposeRequest(ctx context.Context, term uint64, r requestid.Requ
 // keepDataKey in a removal's gRPC metadata makes the leader refuse to remove the last holder of a data file.
 const keepDataKey = "honua-keep-data"
 
-// RemoveUnlessLastHolder is like Remove, and fails with ErrLastHolder if no other member has one of the node's data files.
+// RemoveUnlessLastHolder is like Remove, and fails with errLastHolder if no other member has one of the node's data files.
 func (n *Node) RemoveUnlessLastHolder(ctx context.Context, caller *pb.Caller, nodeID string) (index uint64, err error) {
 	return n.remove(metadata.AppendToOutgoingContext(ctx, keepDataKey, "true"), caller, nodeID, true)
 }

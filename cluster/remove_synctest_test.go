@@ -127,7 +127,7 @@ func TestRemoveKeepsTheQuorum(t *testing.T) {
 		leader, away, other := l.awaitLeader(), l.followers()[0], l.followers()[1]
 		away.kill()
 		time.Sleep(3 * time.Second)
-		if _, err := leader.node.Remove(l.t.Context(), nil, other.cfg.NodeID); !errors.Is(err, ErrWouldLoseQuorum) || !NotExecuted(err) {
+		if _, err := leader.node.Remove(l.t.Context(), nil, other.cfg.NodeID); !errors.Is(err, errWouldLoseQuorum) || !notExecuted(err) {
 			t.Errorf("removing a node that is needed: %v", err)
 		}
 		if _, err := other.node.Remove(l.t.Context(), nil, away.cfg.NodeID); err != nil {
@@ -250,7 +250,7 @@ func removeBothHolders(t *testing.T, forwarded bool) {
 				outcomes <- err
 			}()
 		}
-		if one, other := <-outcomes, <-outcomes; (one == nil) == (other == nil) || !errors.Is(errors.Join(one, other), ErrLastHolder) {
+		if one, other := <-outcomes, <-outcomes; (one == nil) == (other == nil) || !errors.Is(errors.Join(one, other), errLastHolder) {
 			l.t.Fatalf("%v, and %v", one, other)
 		}
 		last := holders[slices.IndexFunc(holders, func(m *machine) bool { return leader.suffrage(m.cfg.NodeID) == "voter" })]

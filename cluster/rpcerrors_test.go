@@ -19,7 +19,7 @@ func TestErrorsSurviveAnRPC(t *testing.T) {
 	n := offlineNode(func(n *Node) { n.cfg = cfg })
 	for _, row := range refusals {
 		got := peerError(n.rpcError(fmt.Errorf("%w: details", row.err)), true)
-		if !errors.Is(got, row.err) || !NotExecuted(got) {
+		if !errors.Is(got, row.err) || !notExecuted(got) {
 			t.Errorf("%v became %v", row.err, got)
 		}
 		if Class(got) != row.class || row.class == "" {
@@ -31,12 +31,12 @@ func TestErrorsSurviveAnRPC(t *testing.T) {
 		failure.UnknownOutcome(ErrNotLeader),
 		errors.New("something else"),
 	} {
-		if got := peerError(n.rpcError(err), true); !errors.Is(got, ErrUnknownOutcome) || NotExecuted(got) {
+		if got := peerError(n.rpcError(err), true); !errors.Is(got, ErrUnknownOutcome) || notExecuted(got) {
 			t.Errorf("%v became %v", err, got)
 		}
 	}
 	refused := status.Error(codes.Unavailable, "connection refused")
-	if got := peerError(refused, false); !NotExecuted(got) || !errors.Is(got, ErrNoLeader) {
+	if got := peerError(refused, false); !notExecuted(got) || !errors.Is(got, ErrNoLeader) {
 		t.Errorf("a call that never left: %v", got)
 	}
 	if got := peerError(refused, true); !errors.Is(got, ErrUnknownOutcome) {
@@ -55,7 +55,7 @@ func TestNotExecuted(t *testing.T) {
 		{fmt.Errorf("wrapped: %w", ErrNoLeader), true},
 		{errors.Join(ErrNotLeader, failure.UnknownOutcome(errors.New("earlier"))), false},
 	} {
-		if got := NotExecuted(test.err); got != test.want {
+		if got := notExecuted(test.err); got != test.want {
 			t.Errorf("%v: %v", test.err, got)
 		}
 	}
@@ -84,4 +84,18 @@ func TestOnlyOurOwnRefusalsMeanThatNothingWasExecuted(t *testing.T) {
 			t.Errorf("%v: %v, %v", detail, got, err)
 		}
 	}
+}
+
+// notExecuted reports whether an error of Propose, Remove or Transfer means
+// that nothing was and nothing will be executed.
+func notExecuted(err error) bool {
+	if errors.Is(err, ErrUnknownOutcome) {
+		return false
+	}
+	for _, row := range refusals {
+		if errors.Is(err, row.err) {
+			return true
+		}
+	}
+	return false
 }

@@ -32,7 +32,7 @@ func TestOlderCopyNeedsAWitnessThatKnowsIt(t *testing.T) {
 		}
 		reverted.says("this data directory was copied or restored", "start all other voters")
 		leader.start()
-		l.eventually(time.Minute, "the copy is refused", func() bool { return errors.Is(reverted.ended(), ErrOldDisk) })
+		l.eventually(time.Minute, "the copy is refused", func() bool { return errors.Is(reverted.ended(), errOldDisk) })
 	})
 }
 

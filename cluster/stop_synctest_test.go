@@ -63,7 +63,7 @@ func TestStoppingNodeSendsCallersAway(t *testing.T) {
 			l.t.Error(err)
 		}
 		wait.Receive(l.t, done)
-		if !errors.Is(refused, ErrStopping) || longest > 100*time.Millisecond {
+		if !errors.Is(refused, errStopping) || longest > 100*time.Millisecond {
 			l.t.Errorf("after up to %s: %v", longest, refused)
 		}
 	})

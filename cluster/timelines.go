@@ -32,10 +32,10 @@ func (n *Node) checkTimeline(caller peerconn.Identity) error {
 	case caller.Recovery == 0 && n.group.IsMember(raft.ServerID(caller.Node)) && n.knowsIncarnation(caller.Node, caller.Incarnation):
 		return nil
 	case caller.Recovery < own.Recovery:
-		return fmt.Errorf("%w: %s has a log from before the recovery of this cluster: stop it and run there: %s", ErrOtherHistory, caller.Node, rejoinCommand)
+		return fmt.Errorf("%w: %s has a log from before the recovery of this cluster: stop it and run there: %s", errOtherHistory, caller.Node, rejoinCommand)
 	default:
 		return fmt.Errorf("%w: the cluster was recovered on another node, and %s follows that: on the side that you discard, stop each node and run: %s",
-			ErrOtherHistory, caller.Node, rejoinCommand)
+			errOtherHistory, caller.Node, rejoinCommand)
 	}
 }
 
@@ -86,7 +86,7 @@ func (n *Node) rejoinIfSuperseded(own, others peerStates) (wait bool, err error)
 		if err := identity.Rejoin.Set(n.cfg.DataDirectory, reason); err != nil {
 			return false, err
 		}
-		return false, fmt.Errorf("%w: %s", ErrRecoveredWithout, reason)
+		return false, fmt.Errorf("%w: %s", errRecoveredWithout, reason)
 	}
 	return wait, nil
 }

@@ -51,7 +51,7 @@ func TestReturningNodesJoinTheRecoveredCluster(t *testing.T) {
 		}
 		for _, m := range ms[1:] {
 			l.eventually(30*time.Second, "it gives way", func() bool { return m.ended() != nil })
-			if err := m.ended(); !errors.Is(err, ErrRecoveredWithout) {
+			if err := m.ended(); !errors.Is(err, errRecoveredWithout) {
 				l.t.Fatalf("%s ends with %v", m.cfg.NodeID, err)
 			}
 			_ = m.stop()
@@ -93,7 +93,7 @@ func TestRestartedReplicasJoinTheRecoveredCluster(t *testing.T) {
 			replica.kill()
 			replica.start()
 			l.eventually(30*time.Second, "the replica exits", func() bool { return replica.ended() != nil })
-			if err := replica.ended(); !errors.Is(err, ErrRecoveredWithout) {
+			if err := replica.ended(); !errors.Is(err, errRecoveredWithout) {
 				l.t.Fatalf("%s exits with %v", replica.cfg.NodeID, err)
 			}
 			_ = replica.stop()
@@ -121,7 +121,7 @@ func TestAnEmptiedNodeVouchesForNoDisk(t *testing.T) {
 		}
 		ms[0].start()
 		l.eventually(30*time.Second, "it gives way", func() bool { return ms[2].ended() != nil })
-		if err := ms[2].ended(); !errors.Is(err, ErrRecoveredWithout) {
+		if err := ms[2].ended(); !errors.Is(err, errRecoveredWithout) {
 			l.t.Fatalf("it ends with %v", err)
 		}
 		_ = ms[2].stop()
@@ -139,7 +139,7 @@ func TestALogFromBeforeARecoveryIsNotAdmitted(t *testing.T) {
 		late := ms[2].node.joinRequest()
 		ms[0].start()
 		l.settle(ms[0])
-		if err := ms[0].node.handleJoin(l.t.Context(), late); !errors.Is(err, ErrOtherHistory) {
+		if err := ms[0].node.handleJoin(l.t.Context(), late); !errors.Is(err, errOtherHistory) {
 			l.t.Errorf("its log is admitted: %v", err)
 		}
 		if ms[0].suffrage("c") != "" {
@@ -164,7 +164,7 @@ func TestSplitBrainFencesTheSmallerSide(t *testing.T) {
 		ms[0].start()
 		l.eventually(30*time.Second, "the smaller side yields", func() bool {
 			_, err := ms[0].propose(time.Second, poll("smaller"))
-			return errors.Is(err, ErrYielded) && NotExecuted(err)
+			return errors.Is(err, errYielded) && notExecuted(err)
 		})
 		for range 8 { // the nodes of the other side have no order
 			if why := ms[0].node.Status().WaitsFor; !strings.Contains(why, rejoinCommand) || !strings.Contains(why, ms[1].node.Status().LeaderID+" reaches more voters") {
@@ -287,7 +287,7 @@ func TestPeersOnAnotherTimelineAreRejected(t *testing.T) {
 		"from after another recovery":   {identity.Lineage{Recovery: 2, RecoveryID: "r2"}, peerconn.Identity{StartID: "1", Cluster: "ours", Recovery: 2, RecoveryID: "x"}, "was recovered on another node"},
 	} {
 		err := nodeWithLineage(t, test.own).checkTimeline(test.caller)
-		if (err == nil) != (test.says == "") || (err != nil && (!errors.Is(err, ErrOtherHistory) || !strings.Contains(err.Error(), test.says))) {
+		if (err == nil) != (test.says == "") || (err != nil && (!errors.Is(err, errOtherHistory) || !strings.Contains(err.Error(), test.says))) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -334,7 +334,7 @@ func TestNodeRejoinsOnlyALaterTimelineWithALeader(t *testing.T) {
 		"an earlier one":               {nil, peerStates{"c": {LeaderId: "c", Identity: &pb.PeerIdentity{Recovery: 1, RecoveryId: "x"}}}, false, false},
 	} {
 		wait, err := nodeWithLineage(t, identity.Lineage{Recovery: 1, RecoveryID: "r1"}).rejoinIfSuperseded(test.own, test.others)
-		if wait != test.wait || errors.Is(err, ErrRecoveredWithout) != test.gives {
+		if wait != test.wait || errors.Is(err, errRecoveredWithout) != test.gives {
 			t.Errorf("%s: it waits %t, %v", name, wait, err)
 		}
 	}

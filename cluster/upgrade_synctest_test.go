@@ -24,7 +24,7 @@ func TestCheckFormatAcceptsOnlySupportedFormats(t *testing.T) {
 		{2, 1, 1, "knows up to 1"}, {1, 3, 2, "knows 2 and later"},
 	} {
 		err := checkFormat(test.inForce, test.newest, test.oldest)
-		if (err == nil) != (test.word == "") || (err != nil && (!errors.Is(err, ErrFormat) || !strings.Contains(err.Error(), test.word))) {
+		if (err == nil) != (test.word == "") || (err != nil && (!errors.Is(err, errFormat) || !strings.Contains(err.Error(), test.word))) {
 			t.Errorf("%+v: %v", test, err)
 		}
 	}
@@ -43,7 +43,7 @@ func TestOldBuildIsNotAdmitted(t *testing.T) {
 		if err := join(fsm.FormatVersion, fsm.OldestFormat); err != nil {
 			l.t.Error(err)
 		}
-		if err := join(fsm.FormatVersion+1, fsm.FormatVersion+1); !errors.Is(err, ErrFormat) {
+		if err := join(fsm.FormatVersion+1, fsm.FormatVersion+1); !errors.Is(err, errFormat) {
 			l.t.Errorf("a build that dropped the format: %v", err)
 		}
 	})

@@ -93,7 +93,7 @@ func (c *change) workNotAfter(now int64) {
 		}
 		return stamps
 	})
-	notAfter(&c.sessions, now, func(r *SessionRecord) []*int64 {
+	notAfter(&c.sessions, now, func(r *sessionRecord) []*int64 {
 		if len(r.Key) == 0 { // a revoked session, whose time is its expiry
 			return nil
 		}

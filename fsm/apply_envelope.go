@@ -48,8 +48,8 @@ func (r Result) Err() error {
 	return r.Refusal
 }
 
-// ErrEnvelope means that a command cannot be encoded.
-var ErrEnvelope = errors.New("the command cannot be encoded")
+// errEnvelope means that a command cannot be encoded.
+var errEnvelope = errors.New("the command cannot be encoded")
 
 // Header describes a command: who submits it, when, and under which request id.
 type Header struct {
@@ -69,7 +69,7 @@ type Header struct {
 func Encode(h Header, payload *pb.Payload) ([]byte, error) {
 	body, err := proto.MarshalOptions{Deterministic: true}.Marshal(payload)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrEnvelope, err)
+		return nil, fmt.Errorf("%w: %w", errEnvelope, err)
 	}
 	sum := sha256.Sum256(body)
 	data, err := proto.Marshal(&pb.Envelope{
@@ -85,7 +85,7 @@ func Encode(h Header, payload *pb.Payload) ([]byte, error) {
 		Recovery:     h.Recovery,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrEnvelope, err)
+		return nil, fmt.Errorf("%w: %w", errEnvelope, err)
 	}
 	return data, nil
 }

@@ -8,9 +8,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// SessionRecord is what the cluster knows about the sessions of people who signed in with a browser: a key that seals
+// sessionRecord is what the cluster knows about the sessions of people who signed in with a browser: a key that seals
 // them, or one revoked session. The sessions themselves are in the browsers.
-type SessionRecord struct {
+type sessionRecord struct {
 	// ID is the id of the session. For a key it is its number.
 	ID string
 	// Key is empty for a session.
@@ -53,12 +53,12 @@ func (s *State) NeedsSessionKey(now int64) bool {
 	return len(keys) == 0 || now-keys[0].At >= SessionKeyLife
 }
 
-func (s *State) sessionKeys() []*SessionRecord { return newestKeys(tablesOf(s).sessions.view) }
+func (s *State) sessionKeys() []*sessionRecord { return newestKeys(tablesOf(s).sessions.view) }
 
 // keyIDPrefix is the prefix of the ids of keys. An increasing number follows it, so that keys sort by age.
 const keyIDPrefix = "key "
 
-func newestKeys(sessions view[SessionRecord]) []*SessionRecord {
+func newestKeys(sessions view[sessionRecord]) []*sessionRecord {
 	return slices.Collect(sessions.back(keyIDPrefix, keyIDPrefix+"\xff"))
 }
 
@@ -74,7 +74,7 @@ func (c *change) addSessionKey(command *pb.AddSessionKey) (Result, error) {
 	for _, old := range keys[min(len(keys), retainedSessionKeys-1):] {
 		c.sessions.drop(old.ID)
 	}
-	c.sessions.put(&SessionRecord{ID: keyIDPrefix + number(c.meta.Index), Key: command.GetKey(), At: c.now()})
+	c.sessions.put(&sessionRecord{ID: keyIDPrefix + number(c.meta.Index), Key: command.GetKey(), At: c.now()})
 	return Result{}, nil
 }
 
@@ -92,7 +92,7 @@ func (c *change) endSession(command *pb.EndSessionCommand) (Result, error) {
 		return Result{}, refuse(ClassExhausted, "too_many_sessions", "%d sessions were ended today", maxRevokedSessions)
 	}
 	if c.sessions.get(command.GetId()) == nil {
-		c.sessions.put(&SessionRecord{ID: command.GetId(), At: min(command.GetUntilMs(), c.now()+maxSessionLife)})
+		c.sessions.put(&sessionRecord{ID: command.GetId(), At: min(command.GetUntilMs(), c.now()+maxSessionLife)})
 	}
 	return Result{}, nil
 }

@@ -11,7 +11,7 @@ import (
 func TestRevokedSessionsAreBounded(t *testing.T) {
 	c := newChange(New(), Entry{Index: 1}, &pb.Envelope{})
 	for i := range maxRevokedSessions - 1 {
-		c.sessions.put(&SessionRecord{ID: fmt.Sprint(i), At: 1 << 40})
+		c.sessions.put(&sessionRecord{ID: fmt.Sprint(i), At: 1 << 40})
 	}
 	end := func(id string) error {
 		_, err := c.endSession(&pb.EndSessionCommand{Id: id, UntilMs: 1 << 40})

@@ -120,7 +120,7 @@ func (r *trialReader) named(name string) *Trial {
 // counterpart returns the trial with the name of a component, unless its data were only served under another name.
 func (r *trialReader) counterpart(next Component) *Trial {
 	own := r.named(next.Name)
-	if next.Data == "" || slices.ContainsFunc(own.Periods, func(p Period) bool { return p.Data == next.Data }) {
+	if next.Data == "" || slices.ContainsFunc(own.Periods, func(p period) bool { return p.Data == next.Data }) {
 		return own
 	}
 	if r.byData == nil {
@@ -144,7 +144,7 @@ func (r *trialReader) counterpart(next Component) *Trial {
 
 // periodWith returns a period that had all that a change brings: one that lasted long enough, or else the newest. A period
 // that began after the commit has to have the very same component: otherwise it may be the correction.
-func (t *Trial) periodWith(next Component, brings []string, committed, enough int64) (newest Period, found bool) {
+func (t *Trial) periodWith(next Component, brings []string, committed, enough int64) (newest period, found bool) {
 	for _, p := range t.Periods {
 		had := t.component(p)
 		if had != next && (p.Since > committed || slices.ContainsFunc(brings, func(digest string) bool { return !had.Has(digest) })) {
@@ -159,14 +159,14 @@ func (t *Trial) periodWith(next Component, brings []string, committed, enough in
 }
 
 // periodAt returns the period that includes a time, or zero if there was none. One that is forgotten counts as too short.
-func (t *Trial) periodAt(at int64) Period {
+func (t *Trial) periodAt(at int64) period {
 	for _, p := range t.Periods {
 		if p.Since <= at && (p.Until == 0 || at < p.Until) {
 			return p
 		}
 	}
 	if len(t.Periods) >= maxPeriods {
-		return Period{Until: at}
+		return period{Until: at}
 	}
-	return Period{}
+	return period{}
 }

@@ -13,7 +13,7 @@ func TestEvidenceDiffersInEveryList(t *testing.T) {
 }
 
 func TestPeriodsOfATrial(t *testing.T) {
-	trial := &Trial{Name: "roads", Periods: []Period{{Definition: "d1", Since: 10, Until: 20}, {Definition: "d2", Since: 20}}}
+	trial := &Trial{Name: "roads", Periods: []period{{Definition: "d1", Since: 10, Until: 20}, {Definition: "d2", Since: 20}}}
 	for at, want := range map[int64]string{9: "", 10: "d1", 20: "d2", 99: "d2"} {
 		if got := trial.periodAt(at); got.Definition != want {
 			t.Errorf("at %d: %+v", at, got)

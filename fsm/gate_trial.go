@@ -10,7 +10,7 @@ const (
 	removedRetention = 366 * 24 * 60 * 60 * 1000
 )
 
-func (t *Trial) component(p Period) Component {
+func (t *Trial) component(p period) Component {
 	return Component{Name: t.Name, Definition: p.Definition, Data: p.Data}
 }
 
@@ -101,7 +101,7 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 				t.reject(t.component(p).Brings(next))
 			}
 		}
-		t.Periods = append(t.Periods, Period{Definition: next.Definition, Data: next.Data, Since: at})
+		t.Periods = append(t.Periods, period{Definition: next.Definition, Data: next.Data, Since: at})
 		c.trials.put(t)
 	}
 }
@@ -174,7 +174,7 @@ func (c *change) trimTrials(environment string, used map[periodKey]bool) {
 			continue
 		}
 		old := known.Periods[:max(0, n-maxPeriods)]
-		retained := slices.DeleteFunc(slices.Clone(old), func(p Period) bool { return !used[periodKey{known.Name, p.Since}] })
+		retained := slices.DeleteFunc(slices.Clone(old), func(p period) bool { return !used[periodKey{known.Name, p.Since}] })
 		if len(retained) < len(old) {
 			t := *known
 			t.Periods = append(retained, known.Periods[len(old):]...)

@@ -11,7 +11,7 @@ import (
 // Notification is a target of notifications in the settings.
 type Notification struct {
 	Name string
-	// Type is one of NotificationTypes.
+	// Type is one of notificationTypes.
 	Type string
 	// URL, Secret and Token are references such as ${NAME} or ${file:PATH}, which the node that sends looks up.
 	URL, Secret, Token string
@@ -45,8 +45,8 @@ const (
 // maxNotifications is how many targets the settings may have.
 const maxNotifications = 50
 
-// NotificationTypes returns the types of targets.
-func NotificationTypes() []string {
+// notificationTypes returns the types of targets.
+func notificationTypes() []string {
 	return []string{NotificationWebhook, NotificationSlack, NotificationTeams, NotificationMail, NotificationCommitStatus}
 }
 
@@ -85,7 +85,7 @@ func (n *Notification) check(enabledFormat uint32) error {
 	switch {
 	case !isEnvironmentName(n.Name):
 		return bad("a name has letters, digits, '.', '_' and '-', at most 63")
-	case !slices.Contains(NotificationTypes(), n.Type):
+	case !slices.Contains(notificationTypes(), n.Type):
 		return bad("there is no type %q", n.Type)
 	case !slices.Contains([]string{"", OnUnknownResend, OnUnknownSkip}, n.OnUnknown):
 		return bad("OnUnknown is resend or skip, not %q", n.OnUnknown)

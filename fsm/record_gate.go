@@ -40,7 +40,7 @@ type Trial struct {
 	Environment string
 	Name        string
 	// Periods are the newest ones and those on which a waiting deployment relies, the oldest first.
-	Periods []Period
+	Periods []period
 	// Rejected are the digests that were rolled back or refused, and not served healthily since.
 	Rejected []string
 }
@@ -48,12 +48,12 @@ type Trial struct {
 var trialCodec = codec[Trial]{
 	textField(1, func(t *Trial) *string { return &t.Environment }),
 	textField(2, func(t *Trial) *string { return &t.Name }),
-	listField(3, periodCodec, func(t *Trial) *[]Period { return &t.Periods }),
+	listField(3, periodCodec, func(t *Trial) *[]period { return &t.Periods }),
 	textsField(4, func(t *Trial) *[]string { return &t.Rejected }),
 }
 
-// Period is a time in which a component did not change.
-type Period struct {
+// period is a time in which a component did not change.
+type period struct {
 	Definition string
 	Data       string
 	Since      int64
@@ -65,13 +65,13 @@ type Period struct {
 	ReplacedBy string
 }
 
-var periodCodec = codec[Period]{
-	textField(1, func(p *Period) *string { return &p.Definition }),
-	textField(2, func(p *Period) *string { return &p.Data }),
-	numberField(3, func(p *Period) *int64 { return &p.Since }),
-	numberField(4, func(p *Period) *int64 { return &p.Until }),
-	numberField(5, func(p *Period) *int64 { return &p.Healthy }),
-	textField(6, func(p *Period) *string { return &p.ReplacedBy }),
+var periodCodec = codec[period]{
+	textField(1, func(p *period) *string { return &p.Definition }),
+	textField(2, func(p *period) *string { return &p.Data }),
+	numberField(3, func(p *period) *int64 { return &p.Since }),
+	numberField(4, func(p *period) *int64 { return &p.Until }),
+	numberField(5, func(p *period) *int64 { return &p.Healthy }),
+	textField(6, func(p *period) *string { return &p.ReplacedBy }),
 }
 
 // Evidence is the status, in the environment at a gate, of the components that a deployment changes. The lists have at

@@ -58,7 +58,7 @@ func populatedFrom(from source, records int) *State {
 		c.captures.put(filled[Capture](from))
 		c.erasures.put(filled[Erasure](from))
 		c.settingsFiles.put(filled[SettingsFile](from))
-		c.sessions.put(filled[SessionRecord](from))
+		c.sessions.put(filled[sessionRecord](from))
 		c.events.put(filled[Event](from))
 		c.deliveries.put(filled[Delivery](from))
 		c.dataFiles.put(filled[DataFile](from))

@@ -17,7 +17,7 @@ type tables struct {
 	events       table[Event]
 	deliveries   table[Delivery]
 	dataFiles    table[DataFile]
-	sessions     table[SessionRecord]
+	sessions     table[sessionRecord]
 	tokens       table[Token]
 	restrictions table[Restrictions]
 	layerTimes   table[layerTimes]
@@ -99,9 +99,9 @@ var declarations = []declaration{
 		key:     func(f *DataFile) string { return f.SHA256 },
 		indexes: []func(*DataFile) string{removedFiles: hashIfRemoved}, sparse: true,
 	}),
-	declare(func(t *tables) *table[SessionRecord] { return &t.sessions }, schema[SessionRecord]{
+	declare(func(t *tables) *table[sessionRecord] { return &t.sessions }, schema[sessionRecord]{
 		id: 17, kind: pb.SnapshotKind_SNAPSHOT_KIND_SESSION, codec: sessionCodec,
-		key: func(s *SessionRecord) string { return s.ID },
+		key: func(s *sessionRecord) string { return s.ID },
 	}),
 	declare(func(t *tables) *table[Token] { return &t.tokens }, schema[Token]{
 		id: 20, kind: pb.SnapshotKind_SNAPSHOT_KIND_TOKEN, codec: tokenCodec,

@@ -18,8 +18,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-// ErrConfig says that a Config cannot be used.
-var ErrConfig = errors.New("invalid admin API configuration")
+// errConfig says that a Config cannot be used.
+var errConfig = errors.New("invalid admin API configuration")
 
 // Config is what a Server needs.
 type Config struct {
@@ -113,9 +113,9 @@ type Limits struct {
 	MaxHeaderBytes uint32
 }
 
-// Validate checks the configuration and returns an error that wraps ErrConfig.
+// Validate checks the configuration and returns an error that wraps errConfig.
 func (c Config) Validate() error {
-	missing := func(name string) error { return fmt.Errorf("%w: %s is required", ErrConfig, name) }
+	missing := func(name string) error { return fmt.Errorf("%w: %s is required", errConfig, name) }
 	switch {
 	case c.Proposer == nil:
 		return missing("Proposer")
@@ -136,7 +136,7 @@ func (c Config) Validate() error {
 	case c.DiskGuard == nil:
 		return missing("DiskGuard")
 	case c.Limits.MaxMessageBytes < 0 || c.Limits.KeepaliveMin < 0 || c.Limits.Handshake < 0 || c.Limits.Call < 0 || c.Limits.Idle < 0:
-		return fmt.Errorf("%w: a limit is negative", ErrConfig)
+		return fmt.Errorf("%w: a limit is negative", errConfig)
 	}
 	return nil
 }

@@ -149,7 +149,7 @@ func wantCode(t *testing.T, err error, code codes.Code, reason string) clientErr
 }
 
 func TestConfigNamesAMissingField(t *testing.T) {
-	if _, err := New(Config{}); !errors.Is(err, ErrConfig) {
+	if _, err := New(Config{}); !errors.Is(err, errConfig) {
 		t.Errorf("got %v", err)
 	}
 	node := newOneNode(t)
@@ -158,7 +158,7 @@ func TestConfigNamesAMissingField(t *testing.T) {
 		t.Error(err)
 	}
 	full.Limits.Handshake = -1
-	if err := full.Validate(); !errors.Is(err, ErrConfig) {
+	if err := full.Validate(); !errors.Is(err, errConfig) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -175,7 +175,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if err := bad.Validate(); !errors.Is(err, ErrConfig) {
+		if err := bad.Validate(); !errors.Is(err, errConfig) {
 			t.Errorf("with a wrong %s: %v", name, err)
 		}
 	}

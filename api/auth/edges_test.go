@@ -72,8 +72,8 @@ func TestLastMomentOfCredentials(t *testing.T) {
 		last time.Time
 		then error
 	}{
-		{"token", shown(r.token, nil), admintest.Epoch.Add(time.Hour - time.Millisecond), ErrExpiredToken},
-		{"certificate", shown("", leaf), leaf.NotAfter, ErrCertificate},
+		{"token", shown(r.token, nil), admintest.Epoch.Add(time.Hour - time.Millisecond), errExpiredToken},
+		{"certificate", shown("", leaf), leaf.NotAfter, errCertificate},
 	} {
 		r.now = test.last
 		if _, err := r.Identify(test.ctx); err != nil {

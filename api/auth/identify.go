@@ -20,11 +20,11 @@ import (
 
 // The errors that a caller sees. None of them quotes the credentials.
 var (
-	ErrNoCredentials = errors.New("no credentials: show a client certificate (--cert, --key) or a token (--token, HONUA_TOKEN), or sign in with honua login")
-	ErrHeader        = errors.New(`the authorization header is not "Bearer" and a token`)
-	ErrUnknownToken  = errors.New("the token is not known here: it was never made, or it was revoked")
-	ErrExpiredToken  = errors.New("the token has expired")
-	ErrCertificate   = errors.New("the client's certificate is not accepted")
+	errNoCredentials = errors.New("no credentials: show a client certificate (--cert, --key) or a token (--token, HONUA_TOKEN), or sign in with honua login")
+	errHeader        = errors.New(`the authorization header is not "Bearer" and a token`)
+	errUnknownToken  = errors.New("the token is not known here: it was never made, or it was revoked")
+	errExpiredToken  = errors.New("the token has expired")
+	errCertificate   = errors.New("the client's certificate is not accepted")
 )
 
 // maxBearer is the greatest length of a token, bytes. A JWT with a thousand groups has about fifty thousand.
@@ -59,7 +59,7 @@ func (a *Authenticator) Identify(ctx context.Context) (admin.Identity, error) {
 	case state != nil && len(state.VerifiedChains) > 0:
 		return identity, a.byCertificate(*state, &identity)
 	}
-	return identity, ErrNoCredentials
+	return identity, errNoCredentials
 }
 
 // bearer returns the token of a call; "" if it has none.
@@ -74,18 +74,18 @@ func bearer(ctx context.Context) (string, error) {
 
 func parseBearer(values []string) (string, error) {
 	if len(values) != 1 {
-		return "", ErrHeader
+		return "", errHeader
 	}
 	scheme, token, _ := strings.Cut(values[0], " ")
 	if !strings.EqualFold(scheme, "Bearer") || token == "" || len(token) > maxBearer {
-		return "", ErrHeader
+		return "", errHeader
 	}
 	// Only the characters of a b64token (RFC 6750) are allowed.
 	for _, c := range []byte(token) {
 		switch {
 		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9', strings.IndexByte("-._~+/=", c) >= 0:
 		default:
-			return "", ErrHeader
+			return "", errHeader
 		}
 	}
 	return token, nil
@@ -111,7 +111,7 @@ func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Ide
 	case a.config.OIDC != nil && strings.Count(token, ".") == 2:
 		claims, err = a.config.OIDC.Verify(ctx, token)
 	default:
-		err = ErrUnknownToken
+		err = errUnknownToken
 	}
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (a *Authenticator) byHash(ctx context.Context, hash [sha256.Size]byte, to *
 		}
 	}
 	if token == nil {
-		return ErrUnknownToken
+		return errUnknownToken
 	}
 	return a.bear(token, to)
 }
@@ -185,7 +185,7 @@ func tokenOf(state *fsm.State, hash [sha256.Size]byte) *fsm.Token {
 func (a *Authenticator) bear(token *fsm.Token, to *admin.Identity) error {
 	expires := time.UnixMilli(token.Expires)
 	if !a.config.Now().Before(expires) {
-		return fmt.Errorf("%w: token %s was valid until %s", ErrExpiredToken, token.ID, expires.UTC().Format(time.RFC3339))
+		return fmt.Errorf("%w: token %s was valid until %s", errExpiredToken, token.ID, expires.UTC().Format(time.RFC3339))
 	}
 	to.Name, to.Authentication, to.TokenID, to.Roles = token.Identity, ByToken, token.ID, tokenGrants(token)
 	return nil

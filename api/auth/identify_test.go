@@ -118,9 +118,9 @@ func TestIdentify(t *testing.T) {
 		want admin.Identity
 		err  error
 	}{
-		"nothing":     {func(*rig) context.Context { return shown("", nil) }, admin.Identity{}, ErrNoCredentials},
+		"nothing":     {func(*rig) context.Context { return shown("", nil) }, admin.Identity{}, errNoCredentials},
 		"token":       {func(r *rig) context.Context { return shown(r.token, nil) }, admin.Identity{Name: "ci", Authentication: "token", Roles: Grants{"production": admin.Deployer}}, nil},
-		"other token": {func(*rig) context.Context { return shown(TokenPrefix+"aaaa", nil) }, admin.Identity{}, ErrUnknownToken},
+		"other token": {func(*rig) context.Context { return shown(TokenPrefix+"aaaa", nil) }, admin.Identity{}, errUnknownToken},
 		"admin token": {func(r *rig) context.Context { return shown(r.admin, nil) }, admin.Identity{Name: "admin-token", Authentication: "token", Roles: Grants{"*": admin.Admin}}, nil},
 		"certificate without roles": {func(*rig) context.Context { return shown("", certificate("bob")) },
 			admin.Identity{Name: "bob", Authentication: "certificate", Roles: Grants{}}, nil},
@@ -133,25 +133,25 @@ func TestIdentify(t *testing.T) {
 		"configured without a role": {func(*rig) context.Context { return shown("", certificate("nobody", approver)) },
 			admin.Identity{Name: "nobody", Authentication: "certificate", Roles: Grants{}}, nil},
 		"a URI names":         {func(*rig) context.Context { return shown("", certificate("bob", spiffe, approver)) }, admin.Identity{Name: "spiffe://example.org/ci", Authentication: "certificate", Roles: Grants{"production": admin.Approver}}, nil},
-		"certificate of none": {func(*rig) context.Context { return shown("", certificate("")) }, admin.Identity{}, ErrCertificate},
+		"certificate of none": {func(*rig) context.Context { return shown("", certificate("")) }, admin.Identity{}, errCertificate},
 		"token before certificate": {func(r *rig) context.Context { return shown(r.token, certificate("ALICE")) },
 			admin.Identity{Name: "ci", Authentication: "token", Roles: Grants{"production": admin.Deployer}}, nil},
 		"OIDC": {func(*rig) context.Context { return shown("a.b.c", nil) },
 			admin.Identity{Name: "olga@example.org", Authentication: "oidc", Roles: Grants{"production": admin.Approver, "staging": admin.Deployer}}, nil},
-		"expired token": {func(r *rig) context.Context { r.now = r.now.Add(time.Hour); return shown(r.token, nil) }, admin.Identity{}, ErrExpiredToken},
+		"expired token": {func(r *rig) context.Context { r.now = r.now.Add(time.Hour); return shown(r.token, nil) }, admin.Identity{}, errExpiredToken},
 		"expired since": {func(r *rig) context.Context {
 			r.now = r.now.Add(3 * time.Hour)
 			return shown("", certificate("bob", approver))
-		}, admin.Identity{}, ErrCertificate},
+		}, admin.Identity{}, errCertificate},
 		"no longer trusted": {func(r *rig) context.Context {
 			r.trusted = errors.New("unknown authority")
 			return shown("", certificate("bob"))
-		}, admin.Identity{}, ErrCertificate},
+		}, admin.Identity{}, errCertificate},
 		"a node":         {func(r *rig) context.Context { r.isNode = true; return shown("", certificate("n2")) }, admin.Identity{Name: "node", Authentication: "node", Node: true}, nil},
-		"no admin token": {func(r *rig) context.Context { r.admin = ""; return shown("break-glass-token-of-admins", nil) }, admin.Identity{}, ErrUnknownToken},
+		"no admin token": {func(r *rig) context.Context { r.admin = ""; return shown("break-glass-token-of-admins", nil) }, admin.Identity{}, errUnknownToken},
 		"two headers": {func(*rig) context.Context {
 			return metadata.NewIncomingContext(shown("", nil), metadata.Pairs("authorization", "Bearer a", "authorization", "Bearer b"))
-		}, admin.Identity{}, ErrHeader},
+		}, admin.Identity{}, errHeader},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -206,16 +206,16 @@ func TestTokenMadeElsewhereJustNow(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	identify(other, ErrUnknownToken, 2)
-	identify("no-token-of-a-cluster", ErrUnknownToken, 2)
+	identify(other, errUnknownToken, 2)
+	identify("no-token-of-a-cluster", errUnknownToken, 2)
 	unreachable = errors.New("no leader")
-	identify(r.token, ErrUnknownToken, 3)
+	identify(r.token, errUnknownToken, 3)
 	behind.Replace(r.node.Store().State())
 	identify(r.token, nil, 3)
 	r.revoke(t)
 	unreachable = nil
 	behind.Replace(r.node.Store().State())
-	identify(r.token, ErrUnknownToken, 4)
+	identify(r.token, errUnknownToken, 4)
 }
 
 // A revoked token is refused as soon as this node has applied the revocation.
@@ -225,7 +225,7 @@ func TestRevocationHoldsAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.revoke(t)
-	if _, err := r.Identify(shown(r.token, nil)); !errors.Is(err, ErrUnknownToken) {
+	if _, err := r.Identify(shown(r.token, nil)); !errors.Is(err, errUnknownToken) {
 		t.Errorf("%v", err)
 	}
 }
@@ -239,16 +239,16 @@ func TestAgain(t *testing.T) {
 		err    error
 	}{
 		"token":                 {&pb.Caller{Identity: "ci", Authentication: "token", TokenId: "ID"}, nil, Grants{"production": admin.Deployer}, nil},
-		"revoked token":         {&pb.Caller{Identity: "ci", Authentication: "token", TokenId: "ID"}, func(t *testing.T, r *rig) { r.revoke(t) }, nil, ErrUnknownToken},
-		"expired token":         {&pb.Caller{Identity: "ci", Authentication: "token", TokenId: "ID"}, func(_ *testing.T, r *rig) { r.now = r.now.Add(time.Hour) }, nil, ErrExpiredToken},
-		"token of another":      {&pb.Caller{Identity: "root", Authentication: "token", TokenId: "ID"}, nil, nil, ErrUnknownToken},
+		"revoked token":         {&pb.Caller{Identity: "ci", Authentication: "token", TokenId: "ID"}, func(t *testing.T, r *rig) { r.revoke(t) }, nil, errUnknownToken},
+		"expired token":         {&pb.Caller{Identity: "ci", Authentication: "token", TokenId: "ID"}, func(_ *testing.T, r *rig) { r.now = r.now.Add(time.Hour) }, nil, errExpiredToken},
+		"token of another":      {&pb.Caller{Identity: "root", Authentication: "token", TokenId: "ID"}, nil, nil, errUnknownToken},
 		"admin token":           {&pb.Caller{Identity: "admin-token", Authentication: "token"}, nil, Grants{"*": admin.Admin}, nil},
-		"token without id":      {&pb.Caller{Identity: "ci", Authentication: "token"}, nil, nil, ErrUnknownToken},
+		"token without id":      {&pb.Caller{Identity: "ci", Authentication: "token"}, nil, nil, errUnknownToken},
 		"certificate":           {&pb.Caller{Identity: "bob", Authentication: "certificate", Groups: []string{"approver@production"}}, nil, Grants{"production": admin.Approver}, nil},
 		"configured":            {&pb.Caller{Identity: "alice", Authentication: "certificate", Groups: []string{"admin@*"}}, nil, Grants{"*": admin.Viewer}, nil},
 		"OIDC":                  {&pb.Caller{Identity: "x", Authentication: "oidc", Groups: []string{"gis-approvers"}}, nil, Grants{"production": admin.Approver}, nil},
-		"anonymous":             {&pb.Caller{Identity: "root", Authentication: "none"}, nil, nil, ErrNoCredentials},
-		"a way nobody heard of": {&pb.Caller{Identity: "root", Authentication: "magic"}, nil, nil, ErrNoCredentials},
+		"anonymous":             {&pb.Caller{Identity: "root", Authentication: "none"}, nil, nil, errNoCredentials},
+		"a way nobody heard of": {&pb.Caller{Identity: "root", Authentication: "magic"}, nil, nil, errNoCredentials},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t)
@@ -284,14 +284,14 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 func TestOnlyConfiguredWaysIdentify(t *testing.T) {
 	r := newRig(t)
 	r.config.OIDC, r.config.AdminToken = nil, nil
-	if _, err := r.Identify(shown("a.b.c", nil)); !errors.Is(err, ErrUnknownToken) {
+	if _, err := r.Identify(shown("a.b.c", nil)); !errors.Is(err, errUnknownToken) {
 		t.Errorf("a JWT without an issuer: %v", err)
 	}
 	for name, caller := range map[string]*pb.Caller{
 		"the admin token": {Identity: adminIdentity, Authentication: ByToken},
 		"a JWT":           {Identity: "olga@example.org", Authentication: ByOIDC, Groups: []string{"gis-approvers"}},
 	} {
-		if got, err := r.Again(caller); !errors.Is(err, ErrUnknownToken) || len(got.Roles) > 0 {
+		if got, err := r.Again(caller); !errors.Is(err, errUnknownToken) || len(got.Roles) > 0 {
 			t.Errorf("%s that another node accepted: %+v, %v", name, got, err)
 		}
 	}

@@ -25,7 +25,7 @@ func TestWhatRolesRead(t *testing.T) {
 		}
 	}
 	for _, text := range []string{"reader@", "reader@/water", "reader@*/water", "reader@production/", "reader@production/a/b", "viewer@production/water"} {
-		if _, err := ParseGrants(text); !errors.Is(err, ErrGrant) {
+		if _, err := ParseGrants(text); !errors.Is(err, errGrant) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
@@ -35,12 +35,12 @@ func TestWhatRolesRead(t *testing.T) {
 func TestReadersOnAnOutdatedNode(t *testing.T) {
 	r := newRig(t)
 	r.config.Groups["others"], _ = ParseGrants("reader@test")
-	for token, want := range map[string]error{r.token: ErrOutdated, sessionPrefix + "x": ErrOutdated, r.admin: nil, "a.b.c": nil, "wrong": ErrUnknownToken} {
+	for token, want := range map[string]error{r.token: ErrOutdated, sessionPrefix + "x": ErrOutdated, r.admin: nil, "a.b.c": nil, "wrong": errUnknownToken} {
 		if identity, err := r.IdentifyReader(t.Context(), token, false); !errors.Is(err, want) || identity.Reads("test", "water") != (want == nil) {
 			t.Errorf("%s: %+v, %v", token, identity, err)
 		}
 	}
-	for _, want := range []error{nil, ErrExpiredToken} {
+	for _, want := range []error{nil, errExpiredToken} {
 		if _, err := r.IdentifyReader(t.Context(), r.token, true); !errors.Is(err, want) {
 			t.Errorf("%v, not %v", err, want)
 		}
@@ -73,7 +73,7 @@ func TestCachedReaderEndsWithItsToken(t *testing.T) {
 	expect(true, nil)
 	expect(false, ErrOutdated)
 	r.revoke(t)
-	expect(true, ErrUnknownToken)
+	expect(true, errUnknownToken)
 }
 
 func TestUnavailableIssuerIsNoWrongToken(t *testing.T) {

@@ -15,8 +15,8 @@ const TokenPrefix = "honua_"
 
 const tokenBytes = 32
 
-// ErrToken says that a text is no token.
-var ErrToken = errors.New("this is not a token of a Honua cluster")
+// errToken says that a text is no token.
+var errToken = errors.New("this is not a token of a Honua cluster")
 
 var tokenEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
@@ -29,7 +29,7 @@ func NewToken() (string, error) {
 	return TokenPrefix + tokenEncoding.EncodeToString(secret), nil
 }
 
-// HashToken returns the hash by which the cluster knows a token. It fails with ErrToken if NewToken cannot have made
+// HashToken returns the hash by which the cluster knows a token. It fails with errToken if NewToken cannot have made
 // the text. A plain hash is safe, because a random token of 256 bits cannot be guessed.
 func HashToken(token string) ([sha256.Size]byte, error) {
 	encoded, found := strings.CutPrefix(token, TokenPrefix)
@@ -37,7 +37,7 @@ func HashToken(token string) ([sha256.Size]byte, error) {
 	// Encode the secret again and compare, because the decoder ignores the last bits and would accept several
 	// spellings.
 	if !found || err != nil || len(secret) != tokenBytes || tokenEncoding.EncodeToString(secret) != encoded {
-		return [sha256.Size]byte{}, ErrToken
+		return [sha256.Size]byte{}, errToken
 	}
 	return sha256.Sum256([]byte(token)), nil
 }

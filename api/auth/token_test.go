@@ -28,13 +28,13 @@ func TestTokensHaveOneSpelling(t *testing.T) {
 		"short": token[:len(token)-1], "long": token + "a", "space": token + " ", "padding": token + "====",
 		"another last character": token[:len(token)-1] + string(last^1), "JWT": "a.b.c",
 	} {
-		if _, err := HashToken(text); !errors.Is(err, ErrToken) {
+		if _, err := HashToken(text); !errors.Is(err, errToken) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
 
-// Any text is either refused with ErrToken or spelled exactly as NewToken would.
+// Any text is either refused with errToken or spelled exactly as NewToken would.
 func FuzzHashToken(f *testing.F) {
 	token, err := NewToken()
 	if err != nil {
@@ -94,7 +94,7 @@ func TestGrants(t *testing.T) {
 		t.Errorf("%v, %v", grants, err)
 	}
 	for _, text := range []string{"", "owner", "none", "approver@", "@production"} {
-		if _, err := ParseGrants(text); !errors.Is(err, ErrGrant) {
+		if _, err := ParseGrants(text); !errors.Is(err, errGrant) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}
@@ -130,7 +130,7 @@ func TestTokenHasOneSpelling(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, other := range []string{token + "\n", token[:len(token)-1] + tokenEncoding.EncodeToString([]byte{0xff})[:1]} {
-		if _, err := HashToken(other); !errors.Is(err, ErrToken) {
+		if _, err := HashToken(other); !errors.Is(err, errToken) {
 			t.Errorf("%q: %v", other, err)
 		}
 	}

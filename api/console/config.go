@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin"
 )
 
-// ErrConfig says that a Config cannot be used.
-var ErrConfig = errors.New("invalid console configuration")
+// errConfig says that a Config cannot be used.
+var errConfig = errors.New("invalid console configuration")
 
 // Config is what a Handler needs.
 type Config struct {
@@ -78,9 +78,9 @@ type BaseMap struct {
 	Attribution string `json:"attribution,omitempty"`
 }
 
-// Validate checks the configuration and returns an error that wraps ErrConfig.
+// Validate checks the configuration and returns an error that wraps errConfig.
 func (c Config) Validate() error {
-	missing := func(name string) error { return fmt.Errorf("%w: %s is required", ErrConfig, name) }
+	missing := func(name string) error { return fmt.Errorf("%w: %s is required", errConfig, name) }
 	switch {
 	case c.Conn == nil:
 		return missing("Conn")

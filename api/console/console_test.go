@@ -653,7 +653,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if _, err := New(bad); !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), name+" is required") {
+		if _, err := New(bad); !errors.Is(err, errConfig) || !strings.Contains(err.Error(), name+" is required") {
 			t.Errorf("without %s: %v", name, err)
 		}
 	}

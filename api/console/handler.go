@@ -24,7 +24,7 @@ type Handler struct {
 	statuses  statusCache
 }
 
-// New returns a handler, or an error that wraps ErrConfig. Mount it at /ui/.
+// New returns a handler, or an error that wraps errConfig. Mount it at /ui/.
 func New(config Config) (*Handler, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func New(config Config) (*Handler, error) {
 	if public, ok := origin.Parse(config.PublicURL); ok {
 		// The header Host may have the name that a proxy uses for this node.
 		if err := protection.AddTrustedOrigin(public.Scheme + "://" + public.Host); err != nil {
-			return nil, fmt.Errorf("%w: PublicURL: %w", ErrConfig, err)
+			return nil, fmt.Errorf("%w: PublicURL: %w", errConfig, err)
 		}
 	}
 	h.routes = protection.Handler(h.keepFresh(mux))

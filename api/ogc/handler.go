@@ -33,7 +33,7 @@ type Handler struct {
 	pageBytes int // the greatest size of a document from which an HTML page is made
 }
 
-// New returns a handler, or an error that wraps ErrConfig. Mount it at /ogc, /ogc/, /v1/ogc, /v1/ogc/ and /environments/.
+// New returns a handler, or an error that wraps errConfig. Mount it at /ogc, /ogc/, /v1/ogc, /v1/ogc/ and /environments/.
 func New(config Config) (*Handler, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err

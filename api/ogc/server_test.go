@@ -240,7 +240,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if err := bad.Validate(); !errors.Is(err, ErrConfig) {
+		if err := bad.Validate(); !errors.Is(err, errConfig) {
 			t.Errorf("with a wrong %s: %v", name, err)
 		}
 	}

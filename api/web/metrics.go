@@ -13,8 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 )
 
-// ErrConfig says that a configuration of this package cannot be used.
-var ErrConfig = errors.New("invalid web configuration")
+// errConfig says that a configuration of this package cannot be used.
+var errConfig = errors.New("invalid web configuration")
 
 // MetricsConfig is what Metrics needs.
 type MetricsConfig struct {
@@ -44,10 +44,10 @@ type Metrics struct {
 	webhooks *prometheus.CounterVec
 }
 
-// NewMetrics makes a node's registry. Its error wraps ErrConfig.
+// NewMetrics makes a node's registry. Its error wraps errConfig.
 func NewMetrics(cfg MetricsConfig) (*Metrics, error) {
 	if cfg.Node == nil {
-		return nil, fmt.Errorf("%w: Node is required", ErrConfig)
+		return nil, fmt.Errorf("%w: Node is required", errConfig)
 	}
 	if cfg.Now == nil {
 		cfg.Now = time.Now

@@ -56,17 +56,17 @@ type Config struct {
 	WriteTimeout time.Duration
 }
 
-// Validate checks the configuration and returns an error that wraps ErrConfig.
+// Validate checks the configuration and returns an error that wraps errConfig.
 func (c Config) Validate() error {
 	switch {
 	case c.Health == nil:
-		return fmt.Errorf("%w: Health is required", ErrConfig)
+		return fmt.Errorf("%w: Health is required", errConfig)
 	case c.Metrics == nil:
-		return fmt.Errorf("%w: Metrics is required", ErrConfig)
+		return fmt.Errorf("%w: Metrics is required", errConfig)
 	case c.Logger == nil:
-		return fmt.Errorf("%w: Logger is required", ErrConfig)
+		return fmt.Errorf("%w: Logger is required", errConfig)
 	case c.MaxConnections < 0 || c.WriteTimeout < 0:
-		return fmt.Errorf("%w: a limit is negative", ErrConfig)
+		return fmt.Errorf("%w: a limit is negative", errConfig)
 	}
 	return nil
 }

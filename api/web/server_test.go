@@ -134,10 +134,10 @@ func TestShutdownIsBounded(t *testing.T) {
 }
 
 func TestConfigNamesWhatIsMissing(t *testing.T) {
-	if _, err := New(Config{}); !errors.Is(err, ErrConfig) {
+	if _, err := New(Config{}); !errors.Is(err, errConfig) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := NewMetrics(MetricsConfig{}); !errors.Is(err, ErrConfig) {
+	if _, err := NewMetrics(MetricsConfig{}); !errors.Is(err, errConfig) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -8,16 +8,16 @@ import (
 
 // Results by which deliveries are counted.
 const (
-	ResultStored       = "stored"
-	ResultDuplicate    = "duplicate"
-	ResultIgnored      = "ignored"
-	ResultPing         = "ping"
-	ResultUnauthorized = "unauthorized"
-	ResultTooLarge     = "too_large"
-	ResultMalformed    = "malformed"
-	ResultRateLimited  = "rate_limited"
-	ResultUnavailable  = "unavailable"
-	ResultMethod       = "method"
+	resultStored       = "stored"
+	resultDuplicate    = "duplicate"
+	resultIgnored      = "ignored"
+	resultPing         = "ping"
+	resultUnauthorized = "unauthorized"
+	resultTooLarge     = "too_large"
+	resultMalformed    = "malformed"
+	resultRateLimited  = "rate_limited"
+	resultUnavailable  = "unavailable"
+	resultMethod       = "method"
 )
 
 // answer is the body of the response. Git hosts show it to their users.

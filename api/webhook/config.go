@@ -11,8 +11,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// ErrConfig says that a configuration of this package cannot be used.
-var ErrConfig = errors.New("invalid webhook configuration")
+// errConfig says that a configuration of this package cannot be used.
+var errConfig = errors.New("invalid webhook configuration")
 
 // Proposer replicates commands, through whichever node leads.
 type Proposer interface {
@@ -45,13 +45,13 @@ type Config struct {
 	Limits Limits
 }
 
-// Validate checks the configuration and returns an error that wraps ErrConfig.
+// Validate checks the configuration and returns an error that wraps errConfig.
 func (c Config) Validate() error {
 	switch {
 	case c.Secret == nil || c.Proposer == nil || c.Branches == nil || c.Logger == nil:
-		return fmt.Errorf("%w: Secret, Proposer, Branches and Logger are required", ErrConfig)
+		return fmt.Errorf("%w: Secret, Proposer, Branches and Logger are required", errConfig)
 	case c.Provider != "" && family(c.Provider) == nil:
-		return fmt.Errorf("%w: Provider %q is not github, gitlab, bitbucket, gitea, forgejo or generic", ErrConfig, c.Provider)
+		return fmt.Errorf("%w: Provider %q is not github, gitlab, bitbucket, gitea, forgejo or generic", errConfig, c.Provider)
 	}
 	return nil
 }

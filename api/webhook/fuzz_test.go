@@ -24,7 +24,7 @@ func FuzzBody(f *testing.F) {
 			switch {
 			case code != http.StatusAccepted && code != http.StatusBadRequest && code != http.StatusRequestEntityTooLarge:
 				t.Errorf("%q: %d %+v", body, code, got)
-			case (r.generation() > 0) != (got.Result == ResultStored):
+			case (r.generation() > 0) != (got.Result == resultStored):
 				t.Errorf("%q: %+v, generation %d", body, got, r.generation())
 			}
 		}

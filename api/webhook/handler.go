@@ -22,8 +22,8 @@ import (
 
 // Bounds of one delivery.
 const (
-	// MaxBodyBytes is the largest body that is read.
-	MaxBodyBytes = 1 << 20
+	// maxBodyBytes is the largest body that is read.
+	maxBodyBytes = 1 << 20
 	// readTimeout limits the time for reading a body.
 	readTimeout = 10 * time.Second
 	// storeTimeout is less than the ten seconds after which GitHub gives up.
@@ -62,7 +62,7 @@ func refusal(name string, status int, result string, err error) outcome {
 
 var (
 	errMethod = errors.New("deliveries are sent with POST")
-	errTooBig = fmt.Errorf("the body has more than %d bytes", MaxBodyBytes)
+	errTooBig = fmt.Errorf("the body has more than %d bytes", maxBodyBytes)
 	errOften  = errors.New("too many deliveries: wait and try again")
 	errBody   = errors.New("the body could not be read")
 	errStore  = errors.New("the delivery could not be stored: try again")
@@ -74,17 +74,17 @@ var (
 func (h *Handler) deliver(w http.ResponseWriter, r *http.Request) outcome {
 	const unknown = "unknown"
 	if r.Method != http.MethodPost {
-		return refusal(unknown, http.StatusMethodNotAllowed, ResultMethod, errMethod)
+		return refusal(unknown, http.StatusMethodNotAllowed, resultMethod, errMethod)
 	}
 	if !h.sources.allow(r.RemoteAddr, h.Now()) {
-		return refusal(unknown, http.StatusTooManyRequests, ResultRateLimited, errOften)
+		return refusal(unknown, http.StatusTooManyRequests, resultRateLimited, errOften)
 	}
 	sender, wrong := recognise(r.Header, h.Provider)
-	if r.ContentLength > MaxBodyBytes {
-		return refusal(sender.name, http.StatusRequestEntityTooLarge, ResultTooLarge, errTooBig)
+	if r.ContentLength > maxBodyBytes {
+		return refusal(sender.name, http.StatusRequestEntityTooLarge, resultTooLarge, errTooBig)
 	}
 	if wrong != nil {
-		return refusal(sender.name, http.StatusUnauthorized, ResultUnauthorized, wrong)
+		return refusal(sender.name, http.StatusUnauthorized, resultUnauthorized, wrong)
 	}
 	body, refused := h.body(w, r, sender.name)
 	if refused != nil {
@@ -95,14 +95,14 @@ func (h *Handler) deliver(w http.ResponseWriter, r *http.Request) outcome {
 		err = errors.New("GitOps.Webhook.Secret is empty once it is expanded")
 	}
 	if err != nil {
-		return outcome{provider: sender.name, status: http.StatusServiceUnavailable, result: ResultUnavailable, err: err, detail: errSecret.Error()}
+		return outcome{provider: sender.name, status: http.StatusServiceUnavailable, result: resultUnavailable, err: err, detail: errSecret.Error()}
 	}
 	err = sender.verify(unverifiedDelivery{header: r.Header, body: sender.signed(r.Header, body), now: h.ClusterTime()}, secret)
 	if _, ping := sender.kind(r.Header); ping && sender.barePings && errors.Is(err, errUnsigned) {
-		return outcome{provider: sender.name, status: http.StatusOK, result: ResultPing} // answering a test without a signature is safe, because it changes nothing
+		return outcome{provider: sender.name, status: http.StatusOK, result: resultPing} // answering a test without a signature is safe, because it changes nothing
 	}
 	if err != nil {
-		return refusal(sender.name, http.StatusUnauthorized, ResultUnauthorized, err)
+		return refusal(sender.name, http.StatusUnauthorized, resultUnauthorized, err)
 	}
 	return h.believed(r, sender, body)
 }
@@ -113,18 +113,18 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request, name string) ([]b
 	case h.reading <- struct{}{}:
 		defer func() { <-h.reading }()
 	default:
-		o := refusal(name, http.StatusTooManyRequests, ResultRateLimited, errOften)
+		o := refusal(name, http.StatusTooManyRequests, resultRateLimited, errOften)
 		return nil, &o
 	}
 	// Some connections do not support deadlines. For those, the server has a deadline of its own.
 	_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(readTimeout))
-	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, MaxBodyBytes))
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBodyBytes))
 	if err == nil {
 		return body, nil
 	}
-	o := refusal(name, http.StatusBadRequest, ResultMalformed, errBody)
+	o := refusal(name, http.StatusBadRequest, resultMalformed, errBody)
 	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
-		o = refusal(name, http.StatusRequestEntityTooLarge, ResultTooLarge, errTooBig)
+		o = refusal(name, http.StatusRequestEntityTooLarge, resultTooLarge, errTooBig)
 	}
 	return nil, &o
 }
@@ -132,22 +132,22 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request, name string) ([]b
 // believed handles a delivery after its signature was checked.
 func (h *Handler) believed(r *http.Request, sender *provider, body []byte) outcome {
 	if !h.accepted.AllowN(h.Now(), 1) {
-		return refusal(sender.name, http.StatusTooManyRequests, ResultRateLimited, errOften)
+		return refusal(sender.name, http.StatusTooManyRequests, resultRateLimited, errOften)
 	}
 	pushed, ping := sender.kind(r.Header)
 	if ping {
-		return outcome{provider: sender.name, status: http.StatusOK, result: ResultPing}
+		return outcome{provider: sender.name, status: http.StatusOK, result: resultPing}
 	}
 	if !pushed {
 		return ignored(sender, fmt.Sprintf("the event %q is not a push", excerpt.Bytes(r.Header.Get(sender.event), shownBytes)))
 	}
 	document, err := sender.document(r.Header, body)
 	if err != nil {
-		return refusal(sender.name, http.StatusBadRequest, ResultMalformed, err)
+		return refusal(sender.name, http.StatusBadRequest, resultMalformed, err)
 	}
 	p, err := sender.read(document)
 	if err != nil {
-		return refusal(sender.name, http.StatusBadRequest, ResultMalformed, err)
+		return refusal(sender.name, http.StatusBadRequest, resultMalformed, err)
 	}
 	if p.ignored != "" {
 		return ignored(sender, p.ignored)
@@ -163,7 +163,7 @@ func (h *Handler) believed(r *http.Request, sender *provider, body []byte) outco
 }
 
 func ignored(sender *provider, reason string) outcome {
-	return outcome{provider: sender.name, status: http.StatusAccepted, result: ResultIgnored, answer: answer{Reason: reason}}
+	return outcome{provider: sender.name, status: http.StatusAccepted, result: resultIgnored, answer: answer{Reason: reason}}
 }
 
 // watched returns the pushed branches that environments follow, each once.
@@ -185,7 +185,7 @@ func (h *Handler) store(r *http.Request, sender *provider, body []byte, branches
 	defer cancel()
 	number := sender.number(r.Header)
 	caller := &pb.Caller{Identity: "webhook " + sender.name, Authentication: "webhook", Source: remote.Host(r.RemoteAddr)}
-	o := outcome{provider: sender.name, status: http.StatusAccepted, result: ResultDuplicate}
+	o := outcome{provider: sender.name, status: http.StatusAccepted, result: resultDuplicate}
 	for _, branch := range branches {
 		payload := &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Branch: branch}}}
 		result, err := h.Proposer.Propose(ctx, requestID(sender.name, number, branch, body), h.ClusterTime().UnixMilli(), caller, payload)
@@ -193,7 +193,7 @@ func (h *Handler) store(r *http.Request, sender *provider, body []byte, branches
 		switch {
 		case err != nil:
 			return outcome{
-				provider: sender.name, status: http.StatusServiceUnavailable, result: ResultUnavailable,
+				provider: sender.name, status: http.StatusServiceUnavailable, result: resultUnavailable,
 				err: fmt.Errorf("%w: %w", errStore, err), detail: errStore.Error(),
 			}
 		case refused != nil && refused.Class == fsm.ClassNotFound:
@@ -201,11 +201,11 @@ func (h *Handler) store(r *http.Request, sender *provider, body []byte, branches
 			continue
 		case refused != nil:
 			return outcome{
-				provider: sender.name, status: http.StatusServiceUnavailable, result: ResultUnavailable,
+				provider: sender.name, status: http.StatusServiceUnavailable, result: resultUnavailable,
 				err: fmt.Errorf("%w: %w", errStore, refused), detail: errStore.Error(),
 			}
 		case !result.Replayed:
-			o.result = ResultStored
+			o.result = resultStored
 		}
 		o.answer.Generation = max(o.answer.Generation, result.Value)
 		if branch != "" {

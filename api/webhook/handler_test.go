@@ -48,11 +48,11 @@ func TestGoodDeliveriesAreStoredOnce(t *testing.T) {
 			t.Run(fmt.Sprintf("%d %s as %q", i, s.name, configured), func(t *testing.T) {
 				r := newRig(t, func(c *Config) { c.Provider = configured })
 				code, got := r.send(s.delivery)
-				if code != http.StatusAccepted || got.Result != ResultStored || got.Generation != 1 || !slices.Equal(got.Branches, []string{"main"}) {
+				if code != http.StatusAccepted || got.Result != resultStored || got.Generation != 1 || !slices.Equal(got.Branches, []string{"main"}) {
 					t.Fatalf("%d %+v\n%s", code, got, &r.log)
 				}
 				code, got = r.send(s.delivery)
-				if code != http.StatusAccepted || got.Result != ResultDuplicate || r.generation() != 1 {
+				if code != http.StatusAccepted || got.Result != resultDuplicate || r.generation() != 1 {
 					t.Errorf("again: %d %+v", code, got)
 				}
 				for _, e := range []string{"development", "production"} {
@@ -169,7 +169,7 @@ func TestSignedForms(t *testing.T) {
 	form := "payload=" + url.QueryEscape(pushed)
 	for name, send := range map[string]func(string) delivery{"gitea": giteaDelivery, "forgejo": forgejoDelivery} {
 		inside := send(pushed).withBody(form).with("Content-Type", "application/x-www-form-urlencoded")
-		if code, got := newRig(t).send(inside); code != http.StatusAccepted || got.Result != ResultStored {
+		if code, got := newRig(t).send(inside); code != http.StatusAccepted || got.Result != resultStored {
 			t.Errorf("%s: %d %+v", name, code, got)
 		}
 		changed := inside.withBody("payload=" + url.QueryEscape(strings.Replace(pushed, "main", "next", 1)))
@@ -188,7 +188,7 @@ func TestSignedForms(t *testing.T) {
 func TestUnsignedPings(t *testing.T) {
 	test := centerDelivery(`{"test":true}`).with("X-Event-Key", "diagnostics:ping", "X-Hub-Signature", "")
 	r := newRig(t)
-	if code, got := r.send(test); code != http.StatusOK || got.Result != ResultPing || r.generation() != 0 {
+	if code, got := r.send(test); code != http.StatusOK || got.Result != resultPing || r.generation() != 0 {
 		t.Errorf("%d %+v", code, got)
 	}
 	for what, d := range map[string]delivery{
@@ -225,21 +225,21 @@ func TestWhatIsNoPushIsIgnored(t *testing.T) {
 		status   int
 		result   string
 	}{
-		"ping of GitHub":        {githubDelivery(`{"zen":"Design for failure."}`).with("X-GitHub-Event", "ping"), 200, ResultPing},
-		"ping of Data Center":   {centerDelivery(`{"test":true}`).with("X-Event-Key", "diagnostics:ping"), 200, ResultPing},
-		"issue":                 {githubDelivery(`{}`).with("X-GitHub-Event", "issues"), 202, ResultIgnored},
-		"other branch":          {githubDelivery(`{"ref":"refs/heads/topic"}`), 202, ResultIgnored},
-		"tag":                   {githubDelivery(`{"ref":"refs/tags/main"}`), 202, ResultIgnored},
-		"deleted":               {githubDelivery(`{"ref":"refs/heads/main","deleted":true}`), 202, ResultIgnored},
-		"deleted at Gitea":      {giteaDelivery(`{"ref":"refs/heads/main","after":"0000000000000000000000000000000000000000"}`), 202, ResultIgnored},
-		"deleted at GitLab":     {gitlabDelivery(`{"object_kind":"push","ref":"refs/heads/main","after":"000"}`), 202, ResultIgnored},
-		"system hook":           {gitlabDelivery(`{"event_name":"project_create"}`).with("X-Gitlab-Event", "System Hook"), 202, ResultIgnored},
-		"deleted at Bitbucket":  {cloudDelivery(`{"push":{"changes":[{"new":null}]}}`), 202, ResultIgnored},
-		"deleted at the Center": {centerDelivery(`{"changes":[{"type":"DELETE","ref":{"id":"refs/heads/main"}}]}`), 202, ResultIgnored},
-		"form":                  {githubDelivery(form).with("Content-Type", "application/x-www-form-urlencoded"), 202, ResultStored},
-		"no event":              {githubDelivery(pushed).with("X-GitHub-Event", ""), 202, ResultStored},
-		"empty and generic":     {genericDelivery(""), 202, ResultStored},
-		"no branch and generic": {genericDelivery(`{"x":1}`), 202, ResultStored},
+		"ping of GitHub":        {githubDelivery(`{"zen":"Design for failure."}`).with("X-GitHub-Event", "ping"), 200, resultPing},
+		"ping of Data Center":   {centerDelivery(`{"test":true}`).with("X-Event-Key", "diagnostics:ping"), 200, resultPing},
+		"issue":                 {githubDelivery(`{}`).with("X-GitHub-Event", "issues"), 202, resultIgnored},
+		"other branch":          {githubDelivery(`{"ref":"refs/heads/topic"}`), 202, resultIgnored},
+		"tag":                   {githubDelivery(`{"ref":"refs/tags/main"}`), 202, resultIgnored},
+		"deleted":               {githubDelivery(`{"ref":"refs/heads/main","deleted":true}`), 202, resultIgnored},
+		"deleted at Gitea":      {giteaDelivery(`{"ref":"refs/heads/main","after":"0000000000000000000000000000000000000000"}`), 202, resultIgnored},
+		"deleted at GitLab":     {gitlabDelivery(`{"object_kind":"push","ref":"refs/heads/main","after":"000"}`), 202, resultIgnored},
+		"system hook":           {gitlabDelivery(`{"event_name":"project_create"}`).with("X-Gitlab-Event", "System Hook"), 202, resultIgnored},
+		"deleted at Bitbucket":  {cloudDelivery(`{"push":{"changes":[{"new":null}]}}`), 202, resultIgnored},
+		"deleted at the Center": {centerDelivery(`{"changes":[{"type":"DELETE","ref":{"id":"refs/heads/main"}}]}`), 202, resultIgnored},
+		"form":                  {githubDelivery(form).with("Content-Type", "application/x-www-form-urlencoded"), 202, resultStored},
+		"no event":              {githubDelivery(pushed).with("X-GitHub-Event", ""), 202, resultStored},
+		"empty and generic":     {genericDelivery(""), 202, resultStored},
+		"no branch and generic": {genericDelivery(`{"x":1}`), 202, resultStored},
 		"no form":               {githubDelivery("x=1").with("Content-Type", "application/x-www-form-urlencoded"), 400, ""},
 		"no JSON":               {githubDelivery("ref"), 400, ""},
 		"wrong type":            {githubDelivery(`{"ref":7}`), 400, ""},
@@ -251,10 +251,10 @@ func TestWhatIsNoPushIsIgnored(t *testing.T) {
 	} {
 		r := newRig(t)
 		code, got := r.send(test.delivery)
-		if code != test.status || got.Result != test.result || (r.generation() == 1) != (test.result == ResultStored) {
+		if code != test.status || got.Result != test.result || (r.generation() == 1) != (test.result == resultStored) {
 			t.Errorf("%s: %d %+v", what, code, got)
 		}
-		if got.Result == ResultIgnored && got.Reason == "" {
+		if got.Result == resultIgnored && got.Reason == "" {
 			t.Errorf("%s: no reason", what)
 		}
 	}
@@ -262,8 +262,8 @@ func TestWhatIsNoPushIsIgnored(t *testing.T) {
 
 // A body may have up to one mebibyte, with or without a Content-Length.
 func TestBodyLimit(t *testing.T) {
-	at := `{"branch":"main","x":"` + strings.Repeat("x", MaxBodyBytes-24) + `"}`
-	if code, got := newRig(t).send(genericDelivery(at)); len(at) != MaxBodyBytes || code != http.StatusAccepted {
+	at := `{"branch":"main","x":"` + strings.Repeat("x", maxBodyBytes-24) + `"}`
+	if code, got := newRig(t).send(genericDelivery(at)); len(at) != maxBodyBytes || code != http.StatusAccepted {
 		t.Errorf("%d bytes: %d %+v", len(at), code, got)
 	}
 	past := genericDelivery(at + " ")
@@ -364,7 +364,7 @@ func TestStoreFails(t *testing.T) {
 		t.Errorf("%d %+v", code, got)
 	}
 	r = newRig(t, func(c *Config) { c.Branches = func() []string { return []string{"gone"} } })
-	if code, got := r.send(githubDelivery(`{"ref":"refs/heads/gone"}`)); code != http.StatusAccepted || got.Result != ResultIgnored {
+	if code, got := r.send(githubDelivery(`{"ref":"refs/heads/gone"}`)); code != http.StatusAccepted || got.Result != resultIgnored {
 		t.Errorf("a branch that is not watched any more: %d %+v", code, got)
 	}
 	r = newRig(t, func(c *Config) {
@@ -379,12 +379,12 @@ func TestStoreFails(t *testing.T) {
 func TestNumbersAreNotTrusted(t *testing.T) {
 	r := newRig(t)
 	r.send(githubDelivery(pushed))
-	if _, got := r.send(githubDelivery(pushed + " ")); got.Result != ResultStored {
+	if _, got := r.send(githubDelivery(pushed + " ")); got.Result != resultStored {
 		t.Errorf("%+v", got)
 	}
 	d := genericDelivery(`{"branch":"main"}`).with("X-Delivery-Id", "")
 	for range 2 {
-		if _, got := r.send(d); got.Result != ResultStored {
+		if _, got := r.send(d); got.Result != resultStored {
 			t.Errorf("without a number: %+v", got)
 		}
 	}
@@ -401,7 +401,7 @@ func TestConfigIsChecked(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if _, err := New(bad); !errors.Is(err, ErrConfig) {
+		if _, err := New(bad); !errors.Is(err, errConfig) {
 			t.Errorf("%v", err)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 type Config struct {
 	// Directory is where backups are kept; it is made if it is missing, 0700.
 	Directory string
-	// Interval is between two backups, at least MinInterval.
+	// Interval is between two backups, at least minInterval.
 	Interval time.Duration
 	// Keep is how many of the newest backups stay if the disk has room; at least 1.
 	Keep int
@@ -36,23 +36,23 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// MinInterval is the shortest interval.
-const MinInterval = time.Second
+// minInterval is the shortest interval.
+const minInterval = time.Second
 
-// ErrConfig is in the chain of everything that New finds.
-var ErrConfig = errors.New("backup: the configuration cannot be used")
+// errConfig is in the chain of everything that New finds.
+var errConfig = errors.New("backup: the configuration cannot be used")
 
 // Validate names the first field that is wrong.
 func (c *Config) Validate() error {
 	switch {
 	case c.Directory == "":
-		return fmt.Errorf("%w: Directory is missing", ErrConfig)
-	case c.Interval < MinInterval:
-		return fmt.Errorf("%w: Interval is %s, at least %s", ErrConfig, c.Interval, MinInterval)
+		return fmt.Errorf("%w: Directory is missing", errConfig)
+	case c.Interval < minInterval:
+		return fmt.Errorf("%w: Interval is %s, at least %s", errConfig, c.Interval, minInterval)
 	case c.Keep < 1:
-		return fmt.Errorf("%w: Keep is %d, at least 1", ErrConfig, c.Keep)
+		return fmt.Errorf("%w: Keep is %d, at least 1", errConfig, c.Keep)
 	case c.ClusterName == "" || c.NodeID == "" || c.Read == nil || c.Now == nil || c.Logger == nil:
-		return fmt.Errorf("%w: ClusterName, NodeID, Read, Now and Logger are required", ErrConfig)
+		return fmt.Errorf("%w: ClusterName, NodeID, Read, Now and Logger are required", errConfig)
 	}
 	return nil
 }

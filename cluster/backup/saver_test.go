@@ -282,7 +282,7 @@ func TestConfigIsChecked(t *testing.T) {
 	} {
 		cfg := newBench(t).saver("node1").cfg
 		change(&cfg)
-		if _, err := New(cfg); !errors.Is(err, ErrConfig) || !strings.Contains(err.Error(), field) {
+		if _, err := New(cfg); !errors.Is(err, errConfig) || !strings.Contains(err.Error(), field) {
 			t.Errorf("%s: %v", field, err)
 		}
 	}

@@ -19,25 +19,25 @@ type File struct {
 	Content []byte
 }
 
-// MaxPath is the longest path of a file, bytes.
-const MaxPath = 4096
+// maxPath is the longest path of a file, bytes.
+const maxPath = 4096
 
 // magic begins every encoding; its last byte is the version.
 const magic = "HONUABDL\x01"
 
 // Errors of encoding and decoding.
 var (
-	// ErrPath means that a path is not allowed in a bundle.
-	ErrPath = errors.New("the path cannot be part of a content")
-	// ErrDuplicate means that a path is there twice.
-	ErrDuplicate = errors.New("the path is there twice")
-	// ErrMalformed means that Encode did not write these bytes.
-	ErrMalformed = errors.New("the content is malformed")
+	// errPath means that a path is not allowed in a bundle.
+	errPath = errors.New("the path cannot be part of a content")
+	// errDuplicate means that a path is there twice.
+	errDuplicate = errors.New("the path is there twice")
+	// errMalformed means that Encode did not write these bytes.
+	errMalformed = errors.New("the content is malformed")
 )
 
 // Encode writes files in their canonical form: the magic, the number of files
 // and, in the order of their paths, each path and content with its length. The
-// given slice is not changed. The errors are ErrPath and ErrDuplicate.
+// given slice is not changed. The errors are errPath and errDuplicate.
 func Encode(files []File) ([]byte, error) {
 	sorted := slices.Clone(files)
 	slices.SortFunc(sorted, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
@@ -47,7 +47,7 @@ func Encode(files []File) ([]byte, error) {
 			return nil, err
 		}
 		if i > 0 && sorted[i-1].Path == f.Path {
-			return nil, fmt.Errorf("%w: %q", ErrDuplicate, f.Path)
+			return nil, fmt.Errorf("%w: %q", errDuplicate, f.Path)
 		}
 		size += len(f.Path) + len(f.Content) + 2*binary.MaxVarintLen64
 	}
@@ -71,8 +71,8 @@ func Digest(content []byte) string {
 // checkPath refuses what could reach outside of a directory or could not be
 // shown to a person.
 func checkPath(path string) error {
-	if len(path) > MaxPath || path == "." || !fs.ValidPath(path) || strings.ContainsRune(path, 0) {
-		return fmt.Errorf("%w: %.64q", ErrPath, path)
+	if len(path) > maxPath || path == "." || !fs.ValidPath(path) || strings.ContainsRune(path, 0) {
+		return fmt.Errorf("%w: %.64q", errPath, path)
 	}
 	return nil
 }

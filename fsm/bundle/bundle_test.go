@@ -68,17 +68,17 @@ func TestEncodeRefuses(t *testing.T) {
 		paths []string
 		want  error
 	}{
-		"a path twice":       {[]string{"a", "b", "a"}, ErrDuplicate},
-		"no path":            {[]string{""}, ErrPath},
-		"the root":           {[]string{"."}, ErrPath},
-		"an absolute path":   {[]string{"/etc/passwd"}, ErrPath},
-		"a way out":          {[]string{"a/../../b"}, ErrPath},
-		"an empty part":      {[]string{"a//b"}, ErrPath},
-		"a NUL":              {[]string{"a\x00b"}, ErrPath},
-		"what is not UTF-8":  {[]string{"a\xff"}, ErrPath},
-		"a path too long":    {[]string{strings.Repeat("a", MaxPath+1)}, ErrPath},
-		"a trailing slash":   {[]string{"a/"}, ErrPath},
-		"a part that is dot": {[]string{"a/./b"}, ErrPath},
+		"a path twice":       {[]string{"a", "b", "a"}, errDuplicate},
+		"no path":            {[]string{""}, errPath},
+		"the root":           {[]string{"."}, errPath},
+		"an absolute path":   {[]string{"/etc/passwd"}, errPath},
+		"a way out":          {[]string{"a/../../b"}, errPath},
+		"an empty part":      {[]string{"a//b"}, errPath},
+		"a NUL":              {[]string{"a\x00b"}, errPath},
+		"what is not UTF-8":  {[]string{"a\xff"}, errPath},
+		"a path too long":    {[]string{strings.Repeat("a", maxPath+1)}, errPath},
+		"a trailing slash":   {[]string{"a/"}, errPath},
+		"a part that is dot": {[]string{"a/./b"}, errPath},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -108,13 +108,13 @@ func TestDecodeRefuses(t *testing.T) {
 		"a content that is short": append([]byte(magic), 1, 1, 'a', 5, 'x'),
 	}
 	for n := range whole {
-		if _, err := Decode(whole[:n]); !errors.Is(err, ErrMalformed) {
+		if _, err := Decode(whole[:n]); !errors.Is(err, errMalformed) {
 			t.Fatalf("cut to %d bytes the error is %v", n, err)
 		}
 	}
 	for name, data := range tests {
 		t.Run(name, func(t *testing.T) {
-			if _, err := Decode(data); !errors.Is(err, ErrMalformed) {
+			if _, err := Decode(data); !errors.Is(err, errMalformed) {
 				t.Errorf("the error is %v", err)
 			}
 		})

@@ -12,8 +12,8 @@ var (
 	// ErrSize means that a bundle has another size than the one given, or is
 	// larger than the limit.
 	ErrSize = errors.New("the content has another size than was said")
-	// ErrCompressed means that the bytes are not a complete zstd stream.
-	ErrCompressed = errors.New("the compressed content is damaged")
+	// errCompressed means that the bytes are not a complete zstd stream.
+	errCompressed = errors.New("the compressed content is damaged")
 )
 
 // maxWindow is the window of the encoder's level, bytes: a stream that needs more was not written by Compress.
@@ -43,7 +43,7 @@ func (c Compressor) Compress(encoded []byte) []byte {
 func Compress(encoded []byte) []byte { return NewCompressor().Compress(encoded) }
 
 // Decompress reverses Compress. rawSize is the exact size of the encoding in bytes, and at most limit. Decompress never
-// allocates more memory than that for the result, whatever the stream says. The errors are ErrSize and ErrCompressed,
+// allocates more memory than that for the result, whatever the stream says. The errors are ErrSize and errCompressed,
 // with the same text on every build, because state machines return them in results.
 func Decompress(compressed []byte, rawSize, limit int64) ([]byte, error) {
 	if rawSize < 0 || rawSize > limit {
@@ -65,7 +65,7 @@ func Decompress(compressed []byte, rawSize, limit int64) ([]byte, error) {
 	case errors.Is(err, zstd.ErrDecoderSizeExceeded):
 		return nil, fmt.Errorf("%w: more than %d bytes", ErrSize, rawSize)
 	case err != nil:
-		return nil, ErrCompressed
+		return nil, errCompressed
 	case int64(len(raw)) != rawSize:
 		return nil, fmt.Errorf("%w: %d bytes, not %d", ErrSize, len(raw), rawSize)
 	}

@@ -35,7 +35,7 @@ func References(files []File) (references []Reference, others []File, err error)
 		r := Reference{Path: path, SHA256: hash}
 		r.Size, err = strconv.ParseInt(size, 10, 64)
 		if err != nil || r.Size < 0 || !IsHash(hash) || strconv.FormatInt(r.Size, 10) != size {
-			return nil, nil, fmt.Errorf("%w: %.64q does not name a data file", ErrMalformed, f.Path)
+			return nil, nil, fmt.Errorf("%w: %.64q does not name a data file", errMalformed, f.Path)
 		}
 		references = append(references, r)
 	}

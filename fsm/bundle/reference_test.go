@@ -30,7 +30,7 @@ func TestReferencesSurvive(t *testing.T) {
 func TestDamagedReferencesAreRefused(t *testing.T) {
 	hash := strings.Repeat("ab", 32)
 	for _, text := range []string{"", hash, hash + " ", hash + " -1", hash + " 01", hash + " 1 ", strings.ToUpper(hash) + " 1", hash[1:] + " 1", "x" + hash[1:] + " 1"} {
-		if _, _, err := References([]File{{Path: ".data/environments/prod/data/a", Content: []byte(text)}}); !errors.Is(err, ErrMalformed) {
+		if _, _, err := References([]File{{Path: ".data/environments/prod/data/a", Content: []byte(text)}}); !errors.Is(err, errMalformed) {
 			t.Errorf("%q is taken for a reference: %v", text, err)
 		}
 	}

@@ -24,7 +24,7 @@ func TestPublicAddress(t *testing.T) {
 		t.Errorf("the console's own address does not count: %v", err)
 	}
 	for _, variable := range []string{"Api__PublicUrl=gis.example.org", "Api__PublicUrl=https://gis.example.org/?a", "Api__TrustedProxies__0=nginx", "Api__TrustedProxies__0=10.0.0.0/40"} {
-		if _, err := parse(variable); !errors.Is(err, ErrInvalid) {
+		if _, err := parse(variable); !errors.Is(err, errInvalid) {
 			t.Errorf("%s: got %v", variable, err)
 		}
 	}
@@ -58,7 +58,7 @@ func TestDefaultEnvironment(t *testing.T) {
 	if _, err := Parse("f.json", []byte(minimal), []string{"Api__DefaultEnvironment=staging"}); err != nil {
 		t.Error(err)
 	}
-	if _, err := Parse("f.json", []byte(minimal), []string{"Api__DefaultEnvironment=stagin"}); !errors.Is(err, ErrInvalid) {
+	if _, err := Parse("f.json", []byte(minimal), []string{"Api__DefaultEnvironment=stagin"}); !errors.Is(err, errInvalid) {
 		t.Errorf("an environment that does not exist: %v", err)
 	}
 }

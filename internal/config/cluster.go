@@ -50,7 +50,7 @@ type TLS struct {
 func (t TLS) Enabled() bool { return t.CertFile != "" || t.KeyFile != "" || t.CAFile != "" }
 
 // DecodeGossipKey expands and decodes GossipKey to 16, 24 or 32 bytes, or returns nil if there is none. Its errors wrap
-// ErrInvalid and never contain the key.
+// errInvalid and never contain the key.
 func (c *Cluster) DecodeGossipKey() ([]byte, error) {
 	text, err := c.GossipKey.Expand()
 	if err != nil || text == "" {
@@ -58,7 +58,7 @@ func (c *Cluster) DecodeGossipKey() ([]byte, error) {
 	}
 	key, err := base64.StdEncoding.DecodeString(text)
 	if err != nil || (len(key) != 16 && len(key) != 24 && len(key) != 32) {
-		return nil, fmt.Errorf("%w: Cluster.GossipKey must be 16, 24 or 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64", ErrInvalid)
+		return nil, fmt.Errorf("%w: Cluster.GossipKey must be 16, 24 or 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64", errInvalid)
 	}
 	return key, nil
 }

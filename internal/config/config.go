@@ -52,7 +52,7 @@ const MaxFileBytes = 1 << 20
 // Load reads the file at path, overrides it with the variables in environ
 // ("NAME=value", as from os.Environ), fills in defaults and validates the
 // result. If the content is wrong, the error is of type Problems, has all
-// problems at once, and wraps ErrInvalid. If the file cannot be read, the error
+// problems at once, and wraps errInvalid. If the file cannot be read, the error
 // wraps an *fs.PathError.
 func Load(path string, environ []string) (*Config, error) {
 	return loadChecked(path, environ, (*Config).check)

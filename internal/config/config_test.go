@@ -172,7 +172,7 @@ func TestRelativeDirectoriesAreMadeAbsolute(t *testing.T) {
 
 func TestLoadMissingFile(t *testing.T) {
 	_, err := Load(filepath.Join(t.TempDir(), "none.json"), nil)
-	if !errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrInvalid) {
+	if !errors.Is(err, fs.ErrNotExist) || errors.Is(err, errInvalid) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -215,7 +215,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, name, value string) {
 		c, err := Parse("f.json", data, []string{name + "=" + value})
 		if err != nil {
-			if !errors.Is(err, ErrInvalid) {
+			if !errors.Is(err, errInvalid) {
 				t.Fatalf("not ErrInvalid: %v", err)
 			}
 			return

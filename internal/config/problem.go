@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// ErrInvalid is wrapped by every error about the content of a file or of a variable.
-var ErrInvalid = errors.New("invalid configuration")
+// errInvalid is wrapped by every error about the content of a file or of a variable.
+var errInvalid = errors.New("invalid configuration")
 
 // Problem is one thing wrong with a configuration.
 type Problem struct {
@@ -41,8 +41,8 @@ func (p Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Is makes errors.Is(err, ErrInvalid) true.
-func (p Problems) Is(target error) bool { return target == ErrInvalid }
+// Is makes errors.Is(err, errInvalid) true.
+func (p Problems) Is(target error) bool { return target == errInvalid }
 
 // orNil returns nil if there are no problems, because an empty list in an error would not be nil.
 func (p Problems) orNil() error {

@@ -26,7 +26,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
   "Cluster": { "NodeId": true, "Join": [":7702", "b"], "Frobnicate": 1, "GossipKey": "hunter2", "Voter": 1 },
   "Api": [],
 }`), []string{"Cluster__RaftMultiplier=fast"})
-	if !errors.Is(err, ErrInvalid) {
+	if !errors.Is(err, errInvalid) {
 		t.Fatalf("not ErrInvalid: %v", err)
 	}
 	want := []string{

@@ -52,7 +52,7 @@ func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
 // with the file's content without line breaks at its end. It does not expand the
 // inserted values again. A variable that is not set, an unreadable file and a "${"
 // without "}" are errors. They name the reference and never a value, and wrap
-// ErrInvalid.
+// errInvalid.
 func Expand(text string) (string, error) {
 	var out strings.Builder
 	for {
@@ -63,7 +63,7 @@ func Expand(text string) (string, error) {
 		}
 		name, after, closed := strings.Cut(rest, "}")
 		if !closed {
-			return "", fmt.Errorf(`%w: a "${" is not closed by "}"`, ErrInvalid)
+			return "", fmt.Errorf(`%w: a "${" is not closed by "}"`, errInvalid)
 		}
 		value, err := resolve(name)
 		if err != nil {
@@ -78,13 +78,13 @@ func resolve(name string) (string, error) {
 	if path, isFile := strings.CutPrefix(name, "file:"); isFile {
 		data, err := os.ReadFile(path)
 		if err != nil {
-			return "", fmt.Errorf("%w: ${%s}: %w", ErrInvalid, name, err)
+			return "", fmt.Errorf("%w: ${%s}: %w", errInvalid, name, err)
 		}
 		return strings.TrimRight(string(data), "\r\n"), nil
 	}
 	value, set := os.LookupEnv(name)
 	if !set {
-		return "", fmt.Errorf("%w: environment variable %s is not set", ErrInvalid, name)
+		return "", fmt.Errorf("%w: environment variable %s is not set", errInvalid, name)
 	}
 	return value, nil
 }

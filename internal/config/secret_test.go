@@ -67,7 +67,7 @@ func TestExpand(t *testing.T) {
 		"${file:/nonexistent}": "/nonexistent",
 		"a${b":                 "not closed",
 	} {
-		if _, err := Secret(in).Expand(); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) {
+		if _, err := Secret(in).Expand(); !errors.Is(err, errInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("Expand(%q) fails with %v, want %q in it", in, err, want)
 		}
 	}
@@ -83,7 +83,7 @@ func TestDecodeGossipKey(t *testing.T) {
 		t.Errorf("no key: got %q, %v", key, err)
 	}
 	c.GossipKey = "c2hvcnQ="
-	if _, err := c.DecodeGossipKey(); !errors.Is(err, ErrInvalid) {
+	if _, err := c.DecodeGossipKey(); !errors.Is(err, errInvalid) {
 		t.Errorf("short key: got %v", err)
 	}
 }

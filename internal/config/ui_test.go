@@ -22,7 +22,7 @@ func TestStreetsAreOfferedWithoutABaseMap(t *testing.T) {
 		}
 	}
 	for _, url := range []string{"/tiles/{z}/{x}/{y}.png", "https://tiles.example.org/", "ftp://tiles.example.org/{z}/{x}/{y}"} {
-		if _, err := Parse("f.json", []byte(minimal), []string{"Ui__Streets__Url=" + url}); !errors.Is(err, ErrInvalid) {
+		if _, err := Parse("f.json", []byte(minimal), []string{"Ui__Streets__Url=" + url}); !errors.Is(err, errInvalid) {
 			t.Errorf("%s: got %v", url, err)
 		}
 	}

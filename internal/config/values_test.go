@@ -98,11 +98,11 @@ func TestFileSize(t *testing.T) {
 		if err := os.WriteFile(path, []byte("{"+strings.Repeat(" ", size-2)+"}"), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Load(path, nil); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) {
+		if _, err := Load(path, nil); !errors.Is(err, errInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%d bytes: %v", size, err)
 		}
 	}
-	if _, err := Load("/dev/zero", nil); !errors.Is(err, ErrInvalid) {
+	if _, err := Load("/dev/zero", nil); !errors.Is(err, errInvalid) {
 		t.Errorf("without end: %v", err)
 	}
 }

@@ -55,9 +55,9 @@ func usedTables(m *model.Model, filterColumns func(string) []string) (map[tableK
 	return uses, order
 }
 
-// Migrations lists the tables and columns that only the new model names: somebody must have created them first.
+// migrations lists the tables and columns that only the new model names: somebody must have created them first.
 // filterColumns returns the columns in a filter, which this package cannot read. It and the models may be nil.
-func Migrations(before, after *model.Model, filterColumns func(filter string) []string) (list []string) {
+func migrations(before, after *model.Model, filterColumns func(filter string) []string) (list []string) {
 	return MigrationsWithData(before, after, filterColumns, nil)
 }
 

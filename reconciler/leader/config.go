@@ -98,8 +98,8 @@ type Config struct {
 	Versions *planning.Versions
 }
 
-// ErrConfig means that a Config is incomplete.
-var ErrConfig = errors.New("leader: incomplete configuration")
+// errConfig means that a Config is incomplete.
+var errConfig = errors.New("leader: incomplete configuration")
 
 // Validate names what is missing.
 func (c Config) Validate() error {
@@ -109,7 +109,7 @@ func (c Config) Validate() error {
 		"Data": c.Data == nil,
 	} {
 		if missing {
-			return fmt.Errorf("%w: %s", ErrConfig, name)
+			return fmt.Errorf("%w: %s", errConfig, name)
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if err := bad.Validate(); !errors.Is(err, ErrConfig) || !strings.HasSuffix(fmt.Sprint(err), name) {
+		if err := bad.Validate(); !errors.Is(err, errConfig) || !strings.HasSuffix(fmt.Sprint(err), name) {
 			t.Errorf("without %s: %v", name, err)
 		}
 	}

@@ -312,7 +312,7 @@ func TestRepositoryThatCannotBeOpenedIsOpenedLater(t *testing.T) {
 }
 
 func TestConfigNamesWhatIsMissing(t *testing.T) {
-	if _, err := New(Config{}); !errors.Is(err, ErrConfig) {
+	if _, err := New(Config{}); !errors.Is(err, errConfig) {
 		t.Fatalf("the error is %v", err)
 	}
 }

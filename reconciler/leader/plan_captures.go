@@ -21,7 +21,7 @@ func (l *Leader) openCaptures() error {
 		Now: c.Now, ClusterTime: c.ClusterTime, Logger: c.Logger,
 	})
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrConfig, err)
+		return fmt.Errorf("%w: %w", errConfig, err)
 	}
 	l.captures = controller
 	return nil

@@ -15,7 +15,7 @@ func (l *Leader) openRowWatcher() error {
 		Interval: c.RowInterval, ClusterTime: c.ClusterTime, Logger: c.Logger,
 	})
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrConfig, err)
+		return fmt.Errorf("%w: %w", errConfig, err)
 	}
 	l.rows = watcher
 	if c.CheckRows == nil {

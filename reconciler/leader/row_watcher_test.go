@@ -17,7 +17,7 @@ func TestRowWatcherNeedsARegistry(t *testing.T) {
 		Store: new(fsm.Store), Proposer: struct{ rows.Proposer }{}, Comparer: new(compare.Comparer),
 		ClusterTime: time.Now, Logger: slog.New(slog.DiscardHandler),
 	}}
-	if err := l.openRowWatcher(); !errors.Is(err, ErrConfig) {
+	if err := l.openRowWatcher(); !errors.Is(err, errConfig) {
 		t.Errorf("without a registry: %v", err)
 	}
 	l.config.Comparer.Registry = new(registry.Registry)

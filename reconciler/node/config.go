@@ -137,8 +137,8 @@ type Config struct {
 	Versions *planning.Versions
 }
 
-// ErrConfig means that a Config is incomplete.
-var ErrConfig = errors.New("node: incomplete configuration")
+// errConfig means that a Config is incomplete.
+var errConfig = errors.New("node: incomplete configuration")
 
 // Validate names what is missing.
 func (c Config) Validate() error {
@@ -149,7 +149,7 @@ func (c Config) Validate() error {
 		"Now": c.Now == nil, "Logger": c.Logger == nil,
 	} {
 		if missing {
-			return fmt.Errorf("%w: %s", ErrConfig, name)
+			return fmt.Errorf("%w: %s", errConfig, name)
 		}
 	}
 	return nil

@@ -291,7 +291,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if err := bad.Validate(); !errors.Is(err, ErrConfig) || !strings.HasSuffix(err.Error(), name) {
+		if err := bad.Validate(); !errors.Is(err, errConfig) || !strings.HasSuffix(err.Error(), name) {
 			t.Errorf("without %s: %v", name, err)
 		}
 	}

@@ -400,7 +400,7 @@ func TestEachPartIsNeeded(t *testing.T) {
 	} {
 		config := newRig(t).config
 		leave(&config)
-		if !errors.Is(config.Validate(), ErrConfig) || !strings.HasSuffix(config.Validate().Error(), name) {
+		if !errors.Is(config.Validate(), errConfig) || !strings.HasSuffix(config.Validate().Error(), name) {
 			t.Errorf("without %s: %v", name, config.Validate())
 		}
 	}

@@ -133,7 +133,7 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, errNoCapture)
 	}
 	if b.driver == nil {
-		return nil, fmt.Errorf("data source %q: %w %q", b.spec.ID, ErrUnknownType, b.spec.Type)
+		return nil, fmt.Errorf("data source %q: %w %q", b.spec.ID, errUnknownType, b.spec.Type)
 	}
 	expanded, err := b.registry.expander.expand(b.spec.ConnectionString)
 	if err != nil {

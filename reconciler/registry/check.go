@@ -157,7 +157,7 @@ func (b *binding) problem(checks []layerCheck) model.Problem {
 	err := checks[0].err
 	code, field := geo.CodeSourceUnavailable, "connectionString"
 	switch {
-	case errors.Is(err, ErrUnknownType):
+	case errors.Is(err, errUnknownType):
 		code, field = geo.CodeSourceType, "type"
 	case errors.Is(err, ErrConnectionString):
 		code = geo.CodeConnectionString

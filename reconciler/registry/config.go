@@ -41,17 +41,17 @@ type Config struct {
 	TileBytes int
 }
 
-// Validate checks the configuration and returns an error that wraps ErrConfig.
+// Validate checks the configuration and returns an error that wraps errConfig.
 func (c Config) Validate() error {
 	switch {
 	case len(c.Drivers) == 0:
-		return fmt.Errorf("%w: no drivers", ErrConfig)
+		return fmt.Errorf("%w: no drivers", errConfig)
 	case c.LookupEnv == nil, c.ReadFile == nil:
-		return fmt.Errorf("%w: LookupEnv and ReadFile are required", ErrConfig)
+		return fmt.Errorf("%w: LookupEnv and ReadFile are required", errConfig)
 	case c.Logger == nil:
-		return fmt.Errorf("%w: Logger is required", ErrConfig)
+		return fmt.Errorf("%w: Logger is required", errConfig)
 	case c.OpenTimeout < 0, c.RetryInterval < 0, c.Parallel < 0, c.TileBytes < 0:
-		return fmt.Errorf("%w: negative value", ErrConfig)
+		return fmt.Errorf("%w: negative value", errConfig)
 	}
 	return nil
 }

@@ -18,10 +18,10 @@ var (
 	ErrUnreachable = fmt.Errorf("%w", geo.ErrUnavailable)
 	// ErrConnectionString says that a connection string cannot be understood or expanded on this node.
 	ErrConnectionString = errors.New("invalid connection string")
-	// ErrUnknownType says that no driver is known for a data source's type.
-	ErrUnknownType = errors.New("unknown data source type")
-	// ErrConfig says that a Config cannot be used.
-	ErrConfig = errors.New("invalid registry configuration")
+	// errUnknownType says that no driver is known for a data source's type.
+	errUnknownType = errors.New("unknown data source type")
+	// errConfig says that a Config cannot be used.
+	errConfig = errors.New("invalid registry configuration")
 )
 
 // isStall reports whether an error is a lock or a timeout. These usually pass, and say nothing about a layer's definition.

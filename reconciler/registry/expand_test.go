@@ -131,7 +131,7 @@ func TestConfigValidate(t *testing.T) {
 	} {
 		bad := good
 		spoil(&bad)
-		if err := bad.Validate(); !errors.Is(err, ErrConfig) {
+		if err := bad.Validate(); !errors.Is(err, errConfig) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -24,7 +24,7 @@ type Registry struct {
 	live map[*Catalog]struct{}
 }
 
-// New returns an empty registry, or an error that wraps ErrConfig.
+// New returns an empty registry, or an error that wraps errConfig.
 func New(config Config) (*Registry, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err

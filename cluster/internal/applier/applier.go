@@ -90,7 +90,7 @@ func (a *Applier) next(state *fsm.State, log *raft.Log) (*fsm.State, Outcome) {
 	}
 	next, result, err := execute(state, fsm.Entry{Index: log.Index, Term: log.Term, Data: log.Data})
 	if err != nil {
-		return state, Outcome{Err: a.Halt(fmt.Errorf("%w (the entry is %d:%s)", err, log.Index, EntryDigest(log.Data)))}
+		return state, Outcome{Err: a.Halt(fmt.Errorf("%w (the entry is %d:%s)", err, log.Index, entryDigest(log.Data)))}
 	}
 	a.hashes.record(next)
 	return next, Outcome{Result: result}

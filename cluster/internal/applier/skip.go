@@ -21,15 +21,15 @@ import (
 
 const skipFile = "skip.json"
 
-// ErrSkip says that an entry to skip is not given as INDEX:SHA256.
-var ErrSkip = errors.New("the entry to skip is not INDEX:SHA256, as the node that halted names it")
+// errSkip says that an entry to skip is not given as INDEX:SHA256.
+var errSkip = errors.New("the entry to skip is not INDEX:SHA256, as the node that halted names it")
 
 // skips has the entries that operators decided to skip: the hexadecimal SHA-256
 // of each, by index. All nodes have to skip the same entries.
 type skips map[uint64]string
 
-// EntryDigest returns the hash by which an operator names an entry.
-func EntryDigest(data []byte) string {
+// entryDigest returns the hash by which an operator names an entry.
+func entryDigest(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }
@@ -83,14 +83,14 @@ func parseSkip(entry string) (uint64, string, error) {
 	index, err := strconv.ParseUint(number, 10, 64)
 	raw, hexErr := hex.DecodeString(digest)
 	if !found || err != nil || index == 0 || hexErr != nil || len(raw) != sha256.Size {
-		return 0, "", fmt.Errorf("%w: %q", ErrSkip, entry)
+		return 0, "", fmt.Errorf("%w: %q", errSkip, entry)
 	}
 	return index, strings.ToLower(digest), nil
 }
 
 // skipped returns the result of an entry that an operator had skipped; ok is false for others.
 func (s skips) skipped(log *raft.Log) (result fsm.Result, ok bool) {
-	if digest := s[log.Index]; digest == "" || digest != EntryDigest(log.Data) {
+	if digest := s[log.Index]; digest == "" || digest != entryDigest(log.Data) {
 		return fsm.Result{}, false
 	}
 	return fsm.Result{Index: log.Index, Refusal: &fsm.Refusal{

@@ -13,9 +13,9 @@ import (
 )
 
 func TestMalformedSkipIsRejected(t *testing.T) {
-	digest := EntryDigest(nil)
+	digest := entryDigest(nil)
 	for _, text := range []string{"7", "7:ab", "x:" + digest, "99999999999999999999:" + digest, "7:" + digest + "z", "0:" + digest} {
-		if _, _, err := parseSkip(text); !errors.Is(err, ErrSkip) {
+		if _, _, err := parseSkip(text); !errors.Is(err, errSkip) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
@@ -31,18 +31,18 @@ func TestSkip(t *testing.T) {
 	bad := storage.Seal([]byte("?"))
 	bad.Index, bad.Term = 2, 1
 	got := a.Apply(&bad).(Outcome)
-	if got.Err == nil || !strings.Contains(got.Err.Error(), "2:"+EntryDigest(bad.Data)) {
+	if got.Err == nil || !strings.Contains(got.Err.Error(), "2:"+entryDigest(bad.Data)) {
 		t.Fatalf("the node that halts does not name the entry: %v", got.Err)
 	}
-	for _, wrong := range []string{"", "2", "x:" + EntryDigest(nil), "0:" + EntryDigest(nil), "2:abc"} {
-		if err := Skip(directory, wrong); !errors.Is(err, ErrSkip) {
+	for _, wrong := range []string{"", "2", "x:" + entryDigest(nil), "0:" + entryDigest(nil), "2:abc"} {
+		if err := Skip(directory, wrong); !errors.Is(err, errSkip) {
 			t.Errorf("%q: %v", wrong, err)
 		}
 	}
-	if err := Skip(directory, "7:"+strings.ToUpper(EntryDigest([]byte("other")))); err != nil {
+	if err := Skip(directory, "7:"+strings.ToUpper(entryDigest([]byte("other")))); err != nil {
 		t.Fatal(err)
 	}
-	if err := Skip(directory, "2:"+EntryDigest(bad.Data)); err != nil {
+	if err := Skip(directory, "2:"+entryDigest(bad.Data)); err != nil {
 		t.Fatal(err)
 	}
 	a = initialised(t)

@@ -24,16 +24,16 @@ import (
 const (
 	// CheckInterval is the time between two checks of the disk.
 	CheckInterval = 2 * time.Second
-	// ProbeInterval is how often an idle node measures a disk that was slow. A fast one is not probed.
-	ProbeInterval = 5 * time.Second
+	// probeInterval is how often an idle node measures a disk that was slow. A fast one is not probed.
+	probeInterval = 5 * time.Second
 	// diskLogInterval is how often the log repeats a problem that lasts.
 	diskLogInterval = time.Minute
 	// freshWrite is how long a finished write counts as a measurement of the present.
 	freshWrite = time.Second
 )
 
-// ErrHung means that a write has lasted longer than health.HungWrite.
-var ErrHung = errors.New("this node's disk hangs")
+// errHung means that a write has lasted longer than health.HungWrite.
+var errHung = errors.New("this node's disk hangs")
 
 // Config is what a Monitor needs.
 type Config struct {
@@ -94,7 +94,7 @@ func (m *Monitor) Err() error {
 	if !m.Health().Hangs() || !m.cfg.Group.Follows() {
 		return nil
 	}
-	return ErrHung
+	return errHung
 }
 
 // Probe is like Err, but waits for a new write to end.
@@ -102,10 +102,10 @@ func (m *Monitor) Probe(ctx context.Context) error {
 	if err := m.Err(); err != nil || !m.cfg.Group.Follows() {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, health.HungWrite, ErrHung)
+	ctx, cancel := context.WithTimeoutCause(ctx, health.HungWrite, errHung)
 	defer cancel()
 	err := m.cfg.Tasks.Do(ctx, m.cfg.Disk.Probe)
-	if errors.Is(err, ErrHung) {
+	if errors.Is(err, errHung) {
 		return err
 	}
 	return nil // the call itself reports any other failure
@@ -150,7 +150,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 // needsProbe reports whether a slow write has to be confirmed or refuted, and raft writes nothing that would do so.
 func needsProbe(l storage.Latency) bool {
 	slow := max(l.Last, l.Median) >= storage.SlowWrite
-	return slow && l.Pending == 0 && time.Since(l.LastAt) >= ProbeInterval
+	return slow && l.Pending == 0 && time.Since(l.LastAt) >= probeInterval
 }
 
 // logRewriteNotice is how long Warnings keeps reporting that a deleted Raft log was recreated.

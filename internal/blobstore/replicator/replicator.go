@@ -66,13 +66,13 @@ type Config struct {
 	Logger       *slog.Logger
 }
 
-// ErrConfig means that a Config is incomplete.
-var ErrConfig = errors.New("replicator: NodeID, Incarnation, Directory, Store, Served, Now and Logger are required")
+// errConfig means that a Config is incomplete.
+var errConfig = errors.New("replicator: NodeID, Incarnation, Directory, Store, Served, Now and Logger are required")
 
-// Validate returns ErrConfig if something is missing.
+// Validate returns errConfig if something is missing.
 func (c Config) Validate() error {
 	if c.NodeID == "" || c.Incarnation == "" || c.Directory == "" || c.Store == nil || c.Served == nil || c.Now == nil || c.Logger == nil {
-		return ErrConfig
+		return errConfig
 	}
 	return nil
 }

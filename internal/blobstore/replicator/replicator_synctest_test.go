@@ -270,7 +270,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 	} {
 		c := Config{NodeID: "a", Incarnation: "a", Directory: t.TempDir(), Store: &fsm.Store{}, Served: func() map[string]bool { return nil }, Now: time.Now, Logger: slog.Default()}
 		spoil(&c)
-		if _, err := Open(c); !errors.Is(err, ErrConfig) {
+		if _, err := Open(c); !errors.Is(err, errConfig) {
 			t.Errorf("without %s: %v", name, err)
 		}
 	}

@@ -99,7 +99,7 @@ func (x *Index) WriteColumn(ctx context.Context, c Column, to io.Writer) error {
 	return out.finish(&meta)
 }
 
-// openColumn verifies and maps a column index. It returns ErrDamaged also for that of another column or index.
+// openColumn verifies and maps a column index. It returns errDamaged also for that of another column or index.
 func (x *Index) openColumn(c Column, path string) (*columnIndex, error) {
 	var meta columnMetadata
 	m, err := openMapping(path, func(from io.ReaderAt, size int64) error { return verify(from, size, &meta) })
@@ -113,7 +113,7 @@ func (x *Index) openColumn(c Column, path string) (*columnIndex, error) {
 	opened.starts = arrayAt[uint32](m.content, meta.Starts, &damaged)
 	if damaged || len(opened.order) != x.Len() || len(opened.ranks) != x.Len() || len(opened.starts) != meta.Values+2 {
 		m.release()
-		return nil, ErrDamaged
+		return nil, errDamaged
 	}
 	m.keepOpen() // every query checks the file twice
 	return opened, nil

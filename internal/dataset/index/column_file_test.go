@@ -25,7 +25,7 @@ func TestColumnIndexOfOtherDataIsRefused(t *testing.T) {
 		"another type":  x.AttachColumn(Column{"name", "uuid"}, path),
 		"another index": indexOf(t, reader.Schema{}, other.features...).AttachColumn(Column{"name", "string"}, path),
 	} {
-		if !errors.Is(err, ErrDamaged) {
+		if !errors.Is(err, errDamaged) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

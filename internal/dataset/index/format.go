@@ -38,8 +38,8 @@ const (
 	trailerBytes  = 12
 )
 
-// ErrDamaged says that a file is not an index as this build wrote it.
-var ErrDamaged = errors.New("the index is damaged")
+// errDamaged says that a file is not an index as this build wrote it.
+var errDamaged = errors.New("the index is damaged")
 
 // entry describes one feature. Its three parts follow each other from offset on.
 type entry struct {
@@ -217,7 +217,7 @@ func (o *output) finish(meta any) error {
 func verify(from io.ReaderAt, size int64, meta any) error {
 	var trailer struct{ Bytes, Version, Sum uint32 }
 	if size < trailerBytes {
-		return ErrDamaged
+		return errDamaged
 	}
 	if err := binary.Read(io.NewSectionReader(from, size-trailerBytes, trailerBytes), binary.NativeEndian, &trailer); err != nil {
 		return err
@@ -227,10 +227,10 @@ func verify(from io.ReaderAt, size int64, meta any) error {
 		return err
 	}
 	if trailer.Version != Version || trailer.Sum != sum.Sum32() {
-		return ErrDamaged
+		return errDamaged
 	}
 	if err := json.NewDecoder(io.NewSectionReader(from, size-trailerBytes-int64(trailer.Bytes), int64(trailer.Bytes))).Decode(meta); err != nil {
-		return fmt.Errorf("%w: %w", ErrDamaged, err)
+		return fmt.Errorf("%w: %w", errDamaged, err)
 	}
 	return nil
 }

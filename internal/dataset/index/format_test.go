@@ -17,7 +17,7 @@ func TestIndexOfAnotherVersionOrWithAFlippedBit(t *testing.T) {
 		version uint32
 		flip    byte
 		want    error
-	}{{Version, 0, nil}, {Version + 1, 0, ErrDamaged}, {Version, 1, ErrDamaged}} {
+	}{{Version, 0, nil}, {Version + 1, 0, errDamaged}, {Version, 1, errDamaged}} {
 		const metadata = `{"Summary":{}}`
 		file := binary.NativeEndian.AppendUint32([]byte("features"+metadata), uint32(len(metadata)))
 		file = binary.NativeEndian.AppendUint32(file, test.version)

@@ -126,7 +126,7 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 		}
 	}
 	if damaged {
-		return nil, ErrDamaged
+		return nil, errDamaged
 	}
 	if meta.Extent != nil {
 		x.beyond, x.wraps = meta.Extent.IsBeyond(), meta.Extent.Wraps()
@@ -149,7 +149,7 @@ func (x *Index) Close() {
 }
 
 // Guard calls a function that reads the index. If the disk cannot deliver a page, which would otherwise end the process,
-// it revokes the index and returns ErrDamaged.
+// it revokes the index and returns errDamaged.
 func (x *Index) Guard(read func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -162,7 +162,7 @@ func (x *Index) Guard(read func() error) (err error) {
 			panic(cause)
 		}
 		x.Revoke()
-		err = fmt.Errorf("%w: %w", geo.ErrUnavailable, ErrDamaged)
+		err = fmt.Errorf("%w: %w", geo.ErrUnavailable, errDamaged)
 	}()
 	return read()
 }

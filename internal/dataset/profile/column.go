@@ -11,16 +11,16 @@ import (
 
 // Limits of a Summary.
 const (
-	MaxDistinct     = 1000 // distinct values are counted up to this number
-	MaxExamples     = 5    // in each list of examples
-	MaxExampleRunes = 80   // a longer example is cut, and the cut is marked with an ellipsis
+	maxDistinct     = 1000 // distinct values are counted up to this number
+	maxExamples     = 5    // in each list of examples
+	maxExampleRunes = 80   // a longer example is cut, and the cut is marked with an ellipsis
 )
 
 // Summary describes the values of a column. It does not depend on the order of the rows.
 type Summary struct {
 	Rows   int64 // with or without a value
 	Values int64 // rows whose value is neither null nor blank
-	// Distinct is the number of distinct values. If there are more than MaxDistinct, it is MaxDistinct,
+	// Distinct is the number of distinct values. If there are more than maxDistinct, it is maxDistinct,
 	// and MoreDistinct is set.
 	Distinct     int
 	MoreDistinct bool
@@ -106,7 +106,7 @@ func (c *Column) addScalar(text string) uint64 {
 	if c.distinct == nil {
 		c.distinct = map[uint64]struct{}{}
 	}
-	if len(c.distinct) <= MaxDistinct {
+	if len(c.distinct) <= maxDistinct {
 		c.distinct[hash] = struct{}{}
 	}
 	c.examples.offer(hash, text, 0)
@@ -118,8 +118,8 @@ func (c *Column) Summary() Summary {
 	return Summary{
 		Rows:         c.rows,
 		Values:       c.values,
-		Distinct:     min(len(c.distinct), MaxDistinct),
-		MoreDistinct: len(c.distinct) > MaxDistinct,
+		Distinct:     min(len(c.distinct), maxDistinct),
+		MoreDistinct: len(c.distinct) > maxDistinct,
 		Examples:     c.examples.texts(),
 		Emails:       Matches{Count: c.emails.count, Examples: c.emails.examples.texts()},
 		Phones:       Matches{Count: c.phones.count, Examples: c.phones.examples.texts()},

@@ -210,7 +210,7 @@ func TestExamplesComeFromTheWholeColumnInAnyOrder(t *testing.T) {
 		n, _ := strconv.Atoi(text)
 		thousands[n/1000] = true
 	}
-	if len(forward.Examples) != MaxExamples || len(thousands) < 3 {
+	if len(forward.Examples) != maxExamples || len(thousands) < 3 {
 		t.Errorf("the examples are %q", forward.Examples)
 	}
 }
@@ -221,7 +221,7 @@ func TestMemoryDoesNotGrowWithTheRows(t *testing.T) {
 		c.AddText("a@example.org, 030 1234567, " + strconv.Itoa(i))
 	}
 	kept := len(c.distinct) + len(c.examples) + len(c.emails.examples) + len(c.phones.examples)
-	if kept > MaxDistinct+1+3*MaxExamples {
+	if kept > maxDistinct+1+3*maxExamples {
 		t.Errorf("%d values are kept", kept)
 	}
 }
@@ -244,7 +244,7 @@ func FuzzColumn(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		s := summarize(text, json.RawMessage(text))
 		for _, example := range slices.Concat(s.Examples, s.Emails.Examples, s.Phones.Examples) {
-			if !utf8.ValidString(example) || utf8.RuneCountInString(example) > MaxExampleRunes+2 {
+			if !utf8.ValidString(example) || utf8.RuneCountInString(example) > maxExampleRunes+2 {
 				t.Errorf("%q has the example %q", text, example)
 			}
 		}

@@ -24,7 +24,7 @@ type example struct {
 // offer considers a value whose interesting part begins at the byte offset at.
 func (s *sample) offer(hash uint64, text string, at int) {
 	kept := *s
-	if len(kept) == MaxExamples && hash >= kept[MaxExamples-1].hash {
+	if len(kept) == maxExamples && hash >= kept[maxExamples-1].hash {
 		return
 	}
 	i, found := slices.BinarySearchFunc(kept, hash, func(e example, hash uint64) int { return cmp.Compare(e.hash, hash) })
@@ -33,7 +33,7 @@ func (s *sample) offer(hash uint64, text string, at int) {
 	}
 	// The copy keeps neither a long value nor the caller's buffer alive.
 	kept = slices.Insert(kept, i, example{hash, shorten(strings.Clone(text), at)})
-	*s = kept[:min(len(kept), MaxExamples)]
+	*s = kept[:min(len(kept), maxExamples)]
 }
 
 func (s *sample) texts() []string {
@@ -48,7 +48,7 @@ func (s *sample) texts() []string {
 // shorten returns valid UTF-8 that shows text from shortly before the byte offset at.
 func shorten(text string, at int) string {
 	prefix := ""
-	if at > contextBytes && utf8.RuneCountInString(text) > MaxExampleRunes {
+	if at > contextBytes && utf8.RuneCountInString(text) > maxExampleRunes {
 		from := at - contextBytes
 		for from < at && !utf8.RuneStart(text[from]) {
 			from++
@@ -56,7 +56,7 @@ func shorten(text string, at int) string {
 		prefix = "…"
 		text = text[from:]
 	}
-	return prefix + strings.ToValidUTF8(excerpt.Runes(text, MaxExampleRunes), "\uFFFD")
+	return prefix + strings.ToValidUTF8(excerpt.Runes(text, maxExampleRunes), "\uFFFD")
 }
 
 // hashOf is FNV-1a with the finalizer of MurmurHash3, without which values that differ in their last byte would be

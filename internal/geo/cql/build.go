@@ -16,7 +16,7 @@ import (
 
 // The limits of a filter. They are much higher than programs need.
 const (
-	MaxBytes  = 64 << 10 // of its text
+	maxBytes  = 64 << 10 // of its text
 	maxDepth  = 100      // nested parentheses, operators and arrays
 	maxValues = 5000     // values and areas in the filter
 )
@@ -52,8 +52,8 @@ type builder struct {
 
 func newBuilder(text string, schema Schema) (*builder, error) {
 	b := &builder{schema: schema, text: text}
-	if len(text) > MaxBytes {
-		return nil, b.errorf(MaxBytes, "the filter is longer than %d bytes", MaxBytes)
+	if len(text) > maxBytes {
+		return nil, b.errorf(maxBytes, "the filter is longer than %d bytes", maxBytes)
 	}
 	return b, nil
 }

@@ -123,7 +123,7 @@ func TestErrorsSayWhere(t *testing.T) {
 		"S_INTERSECTS(geometry,BBOX(1,2,3,1))":  "the first corner of a box is its lower left one",
 		"S_INTERSECTS(geometry,POLYGON((0 0,1 0,1 1,0 1)))": "the last position of a ring is its first one",
 		"größe = 1e999":                               "too large",
-		strings.Repeat(" ", MaxBytes) + "TRUE":        "the filter is longer than",
+		strings.Repeat(" ", maxBytes) + "TRUE":        "the filter is longer than",
 		"Name = 'x'":                                  `at character 1: there is no property "Name"; there is "name"`,
 		"CASEI(5) = 'x'":                              "at character 7: CASEI takes a text, or a property that has texts",
 		`{"op":"in","args":[{"property":"name"},[]]}`: "IN needs at least one value",

@@ -15,12 +15,12 @@ import (
 const (
 	// Version changes whenever the same features give another tile. It is part of ETags.
 	Version = 3
-	// Budget is the uncompressed size in bytes above which a tile is generalised. So many compress to under 500 KB.
-	Budget = 550_000
-	// MaxFeatures is the number of features above which a tile is generalised, however few bytes they take.
-	MaxFeatures = 16_000
-	// MaxValueBytes limits the values of a tile. Beyond it, the largest columns are omitted.
-	MaxValueBytes = 8_000_000
+	// budget is the uncompressed size in bytes above which a tile is generalised. So many compress to under 500 KB.
+	budget = 550_000
+	// maxFeatures is the number of features above which a tile is generalised, however few bytes they take.
+	maxFeatures = 16_000
+	// maxValueBytes limits the values of a tile. Beyond it, the largest columns are omitted.
+	maxValueBytes = 8_000_000
 
 	// maxRetainedBytes limits the memory of the records of the unmerged parts, and that of each sampler.
 	maxRetainedBytes = 32 << 20
@@ -95,7 +95,7 @@ func NewBuilder(t geo.Tile, source Source) *Builder {
 
 // Expect makes room for as many features.
 func (b *Builder) Expect(count int) {
-	b.unmerged.parts = slices.Grow(b.unmerged.parts, min(count, MaxFeatures+1))
+	b.unmerged.parts = slices.Grow(b.unmerged.parts, min(count, maxFeatures+1))
 }
 
 // Bytes returns the tile, or nil if it has no features. The error is ErrTooDense, or that of the context.
@@ -169,7 +169,7 @@ func (b *Builder) retained(f *feature) feature {
 // enforceLimits keeps the retained parts and records within their limits.
 func (b *Builder) enforceLimits() {
 	for list := &b.unmerged; !b.tooDense; {
-		full := list.features > MaxFeatures || list.recordBytes > maxRetainedBytes
+		full := list.features > maxFeatures || list.recordBytes > maxRetainedBytes
 		switch {
 		case full && b.thresholdMayGrow(list.features > maxRepresentatives):
 			b.doubleThreshold()

@@ -51,7 +51,7 @@ func encoded(t *testing.T, b *Builder) []byte {
 func drawn(t *testing.T, b *Builder) []tiles.Feature {
 	t.Helper()
 	tile := encoded(t, b)
-	if len(tile) > Budget+100 {
+	if len(tile) > budget+100 {
 		t.Errorf("the tile has %d bytes", len(tile))
 	}
 	return tiles.Decode(t, tile).Features
@@ -93,8 +93,8 @@ func TestOnlyTilesOverTheBudgetAreGeneralised(t *testing.T) {
 	}{
 		"just below":            {count: 1000, valueBytes: 510, complete: true},
 		"just above":            {count: 1000, valueBytes: 530},
-		"without the long text": {count: MaxFeatures, valueBytes: 530, columns: map[string]bool{}, complete: true},
-		"too many":              {count: MaxFeatures + 1, columns: map[string]bool{}},
+		"without the long text": {count: maxFeatures, valueBytes: 530, columns: map[string]bool{}, complete: true},
+		"too many":              {count: maxFeatures + 1, columns: map[string]bool{}},
 	} {
 		b := newTestBuilder(geo.Tile{Columns: test.columns}, test.valueBytes)
 		for i := range test.count {
@@ -192,7 +192,7 @@ func TestMergedStreetsJoinLongRoads(t *testing.T) {
 func TestOneOversizedValueDoesNotGeneraliseTheTile(t *testing.T) {
 	b := NewBuilder(geo.Tile{}, Source{Describe: func(tile *Tile, key uint64, _ any) any {
 		if key == 0 {
-			tile.Tag("report", strings.Repeat("x", 2*Budget))
+			tile.Tag("report", strings.Repeat("x", 2*budget))
 		}
 		return nil
 	}})
@@ -280,7 +280,7 @@ func FuzzBuilderAcceptsAnyCoordinates(f *testing.F) {
 			}
 			for _, feature := range drawn(t, b) {
 				for _, at := range slices.Concat(feature.Paths...) {
-					if min(at[0], at[1]) < -Buffer-pixel || max(at[0], at[1]) > Extent+Buffer+pixel {
+					if min(at[0], at[1]) < -buffer-pixel || max(at[0], at[1]) > Extent+buffer+pixel {
 						t.Fatalf("%v is outside the tile", feature)
 					}
 				}

@@ -65,7 +65,7 @@ func (c *coverage) addToPixel(x, y int, area float64) {
 }
 
 func toFixed(coordinate float64) int64 {
-	return max(0, min(spanPixels*onePixel-1, int64((coordinate+Buffer)*(onePixel/pixel))))
+	return max(0, min(spanPixels*onePixel-1, int64((coordinate+buffer)*(onePixel/pixel))))
 }
 
 // addRing adds sign times the area of a clockwise ring.

@@ -7,7 +7,7 @@
 //   - A sampler chooses one of the merged features in each cell of a grid as its representative (sampler.go), which is
 //     drawn with the raster's shape in that cell (patch.go, mesh.go). Of the points in a cell, only that one is drawn.
 //   - The merge threshold or the cell doubles until the tile fits, but not beyond eight pixels. A tile that is still too
-//     large exceeds the Budget. Beyond MaxValueBytes it loses columns, never features (records.go).
+//     large exceeds the budget. Beyond maxValueBytes it loses columns, never features (records.go).
 //
 // All rings of a feature pass through package topology, which makes them a valid multipolygon.
 //

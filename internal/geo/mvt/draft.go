@@ -120,13 +120,13 @@ func (d *draft) encode(ctx context.Context) ([]byte, bool) {
 		tile.write(id, uint64(shapes[0].kind), geometry)
 		spent.add(tile.size()-before, values)
 		// Only a tile that is generalised already may be judged by a forecast: one that fits keeps every feature.
-		exceeded := spent.bytes > Budget || (d.threshold > 0 && spent.willExceed(remaining))
-		crowded := count > maxRepresentatives || spent.geometry > Budget
+		exceeded := spent.bytes > budget || (d.threshold > 0 && spent.willExceed(remaining))
+		crowded := count > maxRepresentatives || spent.geometry > budget
 		if exceeded && d.generalise(crowded) {
 			return nil, false
 		}
-		if spent.values > MaxValueBytes {
-			d.omitLargest(tile.columns, MaxValueBytes/count*(count-remaining))
+		if spent.values > maxValueBytes {
+			d.omitLargest(tile.columns, maxValueBytes/count*(count-remaining))
 			return nil, false
 		}
 	}
@@ -142,8 +142,8 @@ type spending struct {
 
 func (s *spending) add(size, values int) {
 	const maxOrdinary = 1024
-	if values > Budget/2 {
-		size += Budget/maxOversized - values
+	if values > budget/2 {
+		size += budget/maxOversized - values
 	}
 	s.features++
 	s.bytes += size
@@ -153,7 +153,7 @@ func (s *spending) add(size, values int) {
 // willExceed extrapolates to the remaining features. It discounts the first ones, which add the values that others share.
 func (s *spending) willExceed(remaining int) bool {
 	const discounted = 128
-	return s.bytes+s.ordinary/(s.features+discounted)*remaining > Budget
+	return s.bytes+s.ordinary/(s.features+discounted)*remaining > budget
 }
 
 // features yields the shapes of each feature.

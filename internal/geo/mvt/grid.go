@@ -8,7 +8,7 @@ import (
 
 const (
 	// span is the width in units of a tile with its buffer, and spanPixels the same in pixels.
-	span       = Extent + 2*Buffer
+	span       = Extent + 2*buffer
 	spanPixels = span / pixel
 
 	// These are sizes in units, as powers of two.
@@ -30,7 +30,7 @@ func (g grid) indexOf(at orb.Point) int {
 
 // corner returns the upper left corner of a square.
 func (g grid) corner(index int) orb.Point {
-	return orb.Point{float64(index%g.width<<g.bits - Buffer), float64(index/g.width<<g.bits - Buffer)}
+	return orb.Point{float64(index%g.width<<g.bits - buffer), float64(index/g.width<<g.bits - buffer)}
 }
 
 // neighbours yields the squares around one, those beside it first.
@@ -47,7 +47,7 @@ func (g grid) neighbours(index int) iter.Seq[int] {
 }
 
 // offsetOf returns the whole units between the start of the buffer and a coordinate.
-func offsetOf(coordinate float64) int { return max(0, min(span-1, int(coordinate+Buffer))) }
+func offsetOf(coordinate float64) int { return max(0, min(span-1, int(coordinate+buffer))) }
 
 // pixelAt returns the column or the row of pixels that has a coordinate.
 func pixelAt(coordinate float64) int { return offsetOf(coordinate) >> pixelSizeBits }

@@ -47,7 +47,7 @@ func newMesh(merged, unmerged *network, blocks grid) *mesh {
 	return m
 }
 
-func pixelCentre(index int) int16 { return int16(index*pixel + pixel/2 - Buffer) }
+func pixelCentre(index int) int16 { return int16(index*pixel + pixel/2 - buffer) }
 
 // centreFirst returns the offsets of a square's pixels from its corner, ordered by their distance from its centre.
 func centreFirst(side int) []int {

@@ -55,7 +55,7 @@ func (n *network) add(line []orb.Point) (length float64) {
 // heading returns the direction from one pixel to another along an axis, and the distance of a coordinate from the first
 // border on that way.
 func heading(coordinate float64, from, to int) (step int, gap float64) {
-	within := coordinate + Buffer - float64(from*pixel)
+	within := coordinate + buffer - float64(from*pixel)
 	if to < from {
 		return -1, within
 	}

@@ -26,11 +26,11 @@ const pixel = Extent / Pixels
 
 // inside returns the area of the tile with its buffer.
 func inside() orb.Bound {
-	return orb.Bound{Min: orb.Point{-Buffer, -Buffer}, Max: orb.Point{Extent + Buffer, Extent + Buffer}}
+	return orb.Bound{Min: orb.Point{-buffer, -buffer}, Max: orb.Point{Extent + buffer, Extent + buffer}}
 }
 
 func within(b orb.Bound) bool {
-	return b.Min[0] >= -Buffer && b.Min[1] >= -Buffer && b.Max[0] <= Extent+Buffer && b.Max[1] <= Extent+Buffer
+	return b.Min[0] >= -buffer && b.Min[1] >= -buffer && b.Max[0] <= Extent+buffer && b.Max[1] <= Extent+buffer
 }
 
 // vertex is a position in whole units.
@@ -121,5 +121,5 @@ func rounded(at orb.Point) vertex { return vertex{X: round(at[0]), Y: round(at[1
 
 // round also keeps a coordinate near the tile, which clipping fails to do for astronomical ones.
 func round(coordinate float64) int32 {
-	return max(-Buffer-pixel, min(Extent+Buffer+pixel, int32(math.Floor(coordinate+0.5))))
+	return max(-buffer-pixel, min(Extent+buffer+pixel, int32(math.Floor(coordinate+0.5))))
 }

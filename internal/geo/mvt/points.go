@@ -145,7 +145,7 @@ type square struct{ west, south, east, north int64 }
 func squareOf(t geo.Tile) square {
 	size := int64(1) << (worldBits - t.Matrix)
 	west, south := int64(t.Column)*size, 1<<worldBits-int64(t.Row+1)*size
-	margin := size * Buffer / Extent
+	margin := size * buffer / Extent
 	return square{west - margin, south - margin, west + size + margin, south + size + margin}
 }
 

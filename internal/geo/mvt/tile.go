@@ -17,10 +17,10 @@ import (
 const (
 	// Extent is the width and height of a tile in units.
 	Extent = 4096
-	// Buffer is how many units beyond its sides a tile contains, so that lines and symbols do not end at the sides.
-	Buffer = 64
+	// buffer is how many units beyond its sides a tile contains, so that lines and symbols do not end at the sides.
+	buffer = 64
 	// Margin is Buffer as a share of the tile.
-	Margin = float64(Buffer) / Extent
+	Margin = float64(buffer) / Extent
 )
 
 // Hash spreads the numbers of features evenly, because features with similar numbers may be close together.

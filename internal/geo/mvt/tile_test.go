@@ -104,8 +104,8 @@ func TestLinesAtTheEdgeOfATile(t *testing.T) {
 		line orb.LineString
 		want string
 	}{
-		"leaves to the east":     {orb.LineString{{0, 0}, {far, 0}}, fmt.Sprintf("[[[2048 2048] [%d 2048]]]", Extent+Buffer)},
-		"comes from the west":    {orb.LineString{{-far, 0}, {0, 0}}, fmt.Sprintf("[[[%d 2048] [2048 2048]]]", -Buffer)},
+		"leaves to the east":     {orb.LineString{{0, 0}, {far, 0}}, fmt.Sprintf("[[[2048 2048] [%d 2048]]]", Extent+buffer)},
+		"comes from the west":    {orb.LineString{{-far, 0}, {0, 0}}, fmt.Sprintf("[[[%d 2048] [2048 2048]]]", -buffer)},
 		"has no end in the east": {orb.LineString{{0, 0}, {math.Inf(1), 0}}, ""},
 	} {
 		tile := New(geo.Tile{Name: "lines"})

@@ -15,7 +15,7 @@ type definition struct {
 	east, north    float64
 }
 
-// method returns the projection for an ellipsoid. The error wraps ErrUnknown and names the
+// method returns the projection for an ellipsoid. The error wraps errUnknown and names the
 // method.
 func (d definition) method(l ellipsoid) (method, error) {
 	switch strings.ToLower(d.name) {

@@ -121,11 +121,11 @@ func TestUnknownDefinitions(t *testing.T) {
 		`PROJCS["p",` + earth + `,PROJECTION["Transverse_Mercator"],PARAMETER["scale_factor",x],UNIT["m",1]]`: "scale_factor",
 		`PROJCS["p",` + earth + `,PROJECTION["Transverse_Mercator"]]`:                                         "lacks a number",
 	} {
-		if _, err := Parse(definition); !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), want) {
+		if _, err := Parse(definition); !errors.Is(err, errUnknown) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60s: %v, want %q", definition, err, want)
 		}
 	}
-	if _, err := ByCode(2); !errors.Is(err, ErrUnknown) {
+	if _, err := ByCode(2); !errors.Is(err, errUnknown) {
 		t.Error(err)
 	}
 }
@@ -169,7 +169,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, definition string) {
 		system, err := Parse(definition)
 		if err != nil {
-			if !errors.Is(err, ErrUnknown) {
+			if !errors.Is(err, errUnknown) {
 				t.Fatal(err)
 			}
 			return

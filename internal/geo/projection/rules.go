@@ -78,7 +78,7 @@ func (r Rules) Horizontal(code int) int {
 // ByCode is Rules.ByCode with the rules of 0.4.0.
 func ByCode(code int) (*System, error) { return Rules{}.ByCode(code) }
 
-// ByCode returns the system with an EPSG code. The error wraps ErrUnknown.
+// ByCode returns the system with an EPSG code. The error wraps errUnknown.
 func (r Rules) ByCode(code int) (*System, error) {
 	code = r.Horizontal(code)
 	s := &System{name: fmt.Sprintf("EPSG:%d", code), rules: r, ellipsoid: wgs84(), unit: math.Pi / 180}

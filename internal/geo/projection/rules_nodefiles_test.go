@@ -7,7 +7,7 @@ import (
 )
 
 func TestNodeFilesRefuseAnUnsupportedDefinition(t *testing.T) {
-	if system, err := NodeFileRules().Parse(`LOCAL_CS["Site grid",UNIT["metre",1]]`); !errors.Is(err, ErrUnknown) {
+	if system, err := NodeFileRules().Parse(`LOCAL_CS["Site grid",UNIT["metre",1]]`); !errors.Is(err, errUnknown) {
 		t.Errorf("system %v, error %v; want ErrUnknown", system, err)
 	}
 }

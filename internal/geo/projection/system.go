@@ -6,20 +6,20 @@ import (
 	"math"
 )
 
-// ErrUnknown says that the coordinates of a reference system cannot be converted. The text names the system and the
+// errUnknown says that the coordinates of a reference system cannot be converted. The text names the system and the
 // reason.
-var ErrUnknown = errors.New("unknown CRS")
+var errUnknown = errors.New("unknown CRS")
 
-// UnsupportedError is ErrUnknown with its cause.
+// UnsupportedError is errUnknown with its cause.
 type UnsupportedError struct {
 	// Cause is a clause like "the projection Robinson is not known here".
 	Cause string
 }
 
-func (e *UnsupportedError) Error() string { return ErrUnknown.Error() + ": " + e.Cause }
+func (e *UnsupportedError) Error() string { return errUnknown.Error() + ": " + e.Cause }
 
-// Unwrap returns ErrUnknown.
-func (e *UnsupportedError) Unwrap() error { return ErrUnknown }
+// Unwrap returns errUnknown.
+func (e *UnsupportedError) Unwrap() error { return errUnknown }
 
 func unsupported(format string, args ...any) error {
 	return &UnsupportedError{Cause: fmt.Sprintf(format, args...)}

@@ -46,7 +46,7 @@ func TestEverySystemIsFound(t *testing.T) {
 		if found, ok := Definition(code); !ok || found != definition {
 			t.Errorf("EPSG:%d has the definition %.60q", code, found)
 		}
-		if s, err := ByCode(code); (err != nil && !errors.Is(err, ErrUnknown)) || (err == nil && s == nil) {
+		if s, err := ByCode(code); (err != nil && !errors.Is(err, errUnknown)) || (err == nil && s == nil) {
 			t.Errorf("EPSG:%d: %v", code, err)
 		}
 		systems++
@@ -117,7 +117,7 @@ func TestDefinitionsOfEsri(t *testing.T) {
 		compare(t, system, test.code, test.lon, test.lat, x, y)
 	}
 	other := `GEOGCS["x",DATUM["D_North_American_1983",SPHEROID["another",6377000.0,298.257222101]],PRIMEM["Greenwich",0.0],UNIT["Degree",0.0174532925199433]]`
-	if s, err := Parse(other); !errors.Is(err, ErrUnknown) {
+	if s, err := Parse(other); !errors.Is(err, errUnknown) {
 		t.Errorf("a known name with a foreign ellipsoid is taken for %+v, %v", s, err)
 	}
 }

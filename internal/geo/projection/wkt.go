@@ -102,7 +102,7 @@ func (n *node) epsg() int {
 func Parse(definition string) (*System, error) { return Rules{}.Parse(definition) }
 
 // Parse reads the definition of a reference system in the well-known text of OGC 01-009, which GeoPackages, SpatiaLite
-// and PostGIS contain. The error wraps ErrUnknown and names the part that is not supported.
+// and PostGIS contain. The error wraps errUnknown and names the part that is not supported.
 func (r Rules) Parse(definition string) (*System, error) {
 	system, err := r.ParseOn(definition, nil)
 	if !r.fallsBack {

@@ -23,8 +23,8 @@ const (
 const (
 	// MaxSilence is how long a node may be silent in Raft, or fail every request. A restart takes less.
 	MaxSilence = 2 * time.Second
-	// MaxFailedCalls is how many status calls in a row make a node unavailable. A busy or paused node misses fewer (I33).
-	MaxFailedCalls = 3
+	// maxFailedCalls is how many status calls in a row make a node unavailable. A busy or paused node misses fewer (I33).
+	maxFailedCalls = 3
 	// RollbackGrace is how long a rollback waits for a minority. It leaves time to commit the activation within two seconds.
 	RollbackGrace = 1500 * time.Millisecond
 )
@@ -46,7 +46,7 @@ func Unavailable(members []Member) map[string]Reason {
 		switch {
 		case m.RaftSilence >= MaxSilence:
 			reasons[m.ID] = SilentInRaft
-		case m.FailedCalls >= MaxFailedCalls:
+		case m.FailedCalls >= maxFailedCalls:
 			reasons[m.ID] = SilentOnGRPC
 		case m.Voter:
 			responding++

@@ -58,16 +58,16 @@ func NewAuthority(name string, now time.Time, valid time.Duration) (Pair, error)
 func OpenAuthority(p Pair, now time.Time) (*Authority, error) {
 	pair, err := tls.X509KeyPair(p.Cert, p.Key)
 	if err != nil {
-		return nil, fmt.Errorf("%w: the CA: %w", ErrIssue, err)
+		return nil, fmt.Errorf("%w: the CA: %w", errIssue, err)
 	}
 	key, isECDSA := pair.PrivateKey.(*ecdsa.PrivateKey)
 	switch {
 	case !isECDSA:
-		return nil, fmt.Errorf("%w: the CA's key is not ECDSA", ErrIssue)
+		return nil, fmt.Errorf("%w: the CA's key is not ECDSA", errIssue)
 	case !pair.Leaf.IsCA:
-		return nil, fmt.Errorf("%w: %q is not a CA", ErrIssue, pair.Leaf.Subject.CommonName)
+		return nil, fmt.Errorf("%w: %q is not a CA", errIssue, pair.Leaf.Subject.CommonName)
 	case now.After(pair.Leaf.NotAfter):
-		return nil, fmt.Errorf("%w: the CA: %w: it expired at %s", ErrIssue, ErrExpired, pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
+		return nil, fmt.Errorf("%w: the CA: %w: it expired at %s", errIssue, errExpired, pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
 	}
 	return &Authority{cert: pair.Leaf, key: key, now: now}, nil
 }
@@ -98,7 +98,7 @@ func (a *Authority) IssueServer(cluster string, hosts []string, valid time.Durat
 // common name, and RoleURI returns roles. It cannot be used by a server.
 func (a *Authority) IssueClient(identity string, valid time.Duration, roles ...*url.URL) (Pair, error) {
 	if identity == "" {
-		return Pair{}, fmt.Errorf("%w: a client needs an identity", ErrIssue)
+		return Pair{}, fmt.Errorf("%w: a client needs an identity", errIssue)
 	}
 	return issue(&x509.Certificate{
 		Subject:     pkix.Name{CommonName: identity},
@@ -112,7 +112,7 @@ func (a *Authority) IssueClient(identity string, valid time.Duration, roles ...*
 func issue(template *x509.Certificate, by *Authority, now time.Time, valid time.Duration) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("%w: %w", ErrIssue, err)
+		return Pair{}, fmt.Errorf("%w: %w", errIssue, err)
 	}
 	if by == nil {
 		by = &Authority{cert: template, key: key, now: now}
@@ -123,7 +123,7 @@ func issue(template *x509.Certificate, by *Authority, now time.Time, valid time.
 	}
 	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("%w: %w", ErrIssue, err)
+		return Pair{}, fmt.Errorf("%w: %w", errIssue, err)
 	}
 	return Pair{
 		Cert: cert,
@@ -134,7 +134,7 @@ func issue(template *x509.Certificate, by *Authority, now time.Time, valid time.
 // sign sets the validity of template, and returns the certificate as PEM.
 func (a *Authority) sign(template *x509.Certificate, key crypto.PublicKey, valid time.Duration) ([]byte, error) {
 	if valid <= 0 {
-		return nil, fmt.Errorf("%w: valid for %v", ErrIssue, valid)
+		return nil, fmt.Errorf("%w: valid for %v", errIssue, valid)
 	}
 	template.NotBefore = a.now.Add(-skew)
 	template.NotAfter = a.now.Add(valid)
@@ -143,7 +143,7 @@ func (a *Authority) sign(template *x509.Certificate, key crypto.PublicKey, valid
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, key, a.key)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrIssue, err)
+		return nil, fmt.Errorf("%w: %w", errIssue, err)
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), nil
 }
@@ -152,7 +152,7 @@ func (a *Authority) sign(template *x509.Certificate, key crypto.PublicKey, valid
 // have expired.
 func (a *Authority) Renew(old *x509.Certificate, valid time.Duration) ([]byte, error) {
 	if old.CheckSignatureFrom(a.cert) != nil {
-		return nil, fmt.Errorf("%w: another CA issued it", ErrIssue)
+		return nil, fmt.Errorf("%w: another CA issued it", errIssue)
 	}
 	return a.sign(&x509.Certificate{
 		RawSubject:  old.RawSubject,
@@ -178,11 +178,11 @@ func (p Pair) Write(certFile, keyFile string) error {
 func create(path string, data []byte, mode os.FileMode) (err error) {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrFile, err)
+		return fmt.Errorf("%w: %w", errFile, err)
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
 	if _, err := file.Write(data); err != nil {
-		return fmt.Errorf("%w: %w", ErrFile, err)
+		return fmt.Errorf("%w: %w", errFile, err)
 	}
 	return nil
 }
@@ -191,7 +191,7 @@ func create(path string, data []byte, mode os.FileMode) (err error) {
 func (p Pair) Leaf() (*x509.Certificate, error) {
 	block, _ := pem.Decode(p.Cert)
 	if block == nil {
-		return nil, fmt.Errorf("%w: it is no PEM", ErrFile)
+		return nil, fmt.Errorf("%w: it is no PEM", errFile)
 	}
 	return x509.ParseCertificate(block.Bytes)
 }

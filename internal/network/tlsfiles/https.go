@@ -9,7 +9,7 @@ import (
 // TLS 1.2, with forward secrecy and authenticated encryption, because many proxies offer no more to their backends.
 func (s *Source) HTTPSConfig() (*tls.Config, error) {
 	if s.material().cert == nil {
-		return nil, fmt.Errorf("%w: a server needs a certificate", ErrFile)
+		return nil, fmt.Errorf("%w: a server needs a certificate", errFile)
 	}
 	return &tls.Config{
 		MinVersion: tls.VersionTLS12,

@@ -27,7 +27,7 @@ type material struct {
 	pool *x509.CertPool   // nil without CAFile
 	// authorities is the same for two pools with the same certificates.
 	authorities string
-	// outdated is an ErrExpired if the certificate is not valid at the time at which it was loaded, or nil.
+	// outdated is an errExpired if the certificate is not valid at the time at which it was loaded, or nil.
 	outdated error
 	// serverOnly says why peers would refuse the calls of a node with this certificate, or is nil.
 	serverOnly error
@@ -40,11 +40,11 @@ func (f Files) load(now time.Time) (*material, error) {
 	if f.CAFile != "" {
 		data, err := os.ReadFile(f.CAFile)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrFile, err)
+			return nil, fmt.Errorf("%w: %w", errFile, err)
 		}
 		m.pool = x509.NewCertPool()
 		if !m.pool.AppendCertsFromPEM(data) {
-			return nil, fmt.Errorf("%w: %s holds no PEM certificate", ErrFile, f.CAFile)
+			return nil, fmt.Errorf("%w: %s holds no PEM certificate", errFile, f.CAFile)
 		}
 		m.authorities = identify(data)
 	}
@@ -57,22 +57,22 @@ func (f Files) load(now time.Time) (*material, error) {
 	}
 	chain, err := os.ReadFile(f.CertFile)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrFile, err)
+		return nil, fmt.Errorf("%w: %w", errFile, err)
 	}
 	cert, err := tls.X509KeyPair(chain, key)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s with %s: %w", ErrFile, f.CertFile, f.KeyFile, err)
+		return nil, fmt.Errorf("%w: %s with %s: %w", errFile, f.CertFile, f.KeyFile, err)
 	}
 	m.cert, m.outdated = &cert, f.validAt(cert.Leaf, now)
 	return m, nil
 }
 
-// validAt returns an ErrExpired that names the file and its dates if a certificate is not valid at a time.
+// validAt returns an errExpired that names the file and its dates if a certificate is not valid at a time.
 func (f Files) validAt(leaf *x509.Certificate, now time.Time) error {
 	if !now.Before(leaf.NotBefore) && !now.After(leaf.NotAfter) {
 		return nil
 	}
-	return fmt.Errorf("%w: %s is valid from %s to %s", ErrExpired, f.CertFile,
+	return fmt.Errorf("%w: %s is valid from %s to %s", errExpired, f.CertFile,
 		leaf.NotBefore.UTC().Format(time.RFC3339), leaf.NotAfter.UTC().Format(time.RFC3339))
 }
 
@@ -101,7 +101,7 @@ func (m *material) checkRole(role string, now time.Time, file string) error {
 	for _, der := range m.cert.Certificate[1:] {
 		cert, err := x509.ParseCertificate(der)
 		if err != nil {
-			return fmt.Errorf("%w: %s: %w", ErrFile, file, err)
+			return fmt.Errorf("%w: %s: %w", errFile, file, err)
 		}
 		chain = append(chain, cert)
 	}
@@ -109,10 +109,10 @@ func (m *material) checkRole(role string, now time.Time, file string) error {
 		now = m.cert.Leaf.NotAfter
 	}
 	if err := verifyChain(chain, m.pool, now, x509.ExtKeyUsageServerAuth); err != nil {
-		return fmt.Errorf("%w: %s: %w", ErrFile, file, err)
+		return fmt.Errorf("%w: %s: %w", errFile, file, err)
 	}
 	if err := verifyChain(chain, m.pool, now, x509.ExtKeyUsageClientAuth); err != nil {
-		m.serverOnly = fmt.Errorf("%w: %s needs the key usage clientAuth too, because nodes call each other: %w", ErrFile, file, err)
+		m.serverOnly = fmt.Errorf("%w: %s needs the key usage clientAuth too, because nodes call each other: %w", errFile, file, err)
 	}
 	return nil
 }
@@ -151,20 +151,20 @@ func othersMayRead(info fs.FileInfo, euid int) bool {
 func readKey(path string) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrFile, err)
+		return nil, fmt.Errorf("%w: %w", errFile, err)
 	}
 	defer file.Close() //nolint:errcheck // it was only read
 	info, err := file.Stat()
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrFile, err)
+		return nil, fmt.Errorf("%w: %w", errFile, err)
 	}
 	if OthersMayRead(info) {
 		mode := info.Mode().Perm()
-		return nil, fmt.Errorf("%w: %s has mode %#o; run: chmod 600 %s (for a secret that Kubernetes mounts, set defaultMode: 0400)", ErrKeyMode, path, mode, path)
+		return nil, fmt.Errorf("%w: %s has mode %#o; run: chmod 600 %s (for a secret that Kubernetes mounts, set defaultMode: 0400)", errKeyMode, path, mode, path)
 	}
 	data, err := io.ReadAll(io.LimitReader(file, maxKeyBytes))
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrFile, err)
+		return nil, fmt.Errorf("%w: %w", errFile, err)
 	}
 	return data, nil
 }

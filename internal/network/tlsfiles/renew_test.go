@@ -20,7 +20,7 @@ func TestRenewedCertificateFitsTheOldKey(t *testing.T) {
 	if _, err := Open(Config{Files: files, Role: ServerRole("honua"), Now: later}); err != nil {
 		t.Error(err)
 	}
-	if _, err := newAuthority(t).ca.Renew(old, year); !errors.Is(err, ErrIssue) {
+	if _, err := newAuthority(t).ca.Renew(old, year); !errors.Is(err, errIssue) {
 		t.Errorf("renewal by another CA: %v", err)
 	}
 }

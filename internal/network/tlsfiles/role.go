@@ -20,10 +20,10 @@ func RoleURI(cluster, role, environment string) *url.URL {
 	return &url.URL{Scheme: RoleScheme, Host: cluster, Path: "/" + role + "/" + environment}
 }
 
-// CheckRole returns ErrRole unless the certificate has exactly this DNS name. A wildcard does not count.
+// CheckRole returns errRole unless the certificate has exactly this DNS name. A wildcard does not count.
 func CheckRole(cert *x509.Certificate, role string) error {
 	if cert == nil || !slices.Contains(cert.DNSNames, role) {
-		return fmt.Errorf("%w %s", ErrRole, role)
+		return fmt.Errorf("%w %s", errRole, role)
 	}
 	return nil
 }
@@ -31,7 +31,7 @@ func CheckRole(cert *x509.Certificate, role string) error {
 // CheckPeer does the same as CheckRole for the peer of a connection, whose chain has been verified.
 func CheckPeer(state tls.ConnectionState, role string) error {
 	if len(state.VerifiedChains) == 0 || len(state.VerifiedChains[0]) == 0 {
-		return fmt.Errorf("%w %s: the peer showed no certificate", ErrRole, role)
+		return fmt.Errorf("%w %s: the peer showed no certificate", errRole, role)
 	}
 	shown := state.VerifiedChains[0][0]
 	if err := CheckRole(shown, role); err != nil {

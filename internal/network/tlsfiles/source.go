@@ -32,15 +32,15 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// Validate returns an error that wraps ErrFile if the settings cannot work.
+// Validate returns an error that wraps errFile if the settings cannot work.
 func (c Config) Validate() error {
 	switch {
 	case (c.Files.CertFile == "") != (c.Files.KeyFile == ""):
-		return fmt.Errorf("%w: certificate and key go together", ErrFile)
+		return fmt.Errorf("%w: certificate and key go together", errFile)
 	case c.Files == Files{}:
-		return fmt.Errorf("%w: none is named", ErrFile)
+		return fmt.Errorf("%w: none is named", errFile)
 	case c.CheckInterval < 0:
-		return fmt.Errorf("%w: check interval %v is negative", ErrFile, c.CheckInterval)
+		return fmt.Errorf("%w: check interval %v is negative", errFile, c.CheckInterval)
 	}
 	return nil
 }
@@ -60,7 +60,7 @@ type Source struct {
 	failed  string // why the present files are not in use, or ""
 }
 
-// Open loads the files. Its errors wrap ErrFile, ErrKeyMode, ErrExpired or ErrRole.
+// Open loads the files. Its errors wrap errFile, errKeyMode, errExpired or errRole.
 func Open(c Config) (*Source, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err

@@ -27,11 +27,11 @@ func (s *Source) ServerConfig(clients ClientCerts, role string, protocols ...str
 	m := s.material()
 	switch {
 	case m.cert == nil:
-		return nil, fmt.Errorf("%w: a server needs a certificate", ErrFile)
+		return nil, fmt.Errorf("%w: a server needs a certificate", errFile)
 	case clients != NoClientCerts && m.pool == nil:
-		return nil, fmt.Errorf("%w: clients' certificates need a CA file", ErrFile)
+		return nil, fmt.Errorf("%w: clients' certificates need a CA file", errFile)
 	case role != "" && clients == NoClientCerts:
-		return nil, fmt.Errorf("%w: a role needs clients' certificates", ErrRole)
+		return nil, fmt.Errorf("%w: a role needs clients' certificates", errRole)
 	}
 	base := &tls.Config{
 		MinVersion: tls.VersionTLS13,
@@ -79,10 +79,10 @@ func clientAuth(clients ClientCerts) tls.ClientAuthType {
 // it.
 func (s *Source) PeerConfig(role string, protocols ...string) (*tls.Config, error) {
 	if s.material().pool == nil {
-		return nil, fmt.Errorf("%w: servers' certificates need a CA file", ErrFile)
+		return nil, fmt.Errorf("%w: servers' certificates need a CA file", errFile)
 	}
 	if role == "" {
-		return nil, fmt.Errorf("%w: none is named", ErrRole)
+		return nil, fmt.Errorf("%w: none is named", errRole)
 	}
 	config := s.clientConfig(protocols)
 	config.ServerName = role

@@ -207,17 +207,17 @@ func TestOpenRefuses(t *testing.T) {
 		now   time.Time
 		want  error
 	}{
-		{"nothing", Files{}, start, ErrFile},
-		{"half", Files{CertFile: good.CertFile}, start, ErrFile},
-		{"missing certificate", Files{CertFile: "/nonexistent", KeyFile: good.KeyFile}, start, ErrFile},
-		{"missing key", Files{CertFile: good.CertFile, KeyFile: "/nonexistent"}, start, ErrFile},
-		{"missing authority", Files{CAFile: "/nonexistent"}, start, ErrFile},
-		{"authority is no PEM", Files{CAFile: text}, start, ErrFile},
-		{"certificate is no PEM", Files{CertFile: text, KeyFile: good.KeyFile}, start, ErrFile},
-		{"another one's key", Files{CertFile: good.CertFile, KeyFile: expired.KeyFile}, start, ErrFile},
-		{"group may read the key", loose, start, ErrKeyMode},
-		{"expired", expired, start.Add(2 * time.Minute), ErrExpired},
-		{"not valid yet", good, start.Add(-time.Hour), ErrExpired},
+		{"nothing", Files{}, start, errFile},
+		{"half", Files{CertFile: good.CertFile}, start, errFile},
+		{"missing certificate", Files{CertFile: "/nonexistent", KeyFile: good.KeyFile}, start, errFile},
+		{"missing key", Files{CertFile: good.CertFile, KeyFile: "/nonexistent"}, start, errFile},
+		{"missing authority", Files{CAFile: "/nonexistent"}, start, errFile},
+		{"authority is no PEM", Files{CAFile: text}, start, errFile},
+		{"certificate is no PEM", Files{CertFile: text, KeyFile: good.KeyFile}, start, errFile},
+		{"another one's key", Files{CertFile: good.CertFile, KeyFile: expired.KeyFile}, start, errFile},
+		{"group may read the key", loose, start, errKeyMode},
+		{"expired", expired, start.Add(2 * time.Minute), errExpired},
+		{"not valid yet", good, start.Add(-time.Hour), errExpired},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -239,12 +239,12 @@ func TestConfigsNeedTheirFiles(t *testing.T) {
 	_, peerWithoutRole := onlyCA.PeerConfig("")
 	_, roleOfNobody := noCA.ServerConfig(NoClientCerts, "role")
 	for i, err := range []error{withoutCert, withoutCA, peerWithoutCA} {
-		if !errors.Is(err, ErrFile) {
+		if !errors.Is(err, errFile) {
 			t.Errorf("%d: got %v", i, err)
 		}
 	}
 	for i, err := range []error{peerWithoutRole, roleOfNobody} {
-		if !errors.Is(err, ErrRole) {
+		if !errors.Is(err, errRole) {
 			t.Errorf("%d: got %v", i, err)
 		}
 	}
@@ -331,15 +331,15 @@ func TestAuthorityRefuses(t *testing.T) {
 	_, nobody := a.ca.IssueClient("", year)
 	_, never := a.ca.IssueServer("c", nil, 0)
 	for i, err := range []error{notAnAuthority, expired, garbage, nobody, never} {
-		if !errors.Is(err, ErrIssue) {
+		if !errors.Is(err, errIssue) {
 			t.Errorf("%d: got %v", i, err)
 		}
 	}
 	certFile, keyFile := filepath.Join(a.dir, "ca.pem"), filepath.Join(a.dir, "ca.key")
-	if err := client.Write(certFile+"2", keyFile); !errors.Is(err, ErrFile) {
+	if err := client.Write(certFile+"2", keyFile); !errors.Is(err, errFile) {
 		t.Errorf("a key is overwritten: %v", err)
 	}
-	if err := client.Write(certFile, keyFile+"2"); !errors.Is(err, ErrFile) {
+	if err := client.Write(certFile, keyFile+"2"); !errors.Is(err, errFile) {
 		t.Errorf("a certificate is overwritten: %v", err)
 	}
 	if _, err := os.Stat(keyFile + "2"); !errors.Is(err, os.ErrNotExist) {
@@ -374,9 +374,9 @@ func TestRoleOfOurOwn(t *testing.T) {
 		want  error
 	}{
 		"a node's":              {good, nil},
-		"of another cluster":    {other, ErrRole},
-		"a client's":            {client, ErrRole},
-		"of another authority":  {foreign, ErrFile},
+		"of another cluster":    {other, errRole},
+		"a client's":            {client, errRole},
+		"of another authority":  {foreign, errFile},
 		"an authority and none": {Files{CAFile: good.CAFile}, nil},
 	} {
 		if _, err := Open(Config{Files: test.files, Role: role, Now: fixed}); !errors.Is(err, test.want) {
@@ -414,7 +414,7 @@ func TestOutdatedCertificate(t *testing.T) {
 		"not yet":    {start.Add(-48 * time.Hour), "is not valid before", false},
 	} {
 		now := func() time.Time { return test.now }
-		if _, err := Open(Config{Files: f, Now: now}); (err == nil) != test.valid || (err != nil && !errors.Is(err, ErrExpired)) {
+		if _, err := Open(Config{Files: f, Now: now}); (err == nil) != test.valid || (err != nil && !errors.Is(err, errExpired)) {
 			t.Errorf("%s: %v", name, err)
 		}
 		s, err := Open(Config{Files: f, Role: ServerRole("honua"), Now: now, EvenOutdated: true})
@@ -428,7 +428,7 @@ func TestOutdatedCertificate(t *testing.T) {
 		if s.Valid() != test.valid {
 			t.Errorf("%s: valid is %t", name, s.Valid())
 		}
-		if _, err := Open(Config{Files: f, Role: ServerRole("other"), Now: now, EvenOutdated: true}); !errors.Is(err, ErrRole) {
+		if _, err := Open(Config{Files: f, Role: ServerRole("other"), Now: now, EvenOutdated: true}); !errors.Is(err, errRole) {
 			t.Errorf("%s, of another cluster: %v", name, err)
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// ErrDamaged says that a record does not match its checksum.
-var ErrDamaged = errors.New("the file is damaged")
+// errDamaged says that a record does not match its checksum.
+var errDamaged = errors.New("the file is damaged")
 
 type record struct {
 	SHA256 string          `json:"sha256"`
@@ -24,7 +24,7 @@ func (f Files) WriteRecord(path string, value any) error {
 	return f.WriteFile(path, fmt.Appendf(nil, `{"sha256":"%x","value":%s}`+"\n", sha256.Sum256(encoded), encoded))
 }
 
-// ReadRecord reads what WriteRecord wrote. Its error wraps ErrDamaged, or that of the file system.
+// ReadRecord reads what WriteRecord wrote. Its error wraps errDamaged, or that of the file system.
 func (f Files) ReadRecord(path string, value any) error {
 	content, err := f.ReadFile(path)
 	if err != nil {
@@ -32,7 +32,7 @@ func (f Files) ReadRecord(path string, value any) error {
 	}
 	var r record
 	if json.Unmarshal(content, &r) != nil || r.SHA256 != fmt.Sprintf("%x", sha256.Sum256(r.Value)) {
-		return fmt.Errorf("%s: %w", path, ErrDamaged)
+		return fmt.Errorf("%s: %w", path, errDamaged)
 	}
 	return json.Unmarshal(r.Value, value)
 }

@@ -10,25 +10,25 @@ import (
 
 // These are the levels that slog does not have.
 const (
-	LevelVerbose = slog.LevelDebug - 4
-	LevelFatal   = slog.LevelError + 4
+	levelVerbose = slog.LevelDebug - 4
+	levelFatal   = slog.LevelError + 4
 )
 
-// ErrLevel is wrapped by errors about a level's name.
-var ErrLevel = errors.New("unknown log level")
+// errLevel is wrapped by errors about a level's name.
+var errLevel = errors.New("unknown log level")
 
-// ParseLevel reads "Verbose", "Debug", "Information", "Warning", "Error" or "Fatal", regardless of case.
-func ParseLevel(name string) (slog.Level, error) {
-	for _, level := range []slog.Level{LevelVerbose, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError, LevelFatal} {
-		if strings.EqualFold(name, LevelName(level)) {
+// parseLevel reads "Verbose", "Debug", "Information", "Warning", "Error" or "Fatal", regardless of case.
+func parseLevel(name string) (slog.Level, error) {
+	for _, level := range []slog.Level{levelVerbose, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError, levelFatal} {
+		if strings.EqualFold(name, levelName(level)) {
 			return level, nil
 		}
 	}
-	return 0, fmt.Errorf("%w %q; use Verbose, Debug, Information, Warning, Error or Fatal", ErrLevel, name)
+	return 0, fmt.Errorf("%w %q; use Verbose, Debug, Information, Warning, Error or Fatal", errLevel, name)
 }
 
-// LevelName returns the name of a level for log lines. A level between two names gets the lower one.
-func LevelName(level slog.Level) string {
+// levelName returns the name of a level for log lines. A level between two names gets the lower one.
+func levelName(level slog.Level) string {
 	switch {
 	case level < slog.LevelDebug:
 		return "Verbose"
@@ -38,7 +38,7 @@ func LevelName(level slog.Level) string {
 		return "Information"
 	case level < slog.LevelError:
 		return "Warning"
-	case level < LevelFatal:
+	case level < levelFatal:
 		return "Error"
 	default:
 		return "Fatal"
@@ -65,13 +65,13 @@ func NewLevels(fallback string, overrides map[string]string) (*Levels, error) {
 // configuration, such as "Honua.Server.Core.GitOps", mean the components that
 // do the same work here. If a level is unknown, nothing changes.
 func (l *Levels) Set(fallback string, overrides map[string]string) error {
-	level, err := ParseLevel(fallback)
+	level, err := parseLevel(fallback)
 	if err != nil {
 		return err
 	}
 	parsed := make(map[string]slog.Level, len(overrides))
 	for prefix, name := range overrides {
-		parsed[strings.ToLower(prefix)], err = ParseLevel(name)
+		parsed[strings.ToLower(prefix)], err = parseLevel(name)
 		if err != nil {
 			return fmt.Errorf("component %s: %w", prefix, err)
 		}

@@ -8,23 +8,23 @@ import (
 	"math"
 )
 
-// ComponentKey is the attribute that names a logger's component.
-const ComponentKey = "component"
+// componentKey is the attribute that names a logger's component.
+const componentKey = "component"
 
 // These are the formats of Config.
 const (
-	FormatText = "text"
-	FormatJSON = "json"
+	formatText = "text"
+	formatJSON = "json"
 )
 
-// ErrConfig is wrapped by errors about a Config.
-var ErrConfig = errors.New("invalid logging configuration")
+// errConfig is wrapped by errors about a Config.
+var errConfig = errors.New("invalid logging configuration")
 
 // Config says where log lines are written, and in which form.
 type Config struct {
 	// Output gets one Write for each line, and never two at the same time.
 	Output io.Writer
-	// Format is FormatText or FormatJSON.
+	// Format is formatText or formatJSON.
 	Format string
 	// Levels decide what is written. They may change later.
 	Levels *Levels
@@ -37,9 +37,9 @@ type Config struct {
 func (c Config) Validate() error {
 	switch {
 	case c.Output == nil || c.Levels == nil:
-		return errors.Join(ErrConfig, errors.New("output and levels are required"))
-	case c.Format != FormatText && c.Format != FormatJSON:
-		return errors.Join(ErrConfig, errors.New(`format must be "text" or "json"`))
+		return errors.Join(errConfig, errors.New("output and levels are required"))
+	case c.Format != formatText && c.Format != formatJSON:
+		return errors.Join(errConfig, errors.New(`format must be "text" or "json"`))
 	}
 	return nil
 }
@@ -50,7 +50,7 @@ func New(c Config) (*slog.Logger, error) {
 		return nil, err
 	}
 	var inner slog.Handler
-	if c.Format == FormatJSON {
+	if c.Format == formatJSON {
 		options := &slog.HandlerOptions{Level: slog.Level(math.MinInt), ReplaceAttr: nameLevel}
 		inner = &uniqueKeys{Handler: slog.NewJSONHandler(c.Output, options)}
 	} else {
@@ -62,7 +62,7 @@ func New(c Config) (*slog.Logger, error) {
 // nameLevel gives JSON the same level names as text.
 func nameLevel(groups []string, a slog.Attr) slog.Attr {
 	if level, ok := a.Value.Any().(slog.Level); ok && len(groups) == 0 && a.Key == slog.LevelKey {
-		a.Value = slog.StringValue(LevelName(level))
+		a.Value = slog.StringValue(levelName(level))
 	}
 	return a
 }
@@ -84,7 +84,7 @@ func (h *handler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	next := *h
 	next.inner = h.inner.WithAttrs(attrs)
 	for _, a := range attrs {
-		if a.Key == ComponentKey && !h.grouped {
+		if a.Key == componentKey && !h.grouped {
 			next.level = h.levels.of(a.Value.Resolve().String())
 		}
 	}

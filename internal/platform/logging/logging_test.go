@@ -25,7 +25,7 @@ func newLogger(t testing.TB, c Config, fallback string, overrides map[string]str
 	var out bytes.Buffer
 	c.Levels, c.Output = levels, &out
 	if c.Format == "" {
-		c.Format = FormatText
+		c.Format = formatText
 	}
 	logger, err := New(c)
 	if err != nil {
@@ -82,7 +82,7 @@ func TestTimeComesLast(t *testing.T) {
 }
 
 func TestJSON(t *testing.T) {
-	logger, out := newLogger(t, Config{Format: FormatJSON}, "Debug", nil)
+	logger, out := newLogger(t, Config{Format: formatJSON}, "Debug", nil)
 	logger.Warn("m", "k", token("canary"), slog.Group("g", "level", slog.LevelInfo))
 	var line map[string]any
 	if err := json.Unmarshal(out.Bytes(), &line); err != nil {
@@ -97,7 +97,7 @@ func TestHandlerKeepsSlogsRules(t *testing.T) {
 	var out *bytes.Buffer
 	slogtest.Run(t, func(t *testing.T) slog.Handler {
 		var logger *slog.Logger
-		logger, out = newLogger(t, Config{Format: FormatJSON}, "Debug", nil)
+		logger, out = newLogger(t, Config{Format: formatJSON}, "Debug", nil)
 		return logger.Handler()
 	}, func(t *testing.T) map[string]any {
 		var line map[string]any
@@ -115,12 +115,12 @@ func TestLevelsByComponent(t *testing.T) {
 	tests := map[string]slog.Level{
 		"": slog.LevelInfo, "api": slog.LevelInfo, "gitsync": slog.LevelDebug, "gitsync.poll": slog.LevelDebug,
 		"gitsync.fetch": slog.LevelError, "gitsyncer": slog.LevelInfo, "GitSync": slog.LevelDebug,
-		"reconciler/leader": LevelVerbose, "reconciler": LevelVerbose, "fsm": slog.LevelWarn,
+		"reconciler/leader": levelVerbose, "reconciler": levelVerbose, "fsm": slog.LevelWarn,
 	}
 	for component, want := range tests {
 		logger, _ := newLogger(t, Config{}, "Information", overrides)
 		if component != "" {
-			logger = logger.With(ComponentKey, component)
+			logger = logger.With(componentKey, component)
 		}
 		if !logger.Enabled(t.Context(), want) || logger.Enabled(t.Context(), want-1) {
 			t.Errorf("component %q: its level is not %v", component, want)
@@ -130,7 +130,7 @@ func TestLevelsByComponent(t *testing.T) {
 
 func TestLevelsChangeAtRunTime(t *testing.T) {
 	logger, _ := newLogger(t, Config{}, "Information", nil)
-	component := logger.With(ComponentKey, "gitsync").WithGroup("g").With("component", "inside a group, and so data")
+	component := logger.With(componentKey, "gitsync").WithGroup("g").With("component", "inside a group, and so data")
 	levels := logger.Handler().(*handler).levels
 	if component.Enabled(t.Context(), slog.LevelDebug) {
 		t.Fatal("Debug before the change")
@@ -142,7 +142,7 @@ func TestLevelsChangeAtRunTime(t *testing.T) {
 		t.Error("the change does not reach loggers that exist")
 	}
 	for _, bad := range []error{levels.Set("loud", nil), levels.Set("Debug", map[string]string{"x": "loud"})} {
-		if !errors.Is(bad, ErrLevel) {
+		if !errors.Is(bad, errLevel) {
 			t.Errorf("got %v", bad)
 		}
 	}
@@ -152,9 +152,9 @@ func TestLevelsChangeAtRunTime(t *testing.T) {
 }
 
 func TestLevelNames(t *testing.T) {
-	for _, level := range []slog.Level{LevelVerbose, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError, LevelFatal} {
-		if got, err := ParseLevel(LevelName(level)); err != nil || got != level {
-			t.Errorf("%v -> %q -> %v, %v", level, LevelName(level), got, err)
+	for _, level := range []slog.Level{levelVerbose, slog.LevelDebug, slog.LevelInfo, slog.LevelWarn, slog.LevelError, levelFatal} {
+		if got, err := parseLevel(levelName(level)); err != nil || got != level {
+			t.Errorf("%v -> %q -> %v, %v", level, levelName(level), got, err)
 		}
 	}
 }
@@ -164,8 +164,8 @@ func TestConfigValidate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range []Config{{}, {Output: io.Discard, Levels: levels, Format: "xml"}, {Output: io.Discard, Format: FormatText}} {
-		if _, err := New(c); !errors.Is(err, ErrConfig) {
+	for _, c := range []Config{{}, {Output: io.Discard, Levels: levels, Format: "xml"}, {Output: io.Discard, Format: formatText}} {
+		if _, err := New(c); !errors.Is(err, errConfig) {
 			t.Errorf("New(%+v) = %v", c, err)
 		}
 	}
@@ -178,7 +178,7 @@ func TestConcurrentUse(t *testing.T) {
 	var group sync.WaitGroup
 	for range 8 {
 		group.Go(func() {
-			own := base.With(ComponentKey, "gitsync", "b", 2)
+			own := base.With(componentKey, "gitsync", "b", 2)
 			for range 100 {
 				own.Info("m", "c", 3)
 			}
@@ -203,11 +203,11 @@ func BenchmarkText(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	logger, err := New(Config{Output: io.Discard, Format: FormatText, Levels: levels})
+	logger, err := New(Config{Output: io.Discard, Format: formatText, Levels: levels})
 	if err != nil {
 		b.Fatal(err)
 	}
-	logger = logger.With(ComponentKey, "gitsync")
+	logger = logger.With(componentKey, "gitsync")
 	ctx := context.Background()
 	b.ReportAllocs()
 	for b.Loop() {

@@ -33,7 +33,7 @@ func (h *textHandler) Enabled(context.Context, slog.Level) bool { return true }
 func (h *textHandler) Handle(_ context.Context, r slog.Record) error {
 	line := make([]byte, 0, 256)
 	line = append(line, '[')
-	line = append(line, LevelName(r.Level)...)
+	line = append(line, levelName(r.Level)...)
 	line = append(line, ']', ' ')
 	line = appendMessage(line, r.Message)
 	line = append(line, h.attrs...)

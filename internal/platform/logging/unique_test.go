@@ -17,7 +17,7 @@ func TestJSONHasEachKeyOnce(t *testing.T) {
 			l.With("a", 1, "g", 0).WithGroup("g").With("a", 2).Info("m", "a", 3, "time", 4)
 		},
 	} {
-		logger, out := newLogger(t, Config{Format: FormatJSON}, "Information", nil)
+		logger, out := newLogger(t, Config{Format: formatJSON}, "Information", nil)
 		log(logger)
 		if !strings.HasSuffix(out.String(), `"level":"Information","msg":"m",`+want+"}\n") {
 			t.Errorf("got %swant the attributes %s", out, want)

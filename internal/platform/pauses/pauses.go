@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// Resolution is the period of the monitor's timer. A pause is measured from when the timer was due, so the result can
+	// resolution is the period of the monitor's timer. A pause is measured from when the timer was due, so the result can
 	// be too short by this much.
-	Resolution = 250 * time.Millisecond
+	resolution = 250 * time.Millisecond
 	// minPause is the shortest delay of the timer that counts as a pause.
 	minPause = 50 * time.Millisecond
 	// retained is how many pauses a monitor remembers.
@@ -35,7 +35,7 @@ type Monitor struct {
 func (m *Monitor) Run(ctx context.Context) error {
 	defer m.expect(time.Time{})
 	for {
-		wait := clock.UntilTick(Resolution)
+		wait := clock.UntilTick(resolution)
 		m.expect(time.Now().Add(wait))
 		if !clock.Sleep(ctx, wait) {
 			return nil

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// ErrURL is the error for a URL that cannot be read.
-var ErrURL = errors.New("write postgres://user:password@host:port/database?sslmode=…, special characters of user and password percent-encoded")
+// errURL is the error for a URL that cannot be read.
+var errURL = errors.New("write postgres://user:password@host:port/database?sslmode=…, special characters of user and password percent-encoded")
 
 func isScheme(text string) bool { return text == "postgres" || text == "postgresql" }
 
@@ -25,7 +25,7 @@ func splitURL(text string) ([]pair, error) {
 	for parameter := range strings.FieldsFuncSeq(query, func(r rune) bool { return r == '&' }) {
 		key, value, found := strings.Cut(parameter, "=")
 		if !found {
-			return nil, ErrURL
+			return nil, errURL
 		}
 		pairs = append(pairs, pair{key, value})
 	}
@@ -33,7 +33,7 @@ func splitURL(text string) ([]pair, error) {
 		key, keyErr := url.PathUnescape(strings.Trim(p.key, " "))
 		value, valueErr := url.PathUnescape(strings.Trim(p.value, " "))
 		if keyErr != nil || valueErr != nil {
-			return nil, ErrURL
+			return nil, errURL
 		}
 		pairs[i] = pair{key, value}
 		if key == "ssl" && value == "true" { // JDBC's spelling, which libpq accepts

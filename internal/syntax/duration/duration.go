@@ -11,13 +11,13 @@ import (
 	"time"
 )
 
-// ErrInvalid is wrapped by every error of Parse.
-var ErrInvalid = errors.New("invalid duration")
+// errInvalid is wrapped by every error of Parse.
+var errInvalid = errors.New("invalid duration")
 
 // Parse reads "HH:MM:SS", "D.HH:MM:SS" (both with an optional fraction of a second) or a Go duration. Without days,
 // there can be any number of hours, so "24:00:00" is 24 hours. With days, the largest hour is 23. Minutes and seconds
 // go to 59. Parse refuses negative values, surrounding spaces, and more than a time.Duration can have (about 292
-// years). Its errors wrap ErrInvalid and quote the text.
+// years). Its errors wrap errInvalid and quote the text.
 func Parse(s string) (time.Duration, error) {
 	if !strings.Contains(s, ":") {
 		return parseGo(s)
@@ -122,5 +122,5 @@ func onlyDigits(s string) bool {
 }
 
 func invalid(text, why string) error {
-	return fmt.Errorf("%w %q: %s", ErrInvalid, text, why)
+	return fmt.Errorf("%w %q: %s", errInvalid, text, why)
 }

@@ -25,7 +25,7 @@ func TestParseRefuses(t *testing.T) {
 		"", " ", "abc", "10", "-1s", "-01:00:00", "01:00", "1:2:3:4", "00:60:00", "00:00:60", "1.24:00:00", "+1:00:00",
 		"00:00:00.", "00:00:00.1234567890", "a:b:c", "1.2.03:04:05", "99999999999999999999:00:00", "200000.00:00:00", "01:00:00 ",
 	} {
-		if got, err := Parse(text); !errors.Is(err, ErrInvalid) {
+		if got, err := Parse(text); !errors.Is(err, errInvalid) {
 			t.Errorf("Parse(%q) = %v, %v; want ErrInvalid", text, got, err)
 		}
 	}

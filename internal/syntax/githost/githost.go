@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Placeholder stands for the commit's id in the result of CommitPage.
-const Placeholder = "{commit}"
+// placeholder stands for the commit's id in the result of CommitPage.
+const placeholder = "{commit}"
 
 // CommitPage returns the address of a commit's web page, with Placeholder for the commit's id, or "" if the repository
 // is on no host with such pages. GitHub, Gitea and Forgejo have /commit/ID, GitLab has /-/commit/ID, Bitbucket Cloud
@@ -32,7 +32,7 @@ func CommitPage(repository string) string {
 		}
 		host, path = "dev.azure.com", parts[1]+"/"+parts[2]+"/_git/"+parts[3]
 	}
-	return "https://" + host + "/" + path + separator + Placeholder
+	return "https://" + host + "/" + path + separator + placeholder
 }
 
 // hasUnescapedCredentials reports whether an @ follows what seems to be the host. That happens if a password has a

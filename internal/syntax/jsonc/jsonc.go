@@ -11,8 +11,8 @@ import (
 // maxDepth bounds the recursion of the parser, which has no limit of its own.
 const maxDepth = 1000
 
-// ErrTooDeep means that a document exceeds the limit on nesting.
-var ErrTooDeep = fmt.Errorf("objects and arrays are nested more than %d levels deep", maxDepth)
+// errTooDeep means that a document exceeds the limit on nesting.
+var errTooDeep = fmt.Errorf("objects and arrays are nested more than %d levels deep", maxDepth)
 
 // Parse returns the syntax tree of a document. The tree aliases the text.
 func Parse(text []byte) (hujson.Value, error) {
@@ -25,7 +25,7 @@ func Parse(text []byte) (hujson.Value, error) {
 			depth--
 		}
 		if depth > maxDepth {
-			return hujson.Value{}, ErrTooDeep
+			return hujson.Value{}, errTooDeep
 		}
 	}
 	return hujson.Parse(text)

@@ -14,7 +14,7 @@ func TestParseLimitsNestingOutsideStringsAndComments(t *testing.T) {
 		if _, err := Parse([]byte(nest(level, 999))); err != nil {
 			t.Errorf("999 levels of %q: %v", level, err)
 		}
-		if _, err := Parse([]byte(nest(level, 1001))); !errors.Is(err, ErrTooDeep) {
+		if _, err := Parse([]byte(nest(level, 1001))); !errors.Is(err, errTooDeep) {
 			t.Errorf("1,001 levels of %q: %v", level, err)
 		}
 	}

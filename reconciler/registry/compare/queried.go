@@ -73,7 +73,7 @@ func (q *queried) complete(ctx context.Context, other *queried) error {
 	}
 	asked := 0
 	for _, f := range other.features {
-		if has[string(f.id)] || asked == MaxDifferences/2 {
+		if has[string(f.id)] || asked == maxDifferences/2 {
 			continue
 		}
 		asked++

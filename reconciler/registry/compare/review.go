@@ -196,7 +196,7 @@ func (r *Review) Sample() Differences {
 	raising, codes, counts := signExamples(r.signs, r.result)
 	found.Signs = counts
 	var edited []pairing.Difference
-	for _, one := range share(MaxDifferences, samples[Removed], samples[Moved], samples[Changed], samples[Added]) {
+	for _, one := range share(maxDifferences, samples[Removed], samples[Moved], samples[Changed], samples[Added]) {
 		edited = append(edited, one.Difference)
 	}
 	was, is := newFeatureWriters(r.old.shown(), r.next.shown(), r.result.Change.Columns)

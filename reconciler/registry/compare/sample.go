@@ -16,7 +16,7 @@ import (
 // maxLargest is how many of the largest changes a sample keeps, wherever they are.
 const maxLargest = 100
 
-// sample keeps the features that change in one way. Of more than MaxDifferences, it keeps the largest changes, and one
+// sample keeps the features that change in one way. Of more than maxDifferences, it keeps the largest changes, and one
 // feature on each spot of the map, so that every place where something changes shows it. It chooses the same ones each time.
 type sample struct {
 	count   int // all that were added
@@ -110,8 +110,8 @@ func (s *sample) add(d pairing.Difference, at placement) {
 	if one != nil {
 		s.kept = append(s.kept, one)
 	}
-	if len(s.kept) >= 2*MaxDifferences {
-		s.thin(MaxDifferences)
+	if len(s.kept) >= 2*maxDifferences {
+		s.thin(maxDifferences)
 	}
 }
 

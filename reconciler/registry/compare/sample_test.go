@@ -17,14 +17,14 @@ func TestFirstPositionOfAGeometry(t *testing.T) {
 }
 
 func TestThinnedSampleBeginsWithTheLargestChanges(t *testing.T) {
-	const count = 5 * MaxDifferences
+	const count = 5 * maxDifferences
 	var moved sample
 	for i := range count { // all on one spot
 		moved.add(pairing.Difference{After: i}, placement{size: float64(1 + i*7919%count)})
 	}
-	all := share(MaxDifferences, &moved)
+	all := share(maxDifferences, &moved)
 	for i, one := range all[:maxLargest] {
-		if one.size != float64(count-i) || len(all) > MaxDifferences {
+		if one.size != float64(count-i) || len(all) > maxDifferences {
 			t.Fatalf("feature %d of %d moves by %v m", i, len(all), one.size)
 		}
 	}

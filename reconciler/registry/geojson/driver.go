@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// ErrConfig says that a Config cannot be used.
-var ErrConfig = errors.New("invalid GeoJSON configuration")
+// errConfig says that a Config cannot be used.
+var errConfig = errors.New("invalid GeoJSON configuration")
 
 // Config holds the settings of the driver.
 type Config struct {
@@ -37,17 +37,17 @@ type Config struct {
 	RefreshInterval time.Duration
 }
 
-// Validate checks the configuration and returns an error that wraps ErrConfig.
+// Validate checks the configuration and returns an error that wraps errConfig.
 func (c Config) Validate() error {
 	switch {
 	case c.DataDirectory == "":
-		return fmt.Errorf("%w: DataDirectory is required", ErrConfig)
+		return fmt.Errorf("%w: DataDirectory is required", errConfig)
 	case c.Logger == nil:
-		return fmt.Errorf("%w: Logger is required", ErrConfig)
+		return fmt.Errorf("%w: Logger is required", errConfig)
 	case c.MaxFileBytes < 0 || c.MaxFileBytes > maxFileBytes:
-		return fmt.Errorf("%w: MaxFileBytes is not in 0 to %d", ErrConfig, int64(maxFileBytes))
+		return fmt.Errorf("%w: MaxFileBytes is not in 0 to %d", errConfig, int64(maxFileBytes))
 	case c.RefreshInterval < 0:
-		return fmt.Errorf("%w: RefreshInterval is negative", ErrConfig)
+		return fmt.Errorf("%w: RefreshInterval is negative", errConfig)
 	}
 	return nil
 }
@@ -71,7 +71,7 @@ type Driver struct {
 	outlines *index.OutlineCache
 }
 
-// New returns a driver, or an error that wraps ErrConfig.
+// New returns a driver, or an error that wraps errConfig.
 func New(config Config) (*Driver, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err

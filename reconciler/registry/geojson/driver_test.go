@@ -195,7 +195,7 @@ func TestConfigValidate(t *testing.T) {
 		"size":    {DataDirectory: "x", Logger: logger, MaxFileBytes: 1 << 32},
 		"refresh": {DataDirectory: "x", Logger: logger, RefreshInterval: -1},
 	} {
-		if _, err := New(bad); !errors.Is(err, ErrConfig) {
+		if _, err := New(bad); !errors.Is(err, errConfig) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -296,7 +296,7 @@ func TestCommittedFileThatIsNoGeoJSON(t *testing.T) {
 }
 
 func TestSettingsAndNamesOfFiles(t *testing.T) {
-	if _, err := New(Config{DataDirectory: "data", Logger: slog.New(slog.DiscardHandler), MaxFileBytes: -1}); !errors.Is(err, ErrConfig) {
+	if _, err := New(Config{DataDirectory: "data", Logger: slog.New(slog.DiscardHandler), MaxFileBytes: -1}); !errors.Is(err, errConfig) {
 		t.Errorf("a negative size: %v", err)
 	}
 	d, _ := testDriver(t, nil)

@@ -15,8 +15,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// ErrConfig says that a Config cannot be used.
-var ErrConfig = errors.New("invalid GeoPackage configuration")
+// errConfig says that a Config cannot be used.
+var errConfig = errors.New("invalid GeoPackage configuration")
 
 // Config holds the settings of the driver.
 type Config struct {
@@ -33,15 +33,15 @@ type Config struct {
 	plain bool // any SQLite database, not a GeoPackage
 }
 
-// Validate checks the configuration and returns an error that wraps ErrConfig.
+// Validate checks the configuration and returns an error that wraps errConfig.
 func (c Config) Validate() error {
 	switch {
 	case c.DataDirectory == "":
-		return fmt.Errorf("%w: DataDirectory is required", ErrConfig)
+		return fmt.Errorf("%w: DataDirectory is required", errConfig)
 	case c.Logger == nil:
-		return fmt.Errorf("%w: Logger is required", ErrConfig)
+		return fmt.Errorf("%w: Logger is required", errConfig)
 	case c.RefreshInterval < 0, c.Connections < 0:
-		return fmt.Errorf("%w: negative value", ErrConfig)
+		return fmt.Errorf("%w: negative value", errConfig)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ var (
 // Driver opens GeoPackage files, or other SQLite databases, as data sources.
 type Driver struct{ config Config }
 
-// New returns a driver, or an error that wraps ErrConfig.
+// New returns a driver, or an error that wraps errConfig.
 func New(config Config) (*Driver, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func New(config Config) (*Driver, error) {
 }
 
 // NewSQLite returns a driver for SQLite databases that are not GeoPackages. The layer names the column of geometries,
-// which can be GeoJSON, WKT, WKB or SpatiaLite's format. The error wraps ErrConfig.
+// which can be GeoJSON, WKT, WKB or SpatiaLite's format. The error wraps errConfig.
 func NewSQLite(config Config) (*Driver, error) {
 	d, err := New(config)
 	if err != nil {

@@ -20,7 +20,7 @@ func TestSettings(t *testing.T) {
 	} {
 		config := good
 		spoil(&config)
-		if err := config.Validate(); errors.Is(err, ErrConfig) != (name != "") {
+		if err := config.Validate(); errors.Is(err, errConfig) != (name != "") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}

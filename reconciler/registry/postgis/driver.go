@@ -13,8 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
-// ErrConfig says that a Config cannot be used.
-var ErrConfig = errors.New("invalid PostGIS configuration")
+// errConfig says that a Config cannot be used.
+var errConfig = errors.New("invalid PostGIS configuration")
 
 // Config holds the settings of the driver.
 type Config struct {
@@ -27,13 +27,13 @@ type Config struct {
 	RefreshInterval time.Duration
 }
 
-// Validate checks the configuration and returns an error that wraps ErrConfig.
+// Validate checks the configuration and returns an error that wraps errConfig.
 func (c Config) Validate() error {
 	switch {
 	case c.Logger == nil:
-		return fmt.Errorf("%w: Logger is required", ErrConfig)
+		return fmt.Errorf("%w: Logger is required", errConfig)
 	case c.AcquireTimeout < 0, c.RefreshInterval < 0:
-		return fmt.Errorf("%w: negative value", ErrConfig)
+		return fmt.Errorf("%w: negative value", errConfig)
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ type Driver struct {
 	pools  *openPools
 }
 
-// New returns a driver, or an error that wraps ErrConfig.
+// New returns a driver, or an error that wraps errConfig.
 func New(config Config) (*Driver, error) {
 	if err := config.Validate(); err != nil {
 		return nil, err

@@ -49,7 +49,7 @@ func (r Record) hashAfter(previous string) string {
 // The reasons why a record does not continue a chain.
 var (
 	ErrSequence = errors.New("records are missing or out of order")
-	ErrHash     = errors.New("its hash does not fit its content and the record before it")
+	errHash     = errors.New("its hash does not fit its content and the record before it")
 )
 
 // Chain verifies the hash chain of an export, one record at a time. Its zero value is an empty chain.
@@ -74,7 +74,7 @@ func (c Chain) Len() uint64 {
 	return c.Last - c.First + 1
 }
 
-// Add appends a record, or returns an error that wraps ErrSequence or ErrHash.
+// Add appends a record, or returns an error that wraps ErrSequence or errHash.
 func (c *Chain) Add(r Record) error {
 	if c.Last == 0 {
 		return c.begin(r)
@@ -83,7 +83,7 @@ func (c *Chain) Add(r Record) error {
 		return fmt.Errorf("%w: record %d follows record %d", ErrSequence, r.Sequence, c.Last)
 	}
 	if r.hashAfter(c.Head) != r.Hash || (r.PreviousHash != "" && r.PreviousHash != c.Head) {
-		return fmt.Errorf("record %d: %w", r.Sequence, ErrHash)
+		return fmt.Errorf("record %d: %w", r.Sequence, errHash)
 	}
 	c.Last = r.Sequence
 	c.Head = r.Hash
@@ -96,7 +96,7 @@ func (c *Chain) begin(r Record) error {
 		anchor = hex.EncodeToString(make([]byte, sha256.Size))
 	}
 	if anchor != "" && r.hashAfter(anchor) != r.Hash {
-		return fmt.Errorf("record %d: %w", r.Sequence, ErrHash)
+		return fmt.Errorf("record %d: %w", r.Sequence, errHash)
 	}
 	*c = Chain{First: r.Sequence, Last: r.Sequence, Anchor: anchor, Head: r.Hash}
 	return nil

@@ -51,7 +51,7 @@ func TestVerifyAcceptsAnExportAsPeopleSaveIt(t *testing.T) {
 // I16
 func TestVerifyFindsEveryChangeOfEveryRecord(t *testing.T) {
 	all := export(t)
-	before, _ := Parse([]byte(all[1]))
+	before, _ := parse([]byte(all[1]))
 	later := slices.Clone(all[2:])
 	later[0] = with(later[0], fmt.Sprintf(`"previousHash":%q`, before.Hash))
 	for _, lines := range [][]string{all, later} {

@@ -13,12 +13,12 @@ import (
 // maxLine exceeds the length of the largest record, even if every character of its strings is escaped.
 const maxLine = 8 << 20
 
-// ErrSyntax means that a line is not a record of an export.
-var ErrSyntax = errors.New("not an audit record")
+// errSyntax means that a line is not a record of an export.
+var errSyntax = errors.New("not an audit record")
 
-// Parse parses one line of an export. It rejects unknown and repeated keys. The hash does not cover their values, so
+// parse parses one line of an export. It rejects unknown and repeated keys. The hash does not cover their values, so
 // somebody could use them to add false information that other JSON tools would display.
-func Parse(line []byte) (Record, error) {
+func parse(line []byte) (Record, error) {
 	var r Record
 	fields := map[string]any{
 		"sequence": &r.Sequence, "index": &r.Index, "at": &r.At, "actor": &r.Actor, "authentication": &r.Authentication,
@@ -28,22 +28,22 @@ func Parse(line []byte) (Record, error) {
 	line = bytes.TrimPrefix(line, []byte("\ufeff"))
 	decoder := json.NewDecoder(bytes.NewReader(line))
 	if open, _ := decoder.Token(); open != json.Delim('{') || !json.Valid(line) {
-		return Record{}, fmt.Errorf("%w: it is not a JSON object in UTF-8", ErrSyntax)
+		return Record{}, fmt.Errorf("%w: it is not a JSON object in UTF-8", errSyntax)
 	}
 	for decoder.More() {
 		token, _ := decoder.Token() // the line is valid JSON, so this is a key
 		key, _ := token.(string)
 		field, expected := fields[key]
 		if !expected {
-			return Record{}, fmt.Errorf("%w: the key %.40q is unknown or repeated", ErrSyntax, key)
+			return Record{}, fmt.Errorf("%w: the key %.40q is unknown or repeated", errSyntax, key)
 		}
 		delete(fields, key)
 		if err := decoder.Decode(field); err != nil {
-			return Record{}, fmt.Errorf("%w: %s: %w", ErrSyntax, key, err)
+			return Record{}, fmt.Errorf("%w: %s: %w", errSyntax, key, err)
 		}
 	}
 	if r.Sequence == 0 || r.Hash == "" || !r.At.Equal(r.At.Truncate(time.Millisecond)) {
-		return Record{}, fmt.Errorf("%w: it needs a sequence, a hash, and a time in whole milliseconds", ErrSyntax)
+		return Record{}, fmt.Errorf("%w: it needs a sequence, a hash, and a time in whole milliseconds", errSyntax)
 	}
 	return r, nil
 }
@@ -72,7 +72,7 @@ func Verify(export io.Reader) (Chain, error) {
 		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
 		}
-		record, err := Parse(lines.Bytes())
+		record, err := parse(lines.Bytes())
 		if err == nil {
 			err = chain.Add(record)
 		}
@@ -81,7 +81,7 @@ func Verify(export io.Reader) (Chain, error) {
 		}
 	}
 	if errors.Is(lines.Err(), bufio.ErrTooLong) {
-		return chain, &BrokenError{Line: number + 1, Err: fmt.Errorf("%w: the line is too long", ErrSyntax)}
+		return chain, &BrokenError{Line: number + 1, Err: fmt.Errorf("%w: the line is too long", errSyntax)}
 	}
 	return chain, lines.Err()
 }
@@ -111,7 +111,7 @@ func ReadTail(export io.ReaderAt, size int64) (Tail, error) {
 	if len(content) == 0 && start == 0 {
 		return Tail{}, nil
 	}
-	record, err := Parse(content[bytes.LastIndexByte(content, '\n')+1:])
+	record, err := parse(content[bytes.LastIndexByte(content, '\n')+1:])
 	if err != nil {
 		return Tail{}, fmt.Errorf("its last line is %w", err)
 	}

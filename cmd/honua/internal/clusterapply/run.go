@@ -44,7 +44,7 @@ func (r Runner) Run(ctx context.Context, plan *Plan) error {
 		step := &plan.Steps[i]
 		fmt.Fprintf(r.Progress, "[%d/%d] %s\n", i+1, len(plan.Steps), step)
 		if err := r.runStep(ctx, *step, plan.founding); err != nil {
-			return &StepError{Steps: plan.Steps, Failed: i, Directory: r.Dir.Path(), Cause: err}
+			return &stepError{Steps: plan.Steps, Failed: i, Directory: r.Dir.Path(), Cause: err}
 		}
 		step.Done = true
 	}
@@ -166,8 +166,8 @@ func Record(dir *clusterdir.Dir, facts *Facts) error {
 	return nil
 }
 
-// StepError is the failure of a step. Its text says what state the hosts are in, and how to go on.
-type StepError struct {
+// stepError is the failure of a step. Its text says what state the hosts are in, and how to go on.
+type stepError struct {
 	Steps []Step
 	// Failed is an index of Steps.
 	Failed    int
@@ -175,9 +175,9 @@ type StepError struct {
 	Cause     error
 }
 
-func (e *StepError) Unwrap() error { return e.Cause }
+func (e *stepError) Unwrap() error { return e.Cause }
 
-func (e *StepError) Error() string {
+func (e *stepError) Error() string {
 	var text strings.Builder
 	failed := e.Steps[e.Failed]
 	fmt.Fprintf(&text, "step %d of %d failed: %s\n\n", e.Failed+1, len(e.Steps), terminal.Sanitize(e.Cause.Error()))

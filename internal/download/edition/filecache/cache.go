@@ -24,8 +24,8 @@ var (
 	ErrEnded = errors.New("the edition has ended")
 	// ErrNoRoom means that a file does not fit on the disk, or within Config.Budget.
 	ErrNoRoom = errors.New("no room for the file")
-	// ErrStopped means that the node is stopping, and builds no more files.
-	ErrStopped = errors.New("the node is stopping")
+	// errStopped means that the node is stopping, and builds no more files.
+	errStopped = errors.New("the node is stopping")
 )
 
 // defaultBudget has room for one layer's GeoPackage and GeoParquet file, each at the default size limit of 2 GiB.
@@ -203,7 +203,7 @@ func (c *Cache) join(ctx context.Context, file File, ready func(*entry) bool, ma
 	case e.failure != nil && (e.retryAt.IsZero() || time.Now().Before(e.retryAt)):
 		return nil, e.failure
 	case c.stopped:
-		return nil, ErrStopped
+		return nil, errStopped
 	}
 	return c.start(ctx, e), nil
 }

@@ -278,7 +278,7 @@ func TestStoppedCacheStartsNoBuild(t *testing.T) {
 		cancel()
 		_ = cache.Run(ended)
 		a := &source{letter: "a"}
-		if _, err := cache.Stat(t.Context(), a.file()); !errors.Is(err, ErrStopped) || a.builds.Load() != 0 {
+		if _, err := cache.Stat(t.Context(), a.file()); !errors.Is(err, errStopped) || a.builds.Load() != 0 {
 			t.Errorf("got %v after %d builds", err, a.builds.Load())
 		}
 	})

@@ -30,7 +30,7 @@ func (c *Cache) Run(ctx context.Context) error {
 	c.mu.Lock()
 	c.stopped = true
 	for b := range c.builds {
-		b.cancel(ErrStopped)
+		b.cancel(errStopped)
 	}
 	c.mu.Unlock()
 	c.workers.Wait()
