@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
@@ -147,6 +148,36 @@ func TestSequencesOfPastFaults(t *testing.T) {
 		})
 		if failure != "" {
 			t.Errorf("%s %s", s.name, failure)
+		}
+	}
+}
+
+// The model can fail: each case makes the cluster do something other than what the operator asked for.
+func TestModelNoticesPlantedFaults(t *testing.T) {
+	t.Parallel()
+	api := newStatusNode(t)
+	rollback := &pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: production, Reason: "wrong"}}}
+	resume := &pb.Payload{Command: &pb.Payload_Resume{Resume: &pb.ResumeCommand{Environment: production}}}
+	for want, plant := range map[string]func(*incident){
+		"serves v2, not v1": func(i *incident) {
+			i.expectsRollback(i.had[0], manual)
+			i.decideAs(onCall, rollback)
+		},
+		"the rollback to v2 has not happened": func(i *incident) {
+			i.expectsRollback(i.previousGood(), manual)
+		},
+		`should be that of ["admin"]`: func(i *incident) {
+			i.take("pause")
+			i.decideAs(onCall, resume)
+		},
+	} {
+		i := newIncident(t, setup{name: "automatic"}, api)
+		failure := play(i, func() {
+			plant(i)
+			i.take("failover")
+		})
+		if !strings.Contains(failure, want) {
+			t.Errorf("the model says %q, want %q", failure, want)
 		}
 	}
 }

@@ -4,7 +4,9 @@ package rolling
 
 import (
 	"testing"
+	"time"
 
+	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
@@ -60,5 +62,32 @@ func TestReleasedCLIRollsBackAndResumesAfterTheUpgrade(t *testing.T) {
 	oldCLI("environment", "resume", env)
 	if pause := c.ReplicatedState().Environment(env).Pause; pause != nil {
 		t.Errorf("the pause stays: %+v", pause)
+	}
+}
+
+// A script repeats a rollback with its request id: through a node of the latest release, and after that node's upgrade.
+func TestI3RepeatedRollbackGetsItsFirstResultAcrossAnUpgrade(t *testing.T) {
+	const env = "development"
+	c := harness.Start(t, harness.Options{Program: released.Binary(t, released.Newest), Nodes: 1, Environments: []string{env}})
+	c.AwaitServed(env, c.Repo.Commits()[0])
+	from := c.AwaitServed(env, c.Repo.SetTitle(env, "Second")).GetActiveDeploymentId()
+	id := client.NewRequestID(time.Now())
+	rollback := func() {
+		t.Helper()
+		c.CLI("deployment", "rollback", "-e", env, "--from", from, "--reason", "test", "--request-id", id).Expect(t, 0)
+	}
+	rollback()
+	rollback()
+
+	node := c.Nodes[0]
+	node.Stop()
+	node.Use(harness.Binary(t))
+	node.Start()
+	c.AwaitSettled(env)
+	rollback()
+	c.CLI("cluster", "finish-upgrade").Expect(t, 0)
+	rollback()
+	if e := c.AwaitSettled(env); e.GetActivationIndex() != 3 {
+		t.Errorf("%d activations, want two deployments and one rollback", e.GetActivationIndex())
 	}
 }

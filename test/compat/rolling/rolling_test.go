@@ -79,3 +79,22 @@ func TestUpgradeAndBack(t *testing.T) {
 	}
 	t.Logf("%d writes", len(w.acknowledged))
 }
+
+// A cluster of the latest release and this build replaces a killed leader of either build (I14).
+func TestMixedClusterFailsOver(t *testing.T) {
+	c := harness.Start(t, harness.Options{Program: released.Binary(t, released.Newest), PollSeconds: 3600})
+	upgraded := c.Nodes[0]
+	upgraded.Stop()
+	upgraded.Use(harness.Binary(t))
+	upgraded.Start()
+	upgraded.AwaitReady()
+	for _, leader := range c.Nodes[:2] {
+		c.TransferLeader(leader)
+		leader.Kill()
+		c.CLI("environment", "pause", "development", "--reason", "after "+leader.ID).Expect(t, 0)
+		c.CLI("environment", "resume", "development").Expect(t, 0)
+		leader.Start()
+		leader.AwaitReady()
+		c.AwaitEqualStates()
+	}
+}
