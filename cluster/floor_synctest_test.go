@@ -206,7 +206,7 @@ func TestReadsWaitForTheFloor(t *testing.T) {
 				}
 			})
 		}
-		reads.Wait()
+		wait.Done(l.t, reads.Wait)
 	})
 }
 

@@ -28,7 +28,7 @@ func timerFields() []string {
 		"Hold.Since", "LayerRows.DataChangedAt", "Manifest.Refused", "Meta.Freeze.Since", "Meta.Freeze.all.Pauses.Since",
 		"Meta.Now", "Meta.RequestHorizon", "Meta.TermBegan", "Meta.endedFreezes.Pauses.At", "Node.Since", "Request.At",
 		"Request.IssuedAt", "Reservation.At", "Reservation.Progress.Since", "Reservation.Progress.Updated",
-		"SessionRecord.At", "Trial.Periods.Since", "Trial.Periods.Until",
+		"Trial.Periods.Since", "Trial.Periods.Until", "sessionRecord.At",
 	}
 }
 

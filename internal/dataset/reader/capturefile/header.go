@@ -24,7 +24,7 @@ import (
 // The versions of the layout.
 const (
 	Version1 = 1
-	// Version2 needs format.StorageGeometries, because 0.7.0 cannot read it.
+	// Version2 adds the coordinates that the table stores.
 	Version2 = 2
 )
 
