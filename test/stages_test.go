@@ -158,7 +158,7 @@ func TestWorkflowRunsEachStageOfCIOnce(t *testing.T) {
 }
 
 func TestRunsContinueAfterAFailure(t *testing.T) {
-	for run, want := range map[string]int{"short": 2, "race": 2, "long": 3} {
+	for run, want := range map[string]int{"short": 2, "race": 2, "long": 2} {
 		if calls := goTestCalls(t, run); len(calls) != want {
 			t.Errorf("test.sh %s called go test %d times, want %d: %q", run, len(calls), want, calls)
 		}

@@ -3,6 +3,7 @@
 package data_test
 
 import (
+	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -58,7 +59,15 @@ func TestLimitsAndErasureOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	}
 	wantFeatures(t, c, "owners", 39)
 
-	parcels := capturesOf(t, c, "parcels")
+	// The upgrade turns the recorded removal into a guard. That new reason voids any approval that comes before it.
+	var parcels []view.Capture
+	harness.Eventually(t, harness.StartWithin, func() error {
+		parcels = capturesOf(t, c, "parcels")
+		if reasons := parcels[0].ApprovalReasons; !slices.Contains(reasons, "after_removal") {
+			return fmt.Errorf("the capture waits for the reasons %q, want after_removal among them", reasons)
+		}
+		return nil
+	})
 	if len(parcels) != 6 {
 		t.Fatalf("parcels has %d captures, want 6", len(parcels))
 	}
