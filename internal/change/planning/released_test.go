@@ -57,7 +57,8 @@ func fullModel() *model.Model {
 // fill derives each value from the name of its field, so that a new field changes no other value.
 func fill(v reflect.Value, name string) {
 	number := 1 + crc32.ChecksumIEEE([]byte(name))%100
-	switch kind := v.Kind(); {
+	kind := v.Kind()
+	switch {
 	case kind == reflect.String:
 		v.SetString(name)
 	case kind == reflect.Bool:
