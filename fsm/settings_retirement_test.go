@@ -55,8 +55,8 @@ func TestRemovedEnvironmentStaysRemovedAndKeepsItsIndex(t *testing.T) {
 	}
 }
 
-func TestEnvironmentThatABackupLacksIsListedUntilItIsRemoved(t *testing.T) {
-	for _, restoredIn := range []uint32{sixthFormat, format.EnvironmentRemoval} {
+func TestReplayEnvironmentThatABackupLacksIsListedUntilItIsRemoved(t *testing.T) {
+	for _, restoredIn := range []uint32{sixthFormat, format.Newest} {
 		l := newLab(t)
 		l.raise(restoredIn)
 		l.deploy("production", "c1")
@@ -65,8 +65,7 @@ func TestEnvironmentThatABackupLacksIsListedUntilItIsRemoved(t *testing.T) {
 		l.deploy("staging", "c2")
 		l.ok(l.restore(l.bringBackup(backup, 1<<16), false))
 		l.wantRetired("staging")
-		if restoredIn < format.EnvironmentRemoval {
-		}
+		l.raise(format.Newest)
 		l.ok(l.submit("admin", &pb.RemoveEnvironment{Environment: "staging"}))
 		l.wantRetired()
 		if env := l.env("staging"); !env.Removed || env.LastActivation != 1 {

@@ -11,7 +11,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/model"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/content"
 )
@@ -114,12 +113,4 @@ func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 			t.Errorf("%s: %s", name, diff)
 		}
 	}
-}
-
-// readAdding records a capture for the active version that adds the given number of features, and returns its id.
-func (l *lab) readAdding(features int, problems ...string) string {
-	l.t.Helper()
-	counts := fmt.Appendf(nil, `{"homes": {"added": %d}}`, features)
-	comparison := &pb.CaptureComparison{Risk: uint32(fsm.Low), Counts: counts, Problems: problems}
-	return l.readWith(tableOf(l.t, version{}), "", comparison)
 }

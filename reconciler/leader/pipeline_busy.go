@@ -106,7 +106,7 @@ func (p *Pipelines) anyWithdrawn(ctx context.Context, poll Poll) bool {
 	checked := map[Poll]bool{}
 	for _, env := range p.watcher.Watched(state) {
 		line := p.pipeline(env.Name)
-		if !checked[line.poll] && p.withdrawn(ctx, state, &pin{lines: []*pipeline{line}}, poll) {
+		if !checked[line.poll] && p.withdrawn(ctx, &pin{lines: []*pipeline{line}}, poll) {
 			return true
 		}
 		checked[line.poll] = true

@@ -204,7 +204,7 @@ func TestI21CommitThatLostItsTagIsNeverFinished(t *testing.T) {
 			return map[string]string{"v1": tagged}, nil
 		}
 		pinned := &pin{lines: []*pipeline{{name: "stage", poll: Poll{Head: "c1", Tag: "v1"}}}}
-		if got := r.pipelines.withdrawn(t.Context(), r.State(), pinned, Poll{Head: "c2", Tag: "v2"}); got != want {
+		if got := r.pipelines.withdrawn(t.Context(), pinned, Poll{Head: "c2", Tag: "v2"}); got != want {
 			t.Errorf("v1 names %q: withdrawn is %t", tagged, got)
 		}
 	}

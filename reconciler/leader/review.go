@@ -61,7 +61,7 @@ func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Req
 		m, err := w.replan(state, env, d, read)
 		return []*pb.Payload{{Command: &pb.Payload_ReplanDeployment{ReplanDeployment: m}}}, err
 	case d != nil && r.kind == reviewAncestry && d.AncestryUnknown(env):
-		onBranch, err := w.onBranch(state, env, d, read)
+		onBranch, err := w.onBranch(env, d, read)
 		m := &pb.ObserveAncestry{DeploymentId: d.ID, Head: env.KnownHead(), OnBranch: onBranch}
 		return []*pb.Payload{{Command: &pb.Payload_ObserveAncestry{ObserveAncestry: m}}}, err
 	}
@@ -87,21 +87,21 @@ func manifestCommands(versions *planning.Versions, state *fsm.State, environment
 }
 
 // onBranch reports whether the recorded head descends from the commit of a deployment.
-func (w *BranchWatcher) onBranch(state *fsm.State, env *fsm.Environment, d *fsm.Deployment, read readFunc) (bool, error) {
-	return w.descends(state, env.Name, env.KnownHead(), d.Commit, read)
+func (w *BranchWatcher) onBranch(env *fsm.Environment, d *fsm.Deployment, read readFunc) (bool, error) {
+	return w.descends(env.Name, env.KnownHead(), d.Commit, read)
 }
 
 // ancestry says that a head descends from a commit.
 type ancestry struct{ head, commit string }
 
 // descends reports whether a head descends from a commit. It downloads no data files.
-func (w *BranchWatcher) descends(state *fsm.State, environment, head, commit string, read readFunc) (bool, error) {
+func (w *BranchWatcher) descends(environment, head, commit string, read readFunc) (bool, error) {
 	question := ancestry{head: head, commit: commit}
 	if proven := w.proven.Load(); proven != nil && *proven == question {
 		return true, nil
 	}
 	history := func(commit, deployed string) (*gitsync.Reading, error) {
-		request := w.request(state, environment, commit, deployed)
+		request := w.request(environment, commit, deployed)
 		request.Defer = true
 		return read(request)
 	}

@@ -248,7 +248,7 @@ func TestAncestryBehindAHeadThatCannotBeRead(t *testing.T) {
 		"Git is down": {head: gitsync.ErrUnavailable, fails: true},
 		"it went":     {head: gitsync.ErrRejectedTree, own: gitsync.ErrUnavailable, fails: true},
 	} {
-		got, err := r.watcher.onBranch(r.store.State(), &fsm.Environment{Name: "prod", LatestCommit: "c2"}, &fsm.Deployment{Commit: "c1"}, func(request gitsync.Request) (*gitsync.Reading, error) {
+		got, err := r.watcher.onBranch(&fsm.Environment{Name: "prod", LatestCommit: "c2"}, &fsm.Deployment{Commit: "c1"}, func(request gitsync.Request) (*gitsync.Reading, error) {
 			if request.Commit == "c2" {
 				return nil, test.head
 			}

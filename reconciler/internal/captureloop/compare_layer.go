@@ -202,7 +202,7 @@ func (l *layerComparison) addSigns() {
 		// The layer has no base, but the table may have an earlier capture that was taken for another layer, with other columns.
 		earlier = cmp.Or(l.state.Capture(l.on.record(l.state).Published()), l.last)
 	}
-	l.change.Change.Signs = slices.Concat(signs, scopeSigns(capture.ScopeOf(earlier), l.rows, l.layer))
+	l.change.Change.Signs = slices.Concat(signs, scopeSigns(capture.ScopeOf(earlier), l.rows))
 }
 
 // lostCapture reports whether a restore or a rollback has left the layer without a capture.
@@ -259,7 +259,7 @@ func addUnlistedColumns(change *catalog.LayerData, layer *model.Layer, oldHeader
 }
 
 // scopeSigns returns the signs that only the circumstances of two reads show.
-func scopeSigns(published capture.Scope, rows rowSet, layer *model.Layer) (signs []datachange.Sign) {
+func scopeSigns(published capture.Scope, rows rowSet) (signs []datachange.Sign) {
 	if published.Header.RowSecurity && !rows.Header.RowSecurity { // a load that recreates a table drops its policies
 		signs = append(signs, datachange.Sign{Code: model.SignHiddenRowsAppear, Message: "the table had row-level security and has lost it"})
 	}

@@ -25,7 +25,7 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 	case on.owner != "":
 	case len(unrefreshedViews(state, on, rows)) > 0: // a new capture would wrongly complete the erasure
 		return published
-	case on.ServedBy(published) && repeats(published, on, rows):
+	case on.ServedBy(published) && repeats(published, rows):
 		return published
 	case rows.areThoseOf(failed) && failed.Comparison.Definition == on.definition:
 		return failed
@@ -37,7 +37,7 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 // the same file format. If so, no new capture is needed. A changed view definition needs a review even if the rows are
 // equal. A capture from 0.7.0 stores no definition, so it never matches, and a new capture is made to store the
 // definition.
-func repeats(published *fsm.Capture, on *target, rows rowSet) bool {
+func repeats(published *fsm.Capture, rows rowSet) bool {
 	scope := capture.ScopeOf(published)
 	sameFile := published.SHA256 == rows.file.SHA256
 	sameRows := sameFile || (rows.areThoseOf(published) && scope.Header.SameLayout(&rows.Header))
@@ -81,7 +81,7 @@ func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, 
 		m.RefusedFor = on.owner
 	}
 	if known.ID == record.Published() {
-		addAmendment(m, on, read, rows, known)
+		addAmendment(m, read, rows, known)
 	}
 	vouches := state.Erased(known) || m.GetIdentity() != nil // the read confirms the published capture's rows
 	if vouches {
@@ -98,7 +98,7 @@ func (t *tenure) recordKnown(ctx context.Context, state *fsm.State, on *target, 
 // addAmendment fills in the fields of m that update the published capture's metadata, after a read found the same rows.
 // It does so only if the read found metadata that the capture lacks: a table or view that the rows come from, or a hash
 // of the view definitions. That happens if the capture was taken by 0.8.0 or earlier, or if a view was recreated.
-func addAmendment(m *pb.RecordRead, on *target, read *pb.CreateCapture, rows rowSet, published *fsm.Capture) {
+func addAmendment(m *pb.RecordRead, read *pb.CreateCapture, rows rowSet, published *fsm.Capture) {
 	known := capture.ScopeOf(published).Definition
 	definition := known
 	if rows.SQL != "" && !known.Changed(rows.Definition) {
