@@ -8,10 +8,11 @@ import (
 )
 
 // After an upgrade to format 4, the gate's source has served versions of which no manifest is stored yet.
-func TestGateHasNoEvidenceBeforeItsSourceHasTrials(t *testing.T) {
+func TestReplayGateHasNoEvidenceBeforeItsSourceHasTrials(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.serve(staging)
+	p.raise(fourthFormat)
 	storeManifest := func(environment, id string) {
 		p.ok(p.lead(&pb.StoreManifest{
 			Environment: environment, Digest: p.deployment(id).Digest, Total: 1, Components: []*pb.ComponentValue{{Name: "roads", Definition: "d1"}},

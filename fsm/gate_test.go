@@ -442,13 +442,15 @@ func TestReplayNoGateBeforeTheThirdFormat(t *testing.T) {
 
 // A gate that comes with format 3 also counts for a deployment that waits since before, although the text of its policy
 // is the same.
-func TestNewGateAppliesToAWaitingDeployment(t *testing.T) {
+func TestReplayNewGateAppliesToAWaitingDeployment(t *testing.T) {
 	l := newLab(t)
+	l.raise(secondFormat)
 	gate := plainPolicy()
 	gate.After = &pb.GateValue{Environment: "staging"}
 	set := &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}
 	l.ok(l.submit("admin", set))
 	id := l.commit("production", "c1")
+	l.raise(thirdFormat)
 	l.ok(l.submit("admin", set))
 	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonGate)
 }
