@@ -90,8 +90,8 @@ type Config struct {
 	FoundingTime func(ctx context.Context) time.Time
 	// StartPaused pauses all environments of a new cluster that this node leads first.
 	StartPaused bool
-	// SettingsIn is like InitialSettings, but includes the settings that need the state's enabled format. It may be nil.
-	SettingsIn func(*fsm.State) (*pb.SettingsValue, string)
+	// FullSettings is like InitialSettings, but includes the keys that the first format lacks. It may be nil.
+	FullSettings func() (*pb.SettingsValue, string)
 	// BackUpBeforeUpgrade saves a state that an earlier release has left, before the leader raises its format. If it is
 	// nil, only FinishUpgrade raises that.
 	BackUpBeforeUpgrade func(ctx context.Context, state *fsm.State) error

@@ -88,12 +88,11 @@ func (n *Node) initFormat(ctx context.Context, term Term) error {
 // initSettings completes the settings of a new cluster with those that the first format does not know. Otherwise its first
 // deployments could begin before the leader has followed the nodes' files, and pass a gate between environments.
 func (n *Node) initSettings(ctx context.Context, term Term) error {
-	state := n.store.State()
-	if n.cfg.SettingsIn == nil {
+	if n.cfg.FullSettings == nil {
 		return nil
 	}
-	settings, digest := n.cfg.SettingsIn(state)
-	if digest == state.Settings().FileDigest {
+	settings, digest := n.cfg.FullSettings()
+	if digest == n.store.State().Settings().FileDigest {
 		return nil
 	}
 	return n.proposeInTerm(ctx, term.Number, &pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{

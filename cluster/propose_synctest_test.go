@@ -228,7 +228,7 @@ func TestClusterBeginsWithAllSettings(t *testing.T) {
 		begun := make(chan *fsm.State, 100)
 		for _, id := range []string{"a", "b", "c"} {
 			m := l.machine(id)
-			m.cfg.SettingsIn = func(*fsm.State) (*pb.SettingsValue, string) { return whole, "whole" }
+			m.cfg.FullSettings = func() (*pb.SettingsValue, string) { return whole, "whole" }
 			m.cfg.LeaderTask = taskFunc(func(ctx context.Context, term Term) error {
 				begun <- term.Node.Store().State()
 				<-ctx.Done()
