@@ -24,7 +24,7 @@ func offlineNode(changes ...func(*Node)) *Node {
 	return n
 }
 
-// foundCluster gives a node that does not run the state of a new cluster.
+// foundCluster initialises a new cluster in the store of an offline node, and enables the newest format.
 func foundCluster(t *testing.T, n *Node) {
 	t.Helper()
 	settings := &pb.SettingsValue{

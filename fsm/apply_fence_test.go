@@ -117,7 +117,7 @@ func TestReplayDamagedEntriesHalt(t *testing.T) {
 		"no checksum":     {altered(func(e *pb.Envelope) { e.Checksum = nil }), "checksum"},
 		"no format":       {altered(func(e *pb.Envelope) { e.Format = 0 }), "format"},
 		"later format":    {altered(func(e *pb.Envelope) { e.Format = fsm.FormatVersion + 1 }), "upgrade"},
-		"not in force":    {altered(func(e *pb.Envelope) { e.Format = firstFormat + 1 }), "format"},
+		"not enabled":     {altered(func(e *pb.Envelope) { e.Format = firstFormat + 1 }), "format"},
 		"unknown command": {unknownEntry, "upgrade"},
 		"nothing in it":   {nil, "checksum"},
 	} {

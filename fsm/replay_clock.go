@@ -4,8 +4,8 @@ import (
 	"slices"
 )
 
-// historyNotAfter clamps the timestamps of past deployments, approvals and activations to now. Only formats before 12
-// do this.
+// historyNotAfter clamps the timestamps of past deployments, approvals and activations to now. It runs only while
+// entries of formats before 12 are replayed.
 func (c *change) historyNotAfter(now int64) {
 	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
 		if d.Updated <= now {

@@ -17,7 +17,7 @@ type Limits struct {
 	// AcceptedRate and AcceptedBurst limit the deliveries that are stored, from all addresses together.
 	AcceptedRate  float64
 	AcceptedBurst int
-	// AtOnce limits the number of bodies that are read at the same time. Each may have maxBodyBytes.
+	// AtOnce limits the number of bodies that are read at the same time. Each is limited to maxBodyBytes.
 	AtOnce int
 }
 

@@ -168,7 +168,8 @@ func canonicalRemovedFeatures(r lossRule) any {
 	}{json.Number(fmt.Sprintf("%g", r.Share)), r.Risk}
 }
 
-// Earlier returns the policy without the keys that 0.3.0 added, and whether it has such keys.
+// Earlier returns the policy as formats 1 and 2 store it, with After and RemovedFeaturesRisk reset to their defaults. It
+// also reports whether that changed the policy.
 func (p Policy) Earlier() (Policy, bool) {
 	before := p
 	before.After, before.RemovedFeaturesRisk = Gate{}, defaultRemovedFeatures()

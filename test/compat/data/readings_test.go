@@ -14,8 +14,8 @@ import (
 // reading is a part of a layer's features as JSON: as its release served them, and as the newest dialect does.
 type reading struct{ layer, released, newest string }
 
-// The next deployment reads the files of 0.4.0 by the newest rules. The differences also show that
-// TestClustersServeTheReleasedFeatures would notice if the stored version were read that way.
+// After an upgrade from 0.4.0, the next deployment parses the same files in the newest dialect, and serves other features.
+// Because they differ, TestClustersServeTheReleasedFeatures fails if a stored version is parsed in the wrong dialect.
 func TestNextDeploymentReadsLenientFilesByTheNewestRules(t *testing.T) {
 	t.Parallel()
 	c := data.Open(t, data.Lenient)

@@ -48,8 +48,8 @@ func write(c *harness.Cluster, clis ...string) *writer {
 	return w
 }
 
-// A cluster of the latest release is upgraded node by node, and back, while the CLIs of both builds write (I3, I14).
-// Each build leads nodes of the other one.
+// A rolling upgrade from the latest release and a rolling downgrade lose no write and refuse none (I3, I14). The old and
+// the new CLI both write throughout, and each build takes a turn as the leader of a mixed cluster.
 func TestUpgradeAndBack(t *testing.T) {
 	old := released.Binary(t, released.Newest)
 	c := harness.Start(t, harness.Options{Program: old, PollSeconds: 3600})

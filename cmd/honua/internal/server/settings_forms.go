@@ -103,7 +103,7 @@ func removeEvents(value *pb.SettingsValue, remove func(event string) bool) {
 }
 
 // withoutGates returns the settings without what needs the third format: some keys of policies, and the limit for data
-// files. Their digest differs, so that the whole settings come into force with the format.
+// files. Their digest differs, so that the full settings take effect once that format is enabled.
 func (f *fileSettings) withoutGates() (*fileSettings, error) {
 	value, changed := proto.CloneOf(f.value), f.value.GetMaxDataBytes() != 0
 	value.MaxDataBytes = 0

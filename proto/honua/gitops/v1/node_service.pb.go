@@ -1150,7 +1150,7 @@ type GetReadIndexRequest struct {
 	Applied uint64 `protobuf:"varint,1,opt,name=applied,proto3" json:"applied,omitempty"`
 	// Also report which members have the log up to the read index.
 	WithMembers bool `protobuf:"varint,2,opt,name=with_members,json=withMembers,proto3" json:"with_members,omitempty"`
-	// With with_members, report which members have stored a fresh barrier entry instead.
+	// Append a barrier entry, and report the members that have stored it. Requires with_members.
 	WithBarrier   bool `protobuf:"varint,3,opt,name=with_barrier,json=withBarrier,proto3" json:"with_barrier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

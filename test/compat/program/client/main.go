@@ -1,6 +1,7 @@
-// Command client is a program as people write it outside of this module. It approves a deployment and pauses an
-// environment over plain gRPC, and reads the status with api/client. It may import only the public packages, and the
-// tests also build it with those of the latest release.
+// Command client is a sample of a third-party program. It uses the generated gRPC stubs to approve a deployment and to
+// pause an environment, and api/client to read the status.
+//
+// It must import only the public packages, because the tests also build it against the latest release.
 package main
 
 import (
