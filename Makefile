@@ -140,7 +140,7 @@ test-system: test-system-short ## the same, and then in bulk (LEADERS=…, PARTI
 	go test -count=1 -vet=off -tags system,bulk -run '^TestChaos' ./test/system -timeout 30m -leader-kills $(LEADERS) -partitions $(PARTITIONS)
 	go test -count=1 -vet=off -tags system -run '^TestRandomFilters$$' ./test/system/postgis -filters 10000
 	go test -count=1 -vet=off -tags system -run '^TestEveryProjectedCRS$$' ./test/system -timeout 30m -crs-step 1
-	HONUA_TEST_FEATURES=500000 go test -count=1 -vet=off -tags system,slow -run '^TestDenseTilesShowTheWholeTown$$' ./reconciler/registry/geojson ./test/system/postgis
+	HONUA_TEST_FEATURES=500000 go test -count=1 -vet=off -tags system,slow -run '^TestDenseTilesShowTheWholeTown$$' ./internal/serving/indexed ./test/system/postgis
 	go test -count=1 -vet=off -run '^TestSecondExport$$' ./cmd/honua/internal/layeredit -exports 2000
 
 .PHONY: test-kubernetes

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // A request is remembered until the first of these limits is reached. An older

@@ -1,6 +1,6 @@
 package fsm
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/fsm/format"
 
 // shortTermMs is the time below which a leader's term counts as short.
 const shortTermMs = 5 * 60 * 1000

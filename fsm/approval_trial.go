@@ -1,6 +1,6 @@
 package fsm
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/fsm/format"
 
 // inTrial reports whether a deployment has a gate that suspends its approval timeout.
 func (c *change) inTrial(d *Deployment) bool {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // await queues a new deployment, and requests approvals if it needs any. It supersedes older deployments that wait.

@@ -3,7 +3,7 @@ package fsm
 import (
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // carryChangeLimits sets the change limits of a new activation (I29). own lists the limits that its version defines. A

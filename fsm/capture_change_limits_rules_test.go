@@ -3,7 +3,7 @@ package fsm
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // The state machine treats change limits as opaque strings, so the test uses plain words for them.

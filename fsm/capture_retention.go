@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // Beside the captures that it needs, a table retains the files of its newest published ones, and of one for each day of

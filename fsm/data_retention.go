@@ -3,7 +3,7 @@ package fsm
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // An environment always retains the active version, any version being deployed, and the last completed one.

@@ -1,6 +1,6 @@
 package fsm
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/fsm/format"
 
 func (e *Environment) servesHead() bool { return e.Active != nil && e.Active.Digest == e.LatestDigest }
 

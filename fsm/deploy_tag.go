@@ -1,6 +1,6 @@
 package fsm
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/fsm/format"
 
 // observeTag notes which tag a poll found, and whether the tag has moved.
 func (c *change) observeTag(env *Environment, tag, commit string) {

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // move takes a deployment to another state, with a line of history and an audit

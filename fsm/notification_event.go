@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // EventKind is what an event is about. Its numbers are part of the snapshot.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // pauseMemory is how long somebody still counts as the owner of a pause that has ended, in milliseconds. A job that

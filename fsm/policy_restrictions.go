@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // Restrictions name what an environment serves only privately, whichever version is active. Each activation adds those of

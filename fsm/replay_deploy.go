@@ -3,7 +3,7 @@ package fsm
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // followHeadBeforeFormat11 detects only a return to active or waiting files.

@@ -1,6 +1,6 @@
 package fsm
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/fsm/format"
 
 // keepDecisions keeps what people decided about each environment in an emergency: its pauses, and the layers that
 // rollbacks withdrew. A restore serves the backup's version even if that was rolled back. It holds that version and any

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // rebaseIndexes moves the log indexes and terms of a restored state into this cluster's log. The backup may come from a

@@ -3,7 +3,7 @@ package fsm
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // rollbackRecord is a finished rollback. Formats before 6 have none.

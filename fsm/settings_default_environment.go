@@ -1,6 +1,6 @@
 package fsm
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/fsm/format"
 
 // DefaultEnvironment returns the environment that a new node serves at /ogc unless its own settings name one: the first by
 // name when the cluster began. It is "" before the cluster has settings.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/git/gitpause"
+	"github.com/honua-io/honua-gitops/gitsync/retryafter"
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
@@ -81,8 +81,8 @@ func TestRateLimits(t *testing.T) {
 			t.Errorf("%s: asked %d times", name, asked)
 		}
 		s.http.Reset()
-		m.retryAfter = gitpause.Tracker{}
-		m.retryAfter.Extend(gitpause.Pause{Until: time.Now()})
+		m.retryAfter = retryafter.Tracker{}
+		m.retryAfter.Extend(retryafter.Pause{Until: time.Now()})
 		if got := head(t, m); got != want {
 			t.Errorf("%s, afterwards: %s", name, got)
 		}
@@ -200,7 +200,7 @@ func TestMirrorsShareOneRetryAfter(t *testing.T) {
 		w.Header().Set("Retry-After", "600")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})
-	ctx := gitpause.NewContext(t.Context(), &gitpause.Tracker{})
+	ctx := retryafter.NewContext(t.Context(), &retryafter.Tracker{})
 	if _, err := m.Read(ctx, next); !errors.Is(err, ErrUnavailable) {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
-	"github.com/honua-io/honua-gitops/internal/git/gitpause"
+	"github.com/honua-io/honua-gitops/gitsync/retryafter"
 )
 
 // job has everything that a child needs to fetch and read. It is sent to the child with its secrets, and is never
@@ -35,7 +35,7 @@ type job struct {
 	// Server is what polls found out about the server, or nil.
 	Server *protocol.Discovery
 	// Pause is the server's last Retry-After. While it is active, the job can only read what the mirror already has.
-	Pause gitpause.Pause
+	Pause retryafter.Pause
 	// Requests all name the same commit.
 	Requests []task
 }
@@ -98,9 +98,9 @@ func (j job) run(ctx context.Context, to receiver, report func(mirrorEvent)) err
 		return err
 	}
 	defer source.Close()
-	var pauses gitpause.Tracker
+	var pauses retryafter.Tracker
 	pauses.Extend(j.Pause)
-	ctx = gitpause.NewContext(ctx, &pauses)
+	ctx = retryafter.NewContext(ctx, &pauses)
 	f := fetcher{dir: dir, source: source, branch: j.Branch, limits: j.Limits, progress: progressTo(to), report: report}
 	return j.each(ctx, f.objectStore(j.Requests[0].Commit), needsClone, to)
 }

@@ -78,7 +78,7 @@ func parsed() map[string][]string {
 			"make sim", "SEEDS=100000 FROM=200000 make sim", "make sim TAGS=honua_next_format", "make losses", "LOSSES=250 FROM=1000 make losses",
 		},
 		"it takes minutes to hours on a machine of its own": {
-			"make mutants PACKAGES='./fsm ./reconciler/policy'", "make mutants PACKAGES=./fsm CHECKS=approval.go", "make mutants",
+			"make mutants PACKAGES='./fsm ./internal/change/policy'", "make mutants PACKAGES=./fsm CHECKS=approval.go", "make mutants",
 			"make bench", "make bench BENCH_FLAGS='-run gooddisks -n 20'",
 			"make bench-compare BASE=/tmp/before/results.txt",
 			"make chaos", "make chaos CHAOS_FLAGS='--minutes 2 --seed 7 --nodes 5 --faults kill,partition,power'", "make soak SOAK_MINUTES=180", "make chaos-planted",

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // A cluster runs only in format.Floor or later, so a gate at or below it is always open. Only fsm needs such gates,
@@ -36,7 +36,7 @@ func TestNoFormatGateAtOrBelowTheFloorOutsideFSM(t *testing.T) {
 
 func TestUsesOfFormatsAreFoundUnderAnyImportName(t *testing.T) {
 	const program = `package p
-import formats "` + module + `internal/format"
+import formats "` + module + `fsm/format"
 // formats.Tags is only a comment.
 var enabled = other.Tags > formats.Gates`
 	want := []formatUse{{name: "Gates", line: 4}}
@@ -45,10 +45,10 @@ var enabled = other.Tags > formats.Gates`
 	}
 }
 
-// gatesAtOrBelowTheFloor returns the names of features of such formats. Dialects are no gates: stored versions keep theirs.
+// gatesAtOrBelowTheFloor returns the names of features of such formats.
 func gatesAtOrBelowTheFloor(t *testing.T) map[string]bool {
 	t.Helper()
-	file, err := parser.ParseFile(token.NewFileSet(), "../internal/format/format.go", nil, parser.SkipObjectResolution)
+	file, err := parser.ParseFile(token.NewFileSet(), "../fsm/format/format.go", nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func gatesAtOrBelowTheFloor(t *testing.T) map[string]bool {
 			continue
 		}
 		name := constant.Names[0].Name
-		if strings.HasPrefix(name, "Dialect") || name == "Floor" || name == "Newest" {
+		if name == "Floor" || name == "Newest" {
 			continue
 		}
 		number, err := strconv.Atoi(types.ExprString(constant.Values[0]))
@@ -79,7 +79,7 @@ type formatUse struct {
 
 func usesOfFormats(t *testing.T, path, content string) (uses []formatUse) {
 	t.Helper()
-	const importPath = `"` + module + `internal/format"`
+	const importPath = `"` + module + `fsm/format"`
 	if !strings.Contains(content, importPath) {
 		return nil
 	}

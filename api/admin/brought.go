@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 )
 
 // broughtBy returns the deployment that brought a commit into the version that an environment serves. It returns nil if
@@ -17,7 +17,7 @@ func broughtBy(state *fsm.State, env *fsm.Environment, prefix string) *fsm.Deplo
 	matchesPrefix := func(commit string) bool { return strings.HasPrefix(commit, strings.ToLower(prefix)) }
 	for d := state.Deployment(env.Active.DeploymentID); d != nil; {
 		plan, _ := storedPlan(d) // without it, only the deployment's own commit is known
-		if matchesPrefix(d.Commit) || slices.ContainsFunc(plan.Commits, func(c catalog.PlannedCommit) bool { return matchesPrefix(c.Commit) }) {
+		if matchesPrefix(d.Commit) || slices.ContainsFunc(plan.Commits, func(c plans.PlannedCommit) bool { return matchesPrefix(c.Commit) }) {
 			return d
 		}
 		if (d.PreviousCommit == "" || len(plan.Commits) == maxCommits) && overtook(state, d, matchesPrefix) {

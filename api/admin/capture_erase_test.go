@@ -13,11 +13,11 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // databaseLayer describes the only layer of a test version. The zero value is the layer "owners", which captures the
@@ -27,7 +27,7 @@ type databaseLayer struct {
 	live                          bool
 }
 
-func (l databaseLayer) bundle(environment string) content.Bundle {
+func (l databaseLayer) bundle(environment string) planning.Bundle {
 	settings := "{}"
 	if l.live {
 		settings = "null"
@@ -38,7 +38,7 @@ func (l databaseLayer) bundle(environment string) content.Bundle {
 	layer := fmt.Sprintf("{id: %s, title: T, datasource: %s, table: %s, geometryColumn: geom, geometryType: Point, srid: 4326}",
 		cmp.Or(l.id, "owners"), id, cmp.Or(l.table, "people"))
 	folder := "environments/" + environment
-	return content.Bundle{Dialect: format.DialectNewest, Files: []catalog.File{
+	return planning.Bundle{Dialect: dialects.Newest, Files: []parser.File{
 		{Path: folder + "/datasources.yaml", Content: []byte("datasources: [" + source + "]")},
 		{Path: folder + "/metadata.yaml", Content: []byte("services: [{id: s, title: S, layers: [" + layer + "]}]")},
 	}}
@@ -60,7 +60,7 @@ func serveErasures(t *testing.T) erasureAPI {
 // a capture. The string rows stands in for the content of the capture's file.
 func (a erasureAPI) deployLayer(environment string, layer databaseLayer, rows string) {
 	a.t.Helper()
-	encoded, digest, err := content.Encode(layer.bundle(environment))
+	encoded, digest, err := planning.EncodeBundle(layer.bundle(environment))
 	if err != nil {
 		a.t.Fatal(err)
 	}

@@ -6,11 +6,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // limitedLayer is a captured layer with its change limits, of which it has at least one set.
@@ -57,7 +57,7 @@ func (l limitedLayer) messages() (list []*pb.LayerLimits) {
 // suggestionMessages suggests configuration changes for each layer, such as different change limits. The suggestions are
 // based on the layer's history of published captures.
 func suggestionMessages(state *fsm.State, environment string, layers []limitedLayer, captures []*fsm.Capture) []*pb.PlanSuggestion {
-	var suggestions []catalog.Suggestion
+	var suggestions []plans.Suggestion
 	for _, layer := range layers {
 		record := state.CapturedTable(environment, capture.Name(layer.Layer))
 		if record == nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 const (
@@ -239,7 +239,7 @@ func (s *captures) GetCapture(ctx context.Context, r *pb.GetCaptureRequest) (*pb
 	}
 	response := &pb.GetCaptureResponse{Capture: captureMessage(state, found), AppliedIndex: state.Index()}
 	if len(found.Comparison.Plan) > 0 {
-		plan, err := content.DecodePlan(found.Comparison.Plan)
+		plan, err := plans.Decode(found.Comparison.Plan)
 		if err != nil {
 			return nil, s.readFailed(err)
 		}

@@ -12,10 +12,10 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // errConfig says that a Config cannot be used.
@@ -92,7 +92,7 @@ type Config struct {
 }
 
 // Compare compares the data files of two models. open returns the content of a file, or nil if the cluster does not have it.
-type Compare func(ctx context.Context, before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData
+type Compare func(ctx context.Context, before, after *model.Model, open func(sha256 string) io.WriterTo) []plans.LayerData
 
 // Limits bound what one client may use of the server.
 type Limits struct {

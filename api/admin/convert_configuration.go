@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // configuration returns the settings and data sources of the active bundle, with the place of each. It returns nil if
@@ -20,12 +20,12 @@ func (c *core) configuration(state *fsm.State, e *fsm.Environment) *pb.Configura
 	if stored == nil {
 		return nil
 	}
-	opened, err := content.Unpack(stored.Compressed, stored.RawSize)
+	opened, err := planning.UnpackBundle(stored.Compressed, stored.RawSize)
 	if err != nil {
 		c.Logger.Error("the active content cannot be read", "environment", e.Name, "digest", e.Active.Digest, "error", err)
 		return nil
 	}
-	return configurationMessage(e.Active.Digest, catalog.ComposeIn(opened.Dialect, e.Name, opened.Files))
+	return configurationMessage(e.Active.Digest, parser.ComposeIn(opened.Dialect, e.Name, opened.Files))
 }
 
 func configurationMessage(digest string, composed model.Composition) *pb.Configuration {

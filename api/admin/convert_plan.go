@@ -6,15 +6,14 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // planMessage returns the plan that is stored with a deployment. A deployment
 // that failed its checks has no plan, and the message then only names the
 // commits.
-func planMessage(d *fsm.Deployment, plan catalog.Plan) *pb.Plan {
+func planMessage(d *fsm.Deployment, plan plans.Plan) *pb.Plan {
 	m := planning.Message(plan)
 	m.Environment, m.FromCommit, m.ToCommit, m.Risk = d.Environment, d.PreviousCommit, d.Commit, riskMessage(d.Risk)
 	m.EstimatedDurationSeconds = uint64((max(d.EstimatedMs, 0) + 999) / 1000)
@@ -22,11 +21,11 @@ func planMessage(d *fsm.Deployment, plan catalog.Plan) *pb.Plan {
 }
 
 // storedPlan returns the plan of a deployment; an empty one if its checks failed.
-func storedPlan(d *fsm.Deployment) (plan catalog.Plan, err error) {
+func storedPlan(d *fsm.Deployment) (plan plans.Plan, err error) {
 	if len(d.Plan) == 0 {
 		return plan, nil
 	}
-	plan, err = content.DecodePlan(d.Plan)
+	plan, err = plans.Decode(d.Plan)
 	if err != nil {
 		return plan, fmt.Errorf("deployment %s: %w", d.ID, err)
 	}
@@ -35,7 +34,7 @@ func storedPlan(d *fsm.Deployment) (plan catalog.Plan, err error) {
 
 // commitMessages lists the commits that a deployment brings. Plans of earlier versions do not name them: then they are
 // those of the deployments that it superseded.
-func commitMessages(state *fsm.State, d *fsm.Deployment, plan catalog.Plan) []*pb.PlannedCommit {
+func commitMessages(state *fsm.State, d *fsm.Deployment, plan plans.Plan) []*pb.PlannedCommit {
 	var list []*pb.PlannedCommit
 	for _, c := range plan.Commits {
 		list = append(list, &pb.PlannedCommit{Commit: c.Commit, Author: c.Author, Message: c.Message})

@@ -8,11 +8,11 @@ import (
 	"google.golang.org/protobuf/testing/protocmp"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
@@ -29,18 +29,18 @@ func TestPlanMessageIsWhole(t *testing.T) {
 		},
 	}
 	earlier := &datachange.Summary{Added: 1, Removed: 2, Moved: 4, Changed: 8, Compared: true} // as releases without columns stored it
-	item := func(id string, data *datachange.Summary) catalog.Item {
-		return catalog.Item{Kind: catalog.KindLayer, ID: id, Service: "gis", File: id + ".yaml", Line: 3, Column: 5, Detail: "about " + id, Data: data}
+	item := func(id string, data *datachange.Summary) plans.Item {
+		return plans.Item{Kind: plans.KindLayer, ID: id, Service: "gis", File: id + ".yaml", Line: 3, Column: 5, Detail: "about " + id, Data: data}
 	}
-	got := planMessage(&fsm.Deployment{Environment: "production", PreviousCommit: "c1", Commit: "c2", Risk: fsm.Critical, EstimatedMs: 1001}, catalog.Plan{
+	got := planMessage(&fsm.Deployment{Environment: "production", PreviousCommit: "c1", Commit: "c2", Risk: fsm.Critical, EstimatedMs: 1001}, plans.Plan{
 		Warnings: []string{"a warning"}, Migrations: []string{"a table"}, RiskReasons: []string{"a reason"},
-		Reasons: []catalog.Reason{{Code: "layer-removed", Risk: model.RiskHigh, Subject: "parks", Message: "gone"}}, OmittedReasons: 2,
-		Added: []catalog.Item{item("roads", nil)}, Removed: []catalog.Item{item("parks", earlier)},
-		Modified: []catalog.Change{{
-			Item: item("wells", data), Fields: []string{"access"}, Breaking: true, Values: []catalog.FieldChange{{Field: "access", Before: "public", After: "private"}},
+		Reasons: []plans.Reason{{Code: "layer-removed", Risk: model.RiskHigh, Subject: "parks", Message: "gone"}}, OmittedReasons: 2,
+		Added: []plans.Item{item("roads", nil)}, Removed: []plans.Item{item("parks", earlier)},
+		Modified: []plans.Change{{
+			Item: item("wells", data), Fields: []string{"access"}, Breaking: true, Values: []plans.FieldChange{{Field: "access", Before: "public", After: "private"}},
 		}},
-		Breaking: []catalog.Breaking{
-			{Kind: catalog.KindLayer, ID: "parks", Reason: "gone"}, {Kind: catalog.KindLayer, ID: "wells", Reason: "private"}, {Kind: catalog.KindService, ID: "roads", Reason: "gone"},
+		Breaking: []plans.Breaking{
+			{Kind: plans.KindLayer, ID: "parks", Reason: "gone"}, {Kind: plans.KindLayer, ID: "wells", Reason: "private"}, {Kind: plans.KindService, ID: "roads", Reason: "gone"},
 		},
 	})
 
@@ -77,7 +77,7 @@ func TestPlanMessageIsWhole(t *testing.T) {
 
 // The plans of rollbacks and comparisons are not stored, so nothing else limits them.
 func TestPlanMessageLimitsReasons(t *testing.T) {
-	m := planning.Message(catalog.Plan{Reasons: make([]catalog.Reason, 10_000)})
+	m := planning.Message(plans.Plan{Reasons: make([]plans.Reason, 10_000)})
 	if len(m.GetReasons()) != 100 || m.GetOmittedReasons() != 9900 {
 		t.Errorf("%d reasons, %d omitted", len(m.GetReasons()), m.GetOmittedReasons())
 	}
@@ -94,18 +94,18 @@ func TestCommitsOfAPlan(t *testing.T) {
 		all[i] = a.state().Deployment(d.ID)
 		all[i].PreviousCommit, all[i].Commit, all[i].Message = "base", fmt.Sprint("c", i), fmt.Sprintf("subject %d\n\nbody", i)
 	}
-	commits := func(plan catalog.Plan) *pb.PlanDeploymentResponse {
+	commits := func(plan plans.Plan) *pb.PlanDeploymentResponse {
 		return &pb.PlanDeploymentResponse{Commits: commitMessages(a.state(), all[2], plan)}
 	}
-	prototest.Equal(t, commits(catalog.Plan{Commits: []catalog.PlannedCommit{{Commit: "c9", Author: "Grace", Message: "m"}}}), `commits { commit: "c9" author: "Grace" message: "m" }`)
+	prototest.Equal(t, commits(plans.Plan{Commits: []plans.PlannedCommit{{Commit: "c9", Author: "Grace", Message: "m"}}}), `commits { commit: "c9" author: "Grace" message: "m" }`)
 
 	// The plan of an earlier release has no commits: those of the deployments that it replaced are shown.
 	const c2, c1 = `commits { commit: "c2" author: "Ada" message: "subject 2" }`, `commits { commit: "c1" author: "Ada" message: "subject 1" }`
-	prototest.Equal(t, commits(catalog.Plan{}), c2+c1+`commits { commit: "c0" author: "Ada" message: "subject 0" }`)
+	prototest.Equal(t, commits(plans.Plan{}), c2+c1+`commits { commit: "c0" author: "Ada" message: "subject 0" }`)
 	all[0].PreviousCommit = "another"
-	prototest.Equal(t, commits(catalog.Plan{}), c2+c1)
+	prototest.Equal(t, commits(plans.Plan{}), c2+c1)
 	all[1].SupersededBy = ""
-	prototest.Equal(t, commits(catalog.Plan{}), c2)
+	prototest.Equal(t, commits(plans.Plan{}), c2)
 	all[2].PreviousCommit = ""
-	prototest.Equal(t, commits(catalog.Plan{}), ``)
+	prototest.Equal(t, commits(plans.Plan{}), ``)
 }

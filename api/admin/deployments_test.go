@@ -11,9 +11,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func ids(deployments []*pb.Deployment) []string {
@@ -207,7 +207,7 @@ func TestPromotionsNeedBothContents(t *testing.T) {
 	for name, digest := range map[string]string{"both": here.Digest, "one": "gone"} {
 		d := *here
 		d.Digest = digest
-		_, err := promotion(a.node.Store().State(), &d, "development", func(_, _ *model.Model) []catalog.LayerData { return nil })
+		_, err := promotion(a.node.Store().State(), &d, "development", func(_, _ *model.Model) []plans.LayerData { return nil })
 		var p *problem
 		if missing := errors.As(err, &p) && p.reason == "no_content"; missing != (name == "one") {
 			t.Errorf("with %s: %v", name, err)

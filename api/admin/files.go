@@ -13,11 +13,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 const (
@@ -50,12 +49,12 @@ func baseOf(state *fsm.State, d *fsm.Deployment) *fsm.Activation {
 
 // compare adds to a response what a deployment replaces, how the files differ, and which values change. It adds nothing
 // if one of the two bundles is no longer retained: files would then look as if they were new.
-func compare(response *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deployment, base *fsm.Activation, plan catalog.Plan) error {
+func compare(response *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deployment, base *fsm.Activation, plan plans.Plan) error {
 	next, err := bundleOf(state, d.Digest)
 	if err != nil || next == nil {
 		return err
 	}
-	before := &content.Bundle{}
+	before := &planning.Bundle{}
 	if base != nil {
 		before, err = bundleOf(state, base.Digest)
 		if err != nil || before == nil {
@@ -68,9 +67,9 @@ func compare(response *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deplo
 	old, now := before.Parse(d.Environment).Model, next.Parse(d.Environment).Model
 	oldFiles, nowFiles := filesOf(before), filesOf(next)
 	response.Files = fileDifferences(oldFiles, nowFiles, withheldFiles(old, oldFiles), withheldFiles(now, nowFiles))
-	for _, v := range catalog.Values(plan, old, now) {
+	for _, v := range plans.Values(plan, old, now) {
 		name := v.Field
-		if v.Kind == catalog.KindSetting {
+		if v.Kind == plans.KindSetting {
 			name = v.ID
 		}
 		response.Values = append(response.Values, &pb.ChangedValue{
@@ -93,7 +92,7 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 	if err != nil {
 		return err
 	}
-	for id, found := range map[string]*content.Bundle{d.ID: next, other.ID: before} {
+	for id, found := range map[string]*planning.Bundle{d.ID: next, other.ID: before} {
 		if found == nil {
 			return &problem{failure: Precondition, reason: "no_content", message: "the content of deployment " + id + " is not kept any more"}
 		}
@@ -121,11 +120,11 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 }
 
 // features compares the features of the layers that read files of the repository.
-type features func(before, after *model.Model) []catalog.LayerData
+type features func(before, after *model.Model) []plans.LayerData
 
 // features returns a function that compares data files.
 func (c *core) features(ctx context.Context) features {
-	return func(before, after *model.Model) []catalog.LayerData {
+	return func(before, after *model.Model) []plans.LayerData {
 		if c.Compare == nil {
 			return nil
 		}
@@ -169,19 +168,19 @@ func fileDifferences(before, next map[string][]byte, withheldBefore, withheldNex
 }
 
 // bundleOf returns a stored bundle, or nil if it is no longer retained.
-func bundleOf(state *fsm.State, digest string) (*content.Bundle, error) {
+func bundleOf(state *fsm.State, digest string) (*planning.Bundle, error) {
 	stored := state.Bundle(digest)
 	if stored == nil {
 		return nil, nil
 	}
-	opened, err := content.Unpack(stored.Compressed, stored.RawSize)
+	opened, err := planning.UnpackBundle(stored.Compressed, stored.RawSize)
 	if err != nil {
 		return nil, fmt.Errorf("the content %s: %w", digest, err)
 	}
 	return &opened, nil
 }
 
-func filesOf(c *content.Bundle) map[string][]byte {
+func filesOf(c *planning.Bundle) map[string][]byte {
 	files := make(map[string][]byte, len(c.Files))
 	for _, f := range c.Files {
 		files[f.Path] = f.Content

@@ -13,11 +13,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
@@ -53,11 +54,11 @@ func (a *api) commitTo(t *testing.T, environment, sha string, files map[string]s
 		}
 		return c.Parse(environment).Model
 	}
-	var next content.Bundle
+	var next planning.Bundle
 	for path, text := range files {
-		next.Files = append(next.Files, catalog.File{Path: path, Content: []byte(text)})
+		next.Files = append(next.Files, parser.File{Path: path, Content: []byte(text)})
 	}
-	encoded, digest, err := content.Encode(next)
+	encoded, digest, err := planning.EncodeBundle(next)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,9 +71,9 @@ func (a *api) commitTo(t *testing.T, environment, sha string, files map[string]s
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}
-	plan := catalog.Diff(before, parsed.Model)
-	plan.Commits = []catalog.PlannedCommit{{Commit: sha, Author: "Ada", Message: "newest"}, {Commit: admintest.Commit("older"), Author: "Ada", Message: "Remove the cadastre"}}
-	stored, err := content.EncodePlan(plan)
+	plan := plans.Diff(before, parsed.Model)
+	plan.Commits = []plans.PlannedCommit{{Commit: sha, Author: "Ada", Message: "newest"}, {Commit: admintest.Commit("older"), Author: "Ada", Message: "Remove the cadastre"}}
+	stored, err := plans.Encode(plan)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,10 +172,10 @@ func TestFeaturesOfTwoContents(t *testing.T) {
 }
 
 // compareTitles says from which title to which other one the layer roads changes.
-func compareTitles(_ context.Context, before, after *model.Model, _ func(string) io.WriterTo) []catalog.LayerData {
+func compareTitles(_ context.Context, before, after *model.Model, _ func(string) io.WriterTo) []plans.LayerData {
 	old, _ := before.Layer("roads")
 	now, _ := after.Layer("roads")
-	return []catalog.LayerData{{Layer: &now, Change: datachange.Summary{Reason: old.Title + " to " + now.Title}}}
+	return []plans.LayerData{{Layer: &now, Change: datachange.Summary{Reason: old.Title + " to " + now.Title}}}
 }
 
 // The console compares two environments at one commit, as honua plan --between does.

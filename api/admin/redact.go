@@ -10,9 +10,9 @@ import (
 	"github.com/tailscale/hujson"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/honua-io/honua-gitops/internal/serving/postgis"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
-	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
 )
 
 // People who may read plans may not be allowed to read the repository. So secrets are removed from what they see of it.

@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // A rollback shows what it would change. It passes over a version that was rolled back, and warns if somebody names that one.
@@ -39,9 +39,9 @@ func TestPlanOfARollback(t *testing.T) {
 
 func TestRollbackDoesNotCallItsTargetBroken(t *testing.T) {
 	a := serve(t, func(c *Config) {
-		c.Compare = func(_ context.Context, _, after *model.Model, _ func(string) io.WriterTo) []catalog.LayerData {
+		c.Compare = func(_ context.Context, _, after *model.Model, _ func(string) io.WriterTo) []plans.LayerData {
 			layer, _ := after.Layer("roads")
-			return []catalog.LayerData{{Layer: &layer, Change: datachange.Summary{
+			return []plans.LayerData{{Layer: &layer, Change: datachange.Summary{
 				Compared: true, Before: new(100), After: new(100), Changed: 100, Replaced: 100,
 				Signs: []datachange.Sign{{Code: model.SignMostMoved, Message: "shuffled"}, datachange.ContactDetails("phone")},
 			}}}

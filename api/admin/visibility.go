@@ -13,8 +13,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // withoutOtherEnvironments returns a response without what it quotes of environments in which the caller has no role.
@@ -91,7 +91,7 @@ func withheldFiles(model *model.Model, files map[string][]byte) map[string]bool 
 		return withheld
 	}
 	for name := range files {
-		withheld[name] = catalog.InDataFolder(model.Environment, name)
+		withheld[name] = parser.InDataFolder(model.Environment, name)
 	}
 	for _, f := range model.DataFiles() { // the other version may have the same file without naming it
 		withheld[f.Path] = true

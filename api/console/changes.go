@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/ogc"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // changesWithin limits the time of one comparison.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 )
 
 func TestComparisonWaitsForTheOneThatRuns(t *testing.T) {

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/api/admin"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // The differences of a layer have its own filter and columns, and the rules of the preview: only those see them who may see

@@ -12,11 +12,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/dataset/profile"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 const (

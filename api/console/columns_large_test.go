@@ -18,8 +18,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -31,7 +31,7 @@ func TestThreeValuesInAMillionRowsAreShownInBoundedMemory(t *testing.T) {
 	indexes := dataset.NewCache(dataset.Config{Directory: t.TempDir()})
 	t.Cleanup(indexes.Close)
 	quiet := slog.New(slog.DiscardHandler)
-	files, err := geojson.New(geojson.Config{DataDirectory: folder, Indexes: indexes, Logger: quiet})
+	files, err := indexed.New(indexed.Config{DataDirectory: folder, Indexes: indexes, Logger: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,9 +25,9 @@ import (
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -453,7 +453,7 @@ func (b *builder) Preview(ctx context.Context, id string) (*registry.Catalog, []
 func newBuilder(t *testing.T) *builder { return newBuilderOf(t, t.TempDir()) }
 
 func newBuilderOf(t *testing.T, folder string) *builder {
-	files, err := geojson.New(geojson.Config{DataDirectory: folder, Logger: slog.New(slog.DiscardHandler)})
+	files, err := indexed.New(indexed.Config{DataDirectory: folder, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

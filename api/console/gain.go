@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 )
 
 // gain is what the audience of one layer can read in a preview, and could not read before.

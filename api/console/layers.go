@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // Catalogs gives access to the catalogs of all environments; *registry.Registry implements it.

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // versions is one layer in a preview, and in the version with which the preview is compared. One of before and after may

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
+	"github.com/honua-io/honua-gitops/internal/serving/postgis"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // searchParameter selects the collections that contain some words. OGC API - Records calls it the same.

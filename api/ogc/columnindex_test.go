@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -22,7 +22,7 @@ func homesBench(t *testing.T, secret uint64, columns dataset.Scheduler) (*bench,
 	t.Helper()
 	b, cache := newBench(t, nil), dataset.NewCache(dataset.Config{Directory: t.TempDir(), ColumnScheduler: columns})
 	t.Cleanup(cache.Close)
-	driver, err := geojson.New(geojson.Config{DataDirectory: b.directory, Logger: b.logger, Indexes: cache})
+	driver, err := indexed.New(indexed.Config{DataDirectory: b.directory, Logger: b.logger, Indexes: cache})
 	if err != nil {
 		t.Fatal(err)
 	}

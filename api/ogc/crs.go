@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // crs84 is WGS 84 with longitude before latitude: the default of OGC API - Features, and the system of GeoJSON.

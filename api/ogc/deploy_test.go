@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // files returns the files of an environment as Git would have them.
-func files(metadata, datasources string) []catalog.File {
-	return []catalog.File{
+func files(metadata, datasources string) []parser.File {
+	return []parser.File{
 		{Path: "environments/production/metadata.json", Content: []byte(metadata)},
 		{Path: "environments/production/datasources.json", Content: []byte(datasources)},
 	}
@@ -38,7 +38,7 @@ const datasources = `{"datasources": [
 func TestFromConfigurationToFeatures(t *testing.T) {
 	b := newBench(t, nil)
 	t.Setenv("TOWNS_FILE", "towns.geojson")
-	model, problems := catalog.Parse("production", files(metadata, datasources))
+	model, problems := parser.Parse("production", files(metadata, datasources))
 	if model == nil {
 		t.Fatal(problems)
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 type landing struct {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
 )
 
 // geoJSONWriter writes the features of a collection, one on each line.
@@ -28,7 +28,7 @@ func newGeoJSONWriter(out *bufio.Writer, srid int, columns map[string]bool) *geo
 
 func (w *geoJSONWriter) Add(_ context.Context, feature []byte) error {
 	if w.columns != nil {
-		feature = geojson.WithColumns(feature, w.columns)
+		feature = indexed.WithColumns(feature, w.columns)
 	}
 	_, err := fmt.Fprintf(w.out, "%s%s", w.separator, feature)
 	w.separator = ",\n"

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
-	"github.com/honua-io/honua-gitops/internal/download/edition"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
+	"github.com/honua-io/honua-gitops/internal/serving/edition"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 

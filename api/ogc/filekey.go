@@ -8,9 +8,9 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/download/export"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/export"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // A file's key is a hash of everything that its bytes depend on. Like the checksum, it names one file on all nodes, but it

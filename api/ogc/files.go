@@ -12,10 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // fileHeaders describe the content of a file, so they must be removed from an error response.

@@ -11,13 +11,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
-	"github.com/honua-io/honua-gitops/internal/download/export"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
+	"github.com/honua-io/honua-gitops/internal/serving/edition/filecache"
+	"github.com/honua-io/honua-gitops/internal/serving/export"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // maxRestarts is how many times a file is rewritten from the start after geo.ErrRestart. That error occurs, for example,
@@ -60,7 +60,7 @@ func newFileJob(
 		Properties:   withTexts(description.Properties, definition),
 		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Updated: lastChange(layer), NarrowExtent: true,
 	}
-	if index, _ := geojson.IndexOf(ctx, layer); index != nil { // the query will report an error
+	if index, _ := indexed.IndexOf(ctx, layer); index != nil { // the query will report an error
 		content.Compact = true // the import has validated the features
 		content.LocalTimes = index.HasLocalTimes()
 		content.NarrowExtent = index.HasNarrowExtent() || !layer.Committed() // the files of an edition keep their bytes
@@ -110,7 +110,7 @@ func lastChange(layer *registry.Layer) time.Time {
 
 // readByLocation passes the features of an edition to `emit`, sorted spatially so that nearby features follow each other.
 func readByLocation(ctx context.Context, layer *registry.Layer, emit func([]byte) error) error {
-	index, err := geojson.IndexOf(ctx, layer)
+	index, err := indexed.IndexOf(ctx, layer)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/download/export"
+	"github.com/honua-io/honua-gitops/internal/serving/export"
 )
 
 // The media types of downloads.

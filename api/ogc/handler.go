@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/internal/network/origin"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // Handler answers /ogc/… for the first configured environment, and /environments/{environment}/ogc/… for every

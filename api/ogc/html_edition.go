@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // pageEdition is what a layer's page says about its edition. It is zero for a layer without editions.

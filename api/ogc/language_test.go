@@ -11,10 +11,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	formats "github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/test/lib/pages"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
@@ -56,7 +56,7 @@ const permits = `{"type":"FeatureCollection","features":[
 
 func parseMetadata(t *testing.T, dialect model.Dialect, metadata string) *model.Model {
 	t.Helper()
-	parsed := catalog.ParseIn(dialect, "production", []catalog.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}})
+	parsed := parser.ParseIn(dialect, "production", []parser.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}})
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}
@@ -283,7 +283,7 @@ func TestTimeColumnOfUnlistedPropertiesIsChecked(t *testing.T) {
 
 // I6: a version of an earlier dialect is served as if it lacked the keys.
 func TestEarlierDialectIgnoresDescriptions(t *testing.T) {
-	b := agencyBench(t, formats.DialectDatasetInfo-1, agency)
+	b := agencyBench(t, dialects.DatasetInfo-1, agency)
 	for _, path := range []string{"", "?f=html", "/api", "/collections", "/collections/permits?f=html", "/collections/permits/schema"} {
 		r := b.get("/ogc"+path, "Accept-Language", "fr")
 		leaked := regexp.MustCompile(`example\.org|Permis|4258|Datum|ld\+json|"de"|"lang"|"interval"`).Find(r.body)
@@ -297,7 +297,7 @@ func TestEarlierDialectIgnoresDescriptions(t *testing.T) {
 }
 
 func TestDocumentedDescriptionHasNoProblems(t *testing.T) {
-	parsed := catalog.ParseIn(model.NewestDialect, "production", []catalog.File{
+	parsed := parser.ParseIn(model.NewestDialect, "production", []parser.File{
 		{Path: "data/permits.geojson", Content: []byte(permits)},
 		{Path: "environments/production/metadata.json", Content: []byte(pages.One(t, "json description").Text)},
 		{Path: "environments/common/layers/permits.yaml", Content: []byte(pages.One(t, "yaml description").Text)},

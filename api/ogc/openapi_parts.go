@@ -2,7 +2,7 @@ package ogc
 
 import (
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // apiParameters returns the parameters as the requirements /req/core/fc-limit-definition, fc-bbox-definition and

@@ -19,8 +19,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
-	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
+	"github.com/honua-io/honua-gitops/internal/serving/postgis"
+	"github.com/honua-io/honua-gitops/internal/serving/sqlite"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
@@ -126,7 +126,7 @@ func TestRoundTripOfPeoplesFiles(t *testing.T) {
 		p.add(model.DataSource{Type: "GeoJSON", ConnectionString: id + ".geojson"}, model.Layer{ID: id, GeometryType: file.geometry, SRID: 4326},
 			filepath.Join(p.directory, id+".geojson"))
 	}
-	driver, err := geopackage.NewSQLite(geopackage.Config{DataDirectory: p.directory, Logger: p.logger})
+	driver, err := sqlite.NewSQLite(sqlite.Config{DataDirectory: p.directory, Logger: p.logger})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // relQueryables is the relation of the link from a collection to its queryables (OGC 19-079r2).

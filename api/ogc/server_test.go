@@ -17,9 +17,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/logging"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/sqlite"
 )
 
 // bench is the part of a node that serves: a registry with files as data sources, a handler and a server.
@@ -49,11 +49,11 @@ func newBench(t testing.TB, change func(*Config)) *bench {
 	})
 	b := &bench{t: t, directory: t.TempDir(), logger: slog.New(slog.NewTextHandler(recent, nil))}
 	logger := b.logger
-	driver, err := geojson.New(geojson.Config{DataDirectory: b.directory, RepositoryDirectory: b.directory, Logger: logger})
+	driver, err := indexed.New(indexed.Config{DataDirectory: b.directory, RepositoryDirectory: b.directory, Logger: logger})
 	if err != nil {
 		t.Fatal(err)
 	}
-	packages, err := geopackage.New(geopackage.Config{DataDirectory: b.directory, Logger: logger})
+	packages, err := sqlite.New(sqlite.Config{DataDirectory: b.directory, Logger: logger})
 	if err != nil {
 		t.Fatal(err)
 	}

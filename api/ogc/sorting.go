@@ -8,8 +8,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 const (

@@ -11,7 +11,8 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
 // compiled returns the schema that `honua schema NAME` prints, ready to check
@@ -38,7 +39,7 @@ func compiled(t *testing.T, name string) *jsonschema.Schema {
 // a wrong type.
 func TestSchemasFitTheFiles(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := scaffold.CreateRepository(dir, scaffold.Author{Name: "ada", Email: "ada@example.org"}, scaffold.Files); err != nil {
+	if _, err := newrepo.Create(dir, newrepo.Author{Name: "ada", Email: "ada@example.org"}, scaffold.Files); err != nil {
 		t.Fatal(err)
 	}
 	for name, test := range map[string]struct{ file, wrong string }{

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 )
 
 // maxHidden limits Scope.Hidden, which would otherwise grow with each new filter.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 )
 
 // I29.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
@@ -123,7 +123,7 @@ func (b Binding) bind(model *model.Model, isCaptured func(*model.Layer) bool) *m
 }
 
 func (f File) source(table string) model.DataSource {
-	source := model.DataSource{ID: table, Type: fileformat.Capture, Path: table, Dialect: format.DialectCaptures}
+	source := model.DataSource{ID: table, Type: fileformat.Capture, Path: table, Dialect: dialects.Captures}
 	if f.SHA256 != "" {
 		source.Data = model.DataFile{Path: table, SHA256: f.SHA256, Size: f.Size}
 		source.Files = []model.DataFile{source.Data}

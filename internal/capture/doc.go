@@ -5,12 +5,12 @@
 // # The life of a capture
 //
 // A capture is a copy of one table's rows, stored as a data file. Three packages share the work. Package capture
-// interprets the layers' configuration, reconciler/internal/captureloop reads the database on the leader, and the Raft
+// interprets the layers' configuration, reconciler/captures reads the database on the leader, and the Raft
 // state machine (package fsm) records every decision. Several steps below name the rule that decides them. Each such rule
 // is a pure function that returns the reason for its result, and has a table-driven test.
 //
 //  1. A table becomes due: its interval has passed, somebody ran honua capture take, or an approved deployment needs the
-//     table and has no suitable capture of it. The rule is nextRead in captureloop.
+//     table and has no suitable capture of it. The rule is nextRead in reconciler/captures.
 //  2. The leader reads the table in one transaction, and writes the rows to a file. If the published capture has the
 //     same rows, the process ends here. (But if the published file is in an older format, the new file replaces it
 //     without approval.) A scheduled read may catch the table in the middle of an import. So if such a read finds fewer

@@ -9,12 +9,12 @@ import (
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 const (
@@ -36,12 +36,12 @@ type version struct {
 
 func (v version) dialect() model.Dialect {
 	if v.limited {
-		return format.DialectChangeLimits
+		return dialects.ChangeLimits
 	}
-	return format.DialectCaptures
+	return dialects.Captures
 }
 
-func (v version) files() []catalog.File {
+func (v version) files() []parser.File {
 	var properties []string
 	for name := range strings.FieldsSeq(v.columns) {
 		properties = append(properties, "{name: "+name+", type: string}")
@@ -50,7 +50,7 @@ func (v version) files() []catalog.File {
 		cmp.Or(v.connection, "Host=db;Database=gis"), cmp.Or(v.capture, "{}"))
 	layer := fmt.Sprintf("{id: homes, title: Homes, datasource: db, table: %s, geometryColumn: geom, geometryType: Point, "+
 		"srid: 4326, properties: [%s], %s}", cmp.Or(v.table, "homes"), strings.Join(properties, ", "), v.more)
-	return []catalog.File{
+	return []parser.File{
 		{Path: "environments/development/datasources.yaml", Content: []byte("datasources: [" + source + "]")},
 		{Path: "environments/development/metadata.yaml", Content: []byte("services: [{id: s, title: S, layers: [" + layer + "]}]")},
 	}
@@ -59,7 +59,7 @@ func (v version) files() []catalog.File {
 // tableOf returns the captured table of a version.
 func tableOf(t *testing.T, v version) *Table {
 	t.Helper()
-	parsed := catalog.ParseIn(v.dialect(), environment, v.files())
+	parsed := parser.ParseIn(v.dialect(), environment, v.files())
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}
@@ -112,7 +112,7 @@ func (l *lab) must(choice Choice, err error) Choice {
 // commit creates a deployment that needs no approval.
 func (l *lab) commit(v version) *fsm.Deployment {
 	l.t.Helper()
-	encoded, digest, err := content.Encode(content.Bundle{Dialect: v.dialect(), Files: v.files()})
+	encoded, digest, err := planning.EncodeBundle(planning.Bundle{Dialect: v.dialect(), Files: v.files()})
 	if err != nil {
 		l.t.Fatal(err)
 	}

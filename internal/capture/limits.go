@@ -7,12 +7,11 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 // maxCountedColumns is how many columns of each layer the record of a capture has counts for.
@@ -39,7 +38,7 @@ func (t *Table) UnknownLimitColumns(header *capturefile.Header) (messages []stri
 
 // EncodeCounts returns the value for CaptureComparison.Counts: a JSON object that maps each layer id in `changes` to the
 // layer's counts.
-func EncodeCounts(changes []catalog.LayerData) []byte {
+func EncodeCounts(changes []plans.LayerData) []byte {
 	byLayer := map[string]changelimit.Counts{}
 	for _, c := range changes {
 		if c.Counts == nil {
@@ -61,7 +60,7 @@ func CountsOf(c *fsm.Capture) map[string]changelimit.Counts {
 		return byLayer
 	}
 	// Before format 8, only the plan of a retained capture has figures.
-	plan, _ := content.DecodePlan(c.Comparison.Plan)
+	plan, _ := plans.Decode(c.Comparison.Plan)
 	header := ScopeOf(c).Header
 	for _, line := range plan.Modified {
 		if data := line.Data; c.Base != "" && data != nil && data.Before != nil && data.After != nil {

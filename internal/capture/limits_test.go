@@ -7,12 +7,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 func TestOnlyTablesOfTheSeventhDialectStoreNoIDProperties(t *testing.T) {
@@ -47,14 +46,14 @@ func TestStoredCountsHaveTheTenColumnsThatChangeMost(t *testing.T) {
 	for changed := 11; changed > 0; changed-- {
 		columns = append(columns, changelimit.ColumnCount{Name: fmt.Sprint("c", changed), Changed: changed})
 	}
-	uncounted := catalog.LayerData{Layer: &model.Layer{ID: "new"}}
-	counted := catalog.LayerData{Layer: &model.Layer{ID: "Homes"}, Counts: &changelimit.Counts{Added: 3, Columns: columns}}
-	stored := &fsm.Capture{Comparison: fsm.CaptureComparison{Counts: EncodeCounts([]catalog.LayerData{uncounted, counted})}}
+	uncounted := plans.LayerData{Layer: &model.Layer{ID: "new"}}
+	counted := plans.LayerData{Layer: &model.Layer{ID: "Homes"}, Counts: &changelimit.Counts{Added: 3, Columns: columns}}
+	stored := &fsm.Capture{Comparison: fsm.CaptureComparison{Counts: EncodeCounts([]plans.LayerData{uncounted, counted})}}
 	want := map[string]changelimit.Counts{"homes": {Added: 3, Columns: columns[:10]}}
 	if diff := cmp.Diff(want, CountsOf(stored)); diff != "" {
 		t.Error(diff)
 	}
-	if encoded := EncodeCounts([]catalog.LayerData{uncounted}); encoded != nil {
+	if encoded := EncodeCounts([]plans.LayerData{uncounted}); encoded != nil {
 		t.Errorf("a capture without counts stores %s", encoded)
 	}
 }
@@ -96,8 +95,8 @@ func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 			}},
 		},
 	} {
-		line := catalog.Change{Item: catalog.Item{ID: "Homes", Data: test.data}}
-		plan, err := content.EncodePlan(catalog.Plan{Risk: model.RiskLow, Modified: []catalog.Change{line}})
+		line := plans.Change{Item: plans.Item{ID: "Homes", Data: test.data}}
+		plan, err := plans.Encode(plans.Plan{Risk: model.RiskLow, Modified: []plans.Change{line}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/aspect"
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/aspect"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 )
 
 // Table is a captured table as one version reads it. It is never changed.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/platform/mmap"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
@@ -62,7 +62,7 @@ func (c *Cache) openStored(ctx context.Context, key string, spec Spec) *index.In
 func (c *Cache) newJob(r request) (*job, error) {
 	j := &job{Spec: r.spec, Memory: c.config.MaxMemory, inline: fitsInline(r.spec), readers: c.config.Readers, verified: c.config.Verified}
 	j.newRemainder = c.config.NewRemainder
-	if r.spec.Dialect < format.DialectFileFormats { // such files had no limit when they were deployed
+	if r.spec.Dialect < dialects.FileFormats { // such files had no limit when they were deployed
 		j.Memory += 8 * r.spec.Size()
 	}
 	for _, file := range r.spec.Files {

@@ -20,7 +20,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
@@ -125,7 +125,7 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 	if read == nil {
 		return j.invalid("files of the type %s cannot be in the repository", j.Spec.Type)
 	}
-	if j.Spec.Type == fileformat.JSON && len(groups) > 1 && j.Spec.Dialect >= format.DialectSharedDetection {
+	if j.Spec.Type == fileformat.JSON && len(groups) > 1 && j.Spec.Dialect >= dialects.SharedDetection {
 		read, err = j.surveyRecords(groups, to)
 		if err != nil {
 			return err
@@ -216,7 +216,7 @@ func (j *job) readInput(ctx context.Context, read reader.Func, in reader.Input, 
 	err = cmp.Or(sink.flush(), err)
 	if err != nil {
 		reason := err.Error()
-		if j.Spec.Dialect >= format.DialectFileFormats { // the advice names types that other files cannot have
+		if j.Spec.Dialect >= dialects.FileFormats { // the advice names types that other files cannot have
 			reason = cmp.Or(reader.Advice(in.File, j.Spec.Type), reason)
 		}
 		return &FileError{Path: in.Path, Reason: reason, Invalid: true, noGeometry: errors.Is(err, reader.ErrNoGeometry)}

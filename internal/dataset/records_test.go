@@ -7,9 +7,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
@@ -18,7 +18,7 @@ func TestAllJSONFilesOfALayerAreReadInTheSameWay(t *testing.T) {
 	for name, test := range map[string]struct {
 		files []string
 		// `positions` lists the expected coordinates of the features. `earlier` lists the coordinates under the rules of
-		// Honua 0.8.0 and older, which detect the structure of each file separately (see format.DialectSharedDetection).
+		// Honua 0.8.0 and older, which detect the structure of each file separately (see dialects.SharedDetection).
 		// It is empty if both lists are the same.
 		positions, earlier string
 		detected, warning  string
@@ -75,7 +75,7 @@ func TestAllJSONFilesOfALayerAreReadInTheSameWay(t *testing.T) {
 				}
 				return positions[1:], fmt.Sprint(x.Detected()), warnings
 			}
-			positions, detected, warnings := read(format.DialectSharedDetection)
+			positions, detected, warnings := read(dialects.SharedDetection)
 			if diff := cmp.Diff(test.positions+test.detected, positions+detected); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -85,7 +85,7 @@ func TestAllJSONFilesOfALayerAreReadInTheSameWay(t *testing.T) {
 			if test.earlier == "" {
 				test.earlier = test.positions
 			}
-			if positions, _, _ := read(format.DialectSharedDetection - 1); positions != test.earlier {
+			if positions, _, _ := read(dialects.SharedDetection - 1); positions != test.earlier {
 				t.Errorf("a version of the earlier dialect has %s, want %s", positions, test.earlier)
 			}
 		})

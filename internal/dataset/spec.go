@@ -30,9 +30,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
@@ -58,7 +58,7 @@ func SpecOf(source model.DataSource, layer *model.Layer) Spec {
 	spec := specWithoutEpochs(source, layer)
 	// The readers of the other formats convert each value to its declared type themselves.
 	isJSON := source.Type == model.TypeGeoJSON || source.Type == fileformat.JSON
-	convertsDates := isJSON && source.Dialect >= format.DialectStandardDates
+	convertsDates := isJSON && source.Dialect >= dialects.StandardDates
 	for _, p := range layer.Properties {
 		isConvertedDate := convertsDates && (p.Type == "date" || p.Type == "datetime")
 		if p.Epoch == "" && !isConvertedDate {
@@ -81,8 +81,8 @@ func specWithoutEpochs(source model.DataSource, layer *model.Layer) Spec {
 		return Spec{Options: reader.Options{Dialect: source.Dialect}, Type: spec.Type, Files: spec.Files, View: capturefile.ViewOf(layer)}
 	}
 	if source.Type == model.TypeGeoJSON {
-		spec.Dialect = max(source.Dialect, format.DialectDataFiles)
-		if spec.StrictImport() || (spec.Dialect >= format.DialectFileFormats && layer.SRID != geo.WGS84) {
+		spec.Dialect = max(source.Dialect, dialects.DataFiles)
+		if spec.StrictImport() || (spec.Dialect >= dialects.FileFormats && layer.SRID != geo.WGS84) {
 			spec.SRID = layer.SRID
 		}
 		return spec
@@ -93,7 +93,7 @@ func specWithoutEpochs(source model.DataSource, layer *model.Layer) Spec {
 		return spec
 	}
 	spec.Options = reader.Options{
-		Dialect: max(source.Dialect, format.DialectFileFormats), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
+		Dialect: max(source.Dialect, dialects.FileFormats), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
 		Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),
 	}
 	for _, p := range layer.Properties {
@@ -144,5 +144,5 @@ func (s Spec) groups() [][]int {
 // has reports whether one of the files has a hash that matches. matches may be nil. A file in a node's data directory never
 // matches: it is the operator's, and may have been moved there from the repository.
 func (s Spec) has(matches func(sha256 string) bool) bool {
-	return matches != nil && s.Dialect >= format.DialectDataFiles && slices.ContainsFunc(s.Files, func(file model.DataFile) bool { return matches(file.SHA256) })
+	return matches != nil && s.Dialect >= dialects.DataFiles && slices.ContainsFunc(s.Files, func(file model.DataFile) bool { return matches(file.SHA256) })
 }

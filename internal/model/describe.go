@@ -17,7 +17,7 @@ func (l *Layer) Links() []datasetinfo.Link {
 	if l.Info.Links != nil {
 		return slices.Clone(l.Info.Links)
 	}
-	// Before format.DialectDatasetInfo, links are an unknown property, and only a few relations are shown.
+	// Before dialects.DatasetInfo, links are an unknown property, and only a few relations are shown.
 	return slices.DeleteFunc(kept[[]datasetinfo.Link](l.Extra, "links"), func(link datasetinfo.Link) bool {
 		target, err := url.Parse(link.Href)
 		isWebURL := err == nil && target.Host != "" && (target.Scheme == "https" || target.Scheme == "http")

@@ -1,6 +1,6 @@
 package model
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/internal/model/dialects"
 
 // Dialect numbers the rules by which configuration files are read. A later dialect accepts more forms of input, and
 // uses properties that an earlier one ignored. A bundle is always read in the dialect in which it was deployed, so
@@ -8,4 +8,4 @@ import "github.com/honua-io/honua-gitops/internal/format"
 type Dialect int
 
 // NewestDialect is the latest that this build reads. Package format names the others.
-const NewestDialect Dialect = format.DialectNewest
+const NewestDialect Dialect = dialects.Newest

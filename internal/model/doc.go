@@ -3,11 +3,11 @@
 // reading a configuration). Its functions answer questions about a single model, such as which data are published and
 // who may read those data.
 //
-// Package reconciler/catalog parses files into a Model, and compares two models in a plan. Nearly every package imports
+// Package internal/parser parses files into a Model, and compares two models in a plan. Nearly every package imports
 // this one, so a change here rebuilds most of the module: parser messages, risk rules and the text of plans belong in catalog.
 //
 // Clusters store digests of these types. A digest depends on the names and the order of the fields, and ignores zero
 // values. A new field therefore needs the tag `json:",omitempty"`, and a zero value that keeps the behaviour of earlier
-// releases. A new field of Layer or DataSource also needs a row in the table in internal/change/aspect, which says what a
+// releases. A new field of Layer or DataSource also needs a row in the table in internal/model/aspect, which says what a
 // change of each field affects.
 package model

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // The codes of the signs of a broken export. A layer can list them in expectedChanges.
@@ -41,23 +41,23 @@ type knownSign struct {
 
 // knownSigns is the one list of all signs.
 var knownSigns = []knownSign{
-	{SignOutliers, format.DialectChecks},
-	{SignCountDropped, format.DialectChecks},
-	{SignDuplicates, format.DialectChecks},
-	{SignMostMoved, format.DialectChecks},
-	{SignGarbledText, format.DialectChecks},
-	{SignColumnUniform, format.DialectChecks},
-	{SignColumnEmptied, format.DialectChecks},
-	{SignMostReplaced, format.DialectChecks},
-	{SignIncomplete, format.DialectChecks},
-	{SignHiddenRowsAppear, format.DialectChecks},
-	{SignNotCompared, format.DialectChecks},
-	{SignNewDefects, format.DialectDefects},
-	{SignColumnsShifted, format.DialectDefects},
-	{SignFormChanged, format.DialectValueSigns},
-	{SignCellsEmptied, format.DialectValueSigns},
-	{SignDefinitionChanged, format.DialectChangeLimits},
-	{SignContactDetails, format.DialectContactDetails},
+	{SignOutliers, dialects.Checks},
+	{SignCountDropped, dialects.Checks},
+	{SignDuplicates, dialects.Checks},
+	{SignMostMoved, dialects.Checks},
+	{SignGarbledText, dialects.Checks},
+	{SignColumnUniform, dialects.Checks},
+	{SignColumnEmptied, dialects.Checks},
+	{SignMostReplaced, dialects.Checks},
+	{SignIncomplete, dialects.Checks},
+	{SignHiddenRowsAppear, dialects.Checks},
+	{SignNotCompared, dialects.Checks},
+	{SignNewDefects, dialects.Defects},
+	{SignColumnsShifted, dialects.Defects},
+	{SignFormChanged, dialects.ValueSigns},
+	{SignCellsEmptied, dialects.ValueSigns},
+	{SignDefinitionChanged, dialects.ChangeLimits},
+	{SignContactDetails, dialects.ContactDetails},
 }
 
 // GuardsPrivateData reports whether `code` names a warning that private data may be published, as SignContactDetails

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
@@ -25,7 +25,7 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 	}
 	warn := func(code, layer, format string, args ...any) {
 		if len(found) < MaxProblems {
-			found = append(found, Problem{Position: layers[fold(layer)].Pos, Severity: Warning, Code: code, Message: fmt.Sprintf(format, args...)})
+			found = append(found, Problem{Position: layers[Fold(layer)].Pos, Severity: Warning, Code: code, Message: fmt.Sprintf(format, args...)})
 		}
 	}
 	for _, p := range exposure.Exposed(own, own) {
@@ -73,7 +73,7 @@ func (l *Layer) hidesIDColumnInVain() bool {
 func (m *Model) WithSharedAccess(next *Model) *Model {
 	later := LayersByID(next)
 	return m.MapLayers(func(l *Layer) {
-		same := later[fold(l.ID)]
+		same := later[Fold(l.ID)]
 		if same == nil || same.Pos.File != l.Pos.File || !strings.HasPrefix(l.Pos.File, CommonFolder) {
 			return
 		}

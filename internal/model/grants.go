@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
@@ -60,9 +60,9 @@ func (m *Model) grantsOver(files func(*DataSource) []DataFile) []exposure.Grant 
 	for layer := range m.Layers() {
 		g := exposure.Grant{Layer: layer.ID, Rows: exposure.ParseRows(layer.Filter)}
 		if layer.Private {
-			g.Audience = fold(cmp.Or(m.KeptFor[layer.ID], layer.Service))
+			g.Audience = Fold(cmp.Or(m.KeptFor[layer.ID], layer.Service))
 		}
-		if source := sources[fold(layer.DataSource)]; source != nil {
+		if source := sources[Fold(layer.DataSource)]; source != nil {
 			key := table{source.ID, layer.Table}
 			if resolved[key] == nil {
 				resolved[key] = source.resolve(layer.Table, files(source))
@@ -108,14 +108,14 @@ func (s *DataSource) resolve(table string, files []DataFile) (sources []exposure
 		names := TableNames(table)
 		common.Table = strings.TrimPrefix(names[0].Schema+"."+names[0].Table, ".")
 		for _, name := range names {
-			common.Names = append(common.Names, fold(name.Table))
+			common.Names = append(common.Names, Fold(name.Table))
 		}
 		common.Location = exposure.Database(connstring.Digest(s.ConnectionString))
 		return []exposure.Source{common}
 	case s.Type == TypeSQLite, format.HasTables:
 		if table != "" {
-			common.Table = fold(table)
-			common.Names = []string{fold(TableNames(table)[0].Table)}
+			common.Table = Fold(table)
+			common.Names = []string{Fold(TableNames(table)[0].Table)}
 		}
 	}
 	if s.ConnectionString != "" {

@@ -3,7 +3,7 @@ package model
 import (
 	"encoding/json"
 
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
 
@@ -45,7 +45,7 @@ type Layer struct {
 	// CRS are the EPSG codes that the layer asks for besides WGS 84, Web Mercator and its SRID.
 	CRS []int `json:",omitempty"`
 	// VisibleIDs means that the rows which Filter hides do not compete for feature ids. The parser sets it for filtered
-	// layers on files of the repository and on captures, from format.DialectVisibleIDs on.
+	// layers on files of the repository and on captures, from dialects.VisibleIDs on.
 	VisibleIDs bool `json:",omitempty"`
 	// RefinedSigns, BarePhones and SignDialect decide nothing. Dialects 10 to 12 set them for a captured layer, and the
 	// digests that clusters have stored cover them.
@@ -113,7 +113,7 @@ func (l *Layer) ZoomRange() (first, last int) {
 
 // ReadersInclude reports whether everybody who may read the other layer may also read l.
 func (l *Layer) ReadersInclude(other *Layer) bool {
-	return !l.Private || (other.Private && fold(l.Service) == fold(other.Service))
+	return !l.Private || (other.Private && Fold(l.Service) == Fold(other.Service))
 }
 
 // HasNewReaders reports whether any layer that exists in both models can be read in the new model by somebody who could
@@ -121,7 +121,7 @@ func (l *Layer) ReadersInclude(other *Layer) bool {
 func HasNewReaders(before, after *Model) bool {
 	earlier := LayersByID(OrEmpty(before))
 	for layer := range OrEmpty(after).Layers() {
-		if old := earlier[fold(layer.ID)]; old != nil && !old.ReadersInclude(layer) {
+		if old := earlier[Fold(layer.ID)]; old != nil && !old.ReadersInclude(layer) {
 			return true
 		}
 	}

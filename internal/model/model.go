@@ -62,7 +62,7 @@ func OrEmpty(m *Model) *Model {
 func (m *Model) Layer(id string) (Layer, bool) {
 	for _, service := range m.Services {
 		for _, layer := range service.Layers {
-			if fold(layer.ID) == fold(id) {
+			if Fold(layer.ID) == Fold(id) {
 				return layer, true
 			}
 		}
@@ -73,7 +73,7 @@ func (m *Model) Layer(id string) (Layer, bool) {
 // DataSource returns the data source with the id, compared case-insensitively.
 func (m *Model) DataSource(id string) (DataSource, bool) {
 	for _, source := range m.DataSources {
-		if fold(source.ID) == fold(id) {
+		if Fold(source.ID) == Fold(id) {
 			return source, true
 		}
 	}
@@ -106,7 +106,7 @@ func (m *Model) Layers() iter.Seq[*Layer] {
 func LayersByID(m *Model) map[string]*Layer {
 	index := make(map[string]*Layer, m.LayerCount())
 	for layer := range m.Layers() {
-		index[fold(layer.ID)] = layer
+		index[Fold(layer.ID)] = layer
 	}
 	return index
 }
@@ -115,7 +115,7 @@ func LayersByID(m *Model) map[string]*Layer {
 func SourcesByID(m *Model) map[string]*DataSource {
 	index := make(map[string]*DataSource, len(m.DataSources))
 	for i := range m.DataSources {
-		index[fold(m.DataSources[i].ID)] = &m.DataSources[i]
+		index[Fold(m.DataSources[i].ID)] = &m.DataSources[i]
 	}
 	return index
 }
@@ -150,5 +150,5 @@ func (m *Model) MapLayers(change func(*Layer)) *Model {
 	return &changed
 }
 
-// fold returns the key under which ids that differ only in case are the same.
-func fold(id string) string { return strings.ToLower(id) }
+// Fold returns the key under which ids that differ only in case are the same.
+func Fold(id string) string { return strings.ToLower(id) }

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
@@ -27,7 +27,7 @@ const (
 	keyTable       = "table "   // by its name alone, because many connection strings lead to one database
 	keyDataset     = "dataset " // one table of one file or connection
 	// KeyGrant starts a restriction that keeps certain rows and columns private. The prefix is followed by an encoded
-	// exposure.Restriction. Versions deployed by 0.5.0 or later (format.DialectRowRestrictions) use KeyGrant instead of
+	// exposure.Restriction. Versions deployed by 0.5.0 or later (dialects.RowRestrictions) use KeyGrant instead of
 	// keyFile, KeyContent, keyTable and keyDataset, which can only keep a whole file or table private.
 	KeyGrant = "grant "
 )
@@ -36,13 +36,13 @@ const (
 const PrivateEnvironment = keyEnvironment + " "
 
 // Withheld returns the restriction with which a lagging node serves a layer to nobody. It is never stored.
-func Withheld(layerID string) string { return "withheld " + fold(layerID) + " " }
+func Withheld(layerID string) string { return "withheld " + Fold(layerID) + " " }
 
-// Restrictions is RestrictionsIn for format.DialectPrivateLayers.
-func (m *Model) Restrictions() []string { return m.RestrictionsIn(format.DialectPrivateLayers) }
+// Restrictions is RestrictionsIn for dialects.PrivateLayers.
+func (m *Model) Restrictions() []string { return m.RestrictionsIn(dialects.PrivateLayers) }
 
 // RestrictionsIn returns what the model serves only privately, sorted, in the form that a dialect stores: the environment,
-// services and layers, and their data. Before format.DialectRowRestrictions that is the files and tables that no public layer reads.
+// services and layers, and their data. Before dialects.RowRestrictions that is the files and tables that no public layer reads.
 func (m *Model) RestrictionsIn(dialect Dialect) []string {
 	var entries []string
 	if m.Settings.Ogc.Private {
@@ -50,12 +50,12 @@ func (m *Model) RestrictionsIn(dialect Dialect) []string {
 	}
 	for i := range m.Services {
 		if s := &m.Services[i]; s.Private {
-			entries = append(entries, keyService+fold(s.ID)+" ")
+			entries = append(entries, keyService+Fold(s.ID)+" ")
 		}
 	}
 	switch {
 	case m.FirstPrivateLayer() == nil:
-	case dialect >= format.DialectRowRestrictions:
+	case dialect >= dialects.RowRestrictions:
 		entries = append(entries, m.layerAndGrantEntries()...)
 	default:
 		entries = append(entries, m.layerAndSourceEntries()...)
@@ -67,7 +67,7 @@ func (m *Model) RestrictionsIn(dialect Dialect) []string {
 func (m *Model) layerAndGrantEntries() (entries []string) {
 	for layer := range m.Layers() {
 		if layer.Private {
-			entries = append(entries, KeyLayer+fold(layer.ID)+" "+fold(layer.Service))
+			entries = append(entries, KeyLayer+Fold(layer.ID)+" "+Fold(layer.Service))
 		}
 	}
 	for _, r := range exposure.Restrict(m.StoredGrants()) {
@@ -81,7 +81,7 @@ func (m *Model) layerAndSourceEntries() (entries []string) {
 	for layer, keys := range m.LayerKeys() {
 		for _, key := range keys {
 			if !public[key] {
-				entries = append(entries, key+" "+fold(layer.Service))
+				entries = append(entries, key+" "+Fold(layer.Service))
 			}
 		}
 	}
@@ -155,7 +155,7 @@ func (m *Model) KeptPrivate(restrictions []string) map[string]string {
 		if layer.Private {
 			continue
 		}
-		for _, key := range append(keys, keyService+fold(layer.Service), keyEnvironment) {
+		for _, key := range append(keys, keyService+Fold(layer.Service), keyEnvironment) {
 			if service, found := services[key]; found {
 				kept[layer.ID] = cmp.Or(service, layer.Service)
 				break
@@ -217,8 +217,8 @@ func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
 	return func(yield func(*Layer, []string) bool) {
 		sources := SourcesByID(m)
 		for layer := range m.Layers() {
-			keys := []string{KeyLayer + fold(layer.ID)}
-			if source := sources[fold(layer.DataSource)]; source != nil {
+			keys := []string{KeyLayer + Fold(layer.ID)}
+			if source := sources[Fold(layer.DataSource)]; source != nil {
 				keys = append(keys, source.dataKeys(layer.Table)...)
 			}
 			if !yield(layer, keys) {
@@ -228,10 +228,10 @@ func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
 	}
 }
 
-// dataKeys returns the keys of what a layer reads from a data source, as format.DialectPrivateLayers stores them. They follow the spelling
+// dataKeys returns the keys of what a layer reads from a data source, as dialects.PrivateLayers stores them. They follow the spelling
 // of the source, and must stay so: other keys would make layers private that were activated as public.
 func (s *DataSource) dataKeys(table string) (keys []string) {
-	table = url.PathEscape(strings.TrimPrefix(fold(strings.ReplaceAll(table, `"`, "")), "public."))
+	table = url.PathEscape(strings.TrimPrefix(Fold(strings.ReplaceAll(table, `"`, "")), "public."))
 	if s.Type == TypeGeoJSON || s.Type == TypeCSV || s.Type == fileformat.JSON {
 		table = ""
 	}
@@ -247,7 +247,7 @@ func (s *DataSource) dataKeys(table string) (keys []string) {
 	}
 	for _, file := range s.Files {
 		// These sidecars are often equal for unrelated layers.
-		if !slices.Contains([]string{".prj", ".cpg", ".shx", ".csvt"}, fold(path.Ext(file.Path))) {
+		if !slices.Contains([]string{".prj", ".cpg", ".shx", ".csvt"}, Fold(path.Ext(file.Path))) {
 			keys = append(keys, dataset(file.Path), keyFile+url.PathEscape(file.Path), KeyContent+file.SHA256+"/"+table)
 		}
 	}

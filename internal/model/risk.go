@@ -14,7 +14,7 @@ var ErrUnknownRisk = errors.New("unknown risk level")
 // Risk is the level of risk of a change. Levels are ordered, and the zero value is none.
 type Risk int
 
-// The levels of risk. catalog.Rules assigns a level to each kind of change.
+// The levels of risk. plans.Rules assigns a level to each kind of change.
 const (
 	RiskLow Risk = iota + 1
 	RiskMedium

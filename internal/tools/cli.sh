@@ -4,5 +4,5 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 exec go "$@" \
   ./cmd/honua ./cmd/honua/internal/cli ./cmd/honua/internal/command/... \
-  ./cmd/honua/internal/filediff ./cmd/honua/internal/layeredit ./cmd/honua/view ./internal/buildinfo ./internal/git/scaffold \
+  ./cmd/honua/internal/filediff ./cmd/honua/internal/layeredit ./internal/view ./internal/buildinfo ./internal/scaffold \
   ./internal/network/connection ./internal/network/login ./internal/platform/filelock ./internal/platform/mmap

@@ -9,13 +9,12 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 var errActiveUnreadable = errors.New("the active content cannot be read back")
@@ -81,11 +80,11 @@ func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
 	}
 	b := &baseline{digest: stored.Digest, policy: version.Policy, model: version.Model, warnings: version.Warnings, activeDialect: version.Dialect}
-	inDataFolder := func(f model.FileDigest) bool { return catalog.InDataFolder(env.Name, f.Path) }
+	inDataFolder := func(f model.FileDigest) bool { return parser.InDataFolder(env.Name, f.Path) }
 	if len(stored.Data) == 0 && !slices.ContainsFunc(b.model.Files, inDataFolder) {
 		return b, nil
 	}
-	active, err := content.Unpack(stored.Compressed, stored.RawSize)
+	active, err := planning.UnpackBundle(stored.Compressed, stored.RawSize)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
 	}
@@ -94,7 +93,7 @@ func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 		b.patterns = strings.Join(patterns, "\n")
 	}
 	for _, file := range active.Files {
-		if catalog.InDataFolder(env.Name, file.Path) {
+		if parser.InDataFolder(env.Name, file.Path) {
 			b.unnamed = append(b.unnamed, file)
 		}
 	}

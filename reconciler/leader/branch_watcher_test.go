@@ -8,10 +8,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
@@ -61,7 +61,7 @@ func TestCandidateIsPlannedAgainstWhatIsActive(t *testing.T) {
 			return reading, err
 		}).Candidate
 		prototest.Has(t, c.command(1, start), `previous_commit: %q tag: "v2" estimated_ms: 3000`, from)
-		if want := []catalog.PlannedCommit{{Commit: "c2", Author: "Ada", Message: "Add rivers"}}; c.plan.Environment != "prod" || c.plan.ToCommit != "c2" || !slices.Equal(c.plan.Commits, want) {
+		if want := []plans.PlannedCommit{{Commit: "c2", Author: "Ada", Message: "Add rivers"}}; c.plan.Environment != "prod" || c.plan.ToCommit != "c2" || !slices.Equal(c.plan.Commits, want) {
 			t.Errorf("%+v", c.plan)
 		}
 	}

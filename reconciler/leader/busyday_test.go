@@ -7,9 +7,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -115,7 +116,7 @@ func (b *busyDay) push(number int) {
 func (b *busyDay) read(name string) {
 	b.t.Helper()
 	metadata := emptyCatalog + strings.Repeat(" ", b.commits)
-	encoded, err := bundle.Encode([]bundle.File{{Path: catalog.MetadataPath(name), Content: []byte(metadata)}})
+	encoded, err := bundle.Encode([]bundle.File{{Path: parser.MetadataPath(name), Content: []byte(metadata)}})
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -123,7 +124,7 @@ func (b *busyDay) read(name string) {
 	b.in.Candidates[name] = &Candidate{
 		Environment: name, Branch: "main", Commit: b.head, BasedOn: activeDigest(b.store.State().Environment(name)),
 		Digest: bundle.Digest(encoded), Encoded: encoded,
-		plan: catalog.Plan{Risk: model.RiskLow, FromCommit: b.store.State().Environment(name).DeployedCommit()},
+		plan: plans.Plan{Risk: model.RiskLow, FromCommit: b.store.State().Environment(name).DeployedCommit()},
 	}
 }
 

@@ -7,11 +7,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 const emptyCatalog = `{"services": []}`
@@ -66,7 +66,7 @@ func TestPreparedContentIsWhatWasRead(t *testing.T) {
 	if len(c.Problems) > 0 {
 		t.Fatal(c.Problems)
 	}
-	opened, err := content.Decode(c.Encoded)
+	opened, err := planning.DecodeBundle(c.Encoded)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestPreparedContentIsWhatWasRead(t *testing.T) {
 
 // A policy that no longer requires approval raises the risk of a plan, even if nothing else changes.
 func TestChangeOfPolicyRaisesTheRisk(t *testing.T) {
-	m, _ := catalog.Parse("prod", []catalog.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
+	m, _ := parser.Parse("prod", []parser.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
 	plain := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, readingOf(emptyCatalog, ""))
 	changed := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, readingOf(emptyCatalog, "environments:\n  prod:\n    requiresApproval: false\n"))
 	if len(plain.Problems)+len(changed.Problems) > 0 {
@@ -197,7 +197,7 @@ func TestCandidateClassifiesDataFiles(t *testing.T) {
 		t.Errorf("%d files, data %+v", len(c.files), c.data)
 	}
 	for dialect, want := range map[model.Dialect]bool{model.Dialect(3): false, model.Dialect(2): true} {
-		if c.lacks(content.Bundle{Files: []catalog.File{{Path: "x"}}}, dialect) != want {
+		if c.lacks(planning.Bundle{Files: []parser.File{{Path: "x"}}}, dialect) != want {
 			t.Errorf("in dialect %d a file is missing: %t", dialect, !want)
 		}
 	}

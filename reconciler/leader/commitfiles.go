@@ -9,18 +9,18 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // commitFiles are the files of an environment at a commit.
 type commitFiles struct {
 	// files are all except the data files.
-	files []catalog.File
+	files []parser.File
 	data  []model.DataFile
 	// unread are files whose names are only suggested.
 	unread []model.DataFile
@@ -29,7 +29,7 @@ type commitFiles struct {
 	// stored returns a data file that this node has, or nil.
 	stored func(sha256 string) io.WriterTo
 	// cache may be nil.
-	cache *catalog.Cache
+	cache *parser.Cache
 }
 
 // codeDataMissing marks a commit that has to be read again.
@@ -47,21 +47,21 @@ func newCommitFiles(reading *gitsync.Reading, stored func(sha256 string) io.Writ
 	return c
 }
 
-func (f commitFiles) parse(dialect model.Dialect, environment string) catalog.Parsed {
+func (f commitFiles) parse(dialect model.Dialect, environment string) parser.Parsed {
 	return f.cache.ParseShared(dialect, environment, f.files, slices.Concat(f.data, f.unread))
 }
 
 // bundle returns the stored form of the files. If no data source names a data file, the bundle has every file as it is,
 // and so the digest that earlier releases gave it. Otherwise it has the hashes of the data files that are named.
-func (f commitFiles) bundle(parsed catalog.Parsed, dialect model.Dialect, policy []byte) content.Bundle {
-	c := content.Bundle{Files: f.files, Policy: policy, Dialect: dialect}
+func (f commitFiles) bundle(parsed parser.Parsed, dialect model.Dialect, policy []byte) planning.Bundle {
+	c := planning.Bundle{Files: f.files, Policy: policy, Dialect: dialect}
 	switch {
-	case dialect < format.DialectDataFiles:
+	case dialect < dialects.DataFiles:
 		c.Files = slices.Clone(f.files)
 		for _, d := range f.data {
-			c.Files = append(c.Files, catalog.File{Path: d.Path, Content: f.whole(d.SHA256)})
+			c.Files = append(c.Files, parser.File{Path: d.Path, Content: f.whole(d.SHA256)})
 		}
-		slices.SortFunc(c.Files, func(a, b catalog.File) int { return cmp.Compare(a.Path, b.Path) })
+		slices.SortFunc(c.Files, func(a, b parser.File) int { return cmp.Compare(a.Path, b.Path) })
 	case parsed.Model != nil:
 		c.Data = parsed.Model.DataFiles()
 		c.Restrictions = parsed.Model.RestrictionsIn(dialect)
@@ -74,17 +74,17 @@ func (f commitFiles) bundle(parsed catalog.Parsed, dialect model.Dialect, policy
 
 // withSidecars returns the files together with the auxiliary files among them that the dialect does not know. These are
 // fetched as data, but the dialect stores them like any other file, and must keep its digests. read are the model's data files.
-func (f commitFiles) withSidecars(dialect model.Dialect, environment string, read []model.DataFile) []catalog.File {
+func (f commitFiles) withSidecars(dialect model.Dialect, environment string, read []model.DataFile) []parser.File {
 	files := slices.Clip(f.files)
 	for _, d := range f.data {
 		sidecar, _ := fileformat.SidecarByPath(d.Path)
 		unknown := sidecar.Role == fileformat.Auxiliary && int(dialect) < sidecar.Since
-		amongFiles := strings.HasPrefix(d.Path, "environments/") && !catalog.InDataFolder(environment, d.Path)
+		amongFiles := strings.HasPrefix(d.Path, "environments/") && !parser.InDataFolder(environment, d.Path)
 		if amongFiles && unknown && !slices.Contains(read, d) {
-			files = append(files, catalog.File{Path: d.Path, Content: f.whole(d.SHA256)})
+			files = append(files, parser.File{Path: d.Path, Content: f.whole(d.SHA256)})
 		}
 	}
-	return slices.SortedFunc(slices.Values(files), func(a, b catalog.File) int { return cmp.Compare(a.Path, b.Path) })
+	return slices.SortedFunc(slices.Values(files), func(a, b parser.File) int { return cmp.Compare(a.Path, b.Path) })
 }
 
 // whole returns a data file, or nil if it is not there any more.
@@ -104,13 +104,13 @@ func (f commitFiles) whole(sha256 string) []byte {
 }
 
 // lacks reports whether a bundle without references misses one of its files.
-func (f commitFiles) lacks(c content.Bundle, dialect model.Dialect) bool {
-	return dialect < format.DialectDataFiles && slices.ContainsFunc(c.Files, func(file catalog.File) bool { return file.Content == nil })
+func (f commitFiles) lacks(c planning.Bundle, dialect model.Dialect) bool {
+	return dialect < dialects.DataFiles && slices.ContainsFunc(c.Files, func(file parser.File) bool { return file.Content == nil })
 }
 
 // within returns the data files that get into the state with a bundle, by themselves or as a part of it.
-func (f commitFiles) within(c content.Bundle, dialect model.Dialect) []model.DataFile {
-	if dialect < format.DialectDataFiles {
+func (f commitFiles) within(c planning.Bundle, dialect model.Dialect) []model.DataFile {
+	if dialect < dialects.DataFiles {
 		return f.data
 	}
 	return c.Data

@@ -4,11 +4,11 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 // I12: an upgrade gives no other digest to a version of dialect 3 that is active or held. New versions get the new rules.
@@ -25,7 +25,7 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 		r.Unread = []string{name}
 		return r
 	}
-	unnamed := []catalog.File{{Path: name, Content: []byte("{}")}}
+	unnamed := []parser.File{{Path: name, Content: []byte("{}")}}
 	for _, c := range []struct {
 		metadata string
 		read     func(string) *gitsync.Reading
@@ -37,7 +37,7 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 			if got := prepare("prod", "main", b, c.read(c.metadata)); got.Digest != old || len(got.Problems) > 0 {
 				t.Errorf("%s: the digest changes; %v", c.metadata, got.Problems)
 			}
-			next, err := content.Decode(prepare("prod", "main", b, c.read(c.metadata+"\n")).Encoded)
+			next, err := planning.DecodeBundle(prepare("prod", "main", b, c.read(c.metadata+"\n")).Encoded)
 			if err != nil || next.Dialect != c.next || len(next.Files) != 1 {
 				t.Errorf("%s: the next version has dialect %d and %d files; %v", c.metadata, next.Dialect, len(next.Files), err)
 			}
@@ -70,7 +70,7 @@ func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 			planned = m.DataSources[0].Dialect
 			return nil
 		}
-		next, err := content.Decode(prepare("prod", "main", b, read(metadata+"\n")).Encoded)
+		next, err := planning.DecodeBundle(prepare("prod", "main", b, read(metadata+"\n")).Encoded)
 		if err != nil || next.Dialect != dialect || planned != dialect {
 			t.Errorf("dialect %d: the next version is stored in dialect %d and planned in %d; %v", dialect, next.Dialect, planned, err)
 		}

@@ -12,13 +12,13 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	"github.com/honua-io/honua-gitops/internal/platform/tracing"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/internal/captureloop"
-	"github.com/honua-io/honua-gitops/reconciler/internal/rows"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/reconciler/captures"
+	"github.com/honua-io/honua-gitops/reconciler/rows"
 )
 
 // Proposer puts a command into the log in a term. A nil error means that the
@@ -128,7 +128,7 @@ type Leader struct {
 	// rows is nil without Config.WatchRows.
 	rows *rows.Watcher
 	// captures is nil without a registry.
-	captures *captureloop.Controller
+	captures *captures.Controller
 }
 
 // New checks the configuration.

@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/internal/captureloop"
+	"github.com/honua-io/honua-gitops/reconciler/captures"
 )
 
 // Pauses of the loop.
@@ -110,7 +110,7 @@ type controlLoop struct {
 	graphs      *graphQueue
 	jobs        *scheduler.Scheduler
 	// captures may be nil.
-	captures *captureloop.Controller
+	captures *captures.Controller
 }
 
 func (l *controlLoop) run(ctx context.Context) {

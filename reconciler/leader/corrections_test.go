@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // newCorrectionRig returns a rig with one active deployment. From then on, prod requires approval for changes
@@ -148,7 +148,7 @@ func TestRiskWithoutNarrowing(t *testing.T) {
 		model.RiskLow:      modelOf(model.Layer{ID: "a", Private: true}, model.Layer{ID: "b", Private: true}),
 		model.RiskCritical: modelOf(model.Layer{ID: "a", Private: true}, model.Layer{ID: "b"}),
 	} {
-		if rest := withoutNarrowing(catalog.Diff(before, after), before, after); rest.Risk != want || (len(rest.Risks) == 0) != (want == model.RiskLow) {
+		if rest := withoutNarrowing(plans.Diff(before, after), before, after); rest.Risk != want || (len(rest.Risks) == 0) != (want == model.RiskLow) {
 			t.Errorf("%s: %q, want %s", rest.Risk, rest.Risks, want)
 		}
 	}
@@ -250,9 +250,9 @@ func TestI21TagsOfWaitingDeployments(t *testing.T) {
 func TestNarrowingIsDecidedByKindAndSubject(t *testing.T) {
 	before := &model.Model{Services: []model.Service{{ID: "wells", Layers: []model.Layer{{ID: "wells"}}}}}
 	after := &model.Model{Services: []model.Service{{ID: "wells"}}}
-	layer := catalog.Reason{Kind: catalog.KindLayer, Subject: "wells", Risk: model.RiskHigh, Key: "any wording"}
-	service := catalog.Reason{Kind: catalog.KindService, Subject: "wells", Risk: model.RiskMedium, Key: "Layer wells: misleading"}
-	plan := catalog.Plan{Risk: model.RiskHigh, Reasons: []catalog.Reason{layer, service}, Risks: []string{service.Key, layer.Key}}
+	layer := plans.Reason{Kind: plans.KindLayer, Subject: "wells", Risk: model.RiskHigh, Key: "any wording"}
+	service := plans.Reason{Kind: plans.KindService, Subject: "wells", Risk: model.RiskMedium, Key: "Layer wells: misleading"}
+	plan := plans.Plan{Risk: model.RiskHigh, Reasons: []plans.Reason{layer, service}, Risks: []string{service.Key, layer.Key}}
 
 	rest := withoutNarrowing(plan, before, after)
 

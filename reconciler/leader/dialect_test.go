@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 const sources = `{"datasources": [{"id": "pg", "type": "PostgreSQL", "connectionString": "${DB}"}]}`
@@ -63,7 +64,7 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 	}
 	r.raise(fsm.FormatVersion)
 	c = find(t, l, r, reading, 1)
-	opened, err := content.Decode(c.Encoded)
+	opened, err := planning.DecodeBundle(c.Encoded)
 	if c.Code != "" || err != nil || opened.Dialect != model.Dialect(2) {
 		t.Fatalf("it still waits: %q %q, %v", c.Code, c.Err, err)
 	}
@@ -104,11 +105,11 @@ func TestI12OneDigestInEveryFormat(t *testing.T) {
 func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	reading := commitOf("c2", hiding)
 	files, _ := checkout.Split(reading.Files)
-	_, digest, err := content.Encode(content.Bundle{Files: files})
+	_, digest, err := planning.EncodeBundle(planning.Bundle{Files: files})
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.Dialect(1)}
+	b := baseline{digest: digest, model: parser.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.Dialect(1)}
 	c := prepare("prod", "main", b, reading)
 	if c.Code != "" || c.Digest != digest || !c.plan.Empty() || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "fields") {
 		t.Fatalf("code %q, digest %.7s, warnings %q", c.Code, c.Digest, c.Warnings)
@@ -124,11 +125,11 @@ func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	reading := commitOf("c2", `{"services": [], "Services": []}`)
 	files, _ := checkout.Split(reading.Files)
-	_, digest, err := content.Encode(content.Bundle{Files: files})
+	_, digest, err := planning.EncodeBundle(planning.Bundle{Files: files})
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: catalog.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.NewestDialect}
+	b := baseline{digest: digest, model: parser.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.NewestDialect}
 	if c := prepare("prod", "main", b, reading); len(c.Problems) > 0 || c.Digest != digest || len(c.Warnings) == 0 {
 		t.Errorf("problems %q, warnings %q", c.Problems, c.Warnings)
 	}
@@ -191,7 +192,7 @@ func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 		reading.Policy = []byte("environments: {prod: {removedFeaturesRisk: {share: 0.5, risk: High}}}")
 		return reading
 	}
-	released := prepare("prod", "main", baseline{dialect: format.DialectChangeLimits}, commit(10))
+	released := prepare("prod", "main", baseline{dialect: dialects.ChangeLimits}, commit(10))
 	upgraded := baseline{dialect: model.NewestDialect, digest: released.Digest}
 	for trees, wantStored := range map[int]bool{10: false, 11: true} {
 		c := prepare("prod", "main", upgraded, commit(trees))

@@ -45,6 +45,6 @@
 //
 // # The policy of a rollback
 //
-// The state machine cannot read windows, so the leader combines the two policies (reconciler/policy/stricter.go). The
+// The state machine cannot read windows, so the leader combines the two policies (internal/change/policy/stricter.go). The
 // activation carries the result with both digests, and is refused if either policy has changed since (I24).
 package leader

@@ -10,12 +10,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // treesOf is a commit with a layer of as many trees.
@@ -77,7 +76,7 @@ func TestPlanCountsFeatures(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			r := newRig(t, test.policy)
 			l := r.newWatcher()
-			l.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []catalog.LayerData {
+			l.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []plans.LayerData {
 				return new(compare.Comparer).Models(t.Context(), before, after, open)
 			}
 			first := find(t, l, r, treesWith("c1", 10, shrinks), 1)
@@ -90,13 +89,13 @@ func TestPlanCountsFeatures(t *testing.T) {
 			r.activate(first)
 			second := find(t, l, r, treesWith("c2", test.trees, shrinks), 1)
 			var text strings.Builder
-			if err := catalog.WriteText(&text, second.plan); err != nil {
+			if err := plans.WriteText(&text, second.plan); err != nil {
 				t.Fatal(err)
 			}
 			if second.plan.Risk != test.risk || !strings.Contains(text.String(), test.line+"\n") {
 				t.Errorf("the risk is %v:\n%s", second.plan.Risk, &text)
 			}
-			if stored, err := content.DecodePlan(second.planJSON); err != nil || stored.Modified[0].Data.Removed != max(0, 10-test.trees) {
+			if stored, err := plans.Decode(second.planJSON); err != nil || stored.Modified[0].Data.Removed != max(0, 10-test.trees) {
 				t.Errorf("%+v, %v", stored, err)
 			}
 			if got := second.command(1, start).GetRisk(); got != pb.RiskValue(test.risk) {

@@ -3,7 +3,7 @@ package leader
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/health/participation"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )

@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/git/gitpause"
+	"github.com/honua-io/honua-gitops/gitsync/retryafter"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -44,7 +44,7 @@ type gitAccess struct {
 	// faults has the branches that this node failed to read at its last attempt.
 	faults map[string]gitFault
 	// tracker has the Retry-After of the repository at url.
-	tracker *gitpause.Tracker
+	tracker *retryafter.Tracker
 	url     string
 	// lastAttempt is when this node last ignored that Retry-After.
 	lastAttempt time.Time
@@ -52,14 +52,14 @@ type gitAccess struct {
 
 // retryAfter returns the Retry-After tracker that all requests of this node share. A change of the repository's URL resets
 // it.
-func (a *gitAccess) retryAfter(settings *fsm.Settings) *gitpause.Tracker {
+func (a *gitAccess) retryAfter(settings *fsm.Settings) *retryafter.Tracker {
 	if settings == nil {
-		return &gitpause.Tracker{}
+		return &retryafter.Tracker{}
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.tracker == nil || a.url != settings.RepositoryURL {
-		a.tracker = &gitpause.Tracker{}
+		a.tracker = &retryafter.Tracker{}
 		a.url = settings.RepositoryURL
 	}
 	return a.tracker
@@ -123,10 +123,10 @@ func (l *Leader) CheckRepository(ctx context.Context, r *pb.CheckRepositoryReque
 		return &pb.CheckRepositoryResponse{}, nil
 	}
 	if left := time.Duration(r.GetPauseMs()) * time.Millisecond; left > 0 {
-		pauses.Extend(gitpause.Pause{Text: r.GetPauseReason(), Until: time.Now().Add(left)})
+		pauses.Extend(retryafter.Pause{Text: r.GetPauseReason(), Until: time.Now().Add(left)})
 		return &pb.CheckRepositoryResponse{}, nil
 	}
-	ctx = gitpause.NewContext(ctx, pauses)
+	ctx = retryafter.NewContext(ctx, pauses)
 	attempts := []gitFault{{branch: r.GetBranch(), fetch: r.GetFetch()}}
 	if r.GetBranch() == "" {
 		attempts = l.access.current(l.config.Store.State().Settings())

@@ -16,7 +16,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/git/gitpause"
+	"github.com/honua-io/honua-gitops/gitsync/retryafter"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
@@ -68,7 +68,7 @@ func taking(d time.Duration, err error) *func(context.Context) error {
 }
 
 func (w *gitWay) Resolve(ctx context.Context) (commit, tag string, err error) {
-	if gitpause.FromContext(ctx).Current().Active() { // like a mirror
+	if retryafter.FromContext(ctx).Current().Active() { // like a mirror
 		return "", "", gitsync.ErrUnavailable
 	}
 	w.attemptsMu.Lock()
@@ -249,7 +249,7 @@ func TestLeaderStaysIfNobodyHasGit(t *testing.T) {
 // rateLimited returns a hook that acts like a mirror whose server responds with a Retry-After of half an hour.
 func rateLimited() *func(context.Context) error {
 	refuse := func(ctx context.Context) error {
-		gitpause.FromContext(ctx).Extend(gitpause.Pause{Text: "too many requests", Until: time.Now().Add(30 * time.Minute)})
+		retryafter.FromContext(ctx).Extend(retryafter.Pause{Text: "too many requests", Until: time.Now().Add(30 * time.Minute)})
 		return gitsync.ErrUnavailable
 	}
 	return &refuse
@@ -282,7 +282,7 @@ func TestAllNodesObeyTheRetryAfterOfAFetch(t *testing.T) {
 
 func TestRetryAfterDoesNotApplyToAnotherRepository(t *testing.T) {
 	var access gitAccess
-	access.retryAfter(&fsm.Settings{RepositoryURL: "old"}).Extend(gitpause.Pause{Until: time.Now().Add(time.Hour)})
+	access.retryAfter(&fsm.Settings{RepositoryURL: "old"}).Extend(retryafter.Pause{Until: time.Now().Add(time.Hour)})
 	if access.retryAfter(&fsm.Settings{RepositoryURL: "new"}).Current().Active() {
 		t.Error("the new repository is paused")
 	}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // codeImportFailed means that the leader's machine failed to import a commit's data. That is no verdict on the commit, so
@@ -14,7 +14,7 @@ import (
 const codeImportFailed = "import_failed"
 
 // importError returns the first failure of this machine in the result of a comparison, or nil.
-func importError(layers []catalog.LayerData) error {
+func importError(layers []plans.LayerData) error {
 	for _, data := range layers {
 		if data.ImportError != nil {
 			return fmt.Errorf("layer %s: %w", data.Layer.ID, data.ImportError)

@@ -4,19 +4,19 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
-func failCheck(data *catalog.LayerData) {
+func failCheck(data *plans.LayerData) {
 	data.Problems = []model.Problem{{Code: model.CodeCheckFailed, Severity: model.Error, Message: "cannot be evaluated"}}
 }
 
 func TestKilledImportIsNoVerdictOnTheCommit(t *testing.T) {
 	r := newPipelineRig(t, environment("prod"))
-	r.alter = func(data *catalog.LayerData) {
+	r.alter = func(data *plans.LayerData) {
 		failCheck(data)
 		data.ImportError = dataset.ErrKilled
 	}

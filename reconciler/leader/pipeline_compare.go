@@ -6,13 +6,13 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // compareFunc is a Compare that can be cancelled. It calls opening before it imports a file.
-type compareFunc func(ctx context.Context, before, after *model.Model, open func(sha256 string) io.WriterTo, opening func(sha256 string)) []catalog.LayerData
+type compareFunc func(ctx context.Context, before, after *model.Model, open func(sha256 string) io.WriterTo, opening func(sha256 string)) []plans.LayerData
 
 // comparison imports and compares the data files of a candidate in the background, and completes its plan.
 type comparison struct {
@@ -51,7 +51,7 @@ func (p *Pipelines) startComparison(ctx context.Context, line *pipeline) {
 	p.executor.Go(func() func() {
 		defer cancel()
 		var failure error
-		job.plan(&planned, func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
+		job.plan(&planned, func(before, after *model.Model, open func(sha256 string) io.WriterTo) []plans.LayerData {
 			layers := p.compare(work, before, after, open, job.opening)
 			failure = importError(layers)
 			return layers

@@ -12,10 +12,10 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // pipelineRig is an Executor whose background jobs run only when the test says so, with a planner and a real state machine.
@@ -36,7 +36,7 @@ type pipelineRig struct {
 	forgets              map[string]bool
 	failure, readFailure error
 	// alter changes the result of each layer's comparison. It may be nil.
-	alter func(*catalog.LayerData)
+	alter func(*plans.LayerData)
 
 	jobs []func() func()
 	// log has what the jobs did.
@@ -50,7 +50,7 @@ func newPipelineRig(t *testing.T, environments ...*pb.EnvironmentValue) *pipelin
 	}}})
 	r.pipelines = NewPipelines(r.newWatcher(), r)
 	r.pipelines.compare, r.pipelines.planned = r.compare, func(context.Context, *Candidate) {}
-	r.pipelines.watcher.Compare = func(_, _ *model.Model, _ func(string) io.WriterTo) []catalog.LayerData { return nil }
+	r.pipelines.watcher.Compare = func(_, _ *model.Model, _ func(string) io.WriterTo) []plans.LayerData { return nil }
 	return r
 }
 
@@ -94,7 +94,7 @@ func (r *pipelineRig) Download(ctx context.Context, request gitsync.Request) (*g
 	return r.read(request), nil
 }
 
-func (r *pipelineRig) compare(ctx context.Context, before, after *model.Model, open func(string) io.WriterTo, opening func(string)) []catalog.LayerData {
+func (r *pipelineRig) compare(ctx context.Context, before, after *model.Model, open func(string) io.WriterTo, opening func(string)) []plans.LayerData {
 	for _, file := range after.DataFiles() {
 		opening(file.SHA256)
 		name := strings.TrimSuffix(file.Path[strings.LastIndex(file.Path, "/")+1:], ".geojson")

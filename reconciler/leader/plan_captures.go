@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/internal/captureloop"
+	"github.com/honua-io/honua-gitops/reconciler/captures"
 )
 
 // openCaptures creates the control loop for captured tables, if this leader can read databases and store files.
@@ -16,7 +16,7 @@ func (l *Leader) openCaptures() error {
 	if c.Comparer.Registry == nil {
 		return nil
 	}
-	controller, err := captureloop.New(captureloop.Config{
+	controller, err := captures.New(captures.Config{
 		Store: c.Store, Proposer: c.Proposer, Voters: c.Group.Voters, Files: c.Data, Comparer: c.Comparer, Versions: c.Versions,
 		Now: c.Now, ClusterTime: c.ClusterTime, Logger: c.Logger,
 	})

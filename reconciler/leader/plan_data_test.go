@@ -9,11 +9,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // dataRig is a rig with a watcher. Data files are limited to 30 bytes in total, and other files to 10 bytes each.
@@ -34,13 +34,13 @@ func newDataRig(t *testing.T) *dataRig {
 
 // poll finds a commit with data files at the head.
 func (r *dataRig) poll(commit string, texts ...string) *Candidate {
-	files := []gitsync.File{{Path: catalog.MetadataPath("prod"), Content: []byte(`{"services": []}`)}}
+	files := []gitsync.File{{Path: parser.MetadataPath("prod"), Content: []byte(`{"services": []}`)}}
 	var sources []string
 	for i, text := range texts {
 		sources = append(sources, fmt.Sprintf(`{"id": "s%d", "type": "GeoJSON", "path": "data/%[1]d.geojson"}`, i))
 		files = append(files, gitsync.File{Path: fmt.Sprintf("environments/prod/data/%d.geojson", i), Content: []byte(text), SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))})
 	}
-	files = append(files, gitsync.File{Path: catalog.DataSourcesPath("prod"), Content: []byte(`{"datasources": [` + strings.Join(sources, ",") + `]}`)})
+	files = append(files, gitsync.File{Path: parser.DataSourcesPath("prod"), Content: []byte(`{"datasources": [` + strings.Join(sources, ",") + `]}`)})
 	r.in.Candidates["prod"] = r.watcher.Find(r.store.State(), r.env(), commit, func(gitsync.Request) (*gitsync.Reading, error) {
 		r.reads++
 		return &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: commit}, Files: files}, nil

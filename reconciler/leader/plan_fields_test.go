@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/test/lib/filled"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -20,7 +20,7 @@ func TestCommandHasAllOfACandidate(t *testing.T) {
 	next := &pb.PolicyValue{}
 	filled.Message(next)
 	c := &Candidate{
-		Environment: "prod", Branch: "main", Commit: "c2", Digest: "d2", plan: catalog.Plan{Risk: model.RiskHigh, FromCommit: "c1", EstimatedDurationSeconds: 2},
+		Environment: "prod", Branch: "main", Commit: "c2", Digest: "d2", plan: plans.Plan{Risk: model.RiskHigh, FromCommit: "c1", EstimatedDurationSeconds: 2},
 		planJSON: []byte("{}"), services: 4, next: next, Problems: []string{"one"}, ReasonCode: "why",
 		reading: &gitsync.Reading{
 			Commit: gitsync.CommitInfo{SHA: "c2", Author: "Ann", AuthorEmail: "ann@example.org", Message: "subject\n\nbody", Time: time.UnixMilli(5000)},

@@ -6,11 +6,10 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // newRollbackRig returns a rig in which prod serves roads and parks, and has the given policy from then on.
@@ -36,8 +35,8 @@ func TestAutomaticRollbackReportsReexposedData(t *testing.T) {
 	} {
 		r := newRollbackRig(t, &pb.PolicyValue{AutoRollback: true})
 		id := r.record("c2", test.layers...)
-		plan, err := content.EncodePlan(catalog.Plan{
-			Risk: model.RiskLow, Modified: []catalog.Change{{Item: catalog.Item{Kind: catalog.KindLayer, ID: "roads", Data: test.data}}},
+		plan, err := plans.Encode(plans.Plan{
+			Risk: model.RiskLow, Modified: []plans.Change{{Item: plans.Item{Kind: plans.KindLayer, ID: "roads", Data: test.data}}},
 		})
 		if err != nil {
 			t.Fatal(err)

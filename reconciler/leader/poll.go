@@ -9,10 +9,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/git/gitpause"
+	"github.com/honua-io/honua-gitops/gitsync/retryafter"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // followBranches keeps one poller for each branch that the settings name.
@@ -28,7 +28,7 @@ func (l *controlLoop) followBranches(ctx context.Context, state *fsm.State) {
 		delete(l.pollers, branch)
 	}
 	for _, branch := range Branches(settings) {
-		pollCtx, cancel := context.WithCancel(gitpause.NewContext(ctx, l.access.retryAfter(settings)))
+		pollCtx, cancel := context.WithCancel(retryafter.NewContext(ctx, l.access.retryAfter(settings)))
 		p := l.newPoller(pollCtx, settings, branch)
 		p.stop = cancel
 		l.pollers[branch] = p
@@ -76,7 +76,7 @@ func (l *controlLoop) newPoller(ctx context.Context, settings *fsm.Settings, bra
 	p.watcher.readings = l.readings
 	p.watcher.graphSteps = map[string]graphStep{}
 	p.watcher.withoutAuth = l.WithoutAuth
-	p.watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
+	p.watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []plans.LayerData {
 		return l.compare(ctx, before, after, open, func(string) {})
 	}
 	p.reviewer = &reviewer{template: p.watcher.fork(), reads: make(chan func(context.Context, Repository)), stopped: ctx.Done()}

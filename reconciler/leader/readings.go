@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -103,7 +103,7 @@ func (l *Leader) OldReadings() []*pb.OldReading {
 // compareReadings compares the readings of each active version once, one after another, until the term ends. It polls a
 // branch as soon as a version of it can be replaced.
 func (l *controlLoop) compareReadings(ctx context.Context) {
-	compare := func(before, after *model.Model) []catalog.LayerData {
+	compare := func(before, after *model.Model) []plans.LayerData {
 		return l.Comparer.Models(ctx, before, after, func(sha256 string) io.WriterTo { return l.Data.File(ctx, sha256) })
 	}
 	retryAt := map[string]time.Time{} // by digest

@@ -8,9 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // unreachableData is a DataStore that returns no files until reachable is set.
@@ -29,7 +30,7 @@ func (d *unreachableData) File(ctx context.Context, sha256 string) io.WriterTo {
 // A comparison can import large files, so the leader does not repeat a failed one at each change of the state.
 func TestFailedComparisonOfReadingsIsRetriedAfterABackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReadingsRig(t, format.DialectLocalTimes-1, concertCommit("c1", utcTime, ""))
+		r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", utcTime, ""))
 		data := &unreachableData{localData: localData{r.blobs}}
 		loop := &controlLoop{Config: Config{Store: r.store, Data: data, Comparer: new(compare.Comparer), Now: time.Now}, readings: r.readings}
 		go loop.compareReadings(t.Context())

@@ -10,15 +10,16 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
-// Before format.DialectLocalTimes, a time without a zone was served as UTC.
+// Before dialects.LocalTimes, a time without a zone was served as UTC.
 const (
 	localTime = "2026-05-01T08:30:00"
 	utcTime   = localTime + "Z"
@@ -64,7 +65,7 @@ func newReadingsRig(t *testing.T, dialect model.Dialect, deployed *gitsync.Readi
 func (r *readingsRig) lead() {
 	r.watcher = r.newWatcher()
 	r.watcher.readings = r.readings
-	r.watcher.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []catalog.LayerData {
+	r.watcher.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []plans.LayerData {
 		return new(compare.Comparer).Models(r.t.Context(), before, after, open)
 	}
 }
@@ -84,7 +85,7 @@ func (r *readingsRig) holdData(c *Candidate) {
 // compareReadings does what the control loop does in the background.
 func (r *readingsRig) compareReadings() *pb.OldReading {
 	state := r.store.State()
-	result := r.readings.compare(nil, state, r.env(), func(before, after *model.Model) []catalog.LayerData {
+	result := r.readings.compare(nil, state, r.env(), func(before, after *model.Model) []plans.LayerData {
 		return r.watcher.Compare(before, after, r.watcher.storedData(state))
 	})
 	r.readings.remember(result)
@@ -103,7 +104,7 @@ func (r *readingsRig) record(c *Candidate) *fsm.Deployment {
 
 func TestUpgradeDeploysNothingIfReadersGetTheSame(t *testing.T) {
 	head := concertCommit("c1", utcTime, "")
-	r := newReadingsRig(t, format.DialectLocalTimes-1, head)
+	r := newReadingsRig(t, dialects.LocalTimes-1, head)
 	if len(r.readings.unconfirmed(r.store.State())) != 1 {
 		t.Error("a version counts as compared before it is")
 	}
@@ -122,7 +123,7 @@ func TestUpgradeDeploysNothingIfReadersGetTheSame(t *testing.T) {
 // I5, I12: the new reading is a deployment of the same commit, which a person has to approve.
 func TestOldReadingIsReplacedOnlyWithAnApproval(t *testing.T) {
 	head := concertCommit("c1", localTime, "")
-	r := newReadingsRig(t, format.DialectLocalTimes-1, head)
+	r := newReadingsRig(t, dialects.LocalTimes-1, head)
 	active := r.env().Active.Digest
 	differences := r.compareReadings().GetDifferences()
 	if len(differences) != 1 || differences[0].GetSubject() != "Layer concerts" || !strings.Contains(differences[0].GetMessage(), "begins") {
@@ -155,7 +156,7 @@ func TestOldReadingIsReplacedOnlyWithAnApproval(t *testing.T) {
 
 // The commit comes before the background comparison has a result.
 func TestCommitThatCarriesANewReadingNeedsApproval(t *testing.T) {
-	r := newReadingsRig(t, format.DialectLocalTimes-1, concertCommit("c1", localTime, ""))
+	r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", localTime, ""))
 	r.raise(format.NewReadings)
 	d := r.record(find(t, r.watcher, r.rig, concertCommit("c2", localTime, `"description": "Live",`), 1))
 	if !slices.Equal(d.ApprovalReasons, []string{fsm.ReasonNewReading}) {
@@ -170,7 +171,7 @@ func TestCommitThatCarriesANewReadingNeedsApproval(t *testing.T) {
 }
 
 func TestVersionOnHoldStaysOnHoldAfterTheUpgrade(t *testing.T) {
-	r := newReadingsRig(t, format.DialectLocalTimes-1, concertCommit("c1", localTime, ""))
+	r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", localTime, ""))
 	head := concertCommit("c2", localTime, `"description": "Wrong",`)
 	d := r.record(find(t, r.watcher, r.rig, head, 1))
 	r.apply(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: d.ID, Reason: "wrong"}}})
@@ -183,7 +184,7 @@ func TestVersionOnHoldStaysOnHoldAfterTheUpgrade(t *testing.T) {
 
 func TestRefusedReadingKeepsTheActiveVersion(t *testing.T) {
 	head := concertCommit("c1", utcTime, `"minZoom": "auto",`)
-	r := newReadingsRig(t, format.DialectZoomRange-1, head)
+	r := newReadingsRig(t, dialects.ZoomRange-1, head)
 	differences := r.compareReadings().GetDifferences()
 	if len(differences) != 1 || !differences[0].GetRefused() || !strings.Contains(differences[0].GetMessage(), "minZoom") {
 		t.Fatalf("the differences are %v", differences)
@@ -194,12 +195,12 @@ func TestRefusedReadingKeepsTheActiveVersion(t *testing.T) {
 	}
 }
 
-// Before format.DialectCaptures, capture was an unknown key, so the tables were served live.
+// Before dialects.Captures, capture was an unknown key, so the tables were served live.
 func TestIgnoredCaptureKeyIsAnOldReading(t *testing.T) {
 	const metadata = `{"services": [{"id": "s", "title": "S", "layers": [{"id": "roads", "title": "Roads", "datasource": "gis",
 		"table": "roads", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326}]}]}`
 	const sources = `{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": "Host=db", "capture": {"every": "1h"}}]}`
-	r := newReadingsRig(t, format.DialectCaptures-1, &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "c1"}, Files: []gitsync.File{
+	r := newReadingsRig(t, dialects.Captures-1, &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "c1"}, Files: []gitsync.File{
 		{Path: "environments/prod/datasources.json", Content: []byte(sources)},
 		{Path: "environments/prod/metadata.json", Content: []byte(metadata)},
 	}})
@@ -211,10 +212,10 @@ func TestIgnoredCaptureKeyIsAnOldReading(t *testing.T) {
 }
 
 func TestUncomparedReadingCountsAsADifference(t *testing.T) {
-	r := newReadingsRig(t, format.DialectLocalTimes-1, concertCommit("c1", utcTime, ""))
+	r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", utcTime, ""))
 	r.raise(format.NewReadings)
 	working := r.watcher.Compare
-	r.watcher.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []catalog.LayerData {
+	r.watcher.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []plans.LayerData {
 		layers := working(before, after, open)
 		layers[0].Failure = "the comparison took longer than 5m0s"
 		return layers

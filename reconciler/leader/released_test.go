@@ -15,12 +15,12 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files of unreleased dialects")
@@ -105,7 +105,7 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 	}
 	reading := readingOf(`{"services": [{"id": "s", "title": "S", "layers": [`+layers+`]}]}`, "")
 	reading.Files = append(reading.Files, gitsync.File{
-		Path:    catalog.DataSourcesPath("prod"),
+		Path:    parser.DataSourcesPath("prod"),
 		Content: fmt.Appendf(nil, `{"datasources": [{"id": "d", "type": %q, %s}]}`, s.format, s.keys),
 	})
 	selected := checkout.Selector{}.Select("prod", reading.Files)
@@ -115,7 +115,7 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 			file.Content = []byte{}
 		}
 		named := slices.ContainsFunc(selected.Data, func(pattern string) bool { return glob.Compile(pattern).Match(file.Path) })
-		inDataFolder := catalog.InDataFolder("prod", file.Path)
+		inDataFolder := parser.InDataFolder("prod", file.Path)
 		switch {
 		case named, inDataFolder && len(selected.Data) == 0 && dialect < model.Dialect(4):
 			file.SHA256 = bundle.Digest(file.Content)
@@ -137,7 +137,7 @@ func describeVersion(t *testing.T, w io.Writer, dialect model.Dialect, reading *
 		fmt.Fprintf(w, "\trefused: %s%s\n", candidate.Code, candidate.ReasonCode)
 		return
 	}
-	stored, err := content.Decode(candidate.Encoded)
+	stored, err := planning.DecodeBundle(candidate.Encoded)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/git/gitpause"
+	"github.com/honua-io/honua-gitops/gitsync/retryafter"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // gitRetryAfter returns the Git server's last Retry-After.
-func (l *controlLoop) gitRetryAfter() gitpause.Pause {
+func (l *controlLoop) gitRetryAfter() retryafter.Pause {
 	return l.access.retryAfter(l.Store.State().Settings()).Current()
 }
 
@@ -41,8 +41,8 @@ func (p *poller) tryDespiteRetryAfter(ctx context.Context, state *fsm.State) {
 	if !shared.Current().Active() || !syncedSince(state, p.watcher.branch, since) || !p.access.claimAttempt(time.Now()) {
 		return
 	}
-	var own gitpause.Tracker
-	if _, err := p.tryRepository(gitpause.NewContext(ctx, &own), p.watcher.branch, false); err != nil {
+	var own retryafter.Tracker
+	if _, err := p.tryRepository(retryafter.NewContext(ctx, &own), p.watcher.branch, false); err != nil {
 		shared.Extend(own.Current())
 		return
 	}

@@ -11,11 +11,11 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Review is a query about the state that is too slow for Plan, because it reads bundles or the repository. The watcher of
@@ -165,7 +165,7 @@ func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Reading, err 
 func (l *controlLoop) review(ctx context.Context, by *reviewer, r Review) func() {
 	watcher := by.template.fork()
 	var failure error
-	watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []catalog.LayerData {
+	watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []plans.LayerData {
 		ctx := scheduler.WithRequester(ctx, scheduler.Requester{Environment: r.environment, Priority: scheduler.Plan})
 		layers := l.compare(ctx, before, after, open, func(string) {})
 		failure = importError(layers)

@@ -8,9 +8,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // reviewRig is a rig in the fourth format, with the environments prod and stage and a repository in memory.
@@ -40,8 +40,8 @@ func (r *reviewRig) read(request gitsync.Request) (*gitsync.Reading, error) {
 		layers = append(layers, fmt.Sprintf(`{"id":%q,"title":"T","datasource":"d","table":%[1]q,"geometryColumn":"g","geometryType":"Point","srid":4326,"access":%q}`, id, access))
 	}
 	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: request.Commit}, ChangedFiles: 3, RelevantFiles: 2, Files: []gitsync.File{
-		{Path: catalog.DataSourcesPath(request.Environment), Content: []byte(`{"datasources":[{"id":"d","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
-		{Path: catalog.MetadataPath(request.Environment), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
+		{Path: parser.DataSourcesPath(request.Environment), Content: []byte(`{"datasources":[{"id":"d","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
+		{Path: parser.MetadataPath(request.Environment), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
 	}}
 	deployed := slices.Index(r.branch, request.Deployed)
 	if request.Deployed != "" && deployed < 0 {
@@ -123,7 +123,7 @@ func TestI18PlanFollowsTheActiveVersion(t *testing.T) {
 		t.Fatalf("%s is deployed, and the reviews are %q", r.env().DeployedCommit(), keys)
 	}
 	d := r.deployment(id)
-	plan, err := content.DecodePlan(d.Plan)
+	plan, err := plans.Decode(d.Plan)
 	if err != nil || len(plan.Removed) != 1 || plan.Removed[0].ID != "wells" || len(plan.Added) != 1 || d.Risk != fsm.High || len(d.Risks) != 2*riskDigestSize {
 		t.Errorf("the risk is %v, and the plan %+v, %v", d.Risk, plan, err)
 	}

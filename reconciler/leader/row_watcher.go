@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/internal/rows"
+	"github.com/honua-io/honua-gitops/reconciler/rows"
 )
 
 func (l *Leader) openRowWatcher() error {

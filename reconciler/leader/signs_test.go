@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // treesWith is treesOf with more members in the layer.
@@ -23,7 +23,7 @@ func treesWith(sha string, trees int, members string) *gitsync.Reading {
 }
 
 func compareInProcess(t *testing.T) Compare {
-	return func(before, after *model.Model, open func(string) io.WriterTo) []catalog.LayerData {
+	return func(before, after *model.Model, open func(string) io.WriterTo) []plans.LayerData {
 		return new(compare.Comparer).Models(t.Context(), before, after, open)
 	}
 }

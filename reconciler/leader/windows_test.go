@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 )
 
 func TestWindowPredictsADeploymentsStart(t *testing.T) {

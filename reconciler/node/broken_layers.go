@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // layerProbes has the layers that failed the last probe of each environment.

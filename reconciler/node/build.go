@@ -10,40 +10,39 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
-	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // errNoBundle means that neither the state nor the disk has a bundle.
 var errNoBundle = errors.New("the content is not there")
 
 // openBundle reads a bundle from this node's disk.
-func (n *Node) openBundle(digest string) (content.Bundle, error) {
+func (n *Node) openBundle(digest string) (planning.Bundle, error) {
 	encoded, err := n.bundles.get(digest)
 	if err != nil {
-		return content.Bundle{}, err
+		return planning.Bundle{}, err
 	}
-	return content.Decode(encoded)
+	return planning.DecodeBundle(encoded)
 }
 
 // version returns a version from the cache, or else from the disk.
 func (n *Node) version(environment, digest string) (planning.Version, error) {
-	return n.config.Versions.Get(environment, digest, func() (content.Bundle, error) { return n.openBundle(digest) })
+	return n.config.Versions.Get(environment, digest, func() (planning.Bundle, error) { return n.openBundle(digest) })
 }
 
 // modelFromDisk always reads the stored bundle.
-func (n *Node) modelFromDisk(environment, digest string) (*model.Model, content.Bundle, error) {
+func (n *Node) modelFromDisk(environment, digest string) (*model.Model, planning.Bundle, error) {
 	opened, err := n.openBundle(digest)
 	if err != nil {
 		return nil, opened, err
 	}
-	version, err := n.config.Versions.Get(environment, digest, func() (content.Bundle, error) { return opened, nil })
+	version, err := n.config.Versions.Get(environment, digest, func() (planning.Bundle, error) { return opened, nil })
 	return version.Model, opened, err
 }
 
 // parse builds a model that shares no memory with the one that is served.
 func (n *Node) parse(environment string, encoded []byte) (*model.Model, error) {
-	opened, err := content.Decode(encoded)
+	opened, err := planning.DecodeBundle(encoded)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +53,7 @@ func (n *Node) parse(environment string, encoded []byte) (*model.Model, error) {
 // warnOfDialectDifferences logs which parts of a bundle from an earlier release would have another meaning by the present rules.
 // The node serves it as before, because a new build must not change what a cluster serves. Only a starting node needs
 // this: later contents were read by the present rules.
-func (n *Node) warnOfDialectDifferences(environment, digest string, opened content.Bundle) {
+func (n *Node) warnOfDialectDifferences(environment, digest string, opened planning.Bundle) {
 	if opened.Dialect >= model.NewestDialect {
 		return
 	}

@@ -11,13 +11,13 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -136,14 +136,14 @@ func (l *lab) record(file string, layers ...string) string {
 // recordFiles is record with the texts of both files.
 func (l *lab) recordFiles(sources, metadata string) string {
 	l.t.Helper()
-	files := content.Bundle{Dialect: l.dialect, Files: []catalog.File{
-		{Path: catalog.DataSourcesPath(l.focus), Content: []byte(sources)},
-		{Path: catalog.MetadataPath(l.focus), Content: []byte(metadata)},
+	files := planning.Bundle{Dialect: l.dialect, Files: []parser.File{
+		{Path: parser.DataSourcesPath(l.focus), Content: []byte(sources)},
+		{Path: parser.MetadataPath(l.focus), Content: []byte(metadata)},
 	}}
 	if model := files.Parse(l.focus).Model; model != nil {
 		files.Restrictions = model.Restrictions()
 	}
-	encoded, digest, err := content.Encode(files)
+	encoded, digest, err := planning.EncodeBundle(files)
 	if err != nil {
 		l.t.Fatal(err)
 	}
@@ -210,7 +210,7 @@ func (l *lab) open() *Node {
 func (l *lab) tryOpen() (*Node, error) {
 	l.t.Helper()
 	logger := slog.New(slog.DiscardHandler)
-	files, err := geojson.New(geojson.Config{
+	files, err := indexed.New(indexed.Config{
 		DataDirectory: filepath.Join(l.dir, "data"), RepositoryDirectory: filepath.Join(l.dir, "node", DataFolder), Logger: logger,
 	})
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // layerKeys are the id columns that the cluster has recorded, by environment and layer.

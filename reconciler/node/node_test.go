@@ -13,11 +13,11 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 func journalPhases(t *testing.T, content []byte) []string {
@@ -88,9 +88,9 @@ func TestActivateAndResume(t *testing.T) {
 // A bundle that an earlier release activated keeps the meaning that it had then: the columns that were published stay
 // published. The log names the settings that take effect only at the next change (I6).
 func TestI6ActiveContentIsReadAsItWasActivated(t *testing.T) {
-	encoded, digest, err := content.Encode(content.Bundle{Files: []catalog.File{
-		{Path: catalog.DataSourcesPath("prod"), Content: []byte(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"a.geojson"}]}`)},
-		{Path: catalog.MetadataPath("prod"), Content: []byte(`{"services":[{"id":"s","title":"s","layers":[{"id":"l","title":"l","datasource":"files",
+	encoded, digest, err := planning.EncodeBundle(planning.Bundle{Files: []parser.File{
+		{Path: parser.DataSourcesPath("prod"), Content: []byte(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"a.geojson"}]}`)},
+		{Path: parser.MetadataPath("prod"), Content: []byte(`{"services":[{"id":"s","title":"s","layers":[{"id":"l","title":"l","datasource":"files",
 "geometryType":"Point","srid":4326,"fields":[{"name":"name","type":"string"}],"sqlView":{}}]}]}`)},
 	}})
 	if err != nil {

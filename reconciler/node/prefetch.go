@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
+	"github.com/honua-io/honua-gitops/reconciler/replicator"
 )
 
 // dataReady reports whether a node has the data of an environment's active version, so that it may activate it.

@@ -8,11 +8,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/reconciler/replicator"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -26,9 +26,9 @@ func (l *lab) beginWithFile(text string) string {
 func (l *lab) beginWithServices(text, services string, plan []byte) string {
 	l.t.Helper()
 	file := model.DataFile{Path: "environments/" + l.focus + "/data/a.geojson", SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))}
-	encoded, digest, err := content.Encode(content.Bundle{Dialect: model.NewestDialect, Data: []model.DataFile{file}, Files: []catalog.File{
-		{Path: catalog.DataSourcesPath(l.focus), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.geojson"}]}`)},
-		{Path: catalog.MetadataPath(l.focus), Content: []byte(`{"services":[` + services + `]}`)},
+	encoded, digest, err := planning.EncodeBundle(planning.Bundle{Dialect: model.NewestDialect, Data: []model.DataFile{file}, Files: []parser.File{
+		{Path: parser.DataSourcesPath(l.focus), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.geojson"}]}`)},
+		{Path: parser.MetadataPath(l.focus), Content: []byte(`{"services":[` + services + `]}`)},
 	}})
 	if err != nil {
 		l.t.Fatal(err)

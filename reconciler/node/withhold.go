@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/health/nodecondition"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // activationGrace is how long a node may take to activate a version before it withholds layers. Without it, each
@@ -115,7 +115,7 @@ func intactSince(state *fsm.State, env *fsm.Environment, served serving) map[str
 		if missed == nil || missed.Kind != fsm.Deploy || state.Deployment(missed.DeploymentID) == nil {
 			return nil
 		}
-		plan, err := content.DecodePlan(state.Deployment(missed.DeploymentID).Plan)
+		plan, err := plans.Decode(state.Deployment(missed.DeploymentID).Plan)
 		if err != nil {
 			return nil
 		}

@@ -10,11 +10,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 func TestLaggingNodeWithholdsTheLayersThatTheActiveVersionNarrows(t *testing.T) {
@@ -92,22 +91,22 @@ func TestLaggingNodeWithholdsADataFileUnlessNothingWasRemovedFromIt(t *testing.T
 		file string
 		plan []byte
 	}
-	encode := func(plan catalog.Plan) []byte {
+	encode := func(plan plans.Plan) []byte {
 		plan.Risk = model.RiskLow
-		encoded, err := content.EncodePlan(plan)
+		encoded, err := plans.Encode(plan)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return encoded
 	}
 	change := func(file string, summary *datachange.Summary) commit {
-		return commit{file, encode(catalog.Plan{Modified: []catalog.Change{{Item: catalog.Item{ID: "roads", Data: summary}}}})}
+		return commit{file, encode(plans.Plan{Modified: []plans.Change{{Item: plans.Item{ID: "roads", Data: summary}}}})}
 	}
 	grown := change("grown", &datachange.Summary{Added: 1})
 	shrunk := change("shrunk", &datachange.Summary{Removed: 1})
 	retitled := change(servedFile, nil)
 	narrowed := change("narrowed", &datachange.Summary{Columns: &datachange.ColumnChanges{Removed: []string{"owner"}}})
-	dropped := commit{"dropped", encode(catalog.Plan{Removed: []catalog.Item{{ID: "roads"}}})}
+	dropped := commit{"dropped", encode(plans.Plan{Removed: []plans.Item{{ID: "roads"}}})}
 	for name, test := range map[string]struct {
 		missed             []commit
 		rollBack, withheld bool

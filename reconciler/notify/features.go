@@ -7,23 +7,22 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 )
 
 // maxLayers is how many layers a message names, and how many entries of the plan's other lists.
 const maxLayers = 5
 
 // planOf returns the plan of an event's deployment. It is empty if the event is not about the deployment becoming active.
-func planOf(state *fsm.State, e *fsm.Event) catalog.Plan {
+func planOf(state *fsm.State, e *fsm.Event) plans.Plan {
 	d := state.Deployment(e.DeploymentID)
 	aboutActivation := e.Kind == fsm.EventApproval || e.Kind == fsm.EventReminder || e.Kind == fsm.EventCompleted
 	if d == nil || len(d.Plan) == 0 || e.RollbackTo != "" || !aboutActivation {
-		return catalog.Plan{}
+		return plans.Plan{}
 	}
-	plan, err := content.DecodePlan(d.Plan)
+	plan, err := plans.Decode(d.Plan)
 	if err != nil {
-		return catalog.Plan{} // the message says what matters without it
+		return plans.Plan{} // the message says what matters without it
 	}
 	notices := planning.NewNotices(state, nil, func(string) bool { return false }) // a target may be for one environment only
 	plan.Warnings = slices.Concat(planning.NoticeTexts(notices.Of(d)), gateWarnings(d), plan.Warnings)
@@ -42,13 +41,13 @@ type planSummary struct {
 	Warnings   string `json:"warnings,omitempty"`
 }
 
-func summarize(plan catalog.Plan) planSummary {
+func summarize(plan plans.Plan) planSummary {
 	var layers, values []string
-	add := func(i catalog.Item) {
+	add := func(i plans.Item) {
 		summary := i.Summary()
 		switch {
 		case summary == "":
-		case i.Kind == catalog.KindLayer:
+		case i.Kind == plans.KindLayer:
 			layers = append(layers, i.ID+": "+summary)
 		default:
 			values = append(values, fmt.Sprintf("%s %s (%s)", i.Kind, i.ID, summary))
@@ -85,7 +84,7 @@ func firstFew(texts []string, what string) string {
 }
 
 // addPlan adds what a deployment changes to its message.
-func (m *message) addPlan(plan catalog.Plan) {
+func (m *message) addPlan(plan plans.Plan) {
 	m.plan = summarize(plan)
 	m.add("Why this risk", m.plan.RiskReasons)
 	m.add("Features", m.plan.Features)

@@ -7,11 +7,10 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // A message about an approval says how many features change.
@@ -23,12 +22,12 @@ func TestMessagesCountFeatures(t *testing.T) {
 	if got := features(state, &fsm.Event{Kind: fsm.EventApproval, DeploymentID: id}); got != "" {
 		t.Errorf("a plan without data says %q", got)
 	}
-	plan := catalog.Plan{Risk: model.RiskLow}
+	plan := plans.Plan{Risk: model.RiskLow}
 	for i := range maxLayers + 2 {
-		item := catalog.Item{Kind: catalog.KindLayer, ID: fmt.Sprintf("layer%d", i), Data: &datachange.Summary{Added: i + 1, Compared: true}}
-		plan.Modified = append(plan.Modified, catalog.Change{Item: item})
+		item := plans.Item{Kind: plans.KindLayer, ID: fmt.Sprintf("layer%d", i), Data: &datachange.Summary{Added: i + 1, Compared: true}}
+		plan.Modified = append(plan.Modified, plans.Change{Item: item})
 	}
-	encoded, err := content.EncodePlan(plan)
+	encoded, err := plans.Encode(plan)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,12 +50,12 @@ func TestMessagesCountFeatures(t *testing.T) {
 
 // I19: a message has the columns, values, migrations and warnings of the plan.
 func TestMessagesSayWhatThePlanSays(t *testing.T) {
-	plan := catalog.Plan{
-		Modified:   []catalog.Change{{Item: catalog.Item{Kind: catalog.KindLayer, ID: "wells", Detail: "publishes the column phone"}}},
-		Added:      []catalog.Item{{Kind: catalog.KindSetting, ID: "Ogc.MaxLimit", Detail: "10000 -> 50"}},
+	plan := plans.Plan{
+		Modified:   []plans.Change{{Item: plans.Item{Kind: plans.KindLayer, ID: "wells", Detail: "publishes the column phone"}}},
+		Added:      []plans.Item{{Kind: plans.KindSetting, ID: "Ogc.MaxLimit", Detail: "10000 -> 50"}},
 		Migrations: []string{"pg needs the column phone in the table wells"}, Warnings: []string{"one", "two"},
 	}
-	plan.AddPolicy("production", "policy.yaml", []catalog.FieldChange{{Field: "requiresApproval", Before: "true", After: "false"}})
+	plan.AddPolicy("production", "policy.yaml", []plans.FieldChange{{Field: "requiresApproval", Before: "true", After: "false"}})
 	var m message
 	m.addPlan(plan)
 	want := []fact{
@@ -77,7 +76,7 @@ func TestMessagesDescribeFiltersWithoutTheirText(t *testing.T) {
 	}
 	before := modelOf(model.Layer{ID: "homes", Filter: "name <> 'secret'"}, model.Layer{ID: "roads"})
 	after := modelOf(model.Layer{ID: "homes"}, model.Layer{ID: "roads", Filter: "a = 'secret'"}, model.Layer{ID: "wells", Filter: "b = 'secret'"})
-	encoded, err := content.EncodePlan(catalog.Diff(before, after))
+	encoded, err := plans.Encode(plans.Diff(before, after))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
@@ -20,9 +20,9 @@ func TestReferenceOfRisksAndPolicyDefaults(t *testing.T) {
 // riskTable has a row for each kind of change, and a column for each risk. What breaks clients is bold.
 func riskTable() string {
 	risks := []model.Risk{model.RiskLow, model.RiskMedium, model.RiskHigh, model.RiskCritical}
-	var kinds []catalog.Kind
-	changes := map[catalog.Kind]map[model.Risk][]string{}
-	for _, r := range catalog.Rules() {
+	var kinds []plans.Kind
+	changes := map[plans.Kind]map[model.Risk][]string{}
+	for _, r := range plans.Rules() {
 		if changes[r.Kind] == nil {
 			kinds, changes[r.Kind] = append(kinds, r.Kind), map[model.Risk][]string{}
 		}

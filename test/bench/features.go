@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 

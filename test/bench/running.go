@@ -9,7 +9,7 @@ import (
 	"syscall"
 
 	"github.com/honua-io/honua-gitops/api/client"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )

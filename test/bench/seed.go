@@ -15,9 +15,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
@@ -150,7 +150,7 @@ func (s *seed) upload(name string, n int) (string, error) {
 	random := rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, name, n)))
 	_, _ = random.Read(noise) // never fails
 	folder := "environments/" + name + "/"
-	encoded, digest, err := content.Encode(content.Bundle{Files: []catalog.File{
+	encoded, digest, err := planning.EncodeBundle(planning.Bundle{Files: []parser.File{
 		{Path: folder + "appsettings.json", Content: fmt.Appendf(nil, `{"Note": "%x"}`, noise)},
 		{Path: folder + "datasources.json", Content: []byte(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"cities.geojson"}]}`)},
 		{Path: folder + "metadata.json", Content: fmt.Appendf(nil, `{"services":[{"id":"s","title":"S","layers":[`+layerText+`]}]}`, fmt.Sprintf("layer-%d", n))},

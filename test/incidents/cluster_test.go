@@ -12,11 +12,11 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 const (
@@ -184,7 +184,7 @@ func (i *incident) planOf(deployment string) plan {
 	if p.risk < model.RiskHigh { // decoding takes time
 		return p
 	}
-	for _, reason := range must(content.DecodePlan(d.Plan)).Reasons {
+	for _, reason := range must(plans.Decode(d.Plan)).Reasons {
 		if strings.Contains(reason.Message, "was rolled back with "+production) {
 			p.rolledBack = append(p.rolledBack, reason.Subject)
 		}

@@ -68,14 +68,14 @@ type program struct {
 func testersOf(ctx context.Context, p pkg) ([]pkg, error) {
 	var others []string
 	switch p.relative("") {
-	case "reconciler/registry/geojson", "reconciler/registry/geopackage":
-		others = []string{"./api/ogc", "./reconciler/registry"} // they ask every kind of file the same questions
+	case "internal/serving/indexed", "internal/serving/sqlite":
+		others = []string{"./api/ogc", "./internal/serving/registry"} // they ask every kind of file the same questions
 	case "fsm":
 		others = []string{"./api/admin", "./reconciler/leader", "./test/sim"}
-	case "reconciler/leader", "reconciler/node", "internal/blobstore/replicator", "internal/blobstore":
+	case "reconciler/leader", "reconciler/node", "reconciler/replicator", "internal/blobstore":
 		others = []string{"./test/sim"}
-	case "reconciler/registry", "internal/dataset":
-		others = []string{"./reconciler/registry/geojson", "./api/ogc"}
+	case "internal/serving/registry", "internal/dataset":
+		others = []string{"./internal/serving/indexed", "./api/ogc"}
 	case "api/admin":
 		others = []string{"./api/auth", "./api/console", "./cmd/honua"}
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	half "github.com/honua-io/honua-gitops/reconciler/node"
+	"github.com/honua-io/honua-gitops/reconciler/replicator"
 )
 
 const (
@@ -36,7 +36,7 @@ func (w *world) withData() bool { return w.config.Seed%3 == 0 }
 func (l *Library) addDataVariants(pack packer, environment string) error {
 	for i := range dataVariants {
 		v := &variant{name: fmt.Sprintf("data%d", i), files: []gitsync.File{metadataFile(environment, `{"services": []}`)}}
-		v.files = append(v.files, gitsync.File{Path: catalog.DataSourcesPath(environment), Content: []byte(
+		v.files = append(v.files, gitsync.File{Path: parser.DataSourcesPath(environment), Content: []byte(
 			`{"datasources": [{"id": "a", "type": "GeoJSON", "path": "data/0.geojson"}, {"id": "b", "type": "GeoJSON", "path": "data/1.geojson"}]}`)})
 		for k := range 2 {
 			content := fmt.Appendf(nil, "%-*s", dataBytes, fmt.Sprintf(`{"type": "FeatureCollection", "name": "%d", "features": []}`, i+k))

@@ -11,11 +11,11 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
 )
 
 // variant is one configuration of one environment.
@@ -103,7 +103,7 @@ func NewLibrary() (*Library, error) {
 }
 
 func metadataFile(environment, text string) gitsync.File {
-	return gitsync.File{Path: catalog.MetadataPath(environment), Content: []byte(text)}
+	return gitsync.File{Path: parser.MetadataPath(environment), Content: []byte(text)}
 }
 
 // layersOf returns the titles of the layers of the i-th variant.
@@ -208,7 +208,7 @@ func (l *Library) pack(with packer, environment string, v *variant) error {
 	}
 	v.digest = c.Digest
 	l.contents[v.digest] = bundle.Compress(c.Encoded)
-	packed, err := content.Unpack(l.contents[v.digest], int64(len(c.Encoded)))
+	packed, err := planning.UnpackBundle(l.contents[v.digest], int64(len(c.Encoded)))
 	l.policyIn[v.digest] = string(packed.Policy)
 	return err
 }

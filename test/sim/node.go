@@ -2,8 +2,8 @@ package sim
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	half "github.com/honua-io/honua-gitops/reconciler/node"
+	"github.com/honua-io/honua-gitops/reconciler/replicator"
 )
 
 // node is one node: its disk, and what its process holds in memory.

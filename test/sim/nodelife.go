@@ -1,6 +1,6 @@
 package sim
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/fsm/format"
 
 // crash ends a node's process, or its whole machine.
 func (n *node) crash(power bool, why string) {

@@ -6,9 +6,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // gatedEvery says which runs are about gates: those whose seed is one more than a multiple of it.
@@ -101,14 +100,14 @@ func (t *transition) noteLayers(was, is *fsm.Environment) {
 
 // planIsTrue checks that the plan of a deployment which begins leads from the active layers to its own (I18).
 func (t *transition) planIsTrue(env *fsm.Environment, d *fsm.Deployment) {
-	plan, err := content.DecodePlan(d.Plan)
+	plan, err := plans.Decode(d.Plan)
 	items := slices.Concat(plan.Added, plan.Removed)
 	for _, change := range plan.Modified {
 		items = append(items, change.Item)
 	}
 	var said, happens []string
 	for _, item := range items {
-		if item.Kind == catalog.KindLayer {
+		if item.Kind == plans.KindLayer {
 			said = append(said, item.ID)
 		}
 	}

@@ -7,9 +7,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
+	real "github.com/honua-io/honua-gitops/internal/serving/registry"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	half "github.com/honua-io/honua-gitops/reconciler/node"
-	real "github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // open lets the product's node half serve what was active last. It does so from

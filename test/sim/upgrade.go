@@ -2,7 +2,7 @@ package sim
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // newest is the newest format that the build under test knows. Most runs begin at the floor, on the

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )

@@ -152,7 +152,7 @@ settled ops
 
 say 'a directory and a cluster of the last release'
 machines "${nodes[@]}"
-operator 'install /dev/stdin honua.release' <"${HONUA_TEST_RELEASE:-$(go run ./deploy/systemd/testing/release)}"
+operator 'install /dev/stdin honua.release' <"${HONUA_TEST_RELEASE:-$(go run ./test/compat/released/newest)}"
 init ./honua.release
 add_deploy_key
 apply 1 'is not new.*--new-cluster' '--dir ops'

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/failure"
-	"github.com/honua-io/honua-gitops/internal/git/gitpause"
+	"github.com/honua-io/honua-gitops/gitsync/retryafter"
 	"github.com/honua-io/honua-gitops/internal/network/httpclient"
 )
 
@@ -217,7 +217,7 @@ func (h *HTTPRemote) bounded(body io.Reader) io.Reader {
 // do sends a request and accepts only the expected content type. It sends nothing while the server's last Retry-After,
 // which the request's context tracks, is in effect.
 func (h *HTTPRemote) do(request *http.Request, login Login, contentType string) (*http.Response, error) {
-	pauses := cmp.Or(gitpause.FromContext(request.Context()), &gitpause.Tracker{})
+	pauses := cmp.Or(retryafter.FromContext(request.Context()), &retryafter.Tracker{})
 	if pause := pauses.Current(); pause.Active() {
 		return nil, &failure.WaitError{Text: pause.Text, Until: pause.Until}
 	}
@@ -238,7 +238,7 @@ func (h *HTTPRemote) do(request *http.Request, login Login, contentType string) 
 	}
 	if err := checkStatus(response, contentType, login); err != nil {
 		if wait, ok := errors.AsType[*failure.WaitError](err); ok {
-			pauses.Extend(gitpause.Pause(*wait))
+			pauses.Extend(retryafter.Pause(*wait))
 		}
 		response.Body.Close()
 		return nil, err

@@ -7,15 +7,15 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
 )
 
 // Advice suggests changeLimits and expectedChanges under which the recent captures of a layer would have needed no
 // approval. `published` describes those captures, newest first. Advice returns nil if it has no change to suggest.
-func Advice(state *fsm.State, environment string, layer *model.Layer, published []changelimit.Record) []catalog.Suggestion {
+func Advice(state *fsm.State, environment string, layer *model.Layer, published []changelimit.Record) []plans.Suggestion {
 	a := captureRequest(state, environment).advisor(layer, false)
 	a.records = published
 	suggestions, _ := a.advise()
@@ -24,7 +24,7 @@ func Advice(state *fsm.State, environment string, layer *model.Layer, published 
 
 // addAdvice adds suggested changeLimits and expectedChanges to plan. It considers the layers that have change limits and
 // whose new data raise the risk: by exceeding a limit, removing many features, or looking like a broken export.
-func (r Request) addAdvice(plan *catalog.Plan, changes []catalog.LayerData) {
+func (r Request) addAdvice(plan *plans.Plan, changes []plans.LayerData) {
 	reasons := map[string][]string{}
 	for _, reason := range plan.Reasons {
 		isSign := model.SignDialect(reason.Code) != 0
@@ -72,7 +72,7 @@ func (r Request) advisor(layer *model.Layer, isFeed bool) *advisor {
 
 // advise returns at most one suggestion. `passes` says whether the newest load would stay within the layer's limits
 // after the suggestion, if any, has been applied.
-func (a *advisor) advise() (suggestions []catalog.Suggestion, passes bool) {
+func (a *advisor) advise() (suggestions []plans.Suggestion, passes bool) {
 	if len(a.records) == 0 {
 		return nil, true
 	}
@@ -87,7 +87,7 @@ func (a *advisor) advise() (suggestions []catalog.Suggestion, passes bool) {
 	if limits.Equal(own) && len(signs) == 0 {
 		return nil, passes
 	}
-	return []catalog.Suggestion{{
+	return []plans.Suggestion{{
 		Place: "layer " + a.layer.ID + " in " + a.layer.Pos.File,
 		Lines: a.lines(limits, signs),
 		Notes: a.notes(limits, passes),

@@ -2,15 +2,15 @@ package planning
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Capture returns the plan of a capture that changes the features of some layers, judged by the policy in effect. It also
 // returns the errors that keep the capture from being published.
-func Capture(state *fsm.State, environment string, changes []catalog.LayerData) (catalog.Plan, []model.Problem) {
+func Capture(state *fsm.State, environment string, changes []plans.LayerData) (plans.Plan, []model.Problem) {
 	r := captureRequest(state, environment)
-	plan := catalog.Plan{Environment: environment, Risk: model.RiskLow}
+	plan := plans.Plan{Environment: environment, Risk: model.RiskLow}
 	r.addData(&plan, changes)
 	var errs []model.Problem
 	for _, change := range changes {

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // Components returns what a version consists of, sorted by name. The digests do not depend on the environment, nor on
@@ -57,7 +57,7 @@ func (v Version) Components() []fsm.Component {
 // hasAccessComponent reports whether a layer is private in a way that a gate has to notice. An environment that is private
 // as a whole would hide that a commit makes one of its layers private. Earlier dialects keep the manifests that are stored.
 func (v Version) hasAccessComponent(layer *model.Layer) bool {
-	return layer.Private && (v.Dialect < format.DialectRowRestrictions || layer.AccessFile != "")
+	return layer.Private && (v.Dialect < dialects.RowRestrictions || layer.AccessFile != "")
 }
 
 // dataDigest leaves out the paths, so that files which are copied to another environment stay the same.

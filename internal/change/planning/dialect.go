@@ -3,18 +3,18 @@ package planning
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // announceCorrections explains the rules for reading files that start with an environment's first deployment in dialect 11. They can
 // change features that nobody has edited.
-func (r Request) announceCorrections(plan *catalog.Plan, changes []catalog.LayerData) {
+func (r Request) announceCorrections(plan *plans.Plan, changes []plans.LayerData) {
 	before, after := dataDialect(r.Before.Model), dataDialect(r.After.Model)
-	if before == 0 || before >= format.DialectLocalTimes || after < format.DialectLocalTimes {
+	if before == 0 || before >= dialects.LocalTimes || after < dialects.LocalTimes {
 		return
 	}
 	isJSON := map[string]bool{}

@@ -6,8 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 )
 
 const (
@@ -51,12 +50,12 @@ func modifications(state *fsm.State, environment string) map[string][]int64 {
 		if seen > feedHistory {
 			break
 		}
-		plan, err := content.DecodePlan(d.Plan)
+		plan, err := plans.Decode(d.Plan)
 		if err != nil || d.State == fsm.Failed { // one that failed its checks has no plan
 			continue
 		}
 		for _, change := range plan.Modified {
-			if layer := strings.ToLower(change.ID); change.Kind == catalog.KindLayer {
+			if layer := strings.ToLower(change.ID); change.Kind == plans.KindLayer {
 				times[layer] = append(times[layer], d.Created)
 			}
 		}

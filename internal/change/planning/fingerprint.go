@@ -4,8 +4,8 @@ import (
 	"iter"
 	"strconv"
 
-	"github.com/honua-io/honua-gitops/internal/change/aspect"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/aspect"
 )
 
 // visible has the aspects of a layer that its readers can notice. Import is left out, so that the same commit has the same

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/honua-io/honua-gitops/internal/change/aspect"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/aspect"
 )
 
 // Form returns a digest that is equal for versions which differ in no layer, data source, access right, setting or policy,

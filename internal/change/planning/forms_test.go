@@ -7,15 +7,14 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 // withLayers builds a version from a space-separated list of layers. Each has the form ID:DATA[:TITLE[:ACCESS]], as in
 // "a:1:Roads:private". DATA is one digit, which is repeated to form the hash of the layer's data file.
-func withLayers(t *testing.T, text string, others ...catalog.File) Version {
+func withLayers(t *testing.T, text string, others ...parser.File) Version {
 	t.Helper()
-	b := content.Bundle{Dialect: model.NewestDialect}
+	b := Bundle{Dialect: model.NewestDialect}
 	var layers, sources []string
 	for layer := range strings.FieldsSeq(text) {
 		fields := strings.Split(layer, ":")
@@ -25,9 +24,9 @@ func withLayers(t *testing.T, text string, others ...catalog.File) Version {
 		sources = append(sources, fmt.Sprintf(`{"id":%q,"type":"GeoJSON","path":"data/%[1]s.geojson"}`, id))
 		b.Data = append(b.Data, model.DataFile{Path: "environments/production/data/" + id + ".geojson", SHA256: strings.Repeat(fields[1], 64), Size: 1})
 	}
-	b.Files = slices.Concat(others, []catalog.File{
-		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[` + strings.Join(sources, ",") + `]}`)},
-		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
+	b.Files = slices.Concat(others, []parser.File{
+		{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources":[` + strings.Join(sources, ",") + `]}`)},
+		{Path: parser.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
 	})
 	v, err := NewVersions(nil).Parse("production", b)
 	if err != nil {
@@ -39,11 +38,11 @@ func withLayers(t *testing.T, text string, others ...catalog.File) Version {
 // I35
 func TestFormIgnoresOnlyFilesThatNothingReads(t *testing.T) {
 	base := withLayers(t, "a:1")
-	readme := catalog.File{Path: "environments/common/README.md", Content: []byte("text")}
+	readme := parser.File{Path: "environments/common/README.md", Content: []byte("text")}
 	if withLayers(t, "a:1", readme).Form() != base.Form() {
 		t.Error("a README changes the form")
 	}
-	settings := catalog.File{Path: catalog.AppSettingsPath("production"), Content: []byte(`{"ResponseCaching":{"MaxAgeSeconds":30}}`)}
+	settings := parser.File{Path: parser.AppSettingsPath("production"), Content: []byte(`{"ResponseCaching":{"MaxAgeSeconds":30}}`)}
 	withPolicy := base
 	withPolicy.Policy = []byte("{}")
 	for name, other := range map[string]Version{

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // announceReassignedIDs warns of the features that get other ids because their layer enters or leaves
-// format.DialectVisibleIDs. That raises no risk, because nobody has edited anything.
-func (r Request) announceReassignedIDs(plan *catalog.Plan, changes []catalog.LayerData) {
+// dialects.VisibleIDs. That raises no risk, because nobody has edited anything.
+func (r Request) announceReassignedIDs(plan *plans.Plan, changes []plans.LayerData) {
 	for _, c := range slices.Concat(changes, compareCapturedIDs(r.Before.Model, r.After.Model, r.Compare, r.Signs.ServedCapture)) {
 		if c.Change.ReassignedIDs == 0 {
 			continue
@@ -32,7 +32,7 @@ func reassignedIDs(count int) string {
 
 // compareCapturedIDs compares the served captures of the layers that gain VisibleIDs with themselves, because a
 // comparison of the two models reads no captures. Either function may be nil.
-func compareCapturedIDs(before, after *model.Model, compare Compare, servedCapture func(layerID string) *model.Model) (changes []catalog.LayerData) {
+func compareCapturedIDs(before, after *model.Model, compare Compare, servedCapture func(layerID string) *model.Model) (changes []plans.LayerData) {
 	if compare == nil || servedCapture == nil {
 		return nil
 	}

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // judgeLosses sets the risk of each layer's data change from the share of features that the change removes. If the policy
@@ -18,7 +18,7 @@ import (
 //
 // A commit must not be able to relax the rule for its own data. So judgeLosses takes the policy from r.Before, and
 // exempts a layer only if it has its own limit in both r.Before and r.After.
-func (r Request) judgeLosses(changes []catalog.LayerData) {
+func (r Request) judgeLosses(changes []plans.LayerData) {
 	policy.LossIn(r.policyOf(r.Before)).JudgeAll(changes)
 	if r.hasOwnLossRule() {
 		return
@@ -61,7 +61,7 @@ func statesDefaultLossRule(entry *policy.Override) bool {
 //
 // policy.Policy.Normalise omits a rule that has the default value. But a plan must tell an explicit rule from an absent
 // one, because a layer's change limits cannot override an explicit rule. Versions deployed by 0.9.0 or later
-// (format.DialectOneLossRule) therefore store the policy that this function returns.
+// (dialects.OneLossRule) therefore store the policy that this function returns.
 func WithStatedLossRule(normalised []byte, entry *policy.Override) []byte {
 	if !statesDefaultLossRule(entry) {
 		return normalised
@@ -75,10 +75,10 @@ func defaultLossRuleSuffix() []byte {
 }
 
 // withoutNewDefaultLossRule returns r.After.Policy, prepared for a comparison with the old policy. Versions before
-// format.DialectOneLossRule do not store a removedFeaturesRisk that has the default value. If the old version is one of
+// dialects.OneLossRule do not store a removedFeaturesRisk that has the default value. If the old version is one of
 // those, the result omits such a rule too. Otherwise an unchanged policy file would look changed after an upgrade.
 func (r Request) withoutNewDefaultLossRule() []byte {
-	wouldBeStored := r.Before.Model != nil && (r.Before.Dialect == 0 || r.Before.Dialect >= format.DialectOneLossRule)
+	wouldBeStored := r.Before.Model != nil && (r.Before.Dialect == 0 || r.Before.Dialect >= dialects.OneLossRule)
 	if wouldBeStored {
 		return r.After.Policy
 	}

@@ -6,20 +6,19 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // Message returns a plan as the API sends it, and as the console reads it.
-func Message(plan catalog.Plan) *pb.Plan {
+func Message(plan plans.Plan) *pb.Plan {
 	m := &pb.Plan{
 		Warnings: plan.Warnings, Environment: plan.Environment, FromCommit: plan.FromCommit, ToCommit: plan.ToCommit,
 		Risk: pb.RiskLevel(plan.Risk), Migrations: plan.Migrations, RiskReasons: plan.RiskReasons,
 		ExistingWarnings: plan.ExistingWarnings,
 	}
-	plan = plan.LimitReasons(content.MaxReasons)
+	plan = plan.LimitReasons(plans.MaxReasons)
 	m.OmittedReasons = uint64(plan.OmittedReasons)
 	for _, r := range plan.Reasons {
 		m.Reasons = append(m.Reasons, &pb.PlanReason{Code: r.Code, Risk: pb.RiskLevel(r.Risk), Subject: r.Subject, Message: r.Message, Rows: r.Rows})
@@ -44,7 +43,7 @@ func Message(plan catalog.Plan) *pb.Plan {
 	return m
 }
 
-func itemMessages(items []catalog.Item, reasons map[string][]string) []*pb.PlanChange {
+func itemMessages(items []plans.Item, reasons map[string][]string) []*pb.PlanChange {
 	var messages []*pb.PlanChange
 	for _, i := range items {
 		why := reasons[changeKey(string(i.Kind), i.ID)]
@@ -82,7 +81,7 @@ func dataMessage(c *datachange.Summary) *pb.DataChange {
 }
 
 // SuggestionMessages converts suggestions to their protobuf messages.
-func SuggestionMessages(suggestions []catalog.Suggestion) (list []*pb.PlanSuggestion) {
+func SuggestionMessages(suggestions []plans.Suggestion) (list []*pb.PlanSuggestion) {
 	for _, s := range suggestions {
 		list = append(list, &pb.PlanSuggestion{Place: s.Place, Lines: s.Lines, Notes: s.Notes})
 	}
@@ -113,7 +112,7 @@ func columnsMessage(c *datachange.ColumnChanges) *pb.ColumnChanges {
 	return m
 }
 
-func fieldMessages(values []catalog.FieldChange) (list []*pb.FieldChange) {
+func fieldMessages(values []plans.FieldChange) (list []*pb.FieldChange) {
 	for _, v := range values {
 		list = append(list, &pb.FieldChange{Field: v.Field, Before: v.Before, After: v.After})
 	}

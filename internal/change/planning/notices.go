@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 )
 
 // Notices finds what people should know about the waiting deployments of one state, beyond their plans. It belongs to one
@@ -157,7 +157,7 @@ func withdrawnLayers(active, waiting []exposure.Grant, d *fsm.Deployment, isReve
 	if !isRevert {
 		return sortedSet(layers)
 	}
-	plan, _ := content.DecodePlan(d.Plan) // without it, only the configuration counts
+	plan, _ := plans.Decode(d.Plan) // without it, only the configuration counts
 	for _, change := range plan.Modified {
 		isPublic := func(g exposure.Grant) bool { return g.Layer == change.ID && g.IsPublic() }
 		if losesData(change.Data) && slices.ContainsFunc(active, isPublic) {

@@ -17,10 +17,11 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 // Version is one side of a plan. The zero value is an environment that serves nothing.
@@ -62,7 +63,7 @@ type Request struct {
 }
 
 // Compare validates the layers' data in the model `after`, and compares them with the data in the model `before`.
-type Compare = func(before, after *model.Model) []catalog.LayerData
+type Compare = func(before, after *model.Model) []plans.LayerData
 
 // FallbackPolicy returns the normalised policy that the settings of a cluster give to an environment, or nil.
 func FallbackPolicy(state *fsm.State, environment string) []byte {
@@ -74,7 +75,7 @@ func FallbackPolicy(state *fsm.State, environment string) []byte {
 
 // Make returns the plan, and the errors that keep the new version from being deployed. The caller sets the list of commits
 // and the duration.
-func Make(r Request) (catalog.Plan, []model.Problem) {
+func Make(r Request) (plans.Plan, []model.Problem) {
 	r.After.Policy = r.withoutNewDefaultLossRule()
 	changes := r.compare()
 	plan := r.diff(changes)
@@ -92,19 +93,19 @@ func Make(r Request) (catalog.Plan, []model.Problem) {
 	r.announceCorrections(&plan, changes)
 	plan, errs := r.complete(plan, changes)
 	r.addWithdrawn(&plan)
-	return plan, append(errs, catalog.IntroducedErrors(r.Before.Model, r.After.Model)...)
+	return plan, append(errs, parser.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
 
 // diff compares the configurations of r.Before and r.After. In a first deployment, the settings and the top-level key
 // `catalog` (the environment's title, description and so on) are listed in the plan, but do not raise the risk. No client
 // depends on earlier values yet, and most settings are just what `honua init` wrote.
-func (r Request) diff(changes []catalog.LayerData) catalog.Plan {
+func (r Request) diff(changes []plans.LayerData) plans.Plan {
 	if r.Before.Model != nil || r.After.Model == nil {
-		return catalog.DiffWithData(r.earlierModel(), r.laterModel(), changes)
+		return plans.DiffWithData(r.earlierModel(), r.laterModel(), changes)
 	}
 	rated, unrated := splitSettings(r.After.Model)
-	plan := catalog.DiffWithData(nil, rated, changes)
-	listed := catalog.Diff(nil, unrated)
+	plan := plans.DiffWithData(nil, rated, changes)
+	listed := plans.Diff(nil, unrated)
 	plan.Added = append(plan.Added, listed.Added...)
 	plan.Modified = append(plan.Modified, listed.Modified...)
 	return plan
@@ -141,20 +142,20 @@ func splitSettings(m *model.Model) (rest, settings *model.Model) {
 func (r Request) replacesRules() bool {
 	before := r.policyOf(r.Before)
 	isDefault := r.Before.Model == nil && bytes.Equal(before, Request{Environment: r.Environment}.policyOf(Version{}))
-	return !isDefault && len(catalog.DiffJSON(before, r.policyOf(r.After))) > 0
+	return !isDefault && len(plans.DiffJSON(before, r.policyOf(r.After))) > 0
 }
 
 // adoptsPolicy reports whether the repository only takes over the policy in effect. The opposite move stays a risk,
 // because later changes of the policy would bypass the review.
 func (r Request) adoptsPolicy() bool {
-	return len(r.Before.Policy) == 0 && len(catalog.DiffJSON(r.policyOf(r.Before), r.After.Policy)) == 0
+	return len(r.Before.Policy) == 0 && len(plans.DiffJSON(r.policyOf(r.Before), r.After.Policy)) == 0
 }
 
 // addAdoptedPolicy lists the policy's move to the repository, without a risk.
-func (r Request) addAdoptedPolicy(plan *catalog.Plan) {
+func (r Request) addAdoptedPolicy(plan *plans.Plan) {
 	values := r.policyChanges()
-	plan.Modified = append(plan.Modified, catalog.Change{
-		Item:   catalog.Item{Kind: catalog.KindPolicy, ID: r.Environment, File: policy.File},
+	plan.Modified = append(plan.Modified, plans.Change{
+		Item:   plans.Item{Kind: plans.KindPolicy, ID: r.Environment, File: policy.File},
 		Fields: []string{values[0].Field}, Values: values,
 	})
 	settingsUnknown := len(r.Fallback) == 0 // as in an offline plan
@@ -165,7 +166,7 @@ func (r Request) addAdoptedPolicy(plan *catalog.Plan) {
 }
 
 // compare checks and compares the data, if the request asks for it.
-func (r Request) compare() []catalog.LayerData {
+func (r Request) compare() []plans.LayerData {
 	if r.Compare == nil {
 		return nil
 	}
@@ -173,17 +174,17 @@ func (r Request) compare() []catalog.LayerData {
 }
 
 // Promotion is Make for two environments: After is the one whose configuration Before gets. Policies are not compared.
-func Promotion(r Request) (catalog.Plan, []model.Problem) {
+func Promotion(r Request) (plans.Plan, []model.Problem) {
 	changes := r.compare()
-	return r.complete(catalog.PromotionWithData(r.After.Model, r.Before.Model, changes), changes)
+	return r.complete(plans.PromotionWithData(r.After.Model, r.Before.Model, changes), changes)
 }
 
 // complete adds the commits, the warnings, the columns of filters and the data to the difference of the configurations.
-func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catalog.Plan, []model.Problem) {
+func (r Request) complete(plan plans.Plan, changes []plans.LayerData) (plans.Plan, []model.Problem) {
 	plan.FromCommit, plan.ToCommit = r.Before.Commit, r.After.Commit
 	addWarnings(&plan, model.NewProblems(r.After.Exposures, r.Before.Exposures), nil) // first, because lists are truncated
 	addWarnings(&plan, r.After.Warnings, r.Before.Warnings)
-	plan.Migrations = catalog.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
+	plan.Migrations = plans.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
 	if r.Compare != nil {
 		r.addData(&plan, changes)
 	}
@@ -196,7 +197,7 @@ func (r Request) complete(plan catalog.Plan, changes []catalog.LayerData) (catal
 }
 
 // addData rates the risk of the changes to the layers' data, and adds them to the plan, together with any suggested limits.
-func (r Request) addData(plan *catalog.Plan, changes []catalog.LayerData) {
+func (r Request) addData(plan *plans.Plan, changes []plans.LayerData) {
 	for i := range changes {
 		changes[i].Unlimited = r.Signs.IgnoreLimits
 	}
@@ -210,10 +211,10 @@ func (r Request) addData(plan *catalog.Plan, changes []catalog.LayerData) {
 
 // policyChanges returns the fields that differ. If there are none, a file has come or gone that repeats the fallback. That
 // still matters, because it decides whether a commit or an operator can change the policy.
-func (r Request) policyChanges() []catalog.FieldChange {
-	changes := catalog.DiffJSON(r.policyOf(r.Before), r.policyOf(r.After))
+func (r Request) policyChanges() []plans.FieldChange {
+	changes := plans.DiffJSON(r.policyOf(r.Before), r.policyOf(r.After))
 	if before, after := r.Before.policySource(), r.After.policySource(); len(changes) == 0 && before != after {
-		return []catalog.FieldChange{{Field: "source", Before: before, After: after + ", with the same values"}}
+		return []plans.FieldChange{{Field: "source", Before: before, After: after + ", with the same values"}}
 	}
 	return changes
 }

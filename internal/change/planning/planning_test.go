@@ -5,21 +5,21 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 // version has one layer of a database, with some more members.
 func version(t *testing.T, layer, settings string) Version {
 	t.Helper()
-	v, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: model.NewestDialect, Files: []catalog.File{
-		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[
+	v, err := NewVersions(nil).Parse("production", Bundle{Dialect: model.NewestDialect, Files: []parser.File{
+		{Path: parser.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[
 			{"id":"parcels","title":"P","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,` + layer + `}]}]}`)},
-		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"pg","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
-		{Path: catalog.AppSettingsPath("production"), Content: []byte("{" + settings + "}")},
+		{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"pg","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
+		{Path: parser.AppSettingsPath("production"), Content: []byte("{" + settings + "}")},
 	}})
 	if err != nil {
 		t.Fatal(err)
@@ -50,8 +50,8 @@ func TestWhatAPlanNames(t *testing.T) {
 		return Request{Before: version(t, all, before), After: version(t, all, after)}
 	}
 	about := func(members string) Version {
-		v, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: model.NewestDialect, Files: []catalog.File{
-			{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[],"catalog":{` + members + `}}`)},
+		v, err := NewVersions(nil).Parse("production", Bundle{Dialect: model.NewestDialect, Files: []parser.File{
+			{Path: parser.MetadataPath("production"), Content: []byte(`{"services":[],"catalog":{` + members + `}}`)},
 		}})
 		if err != nil {
 			t.Fatal(err)
@@ -93,7 +93,7 @@ func TestWhatAPlanNames(t *testing.T) {
 		test.request.Environment = "production"
 		plan, _ := Make(test.request)
 		var text, markdown strings.Builder
-		if catalog.WriteText(&text, plan) != nil || catalog.WriteMarkdown(&markdown, plan) != nil || plan.Risk != test.risk {
+		if plans.WriteText(&text, plan) != nil || plans.WriteMarkdown(&markdown, plan) != nil || plan.Risk != test.risk {
 			t.Errorf("%s: the risk is %v", name, plan.Risk)
 		}
 		for _, want := range test.want {
@@ -114,8 +114,8 @@ func TestWhatAPlanNames(t *testing.T) {
 func TestUnknownColumnsAreARisk(t *testing.T) {
 	lax := normalised(t, func(p *policy.Policy) { p.RemovedFeaturesRisk.Share = 1 })
 	for want, layer := range map[model.Risk]*model.Layer{model.RiskHigh: {}, model.RiskLow: {Properties: []model.Property{{Name: "use"}}}} {
-		plan, _ := Make(Request{Fallback: lax, Compare: func(_, _ *model.Model) []catalog.LayerData {
-			return []catalog.LayerData{{Layer: layer, Replaced: true, Change: datachange.Summary{Reason: "the earlier data cannot be read"}}}
+		plan, _ := Make(Request{Fallback: lax, Compare: func(_, _ *model.Model) []plans.LayerData {
+			return []plans.LayerData{{Layer: layer, Replaced: true, Change: datachange.Summary{Reason: "the earlier data cannot be read"}}}
 		}})
 		if plan.Risk != want {
 			t.Errorf("%v, not %v", plan.Risk, want)
@@ -201,7 +201,7 @@ func TestSettingsOfAFirstDeploymentAreNoReason(t *testing.T) {
 		"a later one":          {Request{Before: version(t, layer, ""), After: version(t, layer, caching)}, model.RiskMedium},
 	} {
 		plan, _ := Make(test.request)
-		isListed := slices.ContainsFunc(plan.Added, func(item catalog.Item) bool { return item.ID == "ResponseCaching.Enabled" })
+		isListed := slices.ContainsFunc(plan.Added, func(item plans.Item) bool { return item.ID == "ResponseCaching.Enabled" })
 		if plan.Risk != test.want || !isListed {
 			t.Errorf("%s: got the risk %s for %+v", name, plan.Risk, plan.Added)
 		}
@@ -213,8 +213,8 @@ func TestCatalogOfAFirstDeploymentIsNoReason(t *testing.T) {
 		`"catalog": {"title": "Open data"}`:               model.RiskLow,
 		`"catalog": {"title": "Open data"}, "servces": 1`: model.RiskMedium,
 	} {
-		first, err := NewVersions(nil).Parse("production", content.Bundle{Dialect: model.NewestDialect, Files: []catalog.File{
-			{Path: catalog.MetadataPath("production"), Content: []byte(`{"services": [], ` + members + "}")},
+		first, err := NewVersions(nil).Parse("production", Bundle{Dialect: model.NewestDialect, Files: []parser.File{
+			{Path: parser.MetadataPath("production"), Content: []byte(`{"services": [], ` + members + "}")},
 		}})
 		if err != nil {
 			t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 )
 
 // Weakening says how next weakens the current policy, such as "weakens minimumApprovers", or returns "" if it does not.

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // ReadingDifferences reads a stored version in its own dialect and in the newest one, and returns what differs. It may
@@ -25,19 +25,19 @@ func (c *Versions) ReadingDifferences(
 		return nil, err
 	}
 	stored := state.Bundle(digest)
-	bundle, err := content.Unpack(stored.Compressed, stored.RawSize)
+	bundle, err := UnpackBundle(stored.Compressed, stored.RawSize)
 	if err != nil {
 		return nil, err
 	}
 	// The earliest dialects stored every file, also those that only look like data.
-	files := slices.DeleteFunc(bundle.Files, func(f catalog.File) bool { return catalog.InDataFolder(environment, f.Path) })
+	files := slices.DeleteFunc(bundle.Files, func(f parser.File) bool { return parser.InDataFolder(environment, f.Path) })
 	newest := c.Files().Parse(model.NewestDialect, environment, files, bundle.Data)
 	if newest.Model == nil {
 		return refusedReadings(newest.Problems), nil
 	}
 
 	changes := compare(old.Model, newest.Model)
-	differences := definitionDifferences(catalog.DiffWithData(old.Model, newest.Model, changes))
+	differences := definitionDifferences(plans.DiffWithData(old.Model, newest.Model, changes))
 	changes = append(changes, compareCapturedIDs(old.Model, newest.Model, compare, servedCapture)...)
 	for _, change := range changes {
 		found, err := dataDifferences(change)
@@ -61,9 +61,9 @@ func refusedReadings(problems []model.Problem) (differences []*pb.ReadingDiffere
 }
 
 // definitionDifferences returns the lines of a plan, except those of files and change limits, which readers do not get.
-func definitionDifferences(plan catalog.Plan) (differences []*pb.ReadingDifference) {
-	add := func(item catalog.Item, message string) {
-		if item.Kind != catalog.KindFile {
+func definitionDifferences(plan plans.Plan) (differences []*pb.ReadingDifference) {
+	add := func(item plans.Item, message string) {
+		if item.Kind != plans.KindFile {
 			differences = append(differences, &pb.ReadingDifference{Subject: item.Kind.Qualify(item.ID), Message: message})
 		}
 	}
@@ -82,7 +82,7 @@ func definitionDifferences(plan catalog.Plan) (differences []*pb.ReadingDifferen
 }
 
 // dataDifferences returns what changes in the features of a layer.
-func dataDifferences(data catalog.LayerData) ([]*pb.ReadingDifference, error) {
+func dataDifferences(data plans.LayerData) ([]*pb.ReadingDifference, error) {
 	if refused := refusedReadings(data.Problems); len(refused) > 0 {
 		return refused, nil
 	}
@@ -104,5 +104,5 @@ func dataDifferences(data catalog.LayerData) ([]*pb.ReadingDifference, error) {
 	if len(clauses) == 0 {
 		return nil, nil
 	}
-	return []*pb.ReadingDifference{{Subject: catalog.KindLayer.Qualify(data.Layer.ID), Message: strings.Join(clauses, ", ")}}, nil
+	return []*pb.ReadingDifference{{Subject: plans.KindLayer.Qualify(data.Layer.ID), Message: strings.Join(clauses, ", ")}}, nil
 }

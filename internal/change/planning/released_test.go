@@ -11,8 +11,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/honua-io/honua-gitops/internal/change/aspect"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/aspect"
 )
 
 // fieldsAfterTheRelease lists the fields of the model that 0.12.0 lacks, such as "Layer.Title". The versions that it

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 )
 
 // RollbackRestrictions returns the restrictions that an environment of a state gets when it returns to a bundle of from,
@@ -16,14 +16,14 @@ func (c *Versions) RollbackRestrictions(state, from *fsm.State, environment, dig
 	}
 	active, _ := c.Stored(state, environment, env.Active.Digest)
 	target, _ := c.Stored(from, environment, digest)
-	return catalog.RollbackRestrictions(state.Restrictions(environment), active.Model, target.Model)
+	return plans.RollbackRestrictions(state.Restrictions(environment), active.Model, target.Model)
 }
 
 // RollbackRestrictionChanges returns the stored restrictions that a rollback to a bundle replaces, and those that it adds.
 func (c *Versions) RollbackRestrictionChanges(state *fsm.State, env *fsm.Environment, digest string) (replaced map[string]bool, added []string) {
 	active, _ := c.Stored(state, env.Name, env.Active.Digest)
 	target, _ := c.Stored(state, env.Name, digest)
-	return catalog.RollbackRestrictionChanges(state.Restrictions(env.Name), active.Model, target.Model)
+	return plans.RollbackRestrictionChanges(state.Restrictions(env.Name), active.Model, target.Model)
 }
 
 // RestrictionsAfterRollback returns the restrictions under which a bundle is served after a rollback, apart from its own.

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 // SignRules are what a cluster adds to the judgement of the signs of a broken export. The zero value suits a plan that is
@@ -41,7 +41,7 @@ func (s SignRules) IsFeed(layer string) bool {
 }
 
 // applySignRules tells each change which of its signs count. The earlier version's policy decides.
-func (r Request) applySignRules(changes []catalog.LayerData) {
+func (r Request) applySignRules(changes []plans.LayerData) {
 	rules := r.Signs
 	rules.Feeds = slices.Concat(rules.Feeds, r.Before.PolicyFile.Feeds(r.Environment))
 	ownLossRule := r.replacesCountDropped()
@@ -61,7 +61,7 @@ func (r Request) applySignRules(changes []catalog.LayerData) {
 }
 
 // markUndone keeps the signs that a rollback undoes from raising its risk.
-func (s SignRules) markUndone(c *catalog.LayerData) {
+func (s SignRules) markUndone(c *plans.LayerData) {
 	c.Change.Signs = datachange.AllSigns(c.Change)
 	for i, sign := range c.Change.Signs {
 		if s.Undone(c.Layer.ID, sign.Code) {

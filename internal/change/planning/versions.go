@@ -7,11 +7,10 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
 )
 
 // ErrNotKept means that a state does not have a bundle.
@@ -26,7 +25,7 @@ const (
 // Versions caches one immutable model for each environment and digest, before restrictions. A node's control loops
 // share it. It is safe for concurrent use, and a nil Versions parses everything again.
 type Versions struct {
-	files  *catalog.Cache
+	files  *parser.Cache
 	parsed *lru.Cache[versionKey, Version]
 	// fingerprints has those of the last call of LayerFingerprints, by environment.
 	fingerprints *lru.Cache[string, []fingerprintedLayer]
@@ -43,7 +42,7 @@ type versionKey struct{ environment, digest string }
 // NewVersions returns an empty cache. logger may be nil.
 func NewVersions(logger *slog.Logger) *Versions {
 	return &Versions{
-		files:        catalog.NewCache(logger),
+		files:        parser.NewCache(logger),
 		parsed:       lru.New[versionKey, Version](maxVersions, maxVersionBytes),
 		fingerprints: lru.New[string, []fingerprintedLayer](maxVersions, maxVersions),
 		captured:     lru.New[string, any](maxVersions, maxVersions),
@@ -54,7 +53,7 @@ func NewVersions(logger *slog.Logger) *Versions {
 }
 
 // Files returns the cache with which files are parsed, which may be nil.
-func (c *Versions) Files() *catalog.Cache {
+func (c *Versions) Files() *parser.Cache {
 	if c == nil {
 		return nil
 	}
@@ -87,13 +86,13 @@ func (c *Versions) Stored(state *fsm.State, environment, digest string) (Version
 	if stored == nil {
 		return Version{}, ErrNotKept
 	}
-	return c.Get(environment, digest, func() (content.Bundle, error) {
-		return content.Unpack(stored.Compressed, stored.RawSize)
+	return c.Get(environment, digest, func() (Bundle, error) {
+		return UnpackBundle(stored.Compressed, stored.RawSize)
 	})
 }
 
 // Get returns a version. If that is not cached, it calls open, which must return the bundle with this digest.
-func (c *Versions) Get(environment, digest string, open func() (content.Bundle, error)) (Version, error) {
+func (c *Versions) Get(environment, digest string, open func() (Bundle, error)) (Version, error) {
 	key := versionKey{environment, digest}
 	if c != nil {
 		if known, ok := c.parsed.Get(key); ok {
@@ -106,21 +105,21 @@ func (c *Versions) Get(environment, digest string, open func() (content.Bundle, 
 	}
 	version, err := c.parseWith(c.Files().ParseShared, environment, b)
 	if err == nil && c != nil {
-		c.parsed.Add(key, version, catalog.SizeOf(b.Files, b.Data))
+		c.parsed.Add(key, version, parser.SizeOf(b.Files, b.Data))
 	}
 	return version, err
 }
 
 // Parse parses the files in b. Unlike Get, it returns a Version that shares no memory with the cached versions. If the
 // files are invalid, the error is the first model.Problem of severity Error.
-func (c *Versions) Parse(environment string, b content.Bundle) (Version, error) {
+func (c *Versions) Parse(environment string, b Bundle) (Version, error) {
 	return c.parseWith(c.Files().Parse, environment, b)
 }
 
-type parseFunc func(model.Dialect, string, []catalog.File, []model.DataFile) catalog.Parsed
+type parseFunc func(model.Dialect, string, []parser.File, []model.DataFile) parser.Parsed
 
-func (c *Versions) parseWith(parse parseFunc, environment string, b content.Bundle) (Version, error) {
-	parsed := parse(max(b.Dialect, format.DialectInitial), environment, b.Files, b.Data)
+func (c *Versions) parseWith(parse parseFunc, environment string, b Bundle) (Version, error) {
+	parsed := parse(max(b.Dialect, dialects.Initial), environment, b.Files, b.Data)
 	v := Version{Model: parsed.Model, Dialect: b.Dialect}
 	v.Policy = bytes.Clone(b.Policy) // or it would keep the whole bundle in memory
 	for _, problem := range parsed.Problems {
@@ -129,7 +128,7 @@ func (c *Versions) parseWith(parse parseFunc, environment string, b content.Bund
 		}
 		v.Warnings = append(v.Warnings, problem)
 	}
-	if b.Dialect < format.DialectPrivateLayers {
+	if b.Dialect < dialects.PrivateLayers {
 		v.Ignored = c.Files().Ignored(environment, b.Files, b.Data)
 	}
 	v.Warnings = slices.Clip(v.Warnings)

@@ -8,15 +8,14 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/content"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 func TestVersionsShareAModelUntilItIsDropped(t *testing.T) {
 	versions := NewVersions(nil)
 	get := func(environment, digest string) *model.Model {
-		version, err := versions.Get(environment, digest, func() (content.Bundle, error) {
-			return content.Bundle{Files: []catalog.File{{Path: catalog.MetadataPath(environment), Content: []byte(`{"services": []}`)}}}, nil
+		version, err := versions.Get(environment, digest, func() (Bundle, error) {
+			return Bundle{Files: []parser.File{{Path: parser.MetadataPath(environment), Content: []byte(`{"services": []}`)}}}, nil
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -50,18 +49,18 @@ func feedModel(t *testing.T, versions *Versions, title string, size int64) *mode
 	const sources = `{"datasources": [{"id": "x", "type": "CSV", "path": "/x.csv"}, {"id": "y", "type": "CSV", "path": "/y.csv"}]}`
 	const metadata = `{"services": [{"id": "maps", "title": "Maps", "layers": [
 		{"id": "x", "title": "X", "datasource": "x"}, {"id": "y", "title": %q, "datasource": "y"}]}]}`
-	b := content.Bundle{
+	b := Bundle{
 		Dialect: model.NewestDialect,
-		Files: []catalog.File{
-			{Path: catalog.DataSourcesPath("a"), Content: []byte(sources)},
-			{Path: catalog.MetadataPath("a"), Content: fmt.Appendf(nil, metadata, title)},
+		Files: []parser.File{
+			{Path: parser.DataSourcesPath("a"), Content: []byte(sources)},
+			{Path: parser.MetadataPath("a"), Content: fmt.Appendf(nil, metadata, title)},
 		},
 		Data: []model.DataFile{
 			{Path: "x.csv", SHA256: fmt.Sprintf("%064d", size), Size: size},
 			{Path: "y.csv", SHA256: fmt.Sprintf("%064d", 0), Size: 1},
 		},
 	}
-	version, err := versions.Get("a", fmt.Sprint(title, size), func() (content.Bundle, error) { return b, nil })
+	version, err := versions.Get("a", fmt.Sprint(title, size), func() (Bundle, error) { return b, nil })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // warningKind is what a warning has in common with the same warning of another version, in which lines, list items and
@@ -34,7 +34,7 @@ func withoutIndexes(path string) string {
 
 // addWarnings adds warnings to a plan. Those whose kind occurs no more often than among the earlier ones are existing
 // warnings too. A warning without a code is always new.
-func addWarnings(plan *catalog.Plan, warnings, earlier []model.Problem) {
+func addWarnings(plan *plans.Plan, warnings, earlier []model.Problem) {
 	growth := map[warningKind]int{}
 	for _, p := range earlier {
 		growth[kindOf(p)] -= max(1, p.Count)
@@ -51,7 +51,7 @@ func addWarnings(plan *catalog.Plan, warnings, earlier []model.Problem) {
 }
 
 // addDataWarnings adds the warnings about the data of a layer, and returns its errors.
-func addDataWarnings(plan *catalog.Plan, change catalog.LayerData) (errs []model.Problem) {
+func addDataWarnings(plan *plans.Plan, change plans.LayerData) (errs []model.Problem) {
 	var warnings []model.Problem
 	for _, p := range change.Problems {
 		if p.Severity == model.Error {

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 func TestConfigurationWarningsAreComparedByCodeAndField(t *testing.T) {
@@ -47,17 +47,17 @@ func TestConfigurationWarningsAreComparedByCodeAndField(t *testing.T) {
 }
 
 func TestDataWarningsAreComparedByLayerTopicAndCount(t *testing.T) {
-	layer := func(name, earlierTopic string, earlierCount int, topic string, count int) catalog.LayerData {
+	layer := func(name, earlierTopic string, earlierCount int, topic string, count int) plans.LayerData {
 		warning := func(topic string, count int) []model.Problem {
 			return []model.Problem{{Severity: model.Warning, Code: "source_data", Topic: topic, Count: count, Message: name}}
 		}
-		return catalog.LayerData{
+		return plans.LayerData{
 			Layer: &model.Layer{ID: name}, SameData: true,
 			EarlierProblems: warning(earlierTopic, earlierCount), Problems: warning(topic, count),
 		}
 	}
-	plan, _ := Make(Request{Compare: func(_, _ *model.Model) []catalog.LayerData {
-		return []catalog.LayerData{
+	plan, _ := Make(Request{Compare: func(_, _ *model.Model) []plans.LayerData {
+		return []plans.LayerData{
 			layer("as many", "short_row", 3, "short_row", 3),
 			layer("fewer", "short_row", 9, "short_row", 1),
 			layer("more", "short_row", 3, "short_row", 4),

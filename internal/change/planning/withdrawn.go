@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // Withdrawn maps the forms of layers that rollbacks took from readers to the deployments that were rolled back.
@@ -75,17 +75,17 @@ func (w Withdrawn) broughtBack(change layerChange) (forms []uint64) {
 }
 
 // addWithdrawn gives a plan a reason for each layer that it brings back in a withdrawn form.
-func (r Request) addWithdrawn(plan *catalog.Plan) {
+func (r Request) addWithdrawn(plan *plans.Plan) {
 	if len(r.Withdrawn) == 0 {
 		return
 	}
-	var reasons []catalog.Reason
+	var reasons []plans.Reason
 	for change := range changedLayers(r.Before.Model, r.After.Model) {
 		if forms := r.Withdrawn.broughtBack(change); len(forms) > 0 {
 			message := "brings back what was rolled back with " + r.Withdrawn[forms[0]]
-			reasons = append(reasons, catalog.Reason{
-				Code: model.ReasonRolledBack, Risk: model.RiskHigh, Kind: catalog.KindLayer, Subject: change.layer.ID,
-				Message: message, Key: catalog.KindLayer.Qualify(change.layer.ID) + ": " + message,
+			reasons = append(reasons, plans.Reason{
+				Code: model.ReasonRolledBack, Risk: model.RiskHigh, Kind: plans.KindLayer, Subject: change.layer.ID,
+				Message: message, Key: plans.KindLayer.Qualify(change.layer.ID) + ": " + message,
 			})
 		}
 	}
@@ -93,7 +93,7 @@ func (r Request) addWithdrawn(plan *catalog.Plan) {
 }
 
 // addHighRisks puts reasons with the risk High before the plan's others of that risk.
-func addHighRisks(plan *catalog.Plan, reasons []catalog.Reason) {
+func addHighRisks(plan *plans.Plan, reasons []plans.Reason) {
 	if len(reasons) == 0 {
 		return
 	}
@@ -101,7 +101,7 @@ func addHighRisks(plan *catalog.Plan, reasons []catalog.Reason) {
 		plan.Risks = append(plan.Risks, reason.Key)
 	}
 	plan.Reasons = slices.Concat(reasons, plan.Reasons)
-	slices.SortStableFunc(plan.Reasons, func(a, b catalog.Reason) int { return cmp.Compare(b.Risk, a.Risk) })
+	slices.SortStableFunc(plan.Reasons, func(a, b plans.Reason) int { return cmp.Compare(b.Risk, a.Risk) })
 	switch {
 	case plan.Risk < model.RiskHigh:
 		plan.Risk = model.RiskHigh

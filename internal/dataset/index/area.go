@@ -5,11 +5,11 @@ import (
 	"math"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // areaCondition holds for the features that intersect an area, and for those without a geometry, which are in every area
@@ -131,7 +131,7 @@ func (x *Index) areaOf(b *geo.BBox) (*area, error) {
 			image = geo.BBox{MinX: -360, MinY: -90, MaxX: 360, MaxY: 90}
 		}
 		// The image of a box that contains a pole ends at the sampled point that is nearest to it.
-		if image.MaxX-image.MinX > 180 && x.meta.geometryDialect() >= format.DialectTracedEdges {
+		if image.MaxX-image.MinX > 180 && x.meta.geometryDialect() >= dialects.TracedEdges {
 			pole := math.Copysign(90, image.MinY+image.MaxY)
 			image = geo.BBox{MinX: -360, MinY: min(image.MinY, pole), MaxX: 360, MaxY: max(image.MaxY, pole)}
 		}

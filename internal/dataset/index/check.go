@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // Check returns what is wrong with a layer of these data.
@@ -44,7 +44,7 @@ func (x *Index) check(layer *model.Layer) []geo.Finding {
 
 func (x *Index) checkReferenceSystem(srid int) []geo.Finding {
 	codes := x.meta.Systems
-	if x.meta.Dialect >= format.DialectStrictImport { // the importer has compared the srid
+	if x.meta.Dialect >= dialects.StrictImport { // the importer has compared the srid
 		return x.Misplaced()
 	}
 	if srid == 0 || srid == geo.WGS84 || len(codes) == 0 || slices.Contains(codes, srid) || slices.Contains(codes, 0) {
@@ -95,7 +95,7 @@ func (x *Index) checkIDs(layer *model.Layer) []geo.Finding {
 func (x *Index) Misplaced() []geo.Finding {
 	findings := slices.Clone(x.meta.Positions)
 	for i := range findings {
-		if x.meta.Dialect < format.DialectFileFormats && findings[i].Redacted == "" { // an index of an earlier build, which quoted coordinates
+		if x.meta.Dialect < dialects.FileFormats && findings[i].Redacted == "" { // an index of an earlier build, which quoted coordinates
 			findings[i].Redacted = "found positions that do not fit the CRS, or a CRS that cannot be converted; `honua validate` has the details"
 		}
 	}
@@ -133,7 +133,7 @@ func (x *Index) Warnings() []geo.Finding {
 func (x *Index) checkProperty(layer *model.Layer, index int) []geo.Finding {
 	p := layer.Properties[index]
 	finding := func(field, message string) []geo.Finding {
-		if x.meta.Dialect >= format.DialectFileFormats {
+		if x.meta.Dialect >= dialects.FileFormats {
 			message += fmt.Sprintf("; if the file is right, run `honua layer add --update %s`", layer.ID)
 		}
 		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].%s", index, field), Code: geo.CodeProperty, Message: message}}
@@ -159,7 +159,7 @@ func (x *Index) checkProperty(layer *model.Layer, index int) []geo.Finding {
 	if p.Epoch == model.EpochMilliseconds && x.isNear1970(p.Name) {
 		return finding("epoch", fmt.Sprintf("property %q: all its dates would be within a month of 1 January 1970, so its numbers are not milliseconds", p.Name))
 	}
-	if p.Epoch == "" || x.meta.Dialect < format.DialectEpochWarnings {
+	if p.Epoch == "" || x.meta.Dialect < dialects.EpochWarnings {
 		return nil
 	}
 	if doubt := x.doubtEpoch(p); doubt != "" {

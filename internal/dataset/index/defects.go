@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 )
 
-// defectTable locates the damaged rows of an index. It exists from format.DialectDefects on.
+// defectTable locates the damaged rows of an index. It exists from dialects.Defects on.
 type defectTable struct {
 	// Features has an ascending array for each kind that occurs.
 	Features map[reader.Defect]span

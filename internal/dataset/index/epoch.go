@@ -7,10 +7,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // This file reads dates that are written as seconds or milliseconds since 1970, as in the exports of ArcGIS. The importer
@@ -54,7 +54,7 @@ func (w *Writer) convertEpochs(object []byte) []byte {
 }
 
 // hasLocalTimes reports whether times without a zone stay so. The schemaless formats are GeoJSON and JSON.
-func (m *metadata) hasLocalTimes() bool { return m.Schemaless && m.Dialect >= format.DialectLocalTimes }
+func (m *metadata) hasLocalTimes() bool { return m.Schemaless && m.Dialect >= dialects.LocalTimes }
 
 // HasLocalTimes reports whether a time without a zone is a local time, which must not be served as UTC.
 func (x *Index) HasLocalTimes() bool { return x.meta.hasLocalTimes() }

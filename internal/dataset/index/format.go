@@ -82,7 +82,7 @@ type metadata struct {
 	Traits        reader.Traits `json:",omitzero"`
 	StorageLevels []span        `json:",omitempty"`
 
-	// These are set from format.DialectDefects on.
+	// These are set from dialects.Defects on.
 	Defects    *defectTable `json:",omitempty"`
 	Schemaless bool         `json:",omitempty"`
 

@@ -37,11 +37,11 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
 )
 
@@ -232,7 +232,7 @@ func (x *Index) Extent() *geo.BBox {
 }
 
 // HasNarrowExtent reports whether the files were read in a dialect in which a download's extent may cross the antimeridian.
-func (x *Index) HasNarrowExtent() bool { return x.meta.Dialect >= format.DialectNarrowExtents }
+func (x *Index) HasNarrowExtent() bool { return x.meta.Dialect >= dialects.NarrowExtents }
 
 // findExtent reads the boxes of the features only if the stored extent is wider than a hemisphere.
 func (x *Index) findExtent() *geo.BBox {

@@ -30,7 +30,7 @@ type system struct {
 	failed   bool
 	failedAt [2]float64
 
-	audit *audit // nil before format.DialectStrictImport
+	audit *audit // nil before dialects.StrictImport
 
 	// Of the features that were read for a conversion, so many looked like degrees; see projection.CheckUnits.
 	read, degrees int

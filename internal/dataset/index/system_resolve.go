@@ -17,7 +17,7 @@ import (
 // promisedAccuracy is the accuracy of a change of datum, in metres, beyond which a layer gets a warning.
 const promisedAccuracy = 10
 
-// audit is what the importer checks about a CRS from format.DialectStrictImport on.
+// audit is what the importer checks about a CRS from dialects.StrictImport on.
 type audit struct {
 	source reader.Source // for the commands that messages suggest
 	srid   int           // of the layer, or 0
@@ -34,7 +34,7 @@ type audit struct {
 	accuracy                      float64 // the worst one that was used, in metres
 }
 
-// resolveSystem replaces newSystem from format.DialectStrictImport on. The layer's srid is obeyed or refused.
+// resolveSystem replaces newSystem from dialects.StrictImport on. The layer's srid is obeyed or refused.
 func resolveSystem(rules projection.Rules, named reader.System, srid int, source reader.Source) *system {
 	named.EPSG, srid = rules.Horizontal(max(named.EPSG, 0)), rules.Horizontal(srid)
 	s := &system{code: named.EPSG, name: nameOfSystem(named), audit: &audit{source: source, srid: srid, sample: nowhere()}}
@@ -215,7 +215,7 @@ func (s *system) noteUnconvertible(feature string) error {
 	return fmt.Errorf("%w cannot be converted from %s", errMisplaced, s.name)
 }
 
-// auditFindings replaces findings from format.DialectStrictImport on.
+// auditFindings replaces findings from dialects.StrictImport on.
 func (s *system) auditFindings(rules projection.Rules) []geo.Finding {
 	message := s.refusal(rules)
 	if message != "" {

@@ -6,9 +6,9 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // A projected shape across the antimeridian is cut there, because a map in degrees ends there. In a CRS that continues,
@@ -25,7 +25,7 @@ type uncutEntry struct {
 func (w *Writer) noteUncut(text []byte, converted, traced orb.Geometry) {
 	box := traced.Bound()
 	isCut := box.Left() == -180 && box.Right() == 180
-	if !isCut || w.meta.geometryDialect() < format.DialectWholeShapes {
+	if !isCut || w.meta.geometryDialect() < dialects.WholeShapes {
 		return
 	}
 	w.uncut = text

@@ -10,16 +10,16 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // Options say how features are indexed.
 type Options struct {
-	// Dialect decides what is repaired: before format.DialectFileFormats nothing is, so that versions are served as they were.
+	// Dialect decides what is repaired: before dialects.FileFormats nothing is, so that versions are served as they were.
 	Dialect model.Dialect
 	// GeometryDialect selects the rules for converting a file in a node's data directory, which has no Dialect.
 	GeometryDialect model.Dialect
@@ -82,10 +82,10 @@ type Writer struct {
 // NewWriter begins an index.
 func NewWriter(to io.Writer, options Options) *Writer {
 	w := &Writer{
-		options: options, repairs: options.Dialect >= format.DialectFileFormats, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
+		options: options, repairs: options.Dialect >= dialects.FileFormats, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
 		meta: metadata{Dialect: options.Dialect, GeometryDialect: options.GeometryDialect, IDColumn: options.IDColumn, Types: map[string]int{}},
 	}
-	if options.Dialect >= format.DialectDefects {
+	if options.Dialect >= dialects.Defects {
 		w.defective = map[reader.Defect][]uint32{}
 		w.meta.Defects = &defectTable{Features: map[reader.Defect]span{}}
 		w.meta.Schemaless = options.Schemaless
@@ -120,7 +120,7 @@ func (w *Writer) Begin(schema reader.Schema) error {
 	maps.DeleteFunc(w.meta.Detected, func(option, value string) bool { return schema.Detected[option] != value })
 	w.system = w.systems[schema.System]
 	if w.system == nil {
-		if w.options.Dialect >= format.DialectStrictImport {
+		if w.options.Dialect >= dialects.StrictImport {
 			w.system = resolveSystem(w.meta.rules(), schema.System, w.options.SRID, reader.Source{Path: w.path, Arguments: schema.GDALArguments})
 		} else {
 			w.system = newSystem(w.meta.rules(), schema.System, w.options.SRID)

@@ -8,13 +8,13 @@ import (
 	"github.com/paulmach/orb"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/envelope"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/trace"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 var (
@@ -68,7 +68,7 @@ func (w *Writer) geometry(f *reader.Feature) (text []byte, bounds box, err error
 
 // placeOf returns the position at which a geometry's change of datum is judged. `bound` is its usual box.
 func (w *Writer) placeOf(shape orb.Geometry, bound orb.Bound) orb.Point {
-	if envelope.IsWide(bound) && w.meta.Dialect >= format.DialectNarrowExtents {
+	if envelope.IsWide(bound) && w.meta.Dialect >= dialects.NarrowExtents {
 		bound = envelope.Of(shape)
 	}
 	return bound.Center()
@@ -130,15 +130,15 @@ func (w *Writer) parseConverted(original func() []byte) ([]byte, orb.Geometry, e
 
 func (w *Writer) needsTracing(converted orb.Geometry) bool {
 	dialect := w.meta.geometryDialect()
-	if dialect < format.DialectTracedEdges || !w.system.wrap || w.system.known.IsGeographic() {
+	if dialect < dialects.TracedEdges || !w.system.wrap || w.system.known.IsGeographic() {
 		return false
 	}
-	return trace.IsNeeded(converted) || (dialect >= format.DialectCutShapes && trace.LeavesMap(converted.Bound()))
+	return trace.IsNeeded(converted) || (dialect >= dialects.CutShapes && trace.LeavesMap(converted.Bound()))
 }
 
 // unquote reads coordinates that are strings, if the dialect allows it.
 func (w *Writer) unquote(text []byte) []byte {
-	if w.meta.Dialect < format.DialectQuotedCoordinates {
+	if w.meta.Dialect < dialects.QuotedCoordinates {
 		return text
 	}
 	unquoted := geojson.UnquoteCoordinates(text)

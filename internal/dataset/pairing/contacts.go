@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
 	"github.com/honua-io/honua-gitops/internal/dataset/profile"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
 )
 
 // ContactColumns returns the published columns of s that contain email addresses or phone numbers. It searches the

@@ -6,9 +6,9 @@ import (
 	"math"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/change/changelimit"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model/changelimit"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 // maxStrayIDs is how many features may reappear under another id before the ids count as renumbered.

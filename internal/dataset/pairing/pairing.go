@@ -27,8 +27,8 @@ import (
 
 	"github.com/paulmach/orb"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 // Table gives access to features by their rows. Results are valid, compact JSON; they are empty or null if the feature

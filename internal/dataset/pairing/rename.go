@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 // renames finds the removed columns whose values an added column has.

@@ -8,7 +8,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 const (

@@ -11,8 +11,8 @@ import (
 	"io"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // Func reads one file. It calls Begin once, and then Add for each feature, in the order of the file. It may read the file
@@ -96,9 +96,9 @@ type Epoch struct {
 	Unit, Type string
 }
 
-// StrictImport reports whether the rules of format.DialectStrictImport apply. They refuse, or read differently, some files that earlier
+// StrictImport reports whether the rules of dialects.StrictImport apply. They refuse, or read differently, some files that earlier
 // dialects misread.
-func (o Options) StrictImport() bool { return o.Dialect >= format.DialectStrictImport }
+func (o Options) StrictImport() bool { return o.Dialect >= dialects.StrictImport }
 
 // Sink takes what a reader finds.
 type Sink interface {

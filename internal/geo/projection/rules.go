@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // Rules select the table of datums and the way in which definitions are read. Nodes of two builds must serve the same
@@ -38,12 +38,12 @@ func (s *System) Extrapolating() *System {
 
 // RulesOf returns the rules for the files of a dialect.
 func RulesOf(dialect model.Dialect) Rules {
-	return Rules{strict: dialect >= format.DialectStrictImport, spellings: dialect >= format.DialectDatumSpellings}
+	return Rules{strict: dialect >= dialects.StrictImport, spellings: dialect >= dialects.DatumSpellings}
 }
 
 // NodeFileRules returns the rules for files on the nodes. They change with an upgrade, which must take no geometry away.
 func NodeFileRules() Rules {
-	r := RulesOf(format.DialectOfNodeFiles)
+	r := RulesOf(dialects.OfNodeFiles)
 	r.fallsBack = true
 	return r
 }

@@ -18,7 +18,7 @@ import (
 //go:embed data/datums.txt
 var datumTable string
 
-// transformationTable replaces datumTable from format.DialectStrictImport on. It has every transformation of the registry that
+// transformationTable replaces datumTable from dialects.StrictImport on. It has every transformation of the registry that
 // needs no grid, in PROJ's order of preference.
 //
 //go:embed data/transformations.txt

@@ -13,10 +13,10 @@ import (
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/planar"
 
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 const (
@@ -26,7 +26,7 @@ const (
 	polarLatitude = 60
 	// tolerance is how far a traced edge may be from the true one, in degrees: about 100 m.
 	tolerance = 1e-3
-	// maxLongitude is how far east a geometry may continue before format.DialectCutShapes; see geo.BBox.MayBeDegrees.
+	// maxLongitude is how far east a geometry may continue before dialects.CutShapes; see geo.BBox.MayBeDegrees.
 	maxLongitude = 360
 	// snapDistance is how near to the antimeridian a vertex counts as on it, in degrees: about 1 m. Many files were cut
 	// before they were projected, and their rounding errors would otherwise become slivers.
@@ -72,7 +72,7 @@ func isNeededForAny[Part orb.Geometry](parts []Part) bool {
 
 // Geometry converts a geometry in valid, compact GeoJSON. It returns nil if a vertex cannot be converted.
 func Geometry(projected []byte, toWGS84 projection.Function, dialect model.Dialect) []byte {
-	t := tracer{transform: toWGS84, spare: spareVertices + len(projected), alwaysCuts: dialect >= format.DialectCutShapes}
+	t := tracer{transform: toWGS84, spare: spareVertices + len(projected), alwaysCuts: dialect >= dialects.CutShapes}
 	text, _ := json.Marshal(t.geometry(projected)) // JSON has no NaN
 	return text
 }

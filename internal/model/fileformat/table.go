@@ -1,6 +1,6 @@
 package fileformat
 
-import "github.com/honua-io/honua-gitops/internal/format"
+import "github.com/honua-io/honua-gitops/internal/model/dialects"
 
 // The names of the formats, as the type of a data source spells them.
 const (
@@ -20,7 +20,7 @@ var formats = []Format{
 	{
 		Name:            GeoJSON,
 		Noun:            "GeoJSON file",
-		Since:           format.DialectDataFiles,
+		Since:           dialects.DataFiles,
 		Extensions:      []string{".geojson", ".json", ".geojsonl", ".geojsons", ".ndjson", ".jsonl"},
 		Options:         []string{"fileColumn"},
 		HasOwnIDs:       true,
@@ -30,22 +30,22 @@ var formats = []Format{
 	{
 		Name:       CSV,
 		Noun:       "CSV file",
-		Since:      format.DialectFileFormats,
+		Since:      dialects.FileFormats,
 		Extensions: []string{".csv", ".tsv", ".psv", ".txt"},
-		Sidecars:   []Sidecar{{Extension: ".csvt", Since: format.DialectStrictImport, Role: Auxiliary}},
+		Sidecars:   []Sidecar{{Extension: ".csvt", Since: dialects.StrictImport, Role: Auxiliary}},
 		Options:    []string{"x", "y", "wkt", "delimiter", "encoding", "fileColumn"},
 	},
 	{
 		Name:       Shapefile,
 		Noun:       "Shapefile",
-		Since:      format.DialectFileFormats,
+		Since:      dialects.FileFormats,
 		Extensions: []string{".shp"},
 		Archives:   []string{".zip"},
 		Sidecars: []Sidecar{
-			{Extension: ".cpg", Since: format.DialectFileFormats, Role: Part},
-			{Extension: ".dbf", Since: format.DialectFileFormats, Role: Part, IdentifiesData: true},
-			{Extension: ".prj", Since: format.DialectFileFormats, Role: Part},
-			{Extension: ".shx", Since: format.DialectFileFormats, Role: Part},
+			{Extension: ".cpg", Since: dialects.FileFormats, Role: Part},
+			{Extension: ".dbf", Since: dialects.FileFormats, Role: Part, IdentifiesData: true},
+			{Extension: ".prj", Since: dialects.FileFormats, Role: Part},
+			{Extension: ".shx", Since: dialects.FileFormats, Role: Part},
 		},
 		Options:   []string{"encoding", "fileColumn"},
 		HasTables: true, // an archive can hold several
@@ -53,11 +53,11 @@ var formats = []Format{
 	{
 		Name:       GeoPackage,
 		Noun:       "GeoPackage",
-		Since:      format.DialectFileFormats,
+		Since:      dialects.FileFormats,
 		Extensions: []string{".gpkg"},
 		Sidecars: []Sidecar{
-			{Extension: ".gpkg-wal", Since: format.DialectStrictImport, Role: Auxiliary},
-			{Extension: ".gpkg-shm", Since: format.DialectStrictImport, Role: Ignored},
+			{Extension: ".gpkg-wal", Since: dialects.StrictImport, Role: Auxiliary},
+			{Extension: ".gpkg-shm", Since: dialects.StrictImport, Role: Ignored},
 		},
 		Options:         []string{"fileColumn"},
 		HasTables:       true,
@@ -68,7 +68,7 @@ var formats = []Format{
 	{
 		Name:          JSON,
 		Noun:          "JSON file",
-		Since:         format.DialectJSONRecords,
+		Since:         dialects.JSONRecords,
 		Extensions:    []string{".json"}, // GeoJSON has it too; only the content tells them apart
 		Options:       []string{"records", "x", "y", "wkt", "fileColumn"},
 		HasOwnIDs:     true,

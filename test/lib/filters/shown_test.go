@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/sqlite"
 	"github.com/honua-io/honua-gitops/test/lib/filters"
 )
 
@@ -56,8 +56,8 @@ func TestFiltersHideTheSameEverywhere(t *testing.T) {
 		t.Fatal(err)
 	}
 	fillOdd(t, filepath.Join(dir, "odd.sqlite"))
-	fromGeoJSON, err1 := geojson.New(geojson.Config{DataDirectory: dir, Logger: log})
-	fromSQLite, err2 := geopackage.NewSQLite(geopackage.Config{DataDirectory: dir, Logger: log})
+	fromGeoJSON, err1 := indexed.New(indexed.Config{DataDirectory: dir, Logger: log})
+	fromSQLite, err2 := sqlite.NewSQLite(sqlite.Config{DataDirectory: dir, Logger: log})
 	if err1 != nil || err2 != nil {
 		t.Fatal(err1, err2)
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/paulmach/orb/encoding/wkt"
 
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/sqlite"
 )
 
 // Sources returns data sources with the same features in files of each kind, by
@@ -28,9 +28,9 @@ func Sources(t *testing.T, rows []Row) map[string]registry.Source {
 	fill(t, filepath.Join(dir, "places.gpkg"), rows, 4326)
 	fill(t, filepath.Join(dir, "places.sqlite"), rows, 0)
 	log := slog.New(slog.DiscardHandler)
-	fromGeoJSON, err1 := geojson.New(geojson.Config{DataDirectory: dir, Logger: log})
-	fromGeoPackage, err2 := geopackage.New(geopackage.Config{DataDirectory: dir, Logger: log})
-	fromSQLite, err3 := geopackage.NewSQLite(geopackage.Config{DataDirectory: dir, Logger: log})
+	fromGeoJSON, err1 := indexed.New(indexed.Config{DataDirectory: dir, Logger: log})
+	fromGeoPackage, err2 := sqlite.New(sqlite.Config{DataDirectory: dir, Logger: log})
+	fromSQLite, err3 := sqlite.NewSQLite(sqlite.Config{DataDirectory: dir, Logger: log})
 	if err1 != nil || err2 != nil || err3 != nil {
 		t.Fatal(err1, err2, err3)
 	}
@@ -53,7 +53,7 @@ func Written(t *testing.T, name, content string) registry.Source {
 	if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	driver, err := geojson.New(geojson.Config{DataDirectory: dir, Logger: slog.New(slog.DiscardHandler)})
+	driver, err := indexed.New(indexed.Config{DataDirectory: dir, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func GeoPackage(t *testing.T, rows []Row, srid int) registry.Source {
 	t.Helper()
 	dir := t.TempDir()
 	fill(t, filepath.Join(dir, "places.gpkg"), rows, srid)
-	driver, err := geopackage.New(geopackage.Config{DataDirectory: dir, Logger: slog.New(slog.DiscardHandler)})
+	driver, err := sqlite.New(sqlite.Config{DataDirectory: dir, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

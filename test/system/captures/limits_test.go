@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/view"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 

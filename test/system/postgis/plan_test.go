@@ -14,12 +14,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
-	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/serving/postgis"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
@@ -42,9 +43,9 @@ func homesLayer(id, table string, keys ...string) string {
 
 func parseLayers(t testing.TB, connection string, layers ...string) *model.Model {
 	t.Helper()
-	parsed := catalog.ParseIn(model.NewestDialect, "production", []catalog.File{
-		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services": [{"id": "s", "title": "S", "layers": [` + strings.Join(layers, ",") + `]}]}`)},
-		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources": [{"id": "db", "type": "PostgreSQL", "connectionString": "` + connection + `"}]}`)},
+	parsed := parser.ParseIn(model.NewestDialect, "production", []parser.File{
+		{Path: parser.MetadataPath("production"), Content: []byte(`{"services": [{"id": "s", "title": "S", "layers": [` + strings.Join(layers, ",") + `]}]}`)},
+		{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources": [{"id": "db", "type": "PostgreSQL", "connectionString": "` + connection + `"}]}`)},
 	})
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
@@ -59,7 +60,7 @@ type planner struct {
 	t       *testing.T
 	served  *registry.Catalog
 	signs   planning.SignRules
-	earlier catalog.Plan
+	earlier plans.Plan
 }
 
 func newPlanner(t *testing.T, connection string, layers ...string) *planner {
@@ -94,15 +95,15 @@ func newPlanner(t *testing.T, connection string, layers ...string) *planner {
 	return p
 }
 
-func (p *planner) plan(layers ...string) catalog.Plan {
+func (p *planner) plan(layers ...string) plans.Plan {
 	return p.planFor(parseLayers(p.t, "${DB}", layers...))
 }
 
-func (p *planner) planFor(next *model.Model) catalog.Plan {
+func (p *planner) planFor(next *model.Model) plans.Plan {
 	plan, problems := planning.Make(planning.Request{
 		Environment: "production", Signs: p.signs,
 		Before: planning.Version{Model: p.served.Model()}, After: planning.Version{Model: next},
-		Compare: func(before, after *model.Model) []catalog.LayerData {
+		Compare: func(before, after *model.Model) []plans.LayerData {
 			data := p.Models(p.t.Context(), before, after, nil)
 			p.earlier.KeepTableSigns(data)
 			return data
@@ -115,7 +116,7 @@ func (p *planner) planFor(next *model.Model) catalog.Plan {
 }
 
 // planText returns all that a plan says, without times.
-func planText(t *testing.T, plan catalog.Plan) string {
+func planText(t *testing.T, plan plans.Plan) string {
 	t.Helper()
 	encoded, err := json.Marshal(plan)
 	if err != nil {
@@ -128,7 +129,7 @@ func planText(t *testing.T, plan catalog.Plan) string {
 	return regexp.MustCompile(`\d{4}-\d\d-\d\d[T ][\d:]+`).ReplaceAllString(text, "TIME")
 }
 
-func expectInPlan(t *testing.T, plan catalog.Plan, parts ...string) {
+func expectInPlan(t *testing.T, plan plans.Plan, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if text := planText(t, plan); !strings.Contains(text, part) {
@@ -137,7 +138,7 @@ func expectInPlan(t *testing.T, plan catalog.Plan, parts ...string) {
 	}
 }
 
-func raisedSigns(plan catalog.Plan) string {
+func raisedSigns(plan plans.Plan) string {
 	var codes []string
 	for _, reason := range plan.Reasons {
 		if slices.Contains(model.SignCodes(), reason.Code) {
@@ -296,7 +297,7 @@ UPDATE homes SET geom = ST_Translate(geom, 0, 200000) WHERE id = 7`)
 func TestCheckOnGeometryOrPrimaryKeyRunsInThePlan(t *testing.T) {
 	d := newDatabase(t, postgres.ForTest(t), "aliases", homesSchema+"; UPDATE homes SET geom = NULL WHERE id <= 3")
 	p := newPlanner(t, d.connection(), homesLayer("homes", "homes", listsName))
-	planWith := func(condition string) catalog.Plan {
+	planWith := func(condition string) plans.Plan {
 		return p.plan(homesLayer("homes", "homes", listsName, `"checks": [{"every": "`+condition+`"}]`))
 	}
 	for _, condition := range []string{"geometry IS NOT NULL AND name <> ''", "geom IS NOT NULL", "id > 3"} {

@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 // AttentionLines formats the entries whose Informational field equals informational, one line each.

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 )
 
 // printedAtATerminal returns what a function writes to a pseudo-terminal.
@@ -42,12 +42,12 @@ func TestPlanOmitsEmptySectionsOnlyAtATerminal(t *testing.T) {
 	const none = ":\n  - None\n\n"
 	const removed = "Removed:\n  - File: notes.txt\n\n"
 	for _, test := range []struct {
-		plan             catalog.Plan
+		plan             plans.Plan
 		terminal, script string
 	}{
-		{catalog.Plan{Risk: model.RiskLow}, "No changes.\n\n", "Added" + none + "Modified" + none + "Removed" + none + "Migrations" + none},
+		{plans.Plan{Risk: model.RiskLow}, "No changes.\n\n", "Added" + none + "Modified" + none + "Removed" + none + "Migrations" + none},
 		{
-			catalog.Plan{Removed: []catalog.Item{{Kind: catalog.KindFile, ID: "notes.txt", File: "notes.txt"}}},
+			plans.Plan{Removed: []plans.Item{{Kind: plans.KindFile, ID: "notes.txt", File: "notes.txt"}}},
 			removed, "Added" + none + "Modified" + none + removed + "Migrations" + none,
 		},
 	} {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 // Clip cuts a text to one line of at most length characters.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 // Facts are everything that a plan depends on.

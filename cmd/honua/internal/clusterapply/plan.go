@@ -7,8 +7,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterdir"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 // Action is the kind of a step.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 // checkDirectoryIsCurrent finds what the directory would overwrite although somebody else has decided it.

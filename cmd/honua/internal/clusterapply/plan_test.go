@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 const day = 24 * time.Hour

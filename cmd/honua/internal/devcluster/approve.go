@@ -6,13 +6,13 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reasons"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/health/attention"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -20,7 +20,7 @@ import (
 const devIdentity = "dev"
 
 // devAuthor returns the author of the commits that this command makes.
-func devAuthor() scaffold.Author { return scaffold.Author{Name: devIdentity, Email: "dev@localhost"} }
+func devAuthor() newrepo.Author { return newrepo.Author{Name: devIdentity, Email: "dev@localhost"} }
 
 // errServing ends the watch for a deployment that has to be approved.
 var errServing = errors.New("the environment serves a commit")

@@ -7,8 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -22,7 +23,7 @@ func TestDevFollowsTheBranchOfALinkedWorkingTree(t *testing.T) {
 		}
 		return string(out)
 	}
-	if _, err := scaffold.CreateRepository(first, scaffold.Author{Name: "ada", Email: "ada@example.org"}, scaffold.Files); err != nil {
+	if _, err := newrepo.Create(first, newrepo.Author{Name: "ada", Email: "ada@example.org"}, scaffold.Files); err != nil {
 		t.Fatal(err)
 	}
 	git(first, "worktree", "add", "-b", "trunk", linked)

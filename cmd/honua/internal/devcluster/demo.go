@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -49,7 +49,7 @@ func (c *Cluster) startDemo(ctx context.Context) error {
 	if err := c.awaitEnvironments(ctx, cluster, isDeployed); err != nil {
 		return err
 	}
-	commit, err := scaffold.CommitDemoChange(l.repo, devAuthor(), l.scaffolded)
+	commit, err := newrepo.CommitDemoChange(l.repo, devAuthor(), l.scaffolded)
 	edited := errors.Is(err, gitsync.ErrConfig)
 	if err != nil && !edited {
 		return err

@@ -9,9 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
 func planWith(t *testing.T, dir string, change func(*Options)) (Layout, error) {
@@ -51,7 +52,7 @@ func TestDemoIsTheDefaultOnlyForANewClusterWithoutChosenContent(t *testing.T) {
 		}
 	}
 	repo := t.TempDir()
-	if _, err := scaffold.CreateRepository(repo, devAuthor(), scaffold.Files); err != nil {
+	if _, err := newrepo.Create(repo, devAuthor(), scaffold.Files); err != nil {
 		t.Fatal(err)
 	}
 	for name, test := range map[string]struct {
@@ -80,18 +81,18 @@ func TestDemoIsTheDefaultOnlyForANewClusterWithoutChosenContent(t *testing.T) {
 
 func TestDemoDoesNotOverwriteEdits(t *testing.T) {
 	dir := t.TempDir()
-	first, err := scaffold.CreateRepository(dir, devAuthor(), scaffold.DemoFiles)
+	first, err := newrepo.Create(dir, devAuthor(), scaffold.DemoFiles)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := scaffold.CommitDemoChange(dir, devAuthor(), strings.Repeat("0", len(first))); !errors.Is(err, gitsync.ErrConfig) {
+	if _, err := newrepo.CommitDemoChange(dir, devAuthor(), strings.Repeat("0", len(first))); !errors.Is(err, gitsync.ErrConfig) {
 		t.Errorf("on top of another commit: %v", err)
 	}
 	file := filepath.Join(dir, scaffold.CitiesPath)
 	if err := os.WriteFile(file, []byte("mine"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err = scaffold.CommitDemoChange(dir, devAuthor(), first)
+	_, err = newrepo.CommitDemoChange(dir, devAuthor(), first)
 	if content, _ := os.ReadFile(file); !errors.Is(err, gitsync.ErrConfig) || string(content) != "mine" {
 		t.Errorf("%v, and the file has %.20q", err, content)
 	}

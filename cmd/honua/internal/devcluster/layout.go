@@ -11,7 +11,7 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
 // Layout has the nodes and the folders of a development cluster.

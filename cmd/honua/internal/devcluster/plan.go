@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 )
 
 // Options say which cluster to run.
@@ -50,7 +50,7 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 	if err != nil {
 		return Layout{}, fmt.Errorf("--dir: %w", err)
 	}
-	layout := Layout{dir: dir, repo: filepath.Join(dir, "config"), branch: scaffold.Branch, ownRepo: true, postgis: o.PostGIS}
+	layout := Layout{dir: dir, repo: filepath.Join(dir, "config"), branch: newrepo.Branch, ownRepo: true, postgis: o.PostGIS}
 	earlier, found, err := readRecord(layout.recordFile())
 	if err != nil {
 		return Layout{}, err
@@ -83,7 +83,7 @@ func Plan(o Options, changed func(flag string) bool) (Layout, error) {
 			return Layout{}, fmt.Errorf("--repo %s is not a Git working tree, or a configuration in one; 'honua init' creates one", o.Repo)
 		}
 		branch, _ := gitsync.CheckedOutBranch(layout.repo)
-		layout.ownRepo, layout.branch = false, cmp.Or(branch, scaffold.Branch)
+		layout.ownRepo, layout.branch = false, cmp.Or(branch, newrepo.Branch)
 	}
 	layout.nodes, err = layNodes(dir, o)
 	if err != nil {

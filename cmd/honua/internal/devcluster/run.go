@@ -11,10 +11,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/platform/filelock"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -106,7 +107,7 @@ func (c *Cluster) prepare() error {
 	case !l.ownRepo:
 		return fmt.Errorf("--repo %s is not a Git working tree; 'honua init' creates one", l.repo)
 	default:
-		l.scaffolded, err = scaffold.CreateRepository(l.repo, devAuthor(), l.content())
+		l.scaffolded, err = newrepo.Create(l.repo, devAuthor(), l.content())
 		if err != nil {
 			return err
 		}

@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // Options say how files are read. What is zero is detected.

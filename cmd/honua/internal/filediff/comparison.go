@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // comparison is the work on one table of a pair.

@@ -5,10 +5,10 @@ import (
 	"cmp"
 	"encoding/json"
 
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // Feature is a changed feature without its geometry.

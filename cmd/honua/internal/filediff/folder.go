@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 

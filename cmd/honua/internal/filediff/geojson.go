@@ -8,8 +8,8 @@ import (
 	"io"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // WriteGeoJSON compares the files, and streams every changed feature into one FeatureCollection. Additional top-level

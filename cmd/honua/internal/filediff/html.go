@@ -5,10 +5,10 @@ import (
 	"io"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 // WriteHTML compares the files, and writes the review page.
@@ -33,8 +33,8 @@ func (s *Selection) WriteHTML(ctx context.Context, w io.Writer, options Options)
 }
 
 // asPlan returns the report in the form that the console displays. The signs are its reasons.
-func (r *Report) asPlan() catalog.Plan {
-	plan := catalog.Plan{Risk: model.RiskLow}
+func (r *Report) asPlan() plans.Plan {
+	plan := plans.Plan{Risk: model.RiskLow}
 	if r.Warning != "" {
 		plan.Warnings = append(plan.Warnings, r.Warning)
 	}
@@ -47,7 +47,7 @@ func (r *Report) asPlan() catalog.Plan {
 		})
 	}
 	for _, f := range append(entries, byUrgency(r.changedTables())...) {
-		item := catalog.Item{Kind: catalog.KindFile, ID: f.label(), Detail: f.Summary}
+		item := plans.Item{Kind: plans.KindFile, ID: f.label(), Detail: f.Summary}
 		switch {
 		case f.Error != "":
 		case f.Status == statusAdded:
@@ -56,7 +56,7 @@ func (r *Report) asPlan() catalog.Plan {
 			plan.Removed = append(plan.Removed, item)
 		default:
 			item.ID = f.title()
-			plan.Modified = append(plan.Modified, catalog.Change{Item: item})
+			plan.Modified = append(plan.Modified, plans.Change{Item: item})
 		}
 		for _, sign := range f.signs() {
 			message := sign.Message + " (" + signCode(sign) + ")"
@@ -65,7 +65,7 @@ func (r *Report) asPlan() catalog.Plan {
 				continue
 			}
 			plan.Risk = model.RiskHigh
-			reason := catalog.Reason{Code: sign.Code, Risk: plan.Risk, Subject: f.label(), Message: message}
+			reason := plans.Reason{Code: sign.Code, Risk: plan.Risk, Subject: f.label(), Message: message}
 			if !f.grouped { // the map has the rows of this file only
 				reason.Rows = oneLine(sign.Rows)
 			}

@@ -11,7 +11,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
@@ -91,7 +91,7 @@ func (find finder) version(name string) version {
 	}
 	v := version{main}
 	kind, _ := fileformat.ByPath(name)
-	for _, candidate := range kind.SidecarPaths(format.DialectNewest, name) {
+	for _, candidate := range kind.SidecarPaths(dialects.Newest, name) {
 		// A case-insensitive file system has the sidecar in every spelling.
 		if sidecar, found := find(candidate); found && !strings.EqualFold(candidate, v[len(v)-1].name) {
 			v = append(v, sidecar)

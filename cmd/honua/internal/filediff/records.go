@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // This file finds the arrays in a JSON file whose objects (records) are read as features. Each such list of records is
@@ -16,7 +16,7 @@ import (
 
 // recordOptions converts o to the options for parsing a JSON file as a list of records.
 func (o Options) recordOptions() reader.Options {
-	return reader.Options{Dialect: format.DialectNewest, Records: o.Records, X: o.X, Y: o.Y, WKT: o.WKT, SRID: o.SRID}
+	return reader.Options{Dialect: dialects.Newest, Records: o.Records, X: o.X, Y: o.Y, WKT: o.WKT, SRID: o.SRID}
 }
 
 // lists returns the lists of records in a JSON file. It finds no lists in other formats, or in a damaged file, whose error is

@@ -6,9 +6,9 @@ import (
 	"hash/maphash"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // This file compares what is left of a file once its features are taken out.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
@@ -96,7 +96,7 @@ func (r *revisions) openSides(ctx context.Context, objects *objectReader) error 
 		for _, name := range []string{c.from, c.to} {
 			r.isChanged[name] = true
 			kind, _ := fileformat.ByPath(mainOf(name))
-			names = append(append(names, name, mainOf(name)), kind.SidecarPaths(format.DialectNewest, mainOf(name))...)
+			names = append(append(names, name, mainOf(name)), kind.SidecarPaths(dialects.Newest, mainOf(name))...)
 		}
 	}
 	filtered, err := r.filtered(ctx, names)

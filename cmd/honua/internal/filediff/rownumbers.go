@@ -4,8 +4,8 @@ import (
 	"bytes"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // rowNumberColumns returns the columns that the export has numbered. Removing one row changes them in all that follow.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
@@ -15,7 +16,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // side is one version of a table while it is compared. Most files are one table without a name.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 // spellSigns validates the codes in Options.Expected, each of which must name a sign of a broken export. It returns them

@@ -10,14 +10,14 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // Many repositories have one file for each feature. Alone, such a file gives signs nothing to go by: every move is a move
@@ -205,7 +205,7 @@ func needsGroup(sign datachange.Sign) bool {
 // joinFiles indexes one version of the files. The caller closes the index.
 func joinFiles(group []smallFile, version func(smallFile) []reader.Feature) (compare.ReviewSide, error) {
 	var content bytes.Buffer
-	w := index.NewWriter(&content, index.Options{Dialect: format.DialectNewest, Several: true, Schemaless: true})
+	w := index.NewWriter(&content, index.Options{Dialect: dialects.Newest, Several: true, Schemaless: true})
 	for _, one := range group {
 		w.File(one.path)
 		if err := w.Begin(reader.Schema{}); err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 // includePattern matches the files that Add writes.
@@ -151,8 +151,8 @@ func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (so
 
 // parseSource returns the data source of a draft. The parser checks the options, and spells them as the nodes will.
 func parseSource(environment string, d *draft, files []model.DataFile) (source model.DataSource, err error) {
-	parsed := catalog.ParseWith(model.NewestDialect, environment, []catalog.File{
-		{Path: catalog.MetadataPath(environment), Content: []byte(`{"include": ["new.yaml"], "services": []}`)},
+	parsed := parser.ParseWith(model.NewestDialect, environment, []parser.File{
+		{Path: parser.MetadataPath(environment), Content: []byte(`{"include": ["new.yaml"], "services": []}`)},
 		{Path: "environments/common/new.yaml", Content: d.yaml()},
 	}, files)
 	if parsed.Model == nil {

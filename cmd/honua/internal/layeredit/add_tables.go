@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // Skipped is a table that got no layer.
@@ -124,7 +124,7 @@ func (e *Editor) newTableBatch(ctx context.Context, o Options) (*tableBatch, err
 	having := e.environmentsWith(o.DataSource)
 	switch {
 	case len(having) == 0:
-		return nil, fmt.Errorf("there is no data source %q; add it to %s first", o.DataSource, catalog.DataSourcesPath(e.environments[0]))
+		return nil, fmt.Errorf("there is no data source %q; add it to %s first", o.DataSource, parser.DataSourcesPath(e.environments[0]))
 	case len(having) < len(e.environments):
 		return nil, fmt.Errorf("the data source %q is only in %s; add it to the other environments, or name one with -e",
 			o.DataSource, strings.Join(having, ", "))

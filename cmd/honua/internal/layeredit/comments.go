@@ -3,8 +3,8 @@ package layeredit
 import (
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
 )
 
 // takeComments makes the comments of a table and of its published columns the descriptions of a new layer. It returns a

@@ -7,8 +7,8 @@ import (
 	"os"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
+	"github.com/honua-io/honua-gitops/internal/serving/postgis"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // databases keeps connections open between tables. Its registry fills in the secrets, and keeps them out of errors.

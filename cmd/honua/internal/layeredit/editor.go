@@ -13,9 +13,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // Editor changes one configuration. Each method writes all of its changes or none.
@@ -123,7 +123,7 @@ func realPath(name string) (string, error) {
 // metadataFile returns the path of an environment's metadata in JSON or YAML, or "".
 func (e *Editor) metadataFile(environment string) string {
 	for _, ending := range []string{".json", ".yaml", ".yml"} {
-		if name := strings.TrimSuffix(catalog.MetadataPath(environment), ".json") + ending; e.exists(name) {
+		if name := strings.TrimSuffix(parser.MetadataPath(environment), ".json") + ending; e.exists(name) {
 			return name
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
@@ -43,7 +43,7 @@ func tangledRepository(t *testing.T, random *rand.Rand) *repository {
 			fmt.Sprintf("datasources:\n  - %s\nservices:\n  - id: %s\n    layers:\n      - %s\n", source(id), service, layer(id)))
 	}
 	for _, environment := range []string{"production", "staging"} {
-		r.write(catalog.MetadataPath(environment), fmt.Sprintf(
+		r.write(parser.MetadataPath(environment), fmt.Sprintf(
 			`{"include": ["layers/*.yaml"], "datasources": [%s], "services": [{"id": "own", "title": "Own", "layers": [%s]}]}`,
 			some(source, "a", "b"), some(layer, "a", "b", "c", "d")))
 	}
@@ -70,17 +70,17 @@ type layerKey struct{ environment, id string }
 func observe(t *testing.T, tree map[string]string) map[layerKey]string {
 	served := map[layerKey]string{}
 	for _, environment := range []string{"production", "staging"} {
-		var files []catalog.File
+		var files []parser.File
 		var data []model.DataFile
 		for name, content := range tree {
 			switch {
 			case strings.HasSuffix(name, ".csv"):
 				data = append(data, model.DataFile{Path: name, SHA256: name, Size: 1})
 			case strings.Contains(name, environment), strings.Contains(name, "common"):
-				files = append(files, catalog.File{Path: name, Content: []byte(content)})
+				files = append(files, parser.File{Path: name, Content: []byte(content)})
 			}
 		}
-		parsed := catalog.ParseWith(model.NewestDialect, environment, files, data)
+		parsed := parser.ParseWith(model.NewestDialect, environment, files, data)
 		if parsed.Model == nil {
 			t.Fatal(parsed.Problems)
 		}

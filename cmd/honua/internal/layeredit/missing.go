@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // This file lets the editor open a configuration whose data files were renamed or deleted, because the editor's commands are how
@@ -21,7 +21,7 @@ const placeholderHash = "0000000000000000000000000000000000000000000000000000000
 // placeholders returns a placeholder for each missing data file. A file is missing if the configuration names a path or
 // pattern that matches no file.
 func placeholders(version *checkout.Version) (files []model.DataFile) {
-	_, named := catalog.NamedFiles(version.Environment, version.Files)
+	_, named := parser.NamedFiles(version.Environment, version.Files)
 	exists := func(name string) bool {
 		pattern := glob.Compile(name)
 		return slices.ContainsFunc(version.Data, func(f model.DataFile) bool { return f.Path == name || pattern.Match(f.Path) })

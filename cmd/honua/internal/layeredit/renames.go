@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 // This file detects the columns that an export has renamed, so that their descriptions, translations and other references in the

@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // repository is a configuration with one environment.

@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 // Settings are keys of a layer and of its data source, by their names in the configuration, and "service" for the id of
@@ -75,7 +75,7 @@ type subject struct {
 func (e *Editor) subjectOf(ctx context.Context, environment string, layer model.Layer, given Settings) (*subject, Settings, error) {
 	source, found := e.models[environment].DataSource(cmp.Or(given["datasource"], layer.DataSource))
 	if !found {
-		return nil, nil, fmt.Errorf("there is no data source %q; add it to %s first", given["datasource"], catalog.DataSourcesPath(environment))
+		return nil, nil, fmt.Errorf("there is no data source %q; add it to %s first", given["datasource"], parser.DataSourcesPath(environment))
 	}
 	s := &subject{environment: environment, layer: layer, source: source, given: maps.Clone(given), before: settingsOf(layer, source)}
 	if i := slices.IndexFunc(sourceKeys(), given.has); i >= 0 && source.Path == "" {

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // findTableKeys is findKeys for a database table. It returns none if the table's own key looks stable. Otherwise that key

@@ -12,9 +12,9 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 const (
@@ -83,7 +83,7 @@ func risks(ctx context.Context, c *client.Client, d view.Deployment, consistency
 	plan := view.NewPlan(answer.GetPlan())
 	if d.RollbackAwaitsApproval() {
 		// While a rollback waits, nodes only compare the two versions. The rollback itself never weakens the policy (I24).
-		plan.Reasons = slices.DeleteFunc(plan.Reasons, func(r catalog.Reason) bool { return strings.HasPrefix(r.Code, "policy-") })
+		plan.Reasons = slices.DeleteFunc(plan.Reasons, func(r plans.Reason) bool { return strings.HasPrefix(r.Code, "policy-") })
 	}
 	plan = plan.LimitReasons(maxReasons)
 	var lines []string

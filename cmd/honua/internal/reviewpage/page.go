@@ -9,10 +9,10 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/honua-io/honua-gitops/api/console"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
 )
 
 const (
@@ -65,7 +65,7 @@ func (p *Page) AddLayer(id string, review *compare.Review, remaining int) {
 }
 
 // EndSection completes the current section with the plan that its layers belong to.
-func (p *Page) EndSection(name string, plan catalog.Plan) (err error) {
+func (p *Page) EndSection(name string, plan plans.Plan) (err error) {
 	s := p.open
 	p.open = section{}
 	s.Name = name

@@ -5,28 +5,28 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/change/exposure"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/internal/model/exposure"
 )
 
 // Plan is the plan of one environment, with the models that it compares. Either may be nil.
 type Plan struct {
-	catalog.Plan
+	plans.Plan
 	Before, After *model.Model
 }
 
 // AddPlans adds a section for each plan, with maps of the files that are public both before and after.
-func (p *Page) AddPlans(ctx context.Context, indexes *dataset.Cache, plans []Plan) error {
+func (p *Page) AddPlans(ctx context.Context, indexes *dataset.Cache, all []Plan) error {
 	remaining := 0
-	for _, plan := range plans {
-		remaining += len(catalog.DataPairs(plan.Before, plan.After))
+	for _, plan := range all {
+		remaining += len(plans.DataPairs(plan.Before, plan.After))
 	}
-	for _, plan := range plans {
+	for _, plan := range all {
 		restricted := restrictedLayers(plan.Before, plan.After)
-		for _, pair := range catalog.ChangedLayers(plan.Before, plan.After) {
+		for _, pair := range plans.ChangedLayers(plan.Before, plan.After) {
 			id := pair.Layer().ID
 			if reason := whyUnmapped(pair, restricted); reason != "" {
 				p.addWithoutMap(id, reason)
@@ -67,7 +67,7 @@ func restrictedLayers(before, after *model.Model) map[string]bool {
 }
 
 // whyUnmapped says why the page must not have the features of a layer, or cannot. It returns "" for the others.
-func whyUnmapped(p catalog.DataPair, restricted map[string]bool) string {
+func whyUnmapped(p plans.DataPair, restricted map[string]bool) string {
 	switch {
 	case p.Before != nil && p.Before.Private, p.After != nil && p.After.Private:
 		return "it is private before or after this change"
@@ -81,7 +81,7 @@ func whyUnmapped(p catalog.DataPair, restricted map[string]bool) string {
 	return ""
 }
 
-func readsOtherCoordinates(p catalog.DataPair) bool {
+func readsOtherCoordinates(p plans.DataPair) bool {
 	if p.OldSource == nil || p.NewSource == nil || p.OldSource.Type != p.NewSource.Type {
 		return false
 	}
@@ -89,7 +89,7 @@ func readsOtherCoordinates(p catalog.DataPair) bool {
 	return old.X != next.X || old.Y != next.Y || old.WKT != next.WKT || old.Records != next.Records
 }
 
-func (p *Page) addPair(ctx context.Context, indexes *dataset.Cache, pair catalog.DataPair, remaining int) (err error) {
+func (p *Page) addPair(ctx context.Context, indexes *dataset.Cache, pair plans.DataPair, remaining int) (err error) {
 	before, after := compare.ReviewSide{Layer: pair.Before}, compare.ReviewSide{Layer: pair.After}
 	if pair.Before != nil {
 		before.Index, err = indexes.Open(ctx, dataset.SpecOf(*pair.OldSource, pair.Before))

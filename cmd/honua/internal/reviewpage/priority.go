@@ -3,7 +3,7 @@ package reviewpage
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 )
 
 // byPriority returns the positions of some features in the order in which they get room on a page. The first of the list,

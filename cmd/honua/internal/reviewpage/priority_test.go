@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 )
 
 func TestManyChangesOfOneKindCrowdOutNoOther(t *testing.T) {

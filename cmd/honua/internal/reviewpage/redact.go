@@ -4,13 +4,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/change/datachange"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
 // redacted returns a plan whose list of changes only counts the features of private layers, and names no unpublished
 // column. Its reasons and warnings stay, because a reviewer has to learn what a change would disclose.
-func (p Plan) redacted() catalog.Plan {
+func (p Plan) redacted() plans.Plan {
 	private := map[string]bool{}
 	for _, grant := range slices.Concat(p.Before.Grants(), p.After.Grants()) {
 		if !grant.IsPublic() {
@@ -25,7 +25,7 @@ func (p Plan) redacted() catalog.Plan {
 		plan.Reasons = append(plan.Reasons, reason)
 	}
 	plan.Removed = slices.Clone(plan.Removed)
-	for _, items := range [][]catalog.Item{plan.Added, plan.Removed} {
+	for _, items := range [][]plans.Item{plan.Added, plan.Removed} {
 		for i := range items {
 			redact(&items[i], private)
 		}
@@ -36,8 +36,8 @@ func (p Plan) redacted() catalog.Plan {
 	return plan
 }
 
-func redact(item *catalog.Item, private map[string]bool) {
-	isPrivate := item.Kind == catalog.KindLayer && private[strings.ToLower(item.ID)]
+func redact(item *plans.Item, private map[string]bool) {
+	isPrivate := item.Kind == plans.KindLayer && private[strings.ToLower(item.ID)]
 	if isPrivate {
 		item.Detail = ""
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
 // upgradeBackupIn returns the path of the backup that precedes format.Floor. Its name is not that of a scheduled backup,

@@ -5,9 +5,9 @@ import (
 	"math"
 
 	"github.com/honua-io/honua-gitops/cluster"
-	"github.com/honua-io/honua-gitops/internal/blobstore/replicator"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/replicator"
 )
 
 // dataPeers gives the replicator access to the cluster.

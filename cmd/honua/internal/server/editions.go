@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/download/edition"
-	"github.com/honua-io/honua-gitops/internal/download/edition/filecache"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/serving/edition"
+	"github.com/honua-io/honua-gitops/internal/serving/edition/filecache"
 )
 
 const (

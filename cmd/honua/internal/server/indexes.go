@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )
 
@@ -53,7 +53,7 @@ func (srv *Server) hasIndex(state *fsm.State, environment, digest string, spec d
 	}
 	version, err := srv.versions.Stored(state, environment, digest)
 	key := spec.Key()
-	return err == nil && slices.ContainsFunc(catalog.DataPairs(nil, version.Model), func(p catalog.DataPair) bool {
+	return err == nil && slices.ContainsFunc(plans.DataPairs(nil, version.Model), func(p plans.DataPair) bool {
 		return dataset.SpecOf(*p.NewSource, p.After).Key() == key
 	})
 }

@@ -16,10 +16,11 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/cluster"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/network/connlimit"
 	"github.com/honua-io/honua-gitops/internal/platform/logging"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
@@ -43,7 +44,7 @@ func oneNode(t *testing.T) (settings *config.Config, process Process, collection
 	dir, ports := t.TempDir(), harness.TakePorts(t)
 	at := func(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 	repository, data := filepath.Join(dir, "repository"), filepath.Join(dir, "data")
-	if _, err := scaffold.CreateRepository(repository, scaffold.Author{Name: "grace", Email: "grace@localhost"}, scaffold.Files); err != nil {
+	if _, err := newrepo.Create(repository, newrepo.Author{Name: "grace", Email: "grace@localhost"}, scaffold.Files); err != nil {
 		t.Fatal(err)
 	}
 	if err := scaffold.WriteCities(data); err != nil {

@@ -3,11 +3,11 @@ package validation
 
 import (
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // Result is the answer of `validate`.

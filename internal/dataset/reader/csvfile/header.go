@@ -28,7 +28,7 @@ type header struct {
 	padded    bool // blanks follow the delimiters, and are no part of the values
 	locates   bool // it names columns with coordinates or geometries
 	hasValues bool // it has numbers or geometries, so it may be no header at all
-	comment   bool // it begins like a comment or a tag; set from format.DialectStrictImport on
+	comment   bool // it begins like a comment or a tag; set from dialects.StrictImport on
 }
 
 // better reports whether a row is more likely the header than another.

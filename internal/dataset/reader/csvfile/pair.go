@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // isPair reports whether the geometry column of a row has two coordinates.
@@ -76,7 +76,7 @@ func (t *table) explainPair(name string) {
 func (t *table) statedPair(names []string) (column int, eastFirst bool) {
 	name, eastFirst, namesBoth := locate.StatedPair(t.in.X, t.in.Y)
 	isColumn := find(names, t.in.X) >= 0 // as in flattened JSON
-	if !namesBoth || isColumn || t.in.Dialect < format.DialectPairOrder {
+	if !namesBoth || isColumn || t.in.Dialect < dialects.PairOrder {
 		return -1, false
 	}
 	return find(names, name), eastFirst
@@ -84,7 +84,7 @@ func (t *table) statedPair(names []string) (column int, eastFirst bool) {
 
 // swapAdvice says how to read a column of pairs in the other order. Earlier dialects can only rename the column.
 func (t *table) swapAdvice(name, rename string) string {
-	if t.in.Dialect < format.DialectPairOrder {
+	if t.in.Dialect < dialects.PairOrder {
 		return rename
 	}
 	return locate.SwapAdvice(name, t.eastFirst)

@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
-	"github.com/honua-io/honua-gitops/internal/format"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -45,7 +45,7 @@ func (t *table) skipSubheaders() {
 
 // isSubheader tells a row that describes the columns from a feature without a position.
 func (t *table) isSubheader(row [][]byte, below [][][]byte) bool {
-	if t.in.Dialect >= format.DialectLooseValues && len(bytes.Trim(bytes.Join(row, nil), "-–—=")) == 0 { // a rule, or no units
+	if t.in.Dialect >= dialects.LooseValues && len(bytes.Trim(bytes.Join(row, nil), "-–—=")) == 0 { // a rule, or no units
 		return true
 	}
 	positions := []int{t.at.x, t.at.y}

@@ -10,8 +10,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
@@ -76,7 +76,7 @@ func (t *table) survey(ctx context.Context) error {
 	t.warn("note_row", odd.notes, "left out, because there is only one cell, as in a note")
 	t.warn("total_row", total, "the last row looks like a sum, and is served as a feature; delete it if it is none")
 	t.warn("short_row", odd.short, "fewer cells than columns; the last columns have no value")
-	if t.in.Dialect >= format.DialectDefects {
+	if t.in.Dialect >= dialects.Defects {
 		t.warn("long_row", odd.long, "more cells than columns; the values may be in the wrong columns")
 	}
 	t.warn("no_position", s.missing, "no position; served without a geometry")

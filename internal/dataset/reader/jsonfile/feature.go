@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // Split returns the parts of a GeoJSON Feature, which is valid JSON without spaces. If only its type is wrong, it
@@ -62,7 +62,7 @@ func featureOf(element []byte, dialect model.Dialect) reader.Feature {
 	f, err := Split(element)
 	if err != nil {
 		// People who edit by hand forget the type. What has a geometry is a feature all the same.
-		if f.GeoJSON == nil || dialect < format.DialectFileFormats {
+		if f.GeoJSON == nil || dialect < dialects.FileFormats {
 			f = reader.Feature{Defects: reader.UnreadablePosition}
 		}
 		f.Flaws = append(f.Flaws, err.Error())

@@ -18,10 +18,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // ErrFormat says that a file is not GeoJSON.
@@ -119,7 +119,7 @@ func (d *document) read() error {
 		if d.token() != end {
 			d.unexpected("after top-level value")
 		}
-		if d.err == nil && first == '[' && d.dialect >= format.DialectJSONRecords {
+		if d.err == nil && first == '[' && d.dialect >= dialects.JSONRecords {
 			return fmt.Errorf("%w: it is not a JSON object but an array; %s, or %s", ErrFormat, recordsAdvice, arrayAdvice(d.file.Path, d.out))
 		}
 		if d.err == nil && first == '[' {
@@ -222,7 +222,7 @@ func (d *document) finish(h header) error {
 		d.emit(fmt.Appendf(nil, `{"type":"Feature","geometry":%s}`, d.root))
 	default:
 		err := fmt.Errorf("%w: its type is %s", ErrFormat, geojson.DescribeType(h.kind))
-		if d.dialect >= format.DialectJSONRecords {
+		if d.dialect >= dialects.JSONRecords {
 			return fmt.Errorf("%w; if it has features or records at another place, %s", err, recordsAdvice)
 		}
 		return err

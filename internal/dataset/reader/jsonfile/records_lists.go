@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // The search for records has these limits. They are rules of detection, and change only with a dialect.
@@ -86,7 +86,7 @@ func findLists(in reader.Input, buffer []byte) (result found, err error) {
 		f.unexpected("after top-level value")
 	case first == '{' && len(f.found) == 0:
 		f.sequence() // of one record
-	case first == '{' && in.Records == "" && in.Dialect >= format.DialectSharedDetection:
+	case first == '{' && in.Records == "" && in.Dialect >= dialects.SharedDetection:
 		result.outer = f.outerRecord()
 	}
 	if f.err != nil && !errors.Is(f.err, errEnough) {

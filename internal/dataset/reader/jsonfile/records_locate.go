@@ -12,9 +12,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -239,7 +239,7 @@ func (s *sample) pairIn(m *member) location {
 	eastFirst, named := s.pairOrder(m)
 	at := location{wkt: m.path, eastFirst: eastFirst, rank: rankPair, records: m.records, files: m.files, nested: m.nested}
 	advice := "rename it to lon_lat or lat_lon, in the order of its values"
-	if s.dialect >= format.DialectJSONPairOrder {
+	if s.dialect >= dialects.JSONPairOrder {
 		advice = locate.SwapAdvice(m.path, eastFirst)
 	}
 	if m.arrayPairs > m.textPairs {
@@ -275,7 +275,7 @@ func (s *sample) named(o reader.Options) location {
 	at.records = m.records
 	at.nested = m.nested
 	at.eastFirst, _ = s.pairOrder(m)
-	if path, eastFirst, ok := locate.StatedPair(o.X, o.Y); ok && s.dialect >= format.DialectJSONPairOrder {
+	if path, eastFirst, ok := locate.StatedPair(o.X, o.Y); ok && s.dialect >= dialects.JSONPairOrder {
 		pair := s.find(path)
 		at.pair = pair.path
 		at.eastFirst = eastFirst

@@ -6,10 +6,10 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
-	"github.com/honua-io/honua-gitops/internal/format"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // readSystem reads a member crs, which GeoJSON 2008 describes. RFC 7946 has removed it, but GDAL and QGIS still write
@@ -39,7 +39,7 @@ func readSystem(value []byte, dialect model.Dialect) reader.System {
 	if isCRS84(name) {
 		return reader.System{EPSG: geo.WGS84, Name: name}
 	}
-	if parts := compoundName.FindStringSubmatch(name); parts != nil && dialect >= format.DialectStrictImport {
+	if parts := compoundName.FindStringSubmatch(name); parts != nil && dialect >= dialects.StrictImport {
 		return reader.System{EPSG: epsgCode(parts[1]), Name: name}
 	}
 	return reader.System{EPSG: epsgCode(name), Name: name}

@@ -66,7 +66,7 @@ func findDeclaration(p parts, language byte) (declaration, error) {
 	return declaration{page: cmp.Or(pageOfLanguage(language), unsupported[language]), place: "the header of the .dbf"}, err
 }
 
-// checkDeclaration replaces declaredEncoding from format.DialectStrictImport on. Unless the text is UTF-8, a code page that the
+// checkDeclaration replaces declaredEncoding from dialects.StrictImport on. Unless the text is UTF-8, a code page that the
 // file declares is used or refused. The option is often a guess from an earlier export, so it does not override a .cpg.
 func (s *textSurvey) checkDeclaration(p parts, in reader.Input, language byte, warn func(reader.Warning)) (string, error) {
 	declared, err := findDeclaration(p, language)

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // openCheckout opens the configuration in a folder, with the limits that a node would take from the environment

@@ -14,9 +14,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 // initView is the answer of `init`.
@@ -56,14 +57,14 @@ the author.`,
 			if entries, _ := os.ReadDir(args[0]); len(entries) > 0 {
 				return initExisting(cmd.Context(), s, args[0], files, private)
 			}
-			commit, err := scaffold.CreateRepository(args[0], scaffold.Author{
+			commit, err := newrepo.Create(args[0], newrepo.Author{
 				Name:  cmp.Or(s.Env("GIT_AUTHOR_NAME"), "honua"),
 				Email: cmp.Or(s.Env("GIT_AUTHOR_EMAIL"), "honua@localhost"),
 			}, func() ([]scaffold.File, error) { return files, nil })
 			if err != nil {
 				return err
 			}
-			made := initView{Directory: args[0], Branch: scaffold.Branch, Commit: commit, Environments: scaffold.Environments()}
+			made := initView{Directory: args[0], Branch: newrepo.Branch, Commit: commit, Environments: scaffold.Environments()}
 			return s.Print(made, func(w io.Writer) error { return initNext(w, made) })
 		},
 	}

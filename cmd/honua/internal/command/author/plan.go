@@ -16,13 +16,14 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 type planFlags struct {
@@ -190,7 +191,7 @@ func uncommitted(ctx context.Context, local *checkout.Checkout, environment stri
 		return false
 	}
 	head, err := local.Read(ctx, "HEAD", environment)
-	sameFile := func(a, b catalog.File) bool { return a.Path == b.Path && bytes.Equal(a.Content, b.Content) }
+	sameFile := func(a, b parser.File) bool { return a.Path == b.Path && bytes.Equal(a.Content, b.Content) }
 	return err == nil &&
 		!(slices.EqualFunc(disk.Files, head.Files, sameFile) && slices.Equal(disk.Data, head.Data) && bytes.Equal(disk.Reading.Policy, head.Reading.Policy))
 }
@@ -236,8 +237,8 @@ func indexesOf(local *checkout.Checkout) *dataset.Cache {
 }
 
 // features returns a function that checks and compares the data files that were read.
-func features(ctx context.Context, local *checkout.Checkout) func(before, after *model.Model) []catalog.LayerData {
-	return func(before, after *model.Model) []catalog.LayerData {
+func features(ctx context.Context, local *checkout.Checkout) func(before, after *model.Model) []plans.LayerData {
+	return func(before, after *model.Model) []plans.LayerData {
 		indexes := indexesOf(local)
 		defer indexes.Close()
 		return (&compare.Comparer{Indexes: indexes, CheckAll: true}).Models(ctx, before, after, func(sha256 string) io.WriterTo {

@@ -11,13 +11,13 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // allPlans is the output of `plan` without -e.
 type allPlans struct {
-	Environments []catalog.Plan `json:"environments"`
+	Environments []plans.Plan `json:"environments"`
 	// Failed are the environments that have no plan. Their errors go to stderr.
 	Failed []string `json:"failed"`
 }
@@ -29,7 +29,7 @@ func planAll(ctx context.Context, s *cli.Session, local *checkout.Checkout, from
 	if err != nil {
 		return err
 	}
-	all := allPlans{Environments: []catalog.Plan{}, Failed: []string{}}
+	all := allPlans{Environments: []plans.Plan{}, Failed: []string{}}
 	var forPage []reviewpage.Plan
 	changes := false
 	for _, environment := range environments {
@@ -73,9 +73,9 @@ func printAllPlans(s *cli.Session, all allPlans) error {
 		return s.Print(all, nil)
 	}
 	var unchanged []string
-	var distinct []catalog.Plan
+	var distinct []plans.Plan
 	for _, plan := range all.Environments {
-		same := slices.IndexFunc(distinct, func(other catalog.Plan) bool {
+		same := slices.IndexFunc(distinct, func(other plans.Plan) bool {
 			other.Environment = plan.Environment
 			return reflect.DeepEqual(other, plan)
 		})

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // writePlanPage writes the review page of some plans. failed are the environments that have none.
@@ -37,7 +37,7 @@ func writePlanPage(ctx context.Context, w io.Writer, local *checkout.Checkout, p
 	return page.Write(w)
 }
 
-func describeSides(plan catalog.Plan) string {
+func describeSides(plan plans.Plan) string {
 	switch {
 	case plan.ConfigurationOf != "":
 		return fmt.Sprintf("With the configuration of %s, at %.7s", plan.ConfigurationOf, plan.ToCommit)

@@ -9,17 +9,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 // schemas returns the JSON Schemas of the files that people write. They come from the same tables that the program uses
 // to read the files.
-func schemas() map[string]func() catalog.Schema {
-	return map[string]func() catalog.Schema{
-		"metadata":    catalog.MetadataSchema,
-		"datasources": catalog.DataSourcesSchema,
+func schemas() map[string]func() parser.Schema {
+	return map[string]func() parser.Schema{
+		"metadata":    parser.MetadataSchema,
+		"datasources": parser.DataSourcesSchema,
 		"policy":      policy.Schema,
 		"appsettings": settingsSchema,
 	}
@@ -27,9 +27,9 @@ func schemas() map[string]func() catalog.Schema {
 
 // settingsSchema describes both kinds of appsettings.json: that of a node, and that of an environment in the
 // repository.
-func settingsSchema() catalog.Schema {
+func settingsSchema() parser.Schema {
 	whole := config.Schema()
-	maps.Copy(whole["properties"].(map[string]any), catalog.SettingsSchema()["properties"].(catalog.Schema))
+	maps.Copy(whole["properties"].(map[string]any), parser.SettingsSchema()["properties"].(parser.Schema))
 	return whole
 }
 
@@ -47,7 +47,7 @@ environment. A schema cannot express every rule; honua validate checks them all.
 		ValidArgs: names,
 		RunE: func(_ *cobra.Command, args []string) error {
 			schema := schemas()[args[0]]()
-			schema["$schema"], schema["title"] = catalog.SchemaDraft, fmt.Sprintf("Honua GitOps: %s", args[0])
+			schema["$schema"], schema["title"] = parser.SchemaDraft, fmt.Sprintf("Honua GitOps: %s", args[0])
 			return cli.WriteJSON(s.Out, schema)
 		},
 	}

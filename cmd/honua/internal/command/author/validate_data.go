@@ -7,13 +7,13 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/registry"
-	"github.com/honua-io/honua-gitops/reconciler/registry/compare"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geojson"
-	"github.com/honua-io/honua-gitops/reconciler/registry/geopackage"
-	"github.com/honua-io/honua-gitops/reconciler/registry/postgis"
+	"github.com/honua-io/honua-gitops/internal/serving/indexed"
+	"github.com/honua-io/honua-gitops/internal/serving/postgis"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
+	"github.com/honua-io/honua-gitops/internal/serving/sqlite"
 )
 
 // compareWithData checks every layer against its data, as a node does at staging, and runs its checks. It reads files in a folder, and
@@ -35,9 +35,9 @@ func compareWithData(ctx context.Context, m *model.Model, folder string, locate 
 	indexes := dataset.NewCache(dataset.Config{Directory: scratch, Locate: locate})
 	defer indexes.Close()
 	defer context.AfterFunc(ctx, indexes.Close)() // an import does not end with the check that asked for it
-	texts, textErr := geojson.New(geojson.Config{DataDirectory: folder, Indexes: indexes, Logger: quiet})
-	packages, packageErr := geopackage.New(geopackage.Config{DataDirectory: folder, Logger: quiet})
-	tables, tableErr := geopackage.NewSQLite(geopackage.Config{DataDirectory: folder, Logger: quiet})
+	texts, textErr := indexed.New(indexed.Config{DataDirectory: folder, Indexes: indexes, Logger: quiet})
+	packages, packageErr := sqlite.New(sqlite.Config{DataDirectory: folder, Logger: quiet})
+	tables, tableErr := sqlite.NewSQLite(sqlite.Config{DataDirectory: folder, Logger: quiet})
 	databases, databaseErr := postgis.New(postgis.Config{Logger: quiet})
 	for _, err := range []error{textErr, packageErr, tableErr, databaseErr} {
 		if err != nil {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
+	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
 // With the data, validate finds the same problems as staging: here that pages of a file without ids need offsets, and
@@ -19,12 +19,12 @@ func TestValidateWithData(t *testing.T) {
 		t.Fatal(err)
 	}
 	for property, want := range map[string]string{"name": "slower from page to page", "nam": `no feature has a property "nam"`} {
-		files := []catalog.File{
-			{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[{"id":"l","title":"L","datasource":"d",
+		files := []parser.File{
+			{Path: parser.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[{"id":"l","title":"L","datasource":"d",
 "geometryType":"Point","srid":4326,"properties":[{"name":"` + property + `","type":"string"}]}]}]}`)},
-			{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","connectionString":"points.geojson"}]}`)},
+			{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","connectionString":"points.geojson"}]}`)},
 		}
-		m, _ := catalog.Parse("production", files)
+		m, _ := parser.Parse("production", files)
 		found, _, err := compareWithData(t.Context(), m, dir, nil)
 		if err != nil || len(found) == 0 || model.HasErrors(found) != (property == "nam") {
 			t.Fatalf("%s: %v, %v", property, found, err)
@@ -45,13 +45,13 @@ func TestValidateWithCommittedData(t *testing.T) {
 	layer := func(id, source, property string) string {
 		return `{"id":"` + id + `","title":"L","datasource":"` + source + `","geometryType":"Point","srid":4326,"properties":[{"name":"` + property + `","type":"string"}]}`
 	}
-	files := []catalog.File{
-		{Path: catalog.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + layer("away", "folder", "name") + "," + layer("here", "committed", "nam") + `]}]}`)},
-		{Path: catalog.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"folder","type":"GeoJSON","connectionString":"points.geojson"},
+	files := []parser.File{
+		{Path: parser.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + layer("away", "folder", "name") + "," + layer("here", "committed", "nam") + `]}]}`)},
+		{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"folder","type":"GeoJSON","connectionString":"points.geojson"},
 {"id":"committed","type":"GeoJSON","path":"data/points.geojson"}]}`)},
 		{Path: "environments/production/data/points.geojson", Content: []byte(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"name":"a"},"geometry":{"type":"Point","coordinates":[1,2]}}]}`)},
 	}
-	m, problems := catalog.Parse("production", files)
+	m, problems := parser.Parse("production", files)
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reasons"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // NewCaptureCommand returns `honua capture`.
@@ -169,7 +169,7 @@ func heldBack(c *view.Capture) string {
 type captureView struct {
 	*view.Capture
 
-	Plan *catalog.Plan `json:"plan"`
+	Plan *plans.Plan `json:"plan"`
 }
 
 func newCaptureShowCommand(s *cli.Session) *cobra.Command {

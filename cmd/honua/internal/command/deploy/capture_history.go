@@ -11,17 +11,17 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // captureHistoryView is the answer of `capture list LAYER`.
 type captureHistoryView struct {
-	Captures     []*view.Capture      `json:"captures"`
-	Limits       []view.LayerLimits   `json:"limits"`
-	Suggestions  []catalog.Suggestion `json:"suggestions,omitempty"`
-	AppliedIndex uint64               `json:"appliedIndex"`
+	Captures     []*view.Capture    `json:"captures"`
+	Limits       []view.LayerLimits `json:"limits"`
+	Suggestions  []plans.Suggestion `json:"suggestions,omitempty"`
+	AppliedIndex uint64             `json:"appliedIndex"`
 }
 
 func listCaptures(ctx context.Context, s *cli.Session, request *pb.ListCapturesRequest) error {
@@ -47,7 +47,7 @@ func listCaptures(ctx context.Context, s *cli.Session, request *pb.ListCapturesR
 				return err
 			}
 		}
-		_, err := fmt.Fprint(w, catalog.Plan{Suggestions: shown.Suggestions}.SuggestionsText())
+		_, err := fmt.Fprint(w, plans.Plan{Suggestions: shown.Suggestions}.SuggestionsText())
 		return err
 	})
 }

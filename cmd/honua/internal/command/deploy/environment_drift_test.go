@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 func TestDriftNamesWhatDiffers(t *testing.T) {

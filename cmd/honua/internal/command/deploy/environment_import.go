@@ -18,10 +18,10 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
-	"github.com/honua-io/honua-gitops/cmd/honua/view"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
 )
 
 // These are the limits of one import, because it has to fit into one entry of
@@ -70,7 +70,7 @@ func importFile(ctx context.Context, s *cli.Session, path string, write cli.Writ
 	if err != nil {
 		return fmt.Errorf("the state file cannot be read: %w", err)
 	}
-	file, problems := catalog.ParseStateFile(catalog.File{Path: path, Content: content})
+	file, problems := parser.ParseStateFile(parser.File{Path: path, Content: content})
 	if model.HasErrors(problems) {
 		return refuseFile(s, problems)
 	}
@@ -110,7 +110,7 @@ func refuseFile(s *cli.Session, problems []model.Problem) error {
 
 // importRecords returns the newest records, as many as fit into one entry of
 // the log.
-func importRecords(found []catalog.StateDeployment) []*pb.Deployment {
+func importRecords(found []parser.StateDeployment) []*pb.Deployment {
 	var records []*pb.Deployment
 	size := 0
 	for _, d := range found {

@@ -15,11 +15,11 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
+	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/config"
-	"github.com/honua-io/honua-gitops/internal/git/checkout"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/reconciler/catalog"
-	"github.com/honua-io/honua-gitops/reconciler/policy"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // migration is the answer of `config check --migrate`. It says whether a node could take over from an installation of
@@ -179,7 +179,7 @@ func (m *migration) history(dir string, c *config.Config) {
 			m.add(isError, file, "run this as the user who may read it", "%v", err)
 			continue
 		}
-		found, problems := catalog.ParseStateFile(catalog.File{Path: file, Content: content})
+		found, problems := parser.ParseStateFile(parser.File{Path: file, Content: content})
 		if model.HasErrors(problems) {
 			for _, p := range problems {
 				m.add(p.Severity.String(), file, "correct a copy of it, then: honua environment import COPY", "cannot be imported: %v", p)
@@ -238,7 +238,7 @@ func (m *migration) repository(ctx context.Context, dir string, c *config.Config
 func (m *migration) access(c *config.Config, environment string, model *model.Model) {
 	switch {
 	case c.EnforcedAt != "" && (model == nil || !model.Settings.HasAccess()):
-		m.add(isError, c.EnforcedAt, `set Ogc.Access to "private" or "public" in `+catalog.AppSettingsPath(environment)+" of the clone",
+		m.add(isError, c.EnforcedAt, `set Ogc.Access to "private" or "public" in `+parser.AppSettingsPath(environment)+" of the clone",
 			"honua.authentication.enforce has no effect here: everybody could read the layers of %s", environment)
 	case model != nil && model.FirstPrivateLayer() != nil && !c.IdentifiesReaders():
 		m.add(isWarning, "Auth", "configure it, then: honua token create --role reader@"+environment, "the private layers of %s need it, or their deployment fails", environment)

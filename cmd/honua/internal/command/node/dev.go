@@ -12,8 +12,8 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/devcluster"
-	"github.com/honua-io/honua-gitops/internal/git/scaffold"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
 // devDatabase is the connection string of the database that `make dev-postgis` starts.

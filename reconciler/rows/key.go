@@ -1,0 +1,51 @@
+package rows
+
+import (
+	"context"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/capture"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/serving/registry"
+)
+
+// keyTimeout limits the look-up of a primary key. It is repeated at the next tick.
+const keyTimeout = 5 * time.Second
+
+// withKey returns a record with the primary key that a layer without idColumn keeps. Unlike the baseline, the key outlasts
+// other changes of the layer: a commit that corrects a title must not publish a new primary key.
+func withKey(ctx context.Context, state *fsm.State, environment string, layer *registry.Layer, record fsm.LayerRows) fsm.LayerRows {
+	definition := layer.Definition()
+	detectsKey := layer.Remote() && definition.IDColumn == ""
+	if key := capturedKey(state, environment, definition); key != "" {
+		record.Key = key
+		record.KeyTable = definition.Table
+		return record
+	}
+	if detectsKey && record.Key != "" && record.KeyTable == definition.Table {
+		return record
+	}
+	record.Key = ""
+	record.KeyTable = ""
+	if !detectsKey || layer.Failing() {
+		return record
+	}
+	ctx, cancel := context.WithTimeout(ctx, keyTimeout)
+	defer cancel()
+	if rows, err := layer.Rows(ctx); err == nil && rows.Key.Name != "" {
+		record.Key = rows.Key.Name
+		record.KeyTable = definition.Table
+	}
+	return record
+}
+
+// capturedKey returns the key of a captured layer without idColumn, which it keeps if it becomes live, and otherwise "". The
+// data source of such a layer has the name of its captured table.
+func capturedKey(state *fsm.State, environment string, layer *model.Layer) string {
+	table := state.CapturedTable(environment, layer.DataSource)
+	if table == nil || layer.IDColumn != "" {
+		return ""
+	}
+	return capture.ScopeOf(state.Capture(table.Published())).Header.Key
+}
