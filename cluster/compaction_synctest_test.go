@@ -21,7 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -45,7 +45,7 @@ func (l *lab) storeData(content []byte, hash string) {
 		result, err := leader.node.Propose(ctx, Command{Term: leader.node.leading.Load().Number, Payload: &pb.Payload{
 			Command: &pb.Payload_StoreData{StoreData: &pb.StoreData{
 				Sha256: hash, Size: int64(len(content)), Path: "environments/common/data/a.geojson", Offset: int64(offset),
-				Data: bundle.Compress(content[offset:min(len(content), offset+fsm.DataPart)]),
+				Data: versioncodec.Compress(content[offset:min(len(content), offset+fsm.DataPart)]),
 			}},
 		}})
 		cancel()

@@ -71,7 +71,7 @@ type Config struct {
 	Version string
 	// TLS is nil for plaintext.
 	TLS TLS
-	// TrustWatcher closes a peer's TLS connection once its CA is withdrawn. The default is TLS, if it has that method.
+	// TrustWatcher closes a peer's TLS connection once its CA is distrusted. The default is TLS, if it has that method.
 	TrustWatcher peerconn.TrustWatcher
 	// Refused says why other nodes refuse the connections of this one, such as an expired certificate; "" if they do not.
 	// It can be nil.

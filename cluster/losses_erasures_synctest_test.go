@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -79,7 +79,7 @@ func (r *lossRun) removeSecret() (await func() uint64) {
 		}
 	}
 	command := poll(uuid.NewV4())
-	command.Payload = &pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: bundle.Digest(r.secret), Reason: "personal data"}}}
+	command.Payload = &pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: versioncodec.Digest(r.secret), Reason: "personal data"}}}
 	var index uint64
 	removed := r.insistently("an erasure", func(ctx context.Context, n *Node) error {
 		result, err := n.Propose(ctx, command)
@@ -125,7 +125,7 @@ func (r *lossRun) storeSecret() {
 }
 
 func storeFile(ctx context.Context, leader *Node, content []byte) error {
-	part := &pb.StoreData{Sha256: bundle.Digest(content), Size: int64(len(content)), Path: "environments/common/data/a.geojson", Data: bundle.Compress(content)}
+	part := &pb.StoreData{Sha256: versioncodec.Digest(content), Size: int64(len(content)), Path: "environments/common/data/a.geojson", Data: versioncodec.Compress(content)}
 	result, err := leader.Propose(ctx, Command{Term: leader.Status().Term, Payload: &pb.Payload{Command: &pb.Payload_StoreData{StoreData: part}}})
 	return errors.Join(err, result.Err())
 }

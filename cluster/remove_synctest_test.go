@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cluster/internal/transport"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/network/requestid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -191,20 +191,20 @@ func (l *lab) retainFiles(leader *machine) (holds func(*machine)) {
 			l.t.Fatal(err)
 		}
 	}
-	held := bundle.Reference{Path: "held", SHA256: bundle.Digest([]byte("held")), Size: 4}
-	lost := bundle.Reference{Path: "lost", SHA256: bundle.Digest([]byte("lost")), Size: 4}
+	held := versioncodec.Reference{Path: "held", SHA256: versioncodec.Digest([]byte("held")), Size: 4}
+	lost := versioncodec.Reference{Path: "lost", SHA256: versioncodec.Digest([]byte("lost")), Size: 4}
 	holds = func(m *machine) {
 		decide(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{
 			NodeId: m.cfg.NodeID, Incarnation: m.node.Incarnation(), Index: leader.node.Store().State().Index(), Held: []string{held.SHA256},
 		}}})
 	}
-	encoded, err := bundle.Encode([]bundle.File{held.File(), lost.File()})
+	encoded, err := versioncodec.Encode([]versioncodec.File{held.File(), lost.File()})
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	decide(fsm.ReserveData("", "x", "", []bundle.Reference{held, lost})[0])
+	decide(fsm.ReserveData("", "x", "", []versioncodec.Reference{held, lost})[0])
 	decide(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: "u", Digest: versioncodec.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	return holds
 }

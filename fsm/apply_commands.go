@@ -134,7 +134,7 @@ func commandOf(payload *pb.Payload) command {
 	case *pb.Payload_ObserveAncestry:
 		return decided(m.ObserveAncestry, (*change).observeAncestry).since(format.LayerGates)
 	case *pb.Payload_ObserveHead:
-		return decided(m.ObserveHead, (*change).observeHead).since(format.Withdrawals)
+		return decided(m.ObserveHead, (*change).observeHead).since(format.DroppedCommits)
 	case *pb.Payload_RecordCommits:
 		return decided(m.RecordCommits, (*change).recordCommits).since(format.CommitGraphs)
 	case *pb.Payload_RecordPlanning:

@@ -29,7 +29,7 @@ func TestDataFileCannotBeRemovedWhileItIsStaged(t *testing.T) {
 }
 
 // A retry would have nothing to stage.
-func TestRetryNeedsContentThatIsStillRetained(t *testing.T) {
+func TestRetryNeedsVersionThatIsStillRetained(t *testing.T) {
 	l := storeLab(t, 100)
 	id := l.createFiles("production", "roads")
 	l.ok(l.begin("production", id))

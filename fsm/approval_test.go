@@ -161,7 +161,7 @@ func TestI5AnotherPolicyVoidsApprovals(t *testing.T) {
 }
 
 // A change of the policy file needs the approvals of the policy before it.
-func TestPolicyInABundleTakesEffectWithIt(t *testing.T) {
+func TestPolicyInAVersionTakesEffectWithIt(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) { m.NextPolicy = plainPolicy() })
 	l.is(id, fsm.AwaitingApproval)
@@ -311,7 +311,7 @@ func TestOverride(t *testing.T) {
 
 // A deployment that awaits approval only because of an earlier rollback continues automatically once something new is
 // served.
-func TestApprovalRequestIsWithdrawnWithItsReason(t *testing.T) {
+func TestApprovalRequestEndsWithItsReason(t *testing.T) {
 	policy := plainPolicy()
 	policy.ApproveAfterRollback = true
 	l := newLab(t, environment("production", policy))

@@ -56,7 +56,7 @@ func (c *change) requestApprovals(env *Environment, d *Deployment, again string)
 	return c.move(d, AwaitingApproval, "approval is needed: "+strings.Join(d.ApprovalReasons, ", "))
 }
 
-// isFirst reports whether the policy in a deployment's own content counts, because nothing is active yet.
+// isFirst reports whether the policy in a deployment's own version counts, because nothing is active yet.
 func (c *change) isFirst(env *Environment, d *Deployment) bool {
 	return c.meta.Format >= format.FirstPolicy && env.Active == nil && d.NextPolicy != nil
 }

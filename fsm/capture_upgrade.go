@@ -77,7 +77,7 @@ func (c *change) tablesWithFile(hash string) (found []*CapturedTable) {
 func (c *change) possibleSourceTables(f *DataFile) []*CapturedTable {
 	found := c.tablesWithFile(f.SHA256)
 	name, isCapture := strings.CutPrefix(f.Path, capturePath)
-	unknown := f.Path == "" && len(f.Contents) == 0 && len(found) == 0 // it was already gone when it was removed
+	unknown := f.Path == "" && len(f.Versions) == 0 && len(found) == 0 // it was already gone when it was removed
 	for t := range c.capturedTables.all("") {
 		if unknown || (isCapture && (t.Name == name || slices.Contains(t.Predecessors, name))) {
 			found = append(found, t)
@@ -146,7 +146,7 @@ func (c *change) recountCaptureFiles() {
 			users[capture.SHA256]++
 		}
 	}
-	for b := range c.bundles.all("") {
+	for b := range c.versions.all("") {
 		for _, hash := range b.Data {
 			users[hash]++
 		}

@@ -33,7 +33,7 @@ func recordKinds() []recordKind {
 		kindOf(environmentCodec, &pb.EnvironmentRecord{}),
 		kindOf(deploymentCodec, &pb.DeploymentRecord{}),
 		kindOf(activationCodec, &pb.ActivationRecord{}),
-		kindOf(bundleCodec, &pb.BundleRecord{}),
+		kindOf(versionCodec, &pb.BundleRecord{}),
 		kindOf(uploadCodec, &pb.UploadRecord{}),
 		kindOf(nodeCodec, &pb.NodeRecord{}),
 		kindOf(holdCodec, &pb.HoldRecord{}),
@@ -213,9 +213,9 @@ func plainValue(v protoreflect.Value) any {
 	}
 }
 
-// The schema also describes the part of a bundle that the state hash covers.
+// The schema also describes the part of a version that the state hash covers.
 func TestKeysAreDescribed(t *testing.T) {
-	b, u := filled[Bundle](&counted{}), filled[Upload](&counted{})
+	b, u := filled[Version](&counted{}), filled[Upload](&counted{})
 	var sizes []uint64
 	for _, chunk := range u.Chunks {
 		sizes = append(sizes, uint64(len(chunk)))
@@ -224,7 +224,7 @@ func TestKeysAreDescribed(t *testing.T) {
 		encoded   []byte
 		got, want proto.Message
 	}{
-		{appendBundleKey(nil, b), &pb.BundleKey{}, &pb.BundleKey{
+		{appendVersionKey(nil, b), &pb.BundleKey{}, &pb.BundleKey{
 			Digest: b.Digest, CompressedSize: uint64(len(b.Compressed)), RawSize: b.RawSize,
 			Term: b.Term, StoredAt: b.StoredAt, Refs: b.Refs,
 		}},

@@ -13,8 +13,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -42,7 +42,7 @@ func (f *DataFile) WriteTo(w io.Writer) (written int64, err error) {
 		return 0, ErrDetached
 	}
 	for _, part := range f.Parts {
-		raw, err := bundle.Decompress(part, min(DataPart, f.Size-written), DataPart)
+		raw, err := versioncodec.Decompress(part, min(DataPart, f.Size-written), DataPart)
 		if err != nil {
 			return written, fmt.Errorf("data file %s: %w", f.SHA256, err)
 		}
@@ -79,7 +79,7 @@ func (c *change) storeData(command *pb.StoreData) (Result, error) {
 	if known == nil || command.GetOffset() != known.Received || command.GetSize() != known.Size {
 		return Result{}, refuse(ClassAborted, "part_out_of_order", "the part of %s at byte %d does not continue what is there", command.GetPath(), command.GetOffset())
 	}
-	raw, err := bundle.Decompress(command.GetData(), min(DataPart, known.Size-known.Received), DataPart)
+	raw, err := versioncodec.Decompress(command.GetData(), min(DataPart, known.Size-known.Received), DataPart)
 	if err != nil {
 		return Result{}, refuse(ClassInvalid, "part_unreadable", "a part of %s cannot be unpacked: %v", command.GetPath(), err)
 	}
@@ -111,7 +111,7 @@ func (s *State) DataRemovedAt() uint64 {
 
 func checkPart(command *pb.StoreData) error {
 	switch {
-	case !bundle.IsHash(command.GetSha256()) || command.GetSize() < 0 || command.GetOffset() < 0:
+	case !versioncodec.IsHash(command.GetSha256()) || command.GetSize() < 0 || command.GetOffset() < 0:
 		return refuse(ClassInvalid, "bad_part", "a part names the SHA-256 of its file, its size and its place")
 	case len(command.GetData()) == 0 || len(command.GetData()) > MaxChunk:
 		return refuse(ClassInvalid, "bad_part", "a part has 1 to %d bytes, this one %d", MaxChunk, len(command.GetData()))
@@ -173,7 +173,7 @@ func (c *change) beginData(command *pb.StoreData) (*DataFile, error) {
 	}, nil
 }
 
-// evictForFile drops files that no bundle uses, and then the oldest targets of rollbacks, until a file fits into the limit.
+// evictForFile drops files that no version uses, and then the oldest targets of rollbacks, until a file fits into the limit.
 func (c *change) evictForFile(command *pb.StoreData) error {
 	limit := c.meta.Settings.maxDataBytes()
 	for f := range c.dataFiles.all("") {
@@ -188,7 +188,7 @@ func (c *change) evictForFile(command *pb.StoreData) error {
 		if c.dataBytes()+command.GetSize() <= limit {
 			return nil
 		}
-		c.forgetBundle(digest)
+		c.forgetVersion(digest)
 	}
 	if have := c.dataBytes(); have+command.GetSize() > limit {
 		return dataTooLarge(command.GetPath(), command.GetSize(), have, limit)
@@ -213,7 +213,7 @@ func (c *change) dataBytes() int64 {
 	return bytes
 }
 
-// expendable returns the bundles with data files that are retained only as targets of rollbacks, the oldest first.
+// expendable returns the versions with data files that are retained only as targets of rollbacks, the oldest first.
 func (c *change) expendable() []string {
 	needed := map[string]bool{}
 	for env := range c.environments.all("") {
@@ -221,13 +221,13 @@ func (c *change) expendable() []string {
 			needed[use.digest] = true
 		}
 	}
-	var found []*Bundle
-	for b := range c.bundles.all("") {
+	var found []*Version
+	for b := range c.versions.all("") {
 		if len(b.Data) > 0 && b.Refs > 0 && !needed[b.Digest] {
 			found = append(found, b)
 		}
 	}
-	slices.SortFunc(found, func(a, b *Bundle) int { return cmp.Compare(a.StoredAt, b.StoredAt) })
+	slices.SortFunc(found, func(a, b *Version) int { return cmp.Compare(a.StoredAt, b.StoredAt) })
 	digests := make([]string, len(found))
 	for i, b := range found {
 		digests[i] = b.Digest
@@ -235,10 +235,10 @@ func (c *change) expendable() []string {
 	return digests
 }
 
-// use is a bundle that an environment needs now.
+// use is a version that an environment needs now.
 type use struct{ digest, why string }
 
-// uses returns the bundles that an environment serves, deploys, or has waiting.
+// uses returns the versions that an environment serves, deploys, or has waiting.
 func (c *change) uses(env *Environment) []use {
 	var uses []use
 	if env.Active != nil {
@@ -253,8 +253,8 @@ func (c *change) uses(env *Environment) []use {
 	return uses
 }
 
-// forgetBundle drops a bundle from all environments that retain it for rollbacks.
-func (c *change) forgetBundle(digest string) {
+// forgetVersion drops a version from all environments that retain it for rollbacks.
+func (c *change) forgetVersion(digest string) {
 	for env := range c.environments.all("") {
 		if slices.Contains(env.Kept, digest) {
 			updated := *env
@@ -263,14 +263,14 @@ func (c *change) forgetBundle(digest string) {
 			c.refer(digest, -1)
 		}
 	}
-	if b := c.bundles.get(digest); b != nil && b.Refs == 0 {
-		c.dropBundle(b)
+	if b := c.versions.get(digest); b != nil && b.Refs == 0 {
+		c.dropVersion(b)
 	}
 }
 
-// dropBundle drops a bundle, and its data files unless another bundle has them.
-func (c *change) dropBundle(b *Bundle) {
-	c.bundles.drop(b.Digest)
+// dropVersion drops a version, and its data files unless another version has them.
+func (c *change) dropVersion(b *Version) {
+	c.versions.drop(b.Digest)
 	for _, hash := range b.Data {
 		f := c.dataFiles.get(hash)
 		if f == nil || f.RemovedAtMs != 0 {
@@ -282,16 +282,16 @@ func (c *change) dropBundle(b *Bundle) {
 	}
 }
 
-// referToData counts a new bundle as a user of its data files, and returns their hashes.
+// referToData counts a new version as a user of its data files, and returns their hashes.
 func (c *change) referToData(raw []byte) ([]string, error) {
 	if c.meta.Format < format.DataFiles {
 		return nil, nil
 	}
-	files, err := bundle.Decode(raw)
+	files, err := versioncodec.Decode(raw)
 	if err != nil {
 		return nil, refuse(ClassInvalid, "bundle_unreadable", "the content cannot be read: %v", err)
 	}
-	references, _, err := bundle.References(files)
+	references, _, err := versioncodec.References(files)
 	if err != nil {
 		return nil, refuse(ClassInvalid, "bundle_unreadable", "the content cannot be read: %v", err)
 	}
@@ -323,16 +323,16 @@ func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	if reason == "" {
 		return Result{}, refuse(ClassInvalid, "no_reason", "the removal of a data file needs a reason")
 	}
-	if !bundle.IsHash(command.GetSha256()) {
+	if !versioncodec.IsHash(command.GetSha256()) {
 		return Result{}, refuse(ClassInvalid, "bad_hash", "%q is no SHA-256: honua data list shows those of all data files", command.GetSha256())
 	}
 	known := c.dataFiles.get(command.GetSha256())
-	has := func(b *Bundle) bool {
+	has := func(b *Version) bool {
 		return b != nil && (slices.Contains(b.Data, command.GetSha256()) || slices.Contains(command.GetContents(), b.Digest))
 	}
 	for env := range c.environments.all("") {
 		for _, use := range c.uses(env) {
-			if has(c.bundles.get(use.digest)) {
+			if has(c.versions.get(use.digest)) {
 				return Result{}, refuse(ClassPrecondition, "data_in_use", "the file is in use: %s", use.why)
 			}
 		}
@@ -340,18 +340,18 @@ func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	if err := c.removeCaptures(command.GetSha256(), reason); err != nil {
 		return Result{}, err
 	}
-	for b := range c.bundles.all("") {
+	for b := range c.versions.all("") {
 		if has(b) {
 			c.markDataRemoved(b.Digest)
-			c.forgetBundle(b.Digest)
+			c.forgetVersion(b.Digest)
 		}
 	}
 	c.dropBackups() // one may have the file
 	c.releaseFile(command.GetSha256())
-	gone := DataFile{SHA256: command.GetSha256(), RemovedBy: c.actor(), RemovedAtMs: c.now(), Reason: reason, RemovedIndex: c.entry.Index, Contents: command.GetContents()}
+	gone := DataFile{SHA256: command.GetSha256(), RemovedBy: c.actor(), RemovedAtMs: c.now(), Reason: reason, RemovedIndex: c.entry.Index, Versions: command.GetContents()}
 	if known != nil {
 		gone.Path, gone.Size = known.Path, known.Size
-		gone.Contents = slices.Concat(known.Contents, gone.Contents)
+		gone.Versions = slices.Concat(known.Versions, gone.Versions)
 		gone.RemovedRows = known.RemovedRows
 	}
 	c.dataFiles.put(&gone)
@@ -363,7 +363,7 @@ func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	return Result{Value: c.entry.Index}, nil
 }
 
-// dropUnusedData drops the files that no bundle has used since the term before the last one, because no leader will
+// dropUnusedData drops the files that no version has used since the term before the last one, because no leader will
 // need them any more.
 func (c *change) dropUnusedData() {
 	for f := range c.dataFiles.all("") {

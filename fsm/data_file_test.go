@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -23,7 +23,7 @@ func parts(data []byte, together ...string) []*pb.StoreData {
 	for offset := 0; offset < max(1, len(data)); offset += fsm.DataPart {
 		out = append(out, &pb.StoreData{
 			Sha256: hashOf(data), Size: int64(len(data)), Path: "environments/common/data/a.geojson", Offset: int64(offset),
-			Data: bundle.Compress(data[offset:min(len(data), offset+fsm.DataPart)]), Together: together,
+			Data: versioncodec.Compress(data[offset:min(len(data), offset+fsm.DataPart)]), Together: together,
 		})
 	}
 	return out
@@ -47,7 +47,7 @@ func dataLab(t *testing.T, limit int64) *lab {
 	return l
 }
 
-// deployData deploys a bundle that refers to a data file.
+// deployData deploys a version that refers to a data file.
 func (l *lab) deployData(commit string, data []byte) string {
 	l.t.Helper()
 	command := l.createData(commit, data)
@@ -59,15 +59,15 @@ func (l *lab) deployData(commit string, data []byte) string {
 
 func (l *lab) createData(commit string, data []byte) *pb.CreateDeployment {
 	l.t.Helper()
-	encoded, err := bundle.Encode([]bundle.File{
+	encoded, err := versioncodec.Encode([]versioncodec.File{
 		{Path: "environments/production/metadata.json", Content: []byte(commit)},
-		bundle.Reference{Path: "environments/production/data/a.geojson", SHA256: hashOf(data), Size: int64(len(data))}.File(),
+		versioncodec.Reference{Path: "environments/production/data/a.geojson", SHA256: hashOf(data), Size: int64(len(data))}.File(),
 	})
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	digest := bundle.Digest(encoded)
-	l.ok(l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}))
+	digest := versioncodec.Digest(encoded)
+	l.ok(l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}))
 	command := l.creation("production", commit, commit)
 	command.Digest = digest
 	return command
@@ -123,7 +123,7 @@ func TestDataFilesStayWithinTheLimit(t *testing.T) {
 	}
 }
 
-// A removed file is in no content, and its hash stays refused. What is in use has to be replaced first.
+// A removed file is in no version, and its hash stays refused. What is in use has to be replaced first.
 func TestRemovedDataStaysRefused(t *testing.T) {
 	l := dataLab(t, 0)
 	private, public := []byte("names"), []byte("no names")
@@ -137,7 +137,7 @@ func TestRemovedDataStaysRefused(t *testing.T) {
 	l.refused(l.submit("admin", &pb.RemoveData{Sha256: "x", Reason: "r"}), fsm.ClassInvalid, "bad_hash")
 	l.ok(l.submit("admin", remove))
 	file := l.state.DataFile(hashOf(private))
-	if file == nil || len(file.Parts) > 0 || file.Complete() || l.state.Bundle(l.deployment(first).Digest) != nil {
+	if file == nil || len(file.Parts) > 0 || file.Complete() || l.state.Version(l.deployment(first).Digest) != nil {
 		t.Fatalf("the file is still there: %+v", file)
 	}
 	l.refused(l.rollback("production", ""), fsm.ClassPrecondition, "no_target")
@@ -157,15 +157,15 @@ func TestRemovedDataStaysRefused(t *testing.T) {
 	}
 }
 
-// A bundle that has a removed file as a whole goes with it, unless it is in use.
-func TestContentWithAWholeRemovedFile(t *testing.T) {
+// A version that has a removed file as a whole goes with it, unless it is in use.
+func TestVersionWithAWholeRemovedFile(t *testing.T) {
 	l := dataLab(t, 0)
 	first := l.deployment(l.deploy("production", "c1"))
 	remove := &pb.RemoveData{Sha256: hashOf([]byte("names")), Reason: "personal data", Contents: []string{first.Digest}}
 	l.refused(l.submit("admin", remove), fsm.ClassPrecondition, "data_in_use")
 	second := l.deployment(l.deploy("production", "c2"))
 	l.ok(l.submit("admin", remove))
-	if l.state.Bundle(first.Digest) != nil || l.state.Bundle(second.Digest) == nil {
+	if l.state.Version(first.Digest) != nil || l.state.Version(second.Digest) == nil {
 		t.Error("the content with the file is kept, or another one is gone")
 	}
 }
@@ -204,9 +204,9 @@ func TestBadPartsOfDataFiles(t *testing.T) {
 		"the first part missing":  {0, func(m *pb.StoreData) { m.Offset = fsm.DataPart }, fsm.ClassAborted, "part_out_of_order"},
 		"the second part missing": {1, func(m *pb.StoreData) { m.Offset = 2 * fsm.DataPart }, fsm.ClassAborted, "part_out_of_order"},
 		"another size":            {1, func(m *pb.StoreData) { m.Size++ }, fsm.ClassAborted, "part_out_of_order"},
-		"a short part":            {1, func(m *pb.StoreData) { m.Data = bundle.Compress(data[fsm.DataPart : 2*fsm.DataPart-1]) }, fsm.ClassInvalid, "part_unreadable"},
-		"a long part":             {1, func(m *pb.StoreData) { m.Data = bundle.Compress(data[fsm.DataPart-1 : 2*fsm.DataPart]) }, fsm.ClassInvalid, "part_unreadable"},
-		"more than the rest":      {2, func(m *pb.StoreData) { m.Data = bundle.Compress(data[2*fsm.DataPart-1:]) }, fsm.ClassInvalid, "part_unreadable"},
+		"a short part":            {1, func(m *pb.StoreData) { m.Data = versioncodec.Compress(data[fsm.DataPart : 2*fsm.DataPart-1]) }, fsm.ClassInvalid, "part_unreadable"},
+		"a long part":             {1, func(m *pb.StoreData) { m.Data = versioncodec.Compress(data[fsm.DataPart-1 : 2*fsm.DataPart]) }, fsm.ClassInvalid, "part_unreadable"},
+		"more than the rest":      {2, func(m *pb.StoreData) { m.Data = versioncodec.Compress(data[2*fsm.DataPart-1:]) }, fsm.ClassInvalid, "part_unreadable"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l, all := dataLab(t, 0), parts(data)
@@ -219,30 +219,30 @@ func TestBadPartsOfDataFiles(t *testing.T) {
 	}
 }
 
-// A bundle can only refer to data files that are there, and counts as one user of each.
+// A version can only refer to data files that are there, and counts as one user of each.
 func TestReferencesToDataFiles(t *testing.T) {
 	l := dataLab(t, 0)
 	data, half := []byte("features"), bytes.Repeat([]byte("x"), fsm.DataPart+1)
 	l.storeData(data)
 	l.ok(l.lead(parts(half)[0]))
-	file := func(path string, data []byte, size int) bundle.File {
-		return bundle.Reference{Path: "environments/production/data/" + path, SHA256: hashOf(data), Size: int64(size)}.File()
+	file := func(path string, data []byte, size int) versioncodec.File {
+		return versioncodec.Reference{Path: "environments/production/data/" + path, SHA256: hashOf(data), Size: int64(size)}.File()
 	}
 	for name, test := range map[string]struct {
-		files  []bundle.File
+		files  []versioncodec.File
 		reason string
 	}{
-		"a file that is not there":    {[]bundle.File{file("a.geojson", []byte("other"), 5)}, "data_missing"},
-		"a file that is not complete": {[]bundle.File{file("a.geojson", half, len(half))}, "data_missing"},
-		"another size":                {[]bundle.File{file("a.geojson", data, 7)}, "bundle_unreadable"},
-		"one file under two names":    {[]bundle.File{file("a.geojson", data, 8), file("b.geojson", data, 8)}, ""},
+		"a file that is not there":    {[]versioncodec.File{file("a.geojson", []byte("other"), 5)}, "data_missing"},
+		"a file that is not complete": {[]versioncodec.File{file("a.geojson", half, len(half))}, "data_missing"},
+		"another size":                {[]versioncodec.File{file("a.geojson", data, 7)}, "bundle_unreadable"},
+		"one file under two names":    {[]versioncodec.File{file("a.geojson", data, 8), file("b.geojson", data, 8)}, ""},
 	} {
-		encoded, err := bundle.Encode(append(test.files, bundle.File{Path: "environments/production/metadata.json", Content: []byte(name)}))
+		encoded, err := versioncodec.Encode(append(test.files, versioncodec.File{Path: "environments/production/metadata.json", Content: []byte(name)}))
 		if err != nil {
 			t.Fatal(err)
 		}
-		digest := bundle.Digest(encoded)
-		r := l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)})
+		digest := versioncodec.Digest(encoded)
+		r := l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)})
 		reason := ""
 		if r.Refusal != nil {
 			reason = r.Refusal.Reason
@@ -279,7 +279,7 @@ func TestWhenDataFilesAreComplete(t *testing.T) {
 	}
 }
 
-// A file that no bundle uses yet outlasts one change of the leader, in whichever term it was stored.
+// A file that no version uses yet outlasts one change of the leader, in whichever term it was stored.
 func TestUnusedDataOutlastsOneTerm(t *testing.T) {
 	l := dataLab(t, 100)
 	l.newTerm()
@@ -293,8 +293,8 @@ func TestUnusedDataOutlastsOneTerm(t *testing.T) {
 	}
 }
 
-// When a removal is repeated, the bundles that had the whole file are gone. Old logs still have to be cleaned of them.
-func TestSecondRemovalRemembersTheBundles(t *testing.T) {
+// When a removal is repeated, the versions that had the whole file are gone. Old logs still have to be cleaned of them.
+func TestSecondRemovalRemembersTheVersions(t *testing.T) {
 	l := dataLab(t, 100)
 	hash, digest := hashOf([]byte("people")), l.upload("people")
 	l.ok(l.submit("ann", &pb.RemoveData{Sha256: hash, Reason: "personal", Contents: []string{digest}}))
@@ -309,7 +309,7 @@ func TestVersionWithRemovedDataIsNotLost(t *testing.T) {
 	l := storeLab(t, 100)
 	l.deployFiles("production", "private")
 	l.deployFiles("production", "public")
-	for _, hash := range l.state.Bundle(l.state.PreviousVersion(l.env("production")).Digest).Data {
+	for _, hash := range l.state.Version(l.state.PreviousVersion(l.env("production")).Digest).Data {
 		l.ok(l.submit("admin", &pb.RemoveData{Sha256: hash, Reason: "personal data"}))
 	}
 	env := l.env("production")

@@ -39,9 +39,9 @@ func (r RemovedData) In(command []byte) bool {
 	return false
 }
 
-// in reports whether a bundle had a removed file as a whole.
+// in reports whether a version had a removed file as a whole.
 func (r RemovedData) in(digest string) bool {
-	return slices.ContainsFunc(r.files, func(f *DataFile) bool { return slices.Contains(f.Contents, digest) })
+	return slices.ContainsFunc(r.files, func(f *DataFile) bool { return slices.Contains(f.Versions, digest) })
 }
 
 // Strip returns a state without the removed files, for a snapshot that nobody uses any more. It returns the same state if
@@ -55,13 +55,13 @@ func (r RemovedData) Strip(s *State) *State {
 			found = true
 		}
 	}
-	for b := range tablesOf(s).bundles.all("") {
+	for b := range tablesOf(s).versions.all("") {
 		if r.in(b.Digest) {
-			c.bundles.drop(b.Digest)
+			c.versions.drop(b.Digest)
 			found = true
 		}
 	}
-	for u := range tablesOf(s).uploads.all("") { // unfinished ones, of bundles and backups
+	for u := range tablesOf(s).uploads.all("") { // unfinished ones, of versions and backups
 		c.uploads.drop(u.ID)
 		found = true
 	}
@@ -71,7 +71,7 @@ func (r RemovedData) Strip(s *State) *State {
 	return c.commit()
 }
 
-// markDataRemoved records in the deployments of a bundle that it is dropped on purpose.
+// markDataRemoved records in the deployments of a version that it is dropped on purpose.
 func (c *change) markDataRemoved(digest string) {
 	if c.meta.Format < format.RemovedVersions {
 		return

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -47,7 +47,7 @@ func TestRemovedDataIsFoundInOlderLogsAndStates(t *testing.T) {
 	}
 
 	stripped := removed.Strip(old)
-	if stripped.DataFile(hashOf(private)).Complete() || !stripped.DataFile(hashOf(public)).Complete() || stripped.Bundle(whole.Digest) != nil {
+	if stripped.DataFile(hashOf(private)).Complete() || !stripped.DataFile(hashOf(public)).Complete() || stripped.Version(whole.Digest) != nil {
 		t.Error("the state has the file, or lost another one")
 	}
 	if old.DataFile(hashOf(private)).RemovedAtMs != 0 {
@@ -57,7 +57,7 @@ func TestRemovedDataIsFoundInOlderLogsAndStates(t *testing.T) {
 	if err := fsm.WriteSnapshot(&file, stripped); err != nil {
 		t.Fatal(err)
 	}
-	if bytes.Contains(file.Bytes(), bundle.Compress(private)) {
+	if bytes.Contains(file.Bytes(), versioncodec.Compress(private)) {
 		t.Error("the snapshot has the file")
 	}
 	read, err := fsm.ReadSnapshot(&file)

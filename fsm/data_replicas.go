@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -60,7 +60,7 @@ func (t *tables) replicated(hash string, voters []string) bool {
 }
 
 // NoRoomFor returns a refusal if so many voters have no room for one of the files that the others are no majority.
-func (s *State) NoRoomFor(files []bundle.Reference, voters []string) *Refusal {
+func (s *State) NoRoomFor(files []versioncodec.Reference, voters []string) *Refusal {
 	for _, r := range files {
 		f := tablesOf(s).dataFiles.get(r.SHA256)
 		if f == nil || !f.Detached {
@@ -105,7 +105,7 @@ func (s *State) retainedWhere(match func(holders []string) bool) []*DataFile {
 }
 
 // checkReplicated refuses a deployment whose files could be lost with a minority of the voters (I20).
-func (c *change) checkReplicated(b *Bundle, voters []string) error {
+func (c *change) checkReplicated(b *Version, voters []string) error {
 	if c.meta.Format < format.DataOutsideLog {
 		return nil
 	}

@@ -5,7 +5,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -22,7 +22,7 @@ func (s *State) Reservations() iter.Seq[*Reservation] { return tablesOf(s).reser
 
 // ReserveData returns the commands that reserve room for files, in their order. Without files, it returns the one that
 // releases the reservation for the digest.
-func ReserveData(environment, digest, commit string, files []bundle.Reference) []*pb.Payload {
+func ReserveData(environment, digest, commit string, files []versioncodec.Reference) []*pb.Payload {
 	const overhead = 96 // of a reference beside its path
 	var commands []*pb.Payload
 	for next := 0; next < len(files) || commands == nil; {
@@ -62,7 +62,7 @@ func (c *change) reserveData(command *pb.ReserveData) (Result, error) {
 		if err := c.checkReference(f); err != nil {
 			return Result{}, err
 		}
-		r.Files = append(r.Files, bundle.Reference{SHA256: f.GetSha256(), Size: f.GetSize(), Path: f.GetPath()})
+		r.Files = append(r.Files, versioncodec.Reference{SHA256: f.GetSha256(), Size: f.GetSize(), Path: f.GetPath()})
 	}
 	if r.Granted() {
 		c.pin(r.Files) // before the earlier reservation goes, so that files of both keep their holders
@@ -82,14 +82,14 @@ func (c *change) checkReference(f *pb.DataReference) error {
 	known := c.dataFiles.get(f.GetSha256())
 	wrongSize := f.GetSize() < 0 || f.GetSize() > maxDataFileSize
 	otherSize := known != nil && known.Size != f.GetSize()
-	if !bundle.IsHash(f.GetSha256()) || wrongSize || otherSize {
+	if !versioncodec.IsHash(f.GetSha256()) || wrongSize || otherSize {
 		return refuse(ClassInvalid, "bad_reservation", "%s has no SHA-256, or a wrong size", f.GetPath())
 	}
 	return nil
 }
 
 // pin counts a reservation as a user of its files. Nodes begin to fetch a file when it is on record.
-func (c *change) pin(files []bundle.Reference) {
+func (c *change) pin(files []versioncodec.Reference) {
 	for _, r := range files {
 		f := DataFile{SHA256: r.SHA256, Size: r.Size, Path: r.Path, Received: r.Size, Detached: true, Since: c.entry.Index, Term: c.entry.Term, StoredAtMs: c.now()}
 		if known := c.dataFiles.get(r.SHA256); known != nil && known.Complete() {
@@ -120,7 +120,7 @@ func (c *change) release(environment string) {
 // releaseFile releases the reservations that name a file.
 func (c *change) releaseFile(hash string) {
 	for r := range c.reservations.all("") {
-		if slices.ContainsFunc(r.Files, func(f bundle.Reference) bool { return f.SHA256 == hash }) {
+		if slices.ContainsFunc(r.Files, func(f versioncodec.Reference) bool { return f.SHA256 == hash }) {
 			c.release(r.Environment)
 		}
 	}
@@ -157,8 +157,8 @@ func (q *quota) add(hash string, size int64) {
 	}
 }
 
-// uncountedFiles yields the files that a bundle would add.
-func (q *quota) uncountedFiles(b *Bundle) iter.Seq[*DataFile] {
+// uncountedFiles yields the files that a version would add.
+func (q *quota) uncountedFiles(b *Version) iter.Seq[*DataFile] {
 	return func(yield func(*DataFile) bool) {
 		for _, hash := range b.Data {
 			if q.counted[hash] { // first, because versions share most of their files
@@ -171,8 +171,8 @@ func (q *quota) uncountedFiles(b *Bundle) iter.Seq[*DataFile] {
 	}
 }
 
-// addIfFits counts a bundle unless that would exceed the limit.
-func (q *quota) addIfFits(b *Bundle) bool {
+// addIfFits counts a version unless that would exceed the limit.
+func (q *quota) addIfFits(b *Version) bool {
 	files := slices.Collect(q.uncountedFiles(b))
 	used := q.used
 	for _, f := range files {
@@ -187,7 +187,7 @@ func (q *quota) addIfFits(b *Bundle) bool {
 	return true
 }
 
-func (q *quota) addBundle(b *Bundle) {
+func (q *quota) addVersion(b *Version) {
 	for f := range q.uncountedFiles(b) {
 		q.add(f.SHA256, f.Size)
 	}
@@ -195,15 +195,15 @@ func (q *quota) addBundle(b *Bundle) {
 
 // DataFits returns nil if some files fit into the limit beside those that are served, deployed, waiting or reserved, and
 // else the refusal.
-func (s *State) DataFits(files []bundle.Reference) *Refusal {
+func (s *State) DataFits(files []versioncodec.Reference) *Refusal {
 	_, err := newChange(s, Entry{}, nil).indispensable(files)
 	return AsRefusal(err)
 }
 
 // indispensable counts the given files, and those that cannot be evicted for them.
-func (c *change) indispensable(files []bundle.Reference) (*quota, error) {
+func (c *change) indispensable(files []versioncodec.Reference) (*quota, error) {
 	q := &quota{files: c.dataFiles.get, counted: map[string]bool{}, limit: c.meta.Settings.maxDataBytes()}
-	var largest bundle.Reference
+	var largest versioncodec.Reference
 	for _, f := range files {
 		q.add(f.SHA256, f.Size)
 		if f.Size >= largest.Size {
@@ -219,8 +219,8 @@ func (c *change) indispensable(files []bundle.Reference) (*quota, error) {
 	}
 	for env := range c.environments.all("") {
 		for _, use := range c.uses(env) {
-			if b := c.bundles.get(use.digest); b != nil {
-				q.addBundle(b)
+			if b := c.versions.get(use.digest); b != nil {
+				q.addVersion(b)
 			}
 		}
 	}
@@ -246,7 +246,7 @@ func (c *change) evict(r *Reservation) error {
 			previous[d.Digest] = d
 		}
 	}
-	rank := func(b *Bundle) int {
+	rank := func(b *Version) int {
 		switch {
 		case previous[b.Digest] != nil:
 			return 0
@@ -255,13 +255,13 @@ func (c *change) evict(r *Reservation) error {
 		}
 		return 2
 	}
-	for _, b := range slices.SortedStableFunc(c.bundles.all(""), func(a, b *Bundle) int {
+	for _, b := range slices.SortedStableFunc(c.versions.all(""), func(a, b *Version) int {
 		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(b.StoredAt, a.StoredAt))
 	}) {
 		if q.addIfFits(b) {
 			continue
 		}
-		c.forgetBundle(b.Digest)
+		c.forgetVersion(b.Digest)
 		if d := previous[b.Digest]; d != nil {
 			c.audit("data.evict", d.Environment, b.Digest, "GitOps.Limits.MaxDataBytes", "the previous version, "+d.ID+", made room for commit "+short(r.Commit)+" of "+r.Environment)
 		}
@@ -280,17 +280,17 @@ func (s *State) PreviousVersion(env *Environment) *Deployment {
 	return newChange(s, Entry{}, nil).previousVersion(env)
 }
 
-// BundlesAtHand returns the bundles that an environment serves, deploys, has waiting, or would roll back to.
-func (s *State) BundlesAtHand(env *Environment) []*Bundle {
+// VersionsAtHand returns the versions that an environment serves, deploys, has waiting, or would roll back to.
+func (s *State) VersionsAtHand(env *Environment) []*Version {
 	c := newChange(s, Entry{}, nil)
-	var bundles []*Bundle
+	var versions []*Version
 	for _, use := range c.uses(env) {
-		bundles = append(bundles, tablesOf(s).bundles.get(use.digest))
+		versions = append(versions, tablesOf(s).versions.get(use.digest))
 	}
 	if d := c.previousVersion(env); d != nil {
-		bundles = append(bundles, tablesOf(s).bundles.get(d.Digest))
+		versions = append(versions, tablesOf(s).versions.get(d.Digest))
 	}
-	return slices.DeleteFunc(bundles, func(b *Bundle) bool { return b == nil })
+	return slices.DeleteFunc(versions, func(b *Version) bool { return b == nil })
 }
 
 // LostPreviousVersion returns the completed deployment before the active one if its files are not retained, or else nil.
@@ -303,7 +303,7 @@ func (s *State) LostPreviousVersion(env *Environment) *Deployment {
 		d := tablesOf(s).deployments.get(a.DeploymentID)
 		switch {
 		case d == nil || d.State != Completed || d.Imported || d.dataRemoved || d.Digest == env.Active.Digest:
-		case tablesOf(s).bundles.get(d.Digest) == nil:
+		case tablesOf(s).versions.get(d.Digest) == nil:
 			return d
 		default:
 			return nil

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -30,9 +30,9 @@ func (l *lab) enableStore() {
 }
 
 // referencesTo names files whose paths begin with their contents.
-func referencesTo(texts ...string) (files []bundle.Reference) {
+func referencesTo(texts ...string) (files []versioncodec.Reference) {
 	for _, text := range texts {
-		files = append(files, bundle.Reference{Path: fmt.Sprintf("%.20s", text), SHA256: hashOf([]byte(text)), Size: int64(len(text))})
+		files = append(files, versioncodec.Reference{Path: fmt.Sprintf("%.20s", text), SHA256: hashOf([]byte(text)), Size: int64(len(text))})
 	}
 	return files
 }
@@ -55,20 +55,20 @@ func (l *lab) holdsFiles(node string, texts ...string) {
 	l.ok(l.lead(m))
 }
 
-// offerFiles reserves files, uploads their bundle, and returns the command that records it.
+// offerFiles reserves files, uploads their version, and returns the command that records it.
 func (l *lab) offerFiles(env string, texts ...string) *pb.CreateDeployment {
 	l.t.Helper()
-	files := []bundle.File{{Path: "environments/" + env + "/metadata.json", Content: []byte("{}")}}
+	files := []versioncodec.File{{Path: "environments/" + env + "/metadata.json", Content: []byte("{}")}}
 	for _, r := range referencesTo(texts...) {
 		files = append(files, r.File())
 	}
-	encoded, err := bundle.Encode(files)
+	encoded, err := versioncodec.Encode(files)
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	digest := bundle.Digest(encoded)
+	digest := versioncodec.Digest(encoded)
 	l.ok(l.reserve(env, digest, texts...))
-	l.ok(l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}))
+	l.ok(l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}))
 	command := l.creation(env, digest[:40], "")
 	command.Digest, command.Voters, command.PreviousCommit = digest, threeVoters(), l.env(env).DeployedCommit()
 	return command
@@ -228,7 +228,7 @@ func TestVersionsAtHandAreTheActiveAndThePreviousOne(t *testing.T) {
 	l.deployFiles("production", "oldest")
 	want := []string{l.deployment(l.deployFiles("production", "previous")).Digest, l.deployment(l.deployFiles("production", "active")).Digest}
 	var got []string
-	for _, b := range l.state.BundlesAtHand(l.env("production")) {
+	for _, b := range l.state.VersionsAtHand(l.env("production")) {
 		got = append(got, b.Digest)
 	}
 	slices.Sort(want)

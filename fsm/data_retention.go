@@ -18,9 +18,9 @@ const (
 	scanDeployments      = 256
 )
 
-// retain drops the bundles and records that an environment no longer retains. Call it last; the caller stores env.
+// retain drops the versions and records that an environment no longer retains. Call it last; the caller stores env.
 func (c *change) retain(env *Environment) {
-	retained := c.bundleDigests(env)
+	retained := c.retainedDigests(env)
 	for _, digest := range retained {
 		if !slices.Contains(env.Kept, digest) {
 			c.refer(digest, 1)
@@ -36,25 +36,25 @@ func (c *change) retain(env *Environment) {
 }
 
 func (c *change) refer(digest string, by int) {
-	b := c.bundles.get(digest)
+	b := c.versions.get(digest)
 	if b == nil {
 		return
 	}
 	updated := *b
 	updated.Refs = uint32(int(updated.Refs) + by)
 	if updated.Refs == 0 {
-		c.dropBundle(b)
+		c.dropVersion(b)
 		return
 	}
-	c.bundles.put(&updated)
+	c.versions.put(&updated)
 }
 
-// bundleDigests lists the digests to retain, beginning with those that no limit applies to.
-func (c *change) bundleDigests(env *Environment) []string {
+// retainedDigests lists the digests to retain, beginning with those that no limit applies to.
+func (c *change) retainedDigests(env *Environment) []string {
 	var retained []string
 	var bytes int64
 	add := func(digest string, bounded bool) bool {
-		b := c.bundles.get(digest)
+		b := c.versions.get(digest)
 		if b == nil || slices.Contains(retained, digest) {
 			return false
 		}
@@ -92,7 +92,7 @@ func (c *change) bundleDigests(env *Environment) []string {
 			if add(d.Digest, true) || slices.Contains(retained, d.Digest) {
 				completed++
 			}
-		case !d.EverCompleted && d.HasContent && others < maxOtherVersions && add(d.Digest, true):
+		case !d.EverCompleted && d.HasVersion && others < maxOtherVersions && add(d.Digest, true):
 			others++
 		}
 	}

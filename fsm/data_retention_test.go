@@ -9,7 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestBundleRetention(t *testing.T) {
+func TestVersionRetention(t *testing.T) {
 	l := newLab(t)
 	broken := l.commit("production", "broken")
 	l.ok(l.begin("production", broken))
@@ -20,15 +20,15 @@ func TestBundleRetention(t *testing.T) {
 		ids = append(ids, l.deploy("production", fmt.Sprintf("c%02d", i)))
 	}
 	for i, id := range ids {
-		retained := l.state.Bundle(l.deployment(id).Digest) != nil
+		retained := l.state.Version(l.deployment(id).Digest) != nil
 		if want := i >= 5; retained != want {
 			t.Errorf("content of deployment %d of 15: kept %t, want %t", i, retained, want)
 		}
 	}
-	if l.state.Bundle(l.deployment(broken).Digest) == nil {
+	if l.state.Version(l.deployment(broken).Digest) == nil {
 		t.Error("the content that a retry needs is gone")
 	}
-	for b := range l.state.Bundles() {
+	for b := range l.state.Versions() {
 		if b.Refs != 1 {
 			t.Errorf("content %s has %d references", b.Digest[:7], b.Refs)
 		}
@@ -76,8 +76,8 @@ func checkTargetIsRetained(t *testing.T, since uint32, between func(*lab)) {
 	}
 }
 
-// Of deployments that never completed, the latest content and three before it are retained for a retry.
-func TestContentsThatARetryMayNeed(t *testing.T) {
+// Of deployments that never completed, the latest version and three before it are retained for a retry.
+func TestVersionsThatARetryMayNeed(t *testing.T) {
 	l := newLab(t)
 	var ids []string
 	for i := range 7 {
@@ -88,7 +88,7 @@ func TestContentsThatARetryMayNeed(t *testing.T) {
 		ids = append(ids, id)
 	}
 	for i, id := range ids {
-		if retained := l.state.Bundle(l.deployment(id).Digest) != nil; retained != (i >= 3) {
+		if retained := l.state.Version(l.deployment(id).Digest) != nil; retained != (i >= 3) {
 			t.Errorf("content of failure %d of 7: kept %t", i, retained)
 		}
 	}
@@ -96,18 +96,18 @@ func TestContentsThatARetryMayNeed(t *testing.T) {
 	l.ok(l.submit("ann", &pb.RetryCommand{DeploymentId: ids[3]}))
 }
 
-func TestContentOfTwoEnvironmentsIsStoredOnce(t *testing.T) {
+func TestVersionOfTwoEnvironmentsIsStoredOnce(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
 	l.commit("production", "c1")
 	id := l.ok(l.lead(l.creation("staging", "c1", "c1"))).DeploymentID
-	if b := l.state.Bundle(digestOf("c1")); b.Refs != 2 {
+	if b := l.state.Version(digestOf("c1")); b.Refs != 2 {
 		t.Fatalf("%d references", b.Refs)
 	}
 	l.commit("production", "c2")
 	for i := range 4 { // push the superseded one out of what a retry may need
 		l.commit("production", fmt.Sprint("more", i))
 	}
-	if b := l.state.Bundle(digestOf("c1")); b == nil || b.Refs != 1 {
+	if b := l.state.Version(digestOf("c1")); b == nil || b.Refs != 1 {
 		t.Fatalf("the content that staging needs is %+v", b)
 	}
 	l.run("staging", id)
@@ -131,7 +131,7 @@ func TestHistoryLimit(t *testing.T) {
 	if deployments, _, _ := l.state.Counts(); deployments != 4 {
 		t.Fatalf("%d records are kept", deployments)
 	}
-	// A bundle is still held when its deployment has no record any more.
+	// A version is still held when its deployment has no record any more.
 	l.upload("bad0")
 	l.refused(l.lead(l.creation("production", "bad0", "bad0")), fsm.ClassPrecondition, "held")
 	for i := range 5 {

@@ -3,19 +3,19 @@ package fsm
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// MaxChunk is the largest part of a bundle in one command, bytes. Larger
+// MaxChunk is the largest part of a version in one command, bytes. Larger
 // entries slow raft's codec down and cost leaders their lease.
 const MaxChunk = 256 << 10
 
-// uploadChunk stores one part of a bundle. The chunks of an upload arrive in order and within one term, so that those
-// of two uploads never mix. After the last one, the bundle is unpacked and its digest compared. Value is the number of
+// uploadChunk stores one part of a version. The chunks of an upload arrive in order and within one term, so that those
+// of two uploads never mix. After the last one, the version is unpacked and its digest compared. Value is the number of
 // chunks that have arrived.
 func (c *change) uploadChunk(command *pb.UploadChunk) (Result, error) {
-	if c.bundles.get(command.GetDigest()) != nil {
+	if c.versions.get(command.GetDigest()) != nil {
 		return Result{Value: uint64(command.GetTotal())}, nil
 	}
 	if err := c.checkChunk(command); err != nil {
@@ -39,7 +39,7 @@ func (c *change) uploadChunk(command *pb.UploadChunk) (Result, error) {
 		c.uploads.put(&updated)
 		return Result{Value: uint64(len(updated.Chunks))}, nil
 	}
-	if err := c.storeBundle(&updated); err != nil {
+	if err := c.storeVersion(&updated); err != nil {
 		return Result{}, err
 	}
 	c.uploads.drop(updated.ID)
@@ -61,7 +61,7 @@ func (c *change) checkChunk(command *pb.UploadChunk) error {
 	return nil
 }
 
-// beginUpload drops the chunks of an earlier upload of the same bundle.
+// beginUpload drops the chunks of an earlier upload of the same version.
 func (c *change) beginUpload(command *pb.UploadChunk) *Upload {
 	var stale []string
 	for u := range c.uploads.all("") {
@@ -78,44 +78,44 @@ func (c *change) beginUpload(command *pb.UploadChunk) *Upload {
 	}
 }
 
-func (c *change) storeBundle(upload *Upload) error {
+func (c *change) storeVersion(upload *Upload) error {
 	compressed := slices.Concat(upload.Chunks...)
-	raw, err := bundle.Decompress(compressed, upload.RawSize, 2*c.meta.Settings.maxBundleBytes())
+	raw, err := versioncodec.Decompress(compressed, upload.RawSize, 2*c.meta.Settings.maxBundleBytes())
 	if err != nil {
 		return refuse(ClassInvalid, "bundle_unreadable", "the content cannot be unpacked: %v", err)
 	}
-	if digest := bundle.Digest(raw); digest != upload.Digest {
+	if digest := versioncodec.Digest(raw); digest != upload.Digest {
 		return refuse(ClassInvalid, "bundle_digest", "the content's digest is %s, not %s", digest, upload.Digest)
 	}
 	data, err := c.referToData(raw)
 	if err != nil {
 		return err
 	}
-	c.bundles.put(&Bundle{
+	c.versions.put(&Version{
 		Digest: upload.Digest, Compressed: compressed, RawSize: upload.RawSize,
 		Term: c.entry.Term, StoredAt: c.entry.Index, Data: data, Restrictions: c.restrictionsOf(raw),
 	})
 	return nil
 }
 
-// dropUnfinished drops uploads and reservations of earlier terms, and bundles that no environment uses, because nobody
+// dropUnfinished drops uploads and reservations of earlier terms, and versions that no environment uses, because nobody
 // will continue them. It runs at the first entry of a term.
 func (c *change) dropUnfinished() {
 	var uploads []string
-	var bundles []*Bundle
+	var versions []*Version
 	for u := range c.uploads.all("") {
 		uploads = append(uploads, u.ID)
 	}
-	for b := range c.bundles.all("") {
+	for b := range c.versions.all("") {
 		if b.Refs == 0 {
-			bundles = append(bundles, b)
+			versions = append(versions, b)
 		}
 	}
 	for _, id := range uploads {
 		c.uploads.drop(id)
 	}
-	for _, b := range bundles {
-		c.dropBundle(b)
+	for _, b := range versions {
+		c.dropVersion(b)
 	}
 	for r := range c.reservations.all("") {
 		c.release(r.Environment)

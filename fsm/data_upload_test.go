@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -18,7 +18,7 @@ func chunks(id, seed string) []*pb.UploadChunk {
 		sum := sha256.Sum256(text)
 		text = append(text, sum[:]...)
 	}
-	data, size, digest := content(string(text))
+	data, size, digest := packedVersion(string(text))
 	total := (len(data) + 9) / 10
 	var out []*pb.UploadChunk
 	for i := range total {
@@ -48,15 +48,15 @@ func TestUploadInChunks(t *testing.T) {
 			l.ok(l.lead(up[i-1])) // a repeated chunk is there already
 		}
 	}
-	b := l.state.Bundle(up[0].GetDigest())
-	raw, err := bundle.Decompress(b.Compressed, b.RawSize, b.RawSize)
-	if err != nil || bundle.Digest(raw) != b.Digest {
+	b := l.state.Version(up[0].GetDigest())
+	raw, err := versioncodec.Decompress(b.Compressed, b.RawSize, b.RawSize)
+	if err != nil || versioncodec.Digest(raw) != b.Digest {
 		t.Fatalf("the stored content is not what was sent: %v", err)
 	}
 	if l.state.Upload("u1") != nil {
 		t.Fatal("the finished upload is still there")
 	}
-	l.ok(l.lead(chunks("u2", "seed")[3])) // the content is there: nothing to send
+	l.ok(l.lead(chunks("u2", "seed")[3])) // the version is there: nothing to send
 }
 
 func TestChunksOfTwoUploadsNeverMix(t *testing.T) {
@@ -65,12 +65,12 @@ func TestChunksOfTwoUploadsNeverMix(t *testing.T) {
 	l.send(one[:3]...)
 	l.refused(l.lead(two[3]), fsm.ClassAborted, "chunk_out_of_order")
 	l.refused(l.lead(one[4]), fsm.ClassAborted, "chunk_out_of_order")
-	l.send(two[0]) // another attempt at the same content ends the first
+	l.send(two[0]) // another attempt at the same version ends the first
 	l.refused(l.lead(one[3]), fsm.ClassAborted, "chunk_out_of_order")
 	other := chunks("u2", "other")
 	l.refused(l.lead(other[1]), fsm.ClassAborted, "chunk_out_of_order")
 	l.send(two[1:]...)
-	if l.state.Bundle(two[0].GetDigest()) == nil {
+	if l.state.Version(two[0].GetDigest()) == nil {
 		t.Fatal("the second attempt is not stored")
 	}
 }
@@ -83,7 +83,7 @@ func TestLaterTermDropsUnfinishedUploads(t *testing.T) {
 	stale := l.term
 	l.newTerm()
 	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production"})) // any entry of the new term
-	if l.state.Upload("u1") != nil || l.state.Bundle(unused) != nil {
+	if l.state.Upload("u1") != nil || l.state.Version(unused) != nil {
 		t.Fatal("what the earlier term left behind is still there")
 	}
 	r := l.apply(fsm.Header{Proposer: "a", Term: stale, ProposedAt: l.now}, up[3])
@@ -96,8 +96,8 @@ func TestBadUploads(t *testing.T) {
 	small := settings(environment("production", plainPolicy()))
 	small.MaxBundleBytes = 1000
 	l.ok(l.submit("admin", &pb.SetSettings{Settings: small}))
-	data, size, digest := content("text")
-	big, bigSize, bigDigest := content(string(bytes.Repeat([]byte("x"), 5000)))
+	data, size, digest := packedVersion("text")
+	big, bigSize, bigDigest := packedVersion(string(bytes.Repeat([]byte("x"), 5000)))
 	zeros := hex.EncodeToString(make([]byte, 32))
 	for name, test := range map[string]struct {
 		chunk  *pb.UploadChunk

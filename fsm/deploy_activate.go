@@ -7,8 +7,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// activate decides for all nodes which bundle an environment serves from now on. A majority of the voters must have
-// staged the bundle, and so must every participant that is still available.
+// activate decides for all nodes which version an environment serves from now on. A majority of the voters must have
+// staged the version, and so must every participant that is still available.
 func (c *change) activate(command *pb.Activate) (Result, error) {
 	env, op, err := c.operation(command.GetEnvironment(), command.GetExpectedSequence(), command.GetOperation(), Activating)
 	if err != nil {
@@ -18,7 +18,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 		return Result{}, err
 	}
 	target := c.deployments.get(op.TargetID)
-	if target == nil || c.bundles.get(op.Digest) == nil {
+	if target == nil || c.versions.get(op.Digest) == nil {
 		return Result{}, refuse(ClassPrecondition, "no_content", "the content of deployment %s is not kept", op.TargetID)
 	}
 	retained, err := c.policyAfterRollback(env, target, command.GetPolicyComparison())
@@ -34,7 +34,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	before := env.Active
 	c.setActive(env, op, target, retained)
 	c.adoptTarget(env, op, command.GetSameFiles()...)
-	c.noteWithdrawnLayers(env, op, command)
+	c.noteRolledBackLayers(env, op, command)
 	c.carryChangeLimits(before, env.Active, op, command.GetChangeLimits())
 	if c.meta.Format >= format.RollbackRestrictions {
 		env.Active.Reexposed = shorten(command.GetReexposed())
@@ -54,8 +54,8 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	return r, nil
 }
 
-// setActive activates a bundle under the next activation index. Indexes only grow (I4). retained is the policy that
-// applies instead of the bundle's, or nil.
+// setActive activates a version under the next activation index. Indexes only grow (I4). retained is the policy that
+// applies instead of the version's, or nil.
 func (c *change) setActive(env *Environment, op *Operation, target *Deployment, retained *PreviousPolicy) {
 	before := env.Active
 	rolledForward := c.takesBackRollback(env, op)
@@ -78,7 +78,7 @@ func (c *change) setActive(env *Environment, op *Operation, target *Deployment, 
 	c.activations.put(&Activation{
 		Environment: env.Name, Index: op.ActivationIndex, Epoch: c.meta.Epoch, Kind: op.Kind,
 		DeploymentID: target.ID, Commit: target.Commit, Digest: target.Digest, At: c.now(),
-		Reason: op.Reason, Actor: op.Actor, RaftIndex: c.entry.Index, form: target.form, rolledForward: rolledForward,
+		Reason: op.Reason, Actor: op.Actor, RaftIndex: c.entry.Index, visibleDigest: target.visibleDigest, rolledForward: rolledForward,
 	})
 	d := *target
 	d.Activation = op.ActivationIndex

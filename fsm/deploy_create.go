@@ -8,7 +8,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// createDeployment records a commit's bundle: once for each environment, commit and digest, however many leaders saw it
+// createDeployment records a commit's version: once for each environment, commit and digest, however many leaders saw it
 // (I12).
 func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) {
 	env, err := c.fenced(command.GetEnvironment(), command.GetExpectedSequence())
@@ -52,7 +52,7 @@ func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) 
 	return result(env, d.ID), nil
 }
 
-// failAgain records that a commit which was read again still fails its checks. It holds the bundle again, or the commit
+// failAgain records that a commit which was read again still fails its checks. It holds the version again, or the commit
 // if that could not be read this time.
 func (c *change) failAgain(env *Environment, d *Deployment, command *pb.CreateDeployment) {
 	d.Problems, d.ReasonCode = command.GetProblems(), command.GetReasonCode()
@@ -77,7 +77,7 @@ func (c *change) record(env *Environment, command *pb.CreateDeployment) (*Deploy
 			return nil, err
 		}
 	}
-	known := recordOf(c.deployments.by(byBundle), env.Name, command.GetCommit(), command.GetDigest())
+	known := recordOf(c.deployments.by(byVersion), env.Name, command.GetCommit(), command.GetDigest())
 	if known != nil && !mayRepeat(env, known) {
 		return nil, refuse(ClassExists, "recorded", "deployment %s is recorded already", known.ID)
 	}
@@ -98,15 +98,15 @@ func (c *change) record(env *Environment, command *pb.CreateDeployment) (*Deploy
 	if !fresh {
 		return d, nil
 	}
-	d.HasContent = true
+	d.HasVersion = true
 	if c.meta.Format >= format.VisibleTargets {
-		d.form = command.GetForm()
+		d.visibleDigest = command.GetForm()
 	}
 	c.notePlan(env, d, command)
 	return d, c.move(d, Pending, origin(d))
 }
 
-// origin says where a bundle comes from. For a rewritten branch it names both commits, so that the audit shows them
+// origin says where a version comes from. For a rewritten branch it names both commits, so that the audit shows them
 // (I13).
 func origin(d *Deployment) string {
 	if d.Tag != "" {
@@ -163,10 +163,10 @@ func (c *change) deployable(env *Environment, command *pb.CreateDeployment) erro
 	if from := command.GetPreviousCommit(); from != "" && from != env.DeployedCommit() {
 		return refuse(ClassAborted, "stale_base", "compared with commit %s, and environment %q is in step with %s", short(from), env.Name, short(env.DeployedCommit()))
 	}
-	if c.bundles.get(digest) == nil {
+	if c.versions.get(digest) == nil {
 		return refuse(ClassPrecondition, "no_content", "the content %s is not uploaded", short(digest))
 	}
-	if err := c.checkReplicated(c.bundles.get(digest), command.GetVoters()); err != nil {
+	if err := c.checkReplicated(c.versions.get(digest), command.GetVoters()); err != nil {
 		return err
 	}
 	if env.Active != nil && env.Active.Digest == digest && env.Operation == nil {
@@ -183,13 +183,13 @@ func (c *change) deployable(env *Environment, command *pb.CreateDeployment) erro
 	return nil
 }
 
-// operationInvolves reports whether an operation applies a bundle, or is a rollback that leaves it and will hold it.
+// operationInvolves reports whether an operation applies a version, or is a rollback that leaves it and will hold it.
 func (c *change) operationInvolves(op *Operation, digest string) bool {
 	subject := c.deployments.get(op.DeploymentID)
 	return op.Digest == digest || (subject != nil && subject.Digest == digest)
 }
 
-// DeployedCommit returns the newest commit that is known to have the active bundle, or "" before the first activation.
+// DeployedCommit returns the newest commit that is known to have the active version, or "" before the first activation.
 // A branch counts as rewritten if its head does not descend from this commit (I13).
 func (e *Environment) DeployedCommit() string {
 	if e.Active != nil && e.SyncedCommit == "" {

@@ -71,7 +71,7 @@ func (c *change) newestWaitingOf(env *Environment, commits map[string]bool) (ord
 func (c *change) supersedeWaiting(env *Environment, why string, selected func(*Deployment) bool) {
 	for known := range c.waiting(env) {
 		if selected(known) {
-			_ = c.supersedeWithdrawn(env, new(*known), why) // every waiting state can become Superseded
+			_ = c.supersedeDropped(env, new(*known), why) // every waiting state can become Superseded
 		}
 	}
 }

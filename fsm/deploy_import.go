@@ -28,7 +28,7 @@ var (
 const Importer = "import"
 
 // importHistory records deployments of another server. They are history only:
-// an imported record has no content, no approvals and no activation, and can
+// an imported record has no version, no approvals and no activation, and can
 // neither be retried nor rolled back to. Records with a known id stay as they
 // are, so that an import can be repeated.
 func (c *change) importHistory(command *pb.ImportHistory) (Result, error) {

@@ -62,7 +62,7 @@ func TestImportIsHistoryOnly(t *testing.T) {
 		t.Fatal("an import holds something")
 	}
 	completed := l.is("production-20231114-010000", fsm.Completed)
-	if completed.InitiatedBy != fsm.Importer || completed.EverCompleted || completed.HasContent || len(completed.Approvals) != 0 ||
+	if completed.InitiatedBy != fsm.Importer || completed.EverCompleted || completed.HasVersion || len(completed.Approvals) != 0 ||
 		!strings.Contains(completed.History[0].Message, "imported by ann from production.json; initiated by GitWatcher") {
 		t.Fatalf("%+v", completed)
 	}

@@ -8,7 +8,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// LayerTime says when a layer of the active bundle last changed.
+// LayerTime says when a layer of the active version last changed.
 type LayerTime struct {
 	// Fingerprint identifies the layer with its definition and its data. Package planning computes it.
 	Fingerprint uint64
@@ -32,7 +32,7 @@ var layerTimesCodec = codec[layerTimes]{
 	listField(2, layerTimeCodec, func(t *layerTimes) *[]LayerTime { return &t.Layers }),
 }
 
-// LayerTimes returns when the layers of an environment's active bundle last changed. It is empty before the first
+// LayerTimes returns when the layers of an environment's active version last changed. It is empty before the first
 // activation in format 5 or later. The caller must not change it.
 func (s *State) LayerTimes(environment string) []LayerTime {
 	if t := tablesOf(s).layerTimes.get(environment); t != nil {

@@ -156,7 +156,7 @@ func (c *change) resetApprovals(env *Environment, d *Deployment, why string) err
 // clearReason is dropReasons for one reason that no longer applies. It has an audit record of its own, because the
 // deployment may stay in its state (I16).
 func (c *change) clearReason(env *Environment, d *Deployment, reason string) error {
-	if c.meta.Format >= format.Withdrawals {
+	if c.meta.Format >= format.DroppedCommits {
 		c.audit("deployment.approval_reason_cleared", env.Name, d.ID, reason, "")
 	}
 	return c.dropReasons(env, d)

@@ -69,9 +69,9 @@ func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryComma
 		return refuse(ClassInvalid, "no_reason", "an override needs a reason")
 	case d.Imported:
 		return refuse(ClassPrecondition, "no_content", "deployment %s was imported, without its content: commit what it had", d.ID)
-	case !d.HasContent:
+	case !d.HasVersion:
 		return refuse(ClassPrecondition, "no_content", "deployment %s failed its checks: commit a correction, or read it again with `honua environment sync %s --lift-hold`", d.ID, env.Name)
-	case c.bundles.get(d.Digest) == nil:
+	case c.versions.get(d.Digest) == nil:
 		return refuse(ClassPrecondition, "no_content", "the content of deployment %s is not kept any more", d.ID)
 	case env.Operation != nil && env.Operation.involves(d):
 		return refuse(ClassExists, "in_flight", "environment %q is busy with deployment %s", env.Name, d.ID)

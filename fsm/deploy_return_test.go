@@ -82,7 +82,7 @@ func TestRollbackFromSupersededRetry(t *testing.T) {
 }
 
 // I13: whether a branch was rewritten depends on the newest commit with the
-// active bundle. If there is a newer one by now, the comparison has to be
+// active version. If there is a newer one by now, the comparison has to be
 // repeated.
 func TestI13ComparedWithAnotherCommit(t *testing.T) {
 	l := newLab(t)

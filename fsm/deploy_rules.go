@@ -6,13 +6,13 @@ import "slices"
 // leader and the API use them for a state, so that the leader proposes nothing that would be refused, and people see
 // the real reason.
 type rules struct {
-	node        func(id string) *Node
-	hold        func(key string) *Hold
-	bundle      func(digest string) *Bundle
-	environment func(name string) *Environment
-	deployment  func(id string) *Deployment
-	freeze      *Pause
-	now         int64
+	node          func(id string) *Node
+	hold          func(key string) *Hold
+	storedVersion func(digest string) *Version
+	environment   func(name string) *Environment
+	deployment    func(id string) *Deployment
+	freeze        *Pause
+	now           int64
 	// observed is the time of the newest entry of the log, and format the enabled format.
 	observed int64
 	format   uint32
@@ -20,7 +20,7 @@ type rules struct {
 
 func (c *change) rules() rules {
 	return rules{
-		node: c.nodes.get, hold: c.holds.get, bundle: c.bundles.get, environment: c.environments.get, deployment: c.deployments.get,
+		node: c.nodes.get, hold: c.holds.get, storedVersion: c.versions.get, environment: c.environments.get, deployment: c.deployments.get,
 		freeze: c.meta.Freeze, now: c.now(), observed: c.now(), format: c.meta.Format,
 	}
 }
@@ -28,7 +28,7 @@ func (c *change) rules() rules {
 func (s *State) rules() rules {
 	t := tablesOf(s)
 	return rules{
-		node: t.nodes.get, hold: t.holds.get, bundle: t.bundles.get, environment: t.environments.get, deployment: t.deployments.get,
+		node: t.nodes.get, hold: t.holds.get, storedVersion: t.versions.get, environment: t.environments.get, deployment: t.deployments.get,
 		freeze: s.meta.Freeze, now: s.meta.Now, observed: s.meta.Now, format: s.meta.Format,
 	}
 }
@@ -61,7 +61,7 @@ func (s *State) MayBeginAt(d *Deployment, now int64) *Refusal {
 	return AsRefusal(r.mayBegin(env, d))
 }
 
-// MayActivate returns nil if the staged bundle of an operation may be activated, or else the reason why not. voters are
+// MayActivate returns nil if the staged version of an operation may be activated, or else the reason why not. voters are
 // the present voters.
 func (s *State) MayActivate(op *Operation, voters []string) *Refusal {
 	return AsRefusal(s.rules().mayActivate(op, voters))
@@ -95,13 +95,13 @@ func (r rules) mayBegin(env *Environment, d *Deployment) error {
 	if held := r.hold(join(env.Name, d.Digest)); held != nil {
 		return refuse(ClassPrecondition, "held", "the content is held: %s", held.Reason)
 	}
-	if r.bundle(d.Digest) == nil {
+	if r.storedVersion(d.Digest) == nil {
 		return refuse(ClassPrecondition, "no_content", "the content of deployment %s is not kept", d.ID)
 	}
 	return nil
 }
 
-// mayActivate requires that every participant whose response counts has staged the bundle, and a majority of the voters
+// mayActivate requires that every participant whose response counts has staged the version, and a majority of the voters
 // too.
 func (r rules) mayActivate(op *Operation, voters []string) error {
 	staged := 0

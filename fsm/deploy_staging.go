@@ -121,7 +121,7 @@ func (c *change) operation(name string, sequence, id uint64, phases ...Phase) (*
 }
 
 // recordStaging records all responses that a leader collected. The deployment fails if an available participant that is
-// not skipped rejected the bundle, or did not respond before the deadline.
+// not skipped rejected the version, or did not respond before the deadline.
 func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 	env, op, err := c.operation(command.GetEnvironment(), command.GetExpectedSequence(), command.GetOperation(), Staging, Activating)
 	if err != nil {
@@ -176,7 +176,7 @@ func (op *Operation) recordResponse(responses []*pb.AnswerValue, field func(*Par
 	}
 }
 
-// addLateParticipants adds nodes that came back after staging began and have staged the bundle since. If participants failed, the
+// addLateParticipants adds nodes that came back after staging began and have staged the version since. If participants failed, the
 // majority may need them. They cannot reject it.
 func (c *change) addLateParticipants(op *Operation, responses []*pb.AnswerValue) {
 	for _, a := range responses {
@@ -194,7 +194,7 @@ func (c *change) addLateParticipants(op *Operation, responses []*pb.AnswerValue)
 	}
 }
 
-// involves reports whether an operation leaves or activates a deployment, or its bundle.
+// involves reports whether an operation leaves or activates a deployment, or its version.
 func (op *Operation) involves(d *Deployment) bool {
 	return op.DeploymentID == d.ID || op.TargetID == d.ID || op.Digest == d.Digest
 }
@@ -252,12 +252,12 @@ func (c *change) stagingFault(op *Operation, late bool) (code string, problems [
 func failedInStaging(d *Deployment) bool {
 	code := d.ReasonCode
 	if code == ReasonCheckFailed {
-		return d.HasContent // the checks of files fail a commit before its content is stored
+		return d.HasVersion // the checks of files fail a commit before its version is stored
 	}
 	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority" || code == ReasonNoRoom
 }
 
-// stagingFailed ends an operation whose bundle was not activated.
+// stagingFailed ends an operation whose version was not activated.
 func (c *change) stagingFailed(env *Environment, op *Operation, code string, problems []string) error {
 	known := c.deployments.get(op.DeploymentID)
 	message := code

@@ -69,8 +69,8 @@ func TestOlderNeverSupersedesNewer(t *testing.T) {
 	l.is(newer, fsm.AwaitingApproval)
 }
 
-// A commit whose content waits already is not recorded once more, wherever that stands among those that wait.
-func TestContentThatWaitsAlready(t *testing.T) {
+// A commit whose version waits already is not recorded once more, wherever that stands among those that wait.
+func TestVersionThatWaitsAlready(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	first := l.commit("production", "c1")
 	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: first}))
@@ -86,7 +86,7 @@ func TestContentThatWaitsAlready(t *testing.T) {
 	l.refused(l.lead(other), fsm.ClassInvalid, "bad_id")
 }
 
-// When the branch has the active bundle again, all waiting deployments are superseded.
+// When the branch has the active version again, all waiting deployments are superseded.
 func TestBranchReturnSupersedesAllWaitingDeployments(t *testing.T) {
 	l := newLab(t)
 	p := approvers(1)

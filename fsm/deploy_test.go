@@ -60,7 +60,7 @@ func TestFailedChecksAreRecordedOnceAndHeld(t *testing.T) {
 	}
 	id := l.ok(l.lead(broken())).DeploymentID
 	d := l.is(id, fsm.Failed)
-	if d.ReasonCode != "validation_failed" || d.Error != "metadata.json:3:1: duplicate id" || len(d.Problems) != 2 || d.HasContent {
+	if d.ReasonCode != "validation_failed" || d.Error != "metadata.json:3:1: duplicate id" || len(d.Problems) != 2 || d.HasVersion {
 		t.Fatalf("the record is %+v", d)
 	}
 	if hold := l.state.Hold("production", d.Digest); hold == nil || hold.DeploymentID != id {
@@ -99,14 +99,14 @@ func TestCommitThatCannotBeReadIsHeldByItsID(t *testing.T) {
 	l.ok(l.lead(m))
 }
 
-// refusedTree returns the command for a commit that the present limits refuse. Its content is unknown.
+// refusedTree returns the command for a commit that the present limits refuse. Its version is unknown.
 func (l *lab) refusedTree(commit string) *pb.CreateDeployment {
 	m := l.creation("production", commit, "")
 	m.Digest, m.Problems, m.ReasonCode = "", []string{"metadata.json: is larger than 10 bytes"}, "rejected_tree"
 	return m
 }
 
-// I12: a commit that could not be read keeps its one record when it can be read later, whatever its content is.
+// I12: a commit that could not be read keeps its one record when it can be read later, whatever its version is.
 func TestI12CommitThatCanBeReadLater(t *testing.T) {
 	for _, broken := range []bool{false, true} {
 		l := newLab(t)
@@ -135,7 +135,7 @@ func TestI12CommitThatCanBeReadLater(t *testing.T) {
 		if d := l.is(id, fsm.Completed); d.Digest != digestOf("one") || d.Error != "" || len(d.Problems) != 0 {
 			t.Errorf("%+v", d)
 		}
-		if all, _, _ := l.state.Counts(); all != 1 || l.state.DeploymentByContent("production", "c1", "") == nil {
+		if all, _, _ := l.state.Counts(); all != 1 || l.state.DeploymentByDigest("production", "c1", "") == nil {
 			t.Errorf("%d records", all)
 		}
 	}
@@ -170,9 +170,9 @@ func TestI12CommitThatCannotBeReadAnyMore(t *testing.T) {
 	}
 }
 
-// I12: if a superseded content fails the present checks, the failure is added to its record. If the state machine
+// I12: if a superseded version fails the present checks, the failure is added to its record. If the state machine
 // refused the command, the leader would repeat it for ever.
-func TestI12SupersededContentThatFailsItsChecks(t *testing.T) {
+func TestI12SupersededVersionThatFailsItsChecks(t *testing.T) {
 	l := newLab(t)
 	first := l.commit("production", "c1")
 	l.deploy("production", "c2")
@@ -186,7 +186,7 @@ func TestI12SupersededContentThatFailsItsChecks(t *testing.T) {
 	l.refused(l.lead(m), fsm.ClassPrecondition, "held")
 }
 
-func TestI12OneRecordForEachContent(t *testing.T) {
+func TestI12OneRecordForEachVersion(t *testing.T) {
 	l := newLab(t)
 	id := l.commit("production", "c1")
 	for _, commit := range []string{"c1", "c2"} {
@@ -204,7 +204,7 @@ func TestI12OneRecordForEachContent(t *testing.T) {
 	}
 }
 
-func TestContentHasToBeThere(t *testing.T) {
+func TestVersionHasToBeThere(t *testing.T) {
 	l := newLab(t)
 	l.refused(l.lead(l.creation("production", "c1", "c1")), fsm.ClassPrecondition, "no_content")
 }
@@ -256,7 +256,7 @@ func TestDeploymentsThatMayNotBegin(t *testing.T) {
 	}
 }
 
-// What is served already is not deployed once more by trying an earlier commit with the same content again.
+// What is served already is not deployed once more by trying an earlier commit with the same version again.
 func TestRetryOfTheServedVersion(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")

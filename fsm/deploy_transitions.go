@@ -80,7 +80,7 @@ func actionOf(state DeploymentState) string {
 	}
 }
 
-// fail fails a deployment that is not active, and holds its bundle, so that polling does not deploy it again.
+// fail fails a deployment that is not active, and holds its version, so that polling does not deploy it again.
 func (c *change) fail(env *Environment, d *Deployment, code, message string) error {
 	d.ReasonCode, d.Error = code, message
 	if err := c.move(d, Failed, message); err != nil {
@@ -96,8 +96,8 @@ func (c *change) fail(env *Environment, d *Deployment, code, message string) err
 	return nil
 }
 
-// holdDigest returns the key of a deployment's hold, which is the digest of its bundle. It is the commit if that could
-// not be read, or if its signature was refused, because the same bundle in a signed commit may be deployed.
+// holdDigest returns the key of a deployment's hold, which is the digest of its version. It is the commit if that could
+// not be read, or if its signature was refused, because the same version in a signed commit may be deployed.
 func holdDigest(commit, digest, reason string) string {
 	if digest == "" || refusedForSignature(reason) {
 		return "commit:" + commit

@@ -61,7 +61,7 @@ func (c *change) verification(op *Operation) (failed, silent []string) {
 	return failed, silent
 }
 
-// complete ends an operation whose bundle is served.
+// complete ends an operation whose version is served.
 func (c *change) complete(env *Environment, op *Operation, degraded string) error {
 	d := *c.deployments.get(op.DeploymentID)
 	var err error

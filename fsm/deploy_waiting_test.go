@@ -73,7 +73,7 @@ func TestBranchThatWentBackSupersedesWaitingDeployments(t *testing.T) {
 	l.serves("production", first)
 }
 
-// The branch can go back to the active bundle while another one is being
+// The branch can go back to the active version while another one is being
 // applied.
 func TestWayBackWhileApplying(t *testing.T) {
 	l := newLab(t)
@@ -89,7 +89,7 @@ func TestWayBackWhileApplying(t *testing.T) {
 	l.serves("production", back)
 }
 
-func TestHeldBundleIsNeverRedeployedAutomatically(t *testing.T) {
+func TestHeldVersionIsNeverRedeployedAutomatically(t *testing.T) {
 	fail := func(l *lab) string {
 		id := l.commit("production", "c1")
 		l.ok(l.begin("production", id))

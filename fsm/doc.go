@@ -1,5 +1,5 @@
 // Package fsm is the replicated state machine. It has everything that the cluster has decided, such as environments,
-// deployments, approvals and bundles.
+// deployments, approvals and versions.
 //
 // # One command
 //
@@ -16,7 +16,7 @@
 //   - auth: tokens and browser sessions.
 //   - capture: captured tables. The rules for their approval are in capture_rules.go.
 //   - codec: the deterministic encoding of records.
-//   - data: bundles and data files, with their replication and retention.
+//   - data: versions and data files, with their replication and retention.
 //   - deploy: a deployment, from the poll to its verification. deploy_rules.go says which step is allowed.
 //   - format: enabling a new format.
 //   - gate: promotion gates.

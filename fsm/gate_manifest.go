@@ -8,7 +8,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Manifest returns the manifest of an environment's bundle, or nil until it is complete.
+// Manifest returns the manifest of an environment's version, or nil until it is complete.
 func (s *State) Manifest(environment, digest string) *Manifest {
 	return tablesOf(s).manifest(environment, digest)
 }
@@ -47,7 +47,7 @@ func (c *change) storeManifest(command *pb.StoreManifest) (Result, error) {
 	return result(env, ""), nil
 }
 
-// dropManifests drops the manifests of bundles that an environment no longer retains.
+// dropManifests drops the manifests of versions that an environment no longer retains.
 func (c *change) dropManifests(env *Environment) {
 	for m := range c.manifests.all(env.Name + "\x00") {
 		if !slices.Contains(env.Kept, m.Digest) {

@@ -36,7 +36,7 @@ func (p *pair) push(commit string) (production, staging string) {
 	return production, staging
 }
 
-// head records the poll of a commit with the content that staging has there.
+// head records the poll of a commit with the version that staging has there.
 func (p *pair) head(commit, staging string) {
 	p.t.Helper()
 	p.ok(p.lead(&pb.ObservePoll{Branch: "main", Head: commit, NextPollMs: p.now + 30*second, Findings: []*pb.PollFinding{
@@ -90,7 +90,7 @@ func TestReplayGateOpensAfterTheTime(t *testing.T) {
 	p.serves("production", production)
 }
 
-// A commit that changes nothing for staging counts at once, if staging serves that content.
+// A commit that changes nothing for staging counts at once, if staging serves that version.
 func TestReplayGateForACommitThatStagingHasAlready(t *testing.T) {
 	p := newPair(t)
 	_, staging := p.push("c1")
@@ -256,7 +256,7 @@ func TestGateThatLeadsNowhere(t *testing.T) {
 }
 
 // What staging serves counts only after its verification, and a poll that brings nothing new changes no record.
-func TestReplayContentCountsAfterItsVerification(t *testing.T) {
+func TestReplayVersionCountsAfterItsVerification(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.bring("staging", staging)
@@ -414,7 +414,7 @@ func TestReplayLostDeploymentGivesUpItsPlace(t *testing.T) {
 	p.is(third, fsm.Pending)
 }
 
-// If the branch goes back to a bundle that waits, what came after it is not deployed in between.
+// If the branch goes back to a version that waits, what came after it is not deployed in between.
 func TestBranchGoesBackToAWaitingDeployment(t *testing.T) {
 	p := newPair(t)
 	first, staging := p.push("c1")
@@ -455,7 +455,7 @@ func TestReplayNewGateAppliesToAWaitingDeployment(t *testing.T) {
 	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonGate)
 }
 
-// A policy that gets a gate while a deployment waits looks at the newest commit with the same content, because the branch has
+// A policy that gets a gate while a deployment waits looks at the newest commit with the same version, because the branch has
 // moved on.
 func TestReplayGateForAnEarlierCommit(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
@@ -476,7 +476,7 @@ func TestReplayGateForAnEarlierCommit(t *testing.T) {
 	l.run("production", production)
 }
 
-// The newest commit on record stands for an earlier one only if it has the same content, and staging was polled for it.
+// The newest commit on record stands for an earlier one only if it has the same version, and staging was polled for it.
 func TestGateForAnotherCommit(t *testing.T) {
 	for name, findings := range map[string][]*pb.PollFinding{
 		"production has another content": {
@@ -499,7 +499,7 @@ func TestGateForAnotherCommit(t *testing.T) {
 	}
 }
 
-// A new commit whose content production had before does not pass because staging serves the commit before it: until the
+// A new commit whose version production had before does not pass because staging serves the commit before it: until the
 // poll is on record, nobody knows what staging has there.
 func TestGateWaitsForThePoll(t *testing.T) {
 	p := newPair(t)
@@ -513,7 +513,7 @@ func TestGateWaitsForThePoll(t *testing.T) {
 	p.closed(again)
 }
 
-// I5: the first deployment of an environment also needs what the policy in its own bundle requires.
+// I5: the first deployment of an environment also needs what the policy in its own version requires.
 func TestReplayI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
 	for format, want := range map[uint32]fsm.DeploymentState{secondFormat: fsm.Pending, thirdFormat: fsm.AwaitingApproval} {
 		l := newLab(t)
@@ -540,7 +540,7 @@ func TestReplayI5FirstDeploymentFollowsItsOwnPolicy(t *testing.T) {
 	}
 }
 
-// A rollback without a target never replaces the content that is served while a deployment is not active yet.
+// A rollback without a target never replaces the version that is served while a deployment is not active yet.
 func TestReplayRollbackDuringADeployment(t *testing.T) {
 	for _, format := range []uint32{secondFormat, thirdFormat} {
 		l := newLab(t)

@@ -46,7 +46,7 @@ func (c *change) editTrial(environment, name string) *Trial {
 }
 
 // updateTrials adds to the trials of an environment what it has activated and refused since the last call. The first
-// call goes back as far as the bundles are retained. It does nothing while a manifest is missing.
+// call goes back as far as the versions are retained. It does nothing while a manifest is missing.
 func (c *change) updateTrials(env *Environment) {
 	if slices.ContainsFunc(env.Kept, func(digest string) bool { return c.manifest(env.Name, digest) == nil }) {
 		return
@@ -106,7 +106,7 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 	}
 }
 
-// undoneSince returns when the bundle that an activation brings back was replaced. A rollback undoes all that came since.
+// undoneSince returns when the version that an activation brings back was replaced. A rollback undoes all that came since.
 func (c *change) undoneSince(back *Activation) (since int64) {
 	for a := range c.activations.back(back.Environment+"\x00", join(back.Environment, number(back.Index-1))) {
 		if a.Digest == back.Digest {
@@ -117,11 +117,11 @@ func (c *change) undoneSince(back *Activation) (since int64) {
 	return 0
 }
 
-// noteRefusals rejects the changes of the bundles that nodes or people have refused.
+// noteRefusals rejects the changes of the versions that nodes or people have refused.
 func (c *change) noteRefusals(env *Environment) {
 	for known := range c.manifests.all(env.Name + "\x00") {
 		hold := c.holds.get(join(env.Name, known.Digest))
-		if hold == nil || hold.Since == known.Refused || !refusesContent(hold.Reason) {
+		if hold == nil || hold.Since == known.Refused || !refusesVersion(hold.Reason) {
 			continue
 		}
 		base := c.manifest(env.Name, env.Base().Digest)
@@ -142,8 +142,8 @@ func (c *change) noteRefusals(env *Environment) {
 	}
 }
 
-// refusesContent reports whether the reason of a hold says something about the bundle, unlike a timeout.
-func refusesContent(reason string) bool {
+// refusesVersion reports whether the reason of a hold says something about the version, unlike a timeout.
+func refusesVersion(reason string) bool {
 	return slices.Contains([]string{"staging_rejected", "verification_failed", "rollback_failed", "rejected", "cancelled"}, reason)
 }
 

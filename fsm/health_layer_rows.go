@@ -175,8 +175,8 @@ func (c *change) resetBaselines(before *State) {
 			next.Key = saved.Key
 			next.KeyTable = saved.KeyTable
 		}
-		hasContent := len(next.Findings) > 0 || next.Key != ""
-		if hasContent && c.environments.get(known.Environment) != nil {
+		hasVersion := len(next.Findings) > 0 || next.Key != ""
+		if hasVersion && c.environments.get(known.Environment) != nil {
 			c.layerRows.put(next)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -47,26 +47,26 @@ func (l *lab) serves(env, id string) {
 }
 
 // compressor is shared, because creating one costs far more than using it.
-var compressor = bundle.NewCompressor()
+var compressor = versioncodec.NewCompressor()
 
-// content returns the content of an environment whose only file has this text.
-func content(text string) (compressed []byte, size int64, digest string) {
-	encoded, err := bundle.Encode([]bundle.File{{Path: "environments/e/metadata.json", Content: []byte(text)}})
+// packedVersion returns the version of an environment whose only file has this text.
+func packedVersion(text string) (compressed []byte, size int64, digest string) {
+	encoded, err := versioncodec.Encode([]versioncodec.File{{Path: "environments/e/metadata.json", Content: []byte(text)}})
 	if err != nil {
 		panic(err)
 	}
-	return compressor.Compress(encoded), int64(len(encoded)), bundle.Digest(encoded)
+	return compressor.Compress(encoded), int64(len(encoded)), versioncodec.Digest(encoded)
 }
 
 func digestOf(text string) string {
-	_, _, digest := content(text)
+	_, _, digest := packedVersion(text)
 	return digest
 }
 
-// upload puts the content of a text into the state.
+// upload puts the version of a text into the state.
 func (l *lab) upload(text string) string {
 	l.t.Helper()
-	data, size, digest := content(text)
+	data, size, digest := packedVersion(text)
 	l.ok(l.lead(&pb.UploadChunk{UploadId: "upload-" + digest[:8], Digest: digest, Total: 1, RawSize: size, Data: data}))
 	return digest
 }

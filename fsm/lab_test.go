@@ -242,7 +242,7 @@ func (l *lab) check(before *fsm.State) {
 }
 
 // ways is the table of transitions in the manual. A deployment that completed
-// once becomes Completed again when a rollback activates its content, whatever
+// once becomes Completed again when a rollback activates its version, whatever
 // happened since. One that the branch comes back to begins again.
 var ways = map[fsm.DeploymentState][]fsm.DeploymentState{
 	fsm.StateNone:        {fsm.Pending, fsm.Failed},

@@ -105,7 +105,7 @@ type Event struct {
 	AskedAgain string
 	// NodeID is the node that is lost or back.
 	NodeID string
-	// Reexposed describes the withdrawn rows and columns that an automatic rollback made visible again.
+	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again.
 	Reexposed string
 	// Layers has the ids of up to 100 layers that a fault or a finding is about, separated by spaces.
 	Layers string

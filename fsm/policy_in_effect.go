@@ -24,7 +24,7 @@ func (a *Active) PolicySource() string {
 	return firstNonEmpty(a.PolicyCommit, a.Commit)
 }
 
-// VersionPolicy returns the policy in a deployment's bundle, or that of the settings if it has none.
+// VersionPolicy returns the policy in a deployment's version, or that of the settings if it has none.
 func (s *State) VersionPolicy(d *Deployment) *Policy { return versionPolicy(s.meta.Settings, d) }
 
 func versionPolicy(settings *Settings, d *Deployment) *Policy {
@@ -66,7 +66,7 @@ func (a *Active) policyInEffect() *PreviousPolicy {
 	return &PreviousPolicy{Policy: a.Policy, Commit: a.PolicySource()}
 }
 
-// carryPolicy decides the policy of a new activation, which starts with that of its bundle (I24).
+// carryPolicy decides the policy of a new activation, which starts with that of its version (I24).
 func (c *change) carryPolicy(before, active *Active, op *Operation, retained *PreviousPolicy) {
 	switch {
 	case c.meta.Format < format.RetainedPolicy || before == nil:

@@ -4,16 +4,16 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 )
 
 // Restrictions name what an environment serves only privately, whichever version is active. Each activation adds those of
-// its bundle, and only a deployment lifts any. So a rollback or a restore never makes a layer public. From format 6
+// its version, and only a deployment lifts any. So a rollback or a restore never makes a layer public. From format 6
 // on, a rollback can replace one, so that a public layer stays public on another database host.
 type Restrictions struct {
 	Environment string
-	// Entries are sorted. Package catalog gives them their meaning.
+	// Entries are sorted. Package model gives them their meaning.
 	Entries []string
 }
 
@@ -50,13 +50,13 @@ func (s *State) LiftedRestrictions(environment string, lifts func(entry string) 
 	return bitmap
 }
 
-// restrictionsOf returns the restrictions in an encoded bundle.
+// restrictionsOf returns the restrictions in an encoded version.
 func (c *change) restrictionsOf(raw []byte) []string {
 	if c.meta.Format < format.PrivateLayers {
 		return nil
 	}
-	files, _ := bundle.Decode(raw) // referToData refuses what cannot be decoded
-	restrictions, _ := bundle.Restrictions(files)
+	files, _ := versioncodec.Decode(raw) // referToData refuses what cannot be decoded
+	restrictions, _ := versioncodec.Restrictions(files)
 	return restrictions
 }
 
@@ -69,10 +69,10 @@ func (c *change) restrict(environment string, op *Operation, lifted []byte) {
 			kept = append(kept, entry)
 		}
 	}
-	c.putRestrictions(environment, kept, c.bundles.get(op.Digest).Restrictions)
+	c.putRestrictions(environment, kept, c.versions.get(op.Digest).Restrictions)
 }
 
-// addRestrictions adds restrictions that follow from two versions, and so can be in neither's bundle.
+// addRestrictions adds restrictions that follow from two versions, and so can be stored in neither.
 func (c *change) addRestrictions(environment string, added []string) {
 	if c.meta.Format >= format.RowRestrictions {
 		c.putRestrictions(environment, c.restrictions.get(environment).entries(), added)

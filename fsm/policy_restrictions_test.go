@@ -11,7 +11,7 @@ import (
 func TestOnlyDeploymentsLiftRestrictions(t *testing.T) {
 	for kind, want := range map[Kind]string{Deploy: "a c d e f g h j z", Rollback: "a b c d e f g h i j z"} {
 		c := newChange(New(), Entry{}, &pb.Envelope{})
-		c.bundles.put(&Bundle{Digest: "next", Restrictions: []string{"a", "z"}})
+		c.versions.put(&Version{Digest: "next", Restrictions: []string{"a", "z"}})
 		c.putRestrictions("production", strings.Fields("a b c d e f g h i j"))
 		c.putRestrictions("staging", []string{"b"})
 		lifted := newState(Meta{}, c.tables).LiftedRestrictions("production", func(entry string) bool { return entry == "a" || entry == "b" || entry == "i" })

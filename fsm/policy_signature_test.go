@@ -80,7 +80,7 @@ func (l *lab) unsignedCreation(commit, text string) *pb.CreateDeployment {
 }
 
 // I12: a commit that is refused for its signature keeps its record when it is accepted later. The hold is on the
-// commit, so the same content in a signed commit is deployed.
+// commit, so the same version in a signed commit is deployed.
 func TestI12RefusedSignatureIsTheSameRecord(t *testing.T) {
 	l := newLab(t, signedOnly("required"))
 	id := l.ok(l.lead(l.unsignedCreation("c1", "one"))).DeploymentID
@@ -97,7 +97,7 @@ func TestI12RefusedSignatureIsTheSameRecord(t *testing.T) {
 
 	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	l.ok(l.lead(l.unsignedCreation("c1", "two"))) // the signer is still unknown
-	second := l.state.DeploymentByContent("production", "c1", digestOf("two"))
+	second := l.state.DeploymentByDigest("production", "c1", digestOf("two"))
 	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	l.upload("two")
 	good := l.creation("production", "c1", "two")

@@ -17,7 +17,7 @@ func incomplete(deployments []string, contents ...string) *change {
 		c.deployments.put(&Deployment{ID: id, Environment: "production", Digest: id, State: Completed, EverCompleted: true})
 	}
 	for _, digest := range contents {
-		c.bundles.put(&Bundle{Digest: digest, Refs: 1})
+		c.versions.put(&Version{Digest: digest, Refs: 1})
 	}
 	c.environments.put(&Environment{Name: "production", Sequence: 1, LastActivation: 3, Active: &Active{Index: 3, DeploymentID: "active", Digest: "active"}})
 	return c
@@ -54,11 +54,11 @@ func TestMissingRecordsEndNoNode(t *testing.T) {
 	}
 }
 
-// Who removed a file, and why, is on record for longer than the contents that had it.
+// Who removed a file, and why, is on record for longer than the versions that had it.
 func TestRecordsOfRemovedFilesStay(t *testing.T) {
 	c := incomplete(nil)
 	c.dataFiles.put(&DataFile{SHA256: "removed", Refs: 1, RemovedAtMs: 1, RemovedBy: "ann"})
-	c.dropBundle(&Bundle{Digest: "old", Data: []string{"missing", "removed"}})
+	c.dropVersion(&Version{Digest: "old", Data: []string{"missing", "removed"}})
 	if f := c.dataFiles.get("removed"); f == nil || f.RemovedBy != "ann" {
 		t.Errorf("%+v", f)
 	}

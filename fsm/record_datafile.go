@@ -2,7 +2,7 @@ package fsm
 
 import "bytes"
 
-// DataFile is a file of the repository with the features of layers. It is stored once, and bundles refer to it by its
+// DataFile is a file of the repository with the features of layers. It is stored once, and versions refer to it by its
 // hash. If an operator removed it, only the record that refuses it stays.
 type DataFile struct {
 	// SHA256 is the hash of the whole file, lower-case hexadecimal.
@@ -16,7 +16,7 @@ type DataFile struct {
 	Parts [][]byte
 	// Hash is the state of the computation of SHA256 after Received bytes. It is empty once the file is complete.
 	Hash []byte
-	// Refs counts the bundles that refer to the file.
+	// Refs counts the versions that refer to the file.
 	Refs       uint32
 	Term       uint64
 	StoredAtMs int64
@@ -26,8 +26,8 @@ type DataFile struct {
 	Reason      string
 	// RemovedIndex is the newest entry of the log that may have the removed file.
 	RemovedIndex uint64
-	// Contents are the digests of removed bundles that had the whole file.
-	Contents []string
+	// Versions are the digests of removed versions that had the whole file.
+	Versions []string
 	// Detached means that the bytes are on the disks of the nodes, and not in Parts.
 	Detached bool
 	// Copies are the nodes' reports about the file; see State.Holders.
@@ -85,7 +85,7 @@ var dataFileCodec = codec[DataFile]{
 	numberField(11, func(f *DataFile) *int64 { return &f.RemovedAtMs }),
 	textField(12, func(f *DataFile) *string { return &f.Reason }),
 	numberField(13, func(f *DataFile) *uint64 { return &f.RemovedIndex }),
-	textsField(14, func(f *DataFile) *[]string { return &f.Contents }),
+	textsField(14, func(f *DataFile) *[]string { return &f.Versions }),
 	flagField(15, func(f *DataFile) *bool { return &f.Detached }),
 	listField(16, dataCopyCodec, func(f *DataFile) *[]DataCopy { return &f.Copies }),
 	numberField(17, func(f *DataFile) *uint32 { return &f.Reservations }),

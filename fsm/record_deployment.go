@@ -1,6 +1,6 @@
 package fsm
 
-// Deployment is the record of a commit's bundle in an environment. There is one for each environment, commit and digest
+// Deployment is the record of a commit's version in an environment. There is one for each environment, commit and digest
 // (I12).
 type Deployment struct {
 	ID             string
@@ -38,7 +38,7 @@ type Deployment struct {
 	Activation uint64
 	// EverCompleted is set once the deployment completed. Only then can it be the target of a rollback (I7).
 	EverCompleted bool
-	// Policy decides about this deployment. NextPolicy takes effect with its bundle.
+	// Policy decides about this deployment. NextPolicy takes effect with its version.
 	Policy     *Policy
 	NextPolicy *Policy
 	// Required is the number of approvers that it needs, or 0. ApprovalReasons say why.
@@ -55,9 +55,9 @@ type Deployment struct {
 	Services     uint32
 	// DryRun means that it was staged, and not activated because of GitOps.DryRun.
 	DryRun bool
-	// HasContent means that a bundle was uploaded for it.
-	HasContent bool
-	// Imported means that it is the record of another server. It has no content, and never continues.
+	// HasVersion means that a version was uploaded for it.
+	HasVersion bool
+	// Imported means that it is the record of another server. It has no version, and never continues.
 	Imported bool
 	// Signature is the result of the check of its commits' signatures.
 	Signature Signature
@@ -67,7 +67,7 @@ type Deployment struct {
 	Participants []Participant
 	// Reminded means that approvers were reminded that the approval request expires soon.
 	Reminded bool
-	// First means that the policy in its own bundle counts too; see Policies.
+	// First means that the policy in its own version counts too; see Policies.
 	First bool
 	// Crossing is what is known at the gate, or nil.
 	Crossing *Crossing
@@ -97,9 +97,9 @@ type Deployment struct {
 	// NewReading means that its dialect reads the active version's files differently than they are served. It then needs
 	// an approval under any policy.
 	NewReading bool
-	// form is equal for versions that readers cannot tell apart. It is empty if that is unknown, as before format 12.
-	form string
-	// dataRemoved means that its bundle is gone because an operator removed one of its data files.
+	// visibleDigest is equal for versions that readers cannot tell apart. It is empty if that is unknown, as before format 12.
+	visibleDigest string
+	// dataRemoved means that its version is gone because an operator removed one of its data files.
 	dataRemoved bool
 }
 
@@ -149,7 +149,7 @@ var deploymentCodec = codec[Deployment]{
 	numberField(43, func(d *Deployment) *int64 { return &d.EstimatedMs }),
 	numberField(44, func(d *Deployment) *uint32 { return &d.Services }),
 	flagField(45, func(d *Deployment) *bool { return &d.DryRun }),
-	flagField(46, func(d *Deployment) *bool { return &d.HasContent }),
+	flagField(46, func(d *Deployment) *bool { return &d.HasVersion }),
 	flagField(47, func(d *Deployment) *bool { return &d.Imported }),
 	inlineField(48, signatureCodec, func(d *Deployment) *Signature { return &d.Signature }),
 	flagField(49, func(d *Deployment) *bool { return &d.ContributorsUnknown }),
@@ -168,7 +168,7 @@ var deploymentCodec = codec[Deployment]{
 	enumField(62, len(riskNames), func(d *Deployment) *Risk { return &d.DecidedRisk }),
 	flagField(63, func(d *Deployment) *bool { return &d.InTrial }),
 	numberField(64, func(d *Deployment) *int64 { return &d.TrialEnded }),
-	textField(65, func(d *Deployment) *string { return &d.form }),
+	textField(65, func(d *Deployment) *string { return &d.visibleDigest }),
 	flagField(66, func(d *Deployment) *bool { return &d.dataRemoved }),
 	flagField(67, func(d *Deployment) *bool { return &d.NewReading }),
 }
@@ -222,7 +222,7 @@ var transitionCodec = codec[Transition]{
 	textField(5, func(t *Transition) *string { return &t.Message }),
 }
 
-// Activation is one period in which an environment served a bundle.
+// Activation is one period in which an environment served a version.
 type Activation struct {
 	Environment  string
 	Index        uint64
@@ -238,8 +238,8 @@ type Activation struct {
 	RaftIndex uint64
 	// failed means that its verification failed.
 	failed bool
-	// form is that of its deployment, whose record may be gone.
-	form string
+	// visibleDigest is that of its deployment, whose record may be gone.
+	visibleDigest string
 	// rolledForward means that it is a rollback which took back the rollback before it, and so undid nothing.
 	rolledForward bool
 	// setBackTo is the time to which a correction of the clock has set it back for the gates, or 0.
@@ -263,12 +263,12 @@ var activationCodec = codec[Activation]{
 	textField(10, func(a *Activation) *string { return &a.Actor }),
 	numberField(11, func(a *Activation) *uint64 { return &a.RaftIndex }),
 	flagField(12, func(a *Activation) *bool { return &a.failed }),
-	textField(13, func(a *Activation) *string { return &a.form }),
+	textField(13, func(a *Activation) *string { return &a.visibleDigest }),
 	flagField(14, func(a *Activation) *bool { return &a.rolledForward }),
 	numberField(15, func(a *Activation) *int64 { return &a.setBackTo }),
 }
 
-// Hold keeps a bundle from being deployed.
+// Hold keeps a version from being deployed.
 type Hold struct {
 	Environment  string
 	Digest       string
@@ -278,7 +278,7 @@ type Hold struct {
 	Since        int64
 }
 
-// Reviewable reports whether a newer build may find the bundle valid. Holds after a decision or a rollback stay.
+// Reviewable reports whether a newer build may find the version valid. Holds after a decision or a rollback stay.
 func (h *Hold) Reviewable() bool {
 	return h.Reason == "policy_invalid" || h.Reason == "validation_failed"
 }

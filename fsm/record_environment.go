@@ -8,12 +8,12 @@ type Environment struct {
 	Sequence uint64
 	// LastActivation is the highest activation index assigned (I4).
 	LastActivation uint64
-	// Active is the bundle that every node has to serve. It is nil before the first activation.
+	// Active is the version that every node has to serve. It is nil before the first activation.
 	Active *Active
-	// LatestCommit is the head that the last successful poll saw, and LatestDigest its bundle, as far as it is known.
+	// LatestCommit is the head that the last successful poll saw, and LatestDigest its version, as far as it is known.
 	LatestCommit string
 	LatestDigest string
-	// SyncedCommit is the newest commit with exactly the active bundle.
+	// SyncedCommit is the newest commit with exactly the active version.
 	SyncedCommit string
 	// LastPoll is the cluster's last successful poll, NextPoll when the next is due.
 	LastPoll int64
@@ -44,7 +44,7 @@ type Environment struct {
 	Changed uint64
 	// Retired means that the settings no longer name the environment. It is retained for its history.
 	Retired bool
-	// Kept are the digests of the bundles that this environment retains.
+	// Kept are the digests of the versions that this environment retains.
 	Kept []string
 	// Faults are the present and recent reasons why the repository could not be read, the oldest first.
 	Faults []Fault
@@ -78,8 +78,8 @@ type Environment struct {
 	Removed bool
 	// endedPauses may be nil. Formats before 12 have none.
 	endedPauses *endedPauses
-	// withdrawals are those of earlier rollbacks, the oldest first. Formats before 12 have none.
-	withdrawals []withdrawal
+	// rolledBack are those of earlier rollbacks, the oldest first. Formats before 12 have none.
+	rolledBack []rolledBackLayers
 }
 
 var environmentCodec = codec[Environment]{
@@ -126,19 +126,19 @@ var environmentCodec = codec[Environment]{
 	numberField(53, func(e *Environment) *uint64 { return &e.AwaitedPoll }),
 	flagField(54, func(e *Environment) *bool { return &e.Removed }),
 	optionalField(55, endedPausesCodec, func(e *Environment) **endedPauses { return &e.endedPauses }),
-	listField(56, withdrawalCodec, func(e *Environment) *[]withdrawal { return &e.withdrawals }),
+	listField(56, rolledBackLayersCodec, func(e *Environment) *[]rolledBackLayers { return &e.rolledBack }),
 }
 
-// withdrawal has the forms of layers that the rollback of one deployment took from readers, and that were not served since.
-type withdrawal struct {
+// rolledBackLayers has the digests of layers that the rollback of one deployment took from readers, and that were not served since.
+type rolledBackLayers struct {
 	DeploymentID string
-	// Forms has formSize bytes for each form. Only the leader interprets them.
-	Forms []byte
+	// Digests has layerDigestSize bytes for each digest. Only the leader interprets them.
+	Digests []byte
 }
 
-var withdrawalCodec = codec[withdrawal]{
-	textField(1, func(w *withdrawal) *string { return &w.DeploymentID }),
-	blobField(2, func(w *withdrawal) *[]byte { return &w.Forms }),
+var rolledBackLayersCodec = codec[rolledBackLayers]{
+	textField(1, func(w *rolledBackLayers) *string { return &w.DeploymentID }),
+	blobField(2, func(w *rolledBackLayers) *[]byte { return &w.Digests }),
 }
 
 var faultCodec = codec[Fault]{
@@ -192,7 +192,7 @@ var histogramCodec = codec[Histogram]{
 	numberField(2, func(h *Histogram) *uint64 { return &h.SumMs }),
 }
 
-// Active is the bundle that an environment serves.
+// Active is the version that an environment serves.
 type Active struct {
 	Index        uint64
 	Epoch        uint64
@@ -201,16 +201,16 @@ type Active struct {
 	Commit       string
 	Digest       string
 	At           int64
-	// Policy is the policy in effect; nil stands for that of the settings. It is the one inside the bundle, unless
+	// Policy is the policy in effect; nil stands for that of the settings. It is the one inside the version, unless
 	// PolicyRetained is set.
 	Policy *Policy
-	// PolicyRetained means that a rollback did not restore the bundle's own policy (I24). PolicyCommit is then the commit
+	// PolicyRetained means that a rollback did not restore the version's own policy (I24). PolicyCommit is then the commit
 	// that Policy, or its stricter part, comes from.
 	PolicyRetained bool
 	PolicyCommit   string
 	// PreviousPolicy is what an automatic rollback returns to. Only deployments have it, from format 6 on.
 	PreviousPolicy *PreviousPolicy
-	// Reexposed describes the withdrawn rows and columns that an automatic rollback made visible again.
+	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again.
 	Reexposed string
 	// ChangeLimits are the change limits in effect (I29), as sorted lines that only the leader interprets.
 	// PreviousChangeLimits is what an automatic rollback returns to.

@@ -1,13 +1,13 @@
 package fsm
 
-// Manifest lists what a bundle of an environment consists of. Only environments on either side of a gate have manifests.
+// Manifest lists what a version of an environment consists of. Only environments on either side of a gate have manifests.
 type Manifest struct {
 	Environment string
 	Digest      string
 	// Components are complete when there are Total of them.
 	Components []Component
 	Total      uint32
-	// Refused is the time of the newest refusal of this bundle that the trials include, or 0.
+	// Refused is the time of the newest refusal of this version that the trials include, or 0.
 	Refused int64
 }
 

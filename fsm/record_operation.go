@@ -1,11 +1,11 @@
 package fsm
 
-// Operation is the work of bringing one bundle onto the nodes.
+// Operation is the work of bringing one version onto the nodes.
 type Operation struct {
 	// ID is the raft index at which it began.
 	ID   uint64
 	Kind Kind
-	// DeploymentID is the deployment that is deployed or rolled back. TargetID is the deployment whose bundle is
+	// DeploymentID is the deployment that is deployed or rolled back. TargetID is the deployment whose version is
 	// activated.
 	DeploymentID string
 	TargetID     string

@@ -1,18 +1,18 @@
 package fsm
 
-import "github.com/honua-io/honua-gitops/fsm/bundle"
+import "github.com/honua-io/honua-gitops/fsm/versioncodec"
 
 // Reservation retains the data files of a commit or of a backup while nodes fetch them. Each environment has one at
 // most. It is released at the environment's next deployment, or when the leader's term ends.
 type Reservation struct {
 	// Environment is empty for a backup.
 	Environment string
-	// Digest is that of the bundle or snapshot that will refer to the files.
+	// Digest is that of the version or snapshot that will refer to the files.
 	Digest string
 	Commit string
 	// Total is the number of files, and Files are those that were named so far.
 	Total    uint32
-	Files    []bundle.Reference
+	Files    []versioncodec.Reference
 	At       int64
 	Progress []Progress
 }
@@ -25,15 +25,15 @@ var reservationCodec = codec[Reservation]{
 	textField(2, func(r *Reservation) *string { return &r.Digest }),
 	textField(3, func(r *Reservation) *string { return &r.Commit }),
 	numberField(4, func(r *Reservation) *uint32 { return &r.Total }),
-	listField(5, referenceCodec, func(r *Reservation) *[]bundle.Reference { return &r.Files }),
+	listField(5, referenceCodec, func(r *Reservation) *[]versioncodec.Reference { return &r.Files }),
 	numberField(6, func(r *Reservation) *int64 { return &r.At }),
 	listField(7, progressCodec, func(r *Reservation) *[]Progress { return &r.Progress }),
 }
 
-var referenceCodec = codec[bundle.Reference]{
-	textField(1, func(r *bundle.Reference) *string { return &r.SHA256 }),
-	numberField(2, func(r *bundle.Reference) *int64 { return &r.Size }),
-	textField(3, func(r *bundle.Reference) *string { return &r.Path }),
+var referenceCodec = codec[versioncodec.Reference]{
+	textField(1, func(r *versioncodec.Reference) *string { return &r.SHA256 }),
+	numberField(2, func(r *versioncodec.Reference) *int64 { return &r.Size }),
+	textField(3, func(r *versioncodec.Reference) *string { return &r.Path }),
 }
 
 // Progress is a node's progress with data files.

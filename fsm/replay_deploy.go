@@ -17,7 +17,7 @@ func (c *change) followHeadBeforeFormat11(env *Environment, moved bool) error {
 	return nil
 }
 
-// returnToActive supersedes all waiting deployments, approved ones too, because the branch has the active bundle again.
+// returnToActive supersedes all waiting deployments, approved ones too, because the branch has the active version again.
 // Otherwise they would be activated later, against what the branch says.
 func (c *change) returnToActive(env *Environment) error {
 	env.CurrentID = env.Active.DeploymentID
@@ -37,7 +37,7 @@ func (c *change) returnToActive(env *Environment) error {
 	return nil
 }
 
-// returnToWaiting supersedes the deployments that are newer than one that waits, if the branch has the bundle of that
+// returnToWaiting supersedes the deployments that are newer than one that waits, if the branch has the version of that
 // one again.
 func (c *change) returnToWaiting(env *Environment) error {
 	if c.meta.Format < format.Gates {

@@ -3,8 +3,8 @@ package fsm
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -20,7 +20,7 @@ func (c *change) checkBackupData(command *pb.RestoreBackup) error {
 	}
 	r := c.reservations.get("")
 	if !r.Granted() || r.Digest != command.GetDigest() ||
-		slices.ContainsFunc(r.Files, func(f bundle.Reference) bool { return !c.replicated(f.SHA256, command.GetVoters()) }) {
+		slices.ContainsFunc(r.Files, func(f versioncodec.Reference) bool { return !c.replicated(f.SHA256, command.GetVoters()) }) {
 		return refuse(ClassAborted, "backup_incomplete", "no majority has the data files of the backup: the leader changed meanwhile, or another upload began; begin again")
 	}
 	return nil
@@ -44,9 +44,9 @@ func (c *change) restoreData(before *State) {
 		c.dataFiles.put(&f)
 	}
 	for _, gone := range before.RemovedData().files {
-		for b := range c.bundles.all("") {
-			if slices.Contains(b.Data, gone.SHA256) || slices.Contains(gone.Contents, b.Digest) {
-				c.withdrawBundle(b.Digest, gone)
+		for b := range c.versions.all("") {
+			if slices.Contains(b.Data, gone.SHA256) || slices.Contains(gone.Versions, b.Digest) {
+				c.abandonVersion(b.Digest, gone)
 			}
 		}
 		again := *gone
@@ -61,8 +61,8 @@ func (c *change) restoreData(before *State) {
 	}
 }
 
-// withdrawBundle fails the deployments that wait with a bundle, and forgets it unless it is active.
-func (c *change) withdrawBundle(digest string, gone *DataFile) {
+// abandonVersion fails the deployments that wait with a version, and forgets it unless it is active.
+func (c *change) abandonVersion(digest string, gone *DataFile) {
 	active := false
 	for known := range c.environments.all("") {
 		active = active || (known.Active != nil && known.Active.Digest == digest)
@@ -77,6 +77,6 @@ func (c *change) withdrawBundle(digest string, gone *DataFile) {
 		}
 	}
 	if !active {
-		c.forgetBundle(digest)
+		c.forgetVersion(digest)
 	}
 }

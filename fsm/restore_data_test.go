@@ -28,7 +28,7 @@ func TestRestoreKeepsRemovalsOfFilesInTheBackup(t *testing.T) {
 	l.keepsFiles("good roads")
 	l.serves("production", active)
 	l.is(waiting, fsm.Failed)
-	if l.state.Bundle(l.deployment(earlier).Digest) != nil {
+	if l.state.Version(l.deployment(earlier).Digest) != nil {
 		t.Error("a rollback can go to a removed file")
 	}
 	for _, text := range removed {

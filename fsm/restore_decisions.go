@@ -16,8 +16,8 @@ func (c *change) keepDecisions(before *State) {
 		}
 		env := *restored
 		c.keepPauses(env.pauses(), present.pauses())
-		for _, w := range present.withdrawals {
-			env.withdraw(w.DeploymentID, w.forms())
+		for _, w := range present.rolledBack {
+			env.rememberRolledBack(w.DeploymentID, w.digests())
 		}
 		for a, verdict := range c.pastActivations(&env) {
 			mayBeServed := verdict == targetFit || a.Index == env.Active.Index

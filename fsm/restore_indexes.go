@@ -40,7 +40,7 @@ func (c *change) rebaseIndexes() {
 		}
 	}
 	c.rebaseRequests()
-	c.rebaseBundles()
+	c.rebaseVersions()
 }
 
 // rebaseRequests lets a request that is repeated after the restore return at once: its caller waits for the result's index.
@@ -58,13 +58,13 @@ func (c *change) rebaseRequests() {
 	}
 }
 
-// rebaseBundles numbers the bundles from 1, so that they keep their order and are evicted before all later ones.
-func (c *change) rebaseBundles() {
-	oldestFirst := slices.SortedStableFunc(c.bundles.all(""), func(a, b *Bundle) int { return cmp.Compare(a.StoredAt, b.StoredAt) })
+// rebaseVersions numbers the versions from 1, so that they keep their order and are evicted before all later ones.
+func (c *change) rebaseVersions() {
+	oldestFirst := slices.SortedStableFunc(c.versions.all(""), func(a, b *Version) int { return cmp.Compare(a.StoredAt, b.StoredAt) })
 	for i, known := range oldestFirst {
 		b := *known
 		b.StoredAt = min(uint64(i)+1, c.entry.Index)
 		b.Term = min(b.Term, c.entry.Term)
-		c.bundles.put(&b)
+		c.versions.put(&b)
 	}
 }

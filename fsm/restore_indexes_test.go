@@ -8,8 +8,8 @@ import (
 
 	"github.com/google/btree"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -33,7 +33,7 @@ func numberClasses() map[string]numberClass {
 	for class, fields := range map[numberClass][]string{
 		history: {"Activation.RaftIndex", "AuditRecord.Index"},
 		rebased: {
-			"Meta.Index", "Meta.Term", "Environment.Changed", "Environment.LastOutcome.Operation", "Bundle.StoredAt", "Bundle.Term",
+			"Meta.Index", "Meta.Term", "Environment.Changed", "Environment.LastOutcome.Operation", "Version.StoredAt", "Version.Term",
 			"DataFile.Since", "DataFile.Term", "DataFile.RemovedIndex", "Request.Result.Index", "Request.Result.Value",
 			"Meta.LastWithdrawal", "Erasure.Index", "CapturedTable.Sequence", "CapturedTable.Requested", "CapturedTable.Answered",
 		},
@@ -142,9 +142,9 @@ func restoreIntoNewCluster(t *testing.T, saved *State) *State {
 	c.meta.Format = format.Newest
 	c.meta.Settings = &Settings{}
 	c.meta.Term = 2
-	c.uploads.put(&Upload{ID: backupUpload("id"), Digest: bundle.Digest(file), Total: 1, Chunks: [][]byte{file}})
+	c.uploads.put(&Upload{ID: backupUpload("id"), Digest: versioncodec.Digest(file), Total: 1, Chunks: [][]byte{file}})
 	c = begin(c.commit(), Entry{Index: 20, Term: 2}, &pb.Envelope{})
-	if _, err := c.restoreBackup(&pb.RestoreBackup{UploadId: "id", Digest: bundle.Digest(file), Reason: "a disaster", Force: true}); err != nil {
+	if _, err := c.restoreBackup(&pb.RestoreBackup{UploadId: "id", Digest: versioncodec.Digest(file), Reason: "a disaster", Force: true}); err != nil {
 		t.Fatal(err)
 	}
 	return c.commit()
@@ -179,14 +179,14 @@ func TestRestoreHandlesEveryLogIndex(t *testing.T) {
 	}
 }
 
-func TestRestoreKeepsTheOrderOfBundles(t *testing.T) {
+func TestRestoreKeepsTheOrderOfVersions(t *testing.T) {
 	c := newChange(backupOfLongLog(), Entry{}, nil)
-	c.bundles.clear()
+	c.versions.clear()
 	for digest, storedAt := range map[string]uint64{"a": 9000, "b": 7, "c": 800} {
-		c.bundles.put(&Bundle{Digest: digest, StoredAt: storedAt, Refs: 1})
+		c.versions.put(&Version{Digest: digest, StoredAt: storedAt, Refs: 1})
 	}
-	bundles := tablesOf(restoreIntoNewCluster(t, c.commit())).bundles
-	got := []uint64{bundles.get("b").StoredAt, bundles.get("c").StoredAt, bundles.get("a").StoredAt}
+	versions := tablesOf(restoreIntoNewCluster(t, c.commit())).versions
+	got := []uint64{versions.get("b").StoredAt, versions.get("c").StoredAt, versions.get("a").StoredAt}
 	if !slices.Equal(got, []uint64{1, 2, 3}) {
 		t.Errorf("the bundles were stored at %v", got)
 	}

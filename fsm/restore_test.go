@@ -77,7 +77,7 @@ func TestRestoreOnAnEmptyCluster(t *testing.T) {
 				t.Errorf("deployment %s became %+v", d.ID, same)
 			}
 		}
-		if now.Active != nil && got.Bundle(now.Active.Digest) == nil {
+		if now.Active != nil && got.Version(now.Active.Digest) == nil {
 			t.Errorf("%s lost its content", env.Name)
 		}
 	}

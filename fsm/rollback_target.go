@@ -94,7 +94,7 @@ func (c *change) chooseTarget(env *Environment, command *pb.RollbackCommand) (*D
 		return nil, refuse(ClassPrecondition, "in_flight", "deployment %s is %s: let it go on, or cancel it first", id, target.State)
 	case target.Digest == env.Active.Digest:
 		return nil, refuse(ClassPrecondition, "active", "deployment %s is what environment %q serves", id, env.Name)
-	case c.bundles.get(target.Digest) == nil:
+	case c.versions.get(target.Digest) == nil:
 		return nil, refuse(ClassPrecondition, "no_content", "the content of deployment %s is not kept any more", id)
 	}
 	return target, nil
@@ -166,7 +166,7 @@ func (c *change) lastGoodActivation(env *Environment) *Activation {
 // looksServed reports whether an activation's version is known to differ from the active one in nothing that is served.
 func (c *change) looksServed(env *Environment, a *Activation) bool {
 	active := c.activation(env, env.Active.Index)
-	return a.form != "" && active != nil && a.form == active.form
+	return a.visibleDigest != "" && active != nil && a.visibleDigest == active.visibleDigest
 }
 
 // targetVerdict says whether an earlier activation can be the default target of a rollback. Its fields are those of a
@@ -221,7 +221,7 @@ func (c *change) pastActivations(env *Environment) iter.Seq2[*Activation, target
 
 // judgeTarget returns the verdict on a deployment whose activation stands. d may be nil.
 func (c *change) judgeTarget(env *Environment, d *Deployment) targetVerdict {
-	if d == nil || c.bundles.get(d.Digest) == nil {
+	if d == nil || c.versions.get(d.Digest) == nil {
 		return targetNotRetained
 	}
 	if !d.EverCompleted {

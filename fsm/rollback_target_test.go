@@ -26,17 +26,17 @@ func TestDefaultRollbackTargetSkipsAVersionThatFailedVerification(t *testing.T) 
 	}
 }
 
-func withForm(form string) func(*pb.CreateDeployment) {
-	return func(m *pb.CreateDeployment) { m.Form = form }
+func withVisibleDigest(digest string) func(*pb.CreateDeployment) {
+	return func(m *pb.CreateDeployment) { m.Form = digest }
 }
 
 // I35
 func TestReplayDefaultRollbackPassesOverVersionsThatLookTheSame(t *testing.T) {
 	for name, test := range map[string]struct {
-		format uint32
-		forms  []string
-		from   bool
-		want   int
+		format  uint32
+		digests []string
+		from    bool
+		want    int
 	}{
 		"a README":         {format.VisibleTargets, []string{"good", "bad", "bad"}, false, 0},
 		"many READMEs":     {format.VisibleTargets, append([]string{"good"}, slices.Repeat([]string{"bad"}, 14)...), false, 0},
@@ -49,8 +49,8 @@ func TestReplayDefaultRollbackPassesOverVersionsThatLookTheSame(t *testing.T) {
 			l := newLab(t)
 			l.raise(test.format)
 			var ids []string
-			for i, form := range test.forms {
-				ids = append(ids, l.deploy("production", string(rune('a'+i)), withForm(form)))
+			for i, digest := range test.digests {
+				ids = append(ids, l.deploy("production", string(rune('a'+i)), withVisibleDigest(digest)))
 			}
 			command := &pb.RollbackCommand{Environment: "production", Reason: "wrong"}
 			if test.from {
@@ -74,9 +74,9 @@ func TestReplayDefaultRollbackPassesOverVersionsThatLookTheSame(t *testing.T) {
 
 func TestAutomaticRollbackUndoesOnlyTheFailedDeployment(t *testing.T) {
 	l := newLab(t)
-	l.deploy("production", "c1", withForm("first"))
-	second := l.deploy("production", "c2", withForm("second"))
-	l.bring("production", l.commit("production", "c3", withForm("second")))
+	l.deploy("production", "c1", withVisibleDigest("first"))
+	second := l.deploy("production", "c2", withVisibleDigest("second"))
+	l.bring("production", l.commit("production", "c3", withVisibleDigest("second")))
 	l.ok(l.finish("production", "a: 503", "b: 503", "c: 503"))
 	l.run("production", "")
 	l.serves("production", second)
@@ -119,14 +119,14 @@ func (l *lab) activateWithVerdicts(id string, m *pb.Activate) {
 	l.ok(l.finish(name, "a", "b", "c"))
 }
 
-func TestWithdrawalsLastUntilTheyAreServedAgain(t *testing.T) {
+func TestRolledBackLayersAreRememberedUntilServedAgain(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")
 	bad := l.deploy("production", "c2")
 	backup := l.save()
 	has := func(want map[uint64]string) {
 		t.Helper()
-		if got := maps.Collect(l.env("production").Withdrawals()); !maps.Equal(got, want) {
+		if got := maps.Collect(l.env("production").RolledBackLayers()); !maps.Equal(got, want) {
 			t.Fatalf("the withdrawals are %v, want %v", got, want)
 		}
 	}

@@ -126,7 +126,7 @@ func TestI7TargetThatIsNotRetainedIsRefused(t *testing.T) {
 	l.refused(l.rollback("production", oldest), fsm.ClassPrecondition, "no_content")
 }
 
-// A bundle that was active and never passed its verification is no target, also after its hold was lifted.
+// A version that was active and never passed its verification is no target, also after its hold was lifted.
 func TestRollbackSkipsDeploymentsThatNeverCompleted(t *testing.T) {
 	policy := plainPolicy()
 	policy.AutoRollback = false
@@ -257,8 +257,8 @@ func TestGatedRollbackWaitsForARunningDeployment(t *testing.T) {
 	l.is(third, fsm.Applying)
 }
 
-// A bundle cannot be retried and rolled back to at the same time.
-func TestReplayRollbackAndRetryOfTheSameContent(t *testing.T) {
+// A version cannot be retried and rolled back to at the same time.
+func TestReplayRollbackAndRetryOfTheSameVersion(t *testing.T) {
 	later := func(t *testing.T) (l *lab, first, second string) {
 		l = newLab(t)
 		first, second = l.deploy("production", "c1"), l.deploy("production", "c2")
@@ -319,7 +319,7 @@ func TestReplayRollbackAndRetryOfTheSameContent(t *testing.T) {
 	})
 }
 
-// An unhealthy active bundle can be retried. A rollback cancels the waiting
+// An unhealthy active version can be retried. A rollback cancels the waiting
 // attempt first.
 func TestRollbackOfADeploymentThatWaitsForARetry(t *testing.T) {
 	policy := approvers(1)
@@ -344,9 +344,9 @@ func TestRollbackOfADeploymentThatWaitsForARetry(t *testing.T) {
 	l.is(second, fsm.RolledBack)
 }
 
-// A commit with the content that a rollback is replacing is not recorded,
-// because the content will be held a moment later.
-func TestBundleThatIsBeingRolledBackGetsNoNewRecord(t *testing.T) {
+// A commit with the version that a rollback is replacing is not recorded,
+// because the version will be held a moment later.
+func TestVersionThatIsBeingRolledBackGetsNoNewRecord(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")
 	l.deploy("production", "c2")
@@ -356,7 +356,7 @@ func TestBundleThatIsBeingRolledBackGetsNoNewRecord(t *testing.T) {
 	l.refused(l.lead(l.creation("production", "c3", "c2")), fsm.ClassPrecondition, "held")
 }
 
-// During a rollback, the content that is rolled back is not recorded again. Others are.
+// During a rollback, the version that is rolled back is not recorded again. Others are.
 func TestCommitsDuringARollback(t *testing.T) {
 	l := newLab(t)
 	l.deploy("production", "c1")

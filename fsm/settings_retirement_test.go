@@ -41,7 +41,7 @@ func TestRemovedEnvironmentStaysRemovedAndKeepsItsIndex(t *testing.T) {
 	for _, when := range []string{"before", "after"} {
 		l.wantRetired()
 		env := l.env("staging")
-		if !env.Removed || env.Active != nil || l.state.Deployment(id) != nil || l.state.Bundle(digest) != nil {
+		if !env.Removed || env.Active != nil || l.state.Deployment(id) != nil || l.state.Version(digest) != nil {
 			t.Fatalf("%s a restore: %+v", when, env)
 		}
 		l.ok(l.restore(l.bringBackup(backup, 1<<16), false))

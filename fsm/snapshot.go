@@ -10,7 +10,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -18,7 +18,7 @@ import (
 
 const (
 	snapshotMagic = "HONUASNP"
-	// maxFrame bounds a record, bytes. The limits of bundles allow much less. Memory is allocated only for bytes that are
+	// maxFrame bounds a record, bytes. The limits of versions allow much less. Memory is allocated only for bytes that are
 	// really there.
 	maxFrame = 1 << 30
 )
@@ -44,20 +44,20 @@ type SnapshotInfo struct {
 	// Size is the size of the whole snapshot, in bytes.
 	Size int64
 	// MissingData are the data files that its versions need and that it does not carry, sorted by hash.
-	MissingData []bundle.Reference
+	MissingData []versioncodec.Reference
 }
 
 // ReadSnapshotInfo reads a snapshot to its end and checks it against its
 // checksum, without building the state. The errors are those of ReadSnapshot.
 func ReadSnapshotInfo(r io.Reader) (SnapshotInfo, error) {
-	in, missing := newFrameReader(r), map[string]bundle.Reference{}
+	in, missing := newFrameReader(r), map[string]versioncodec.Reference{}
 	in.skippedPart = func(hash string) { delete(missing, hash) }
 	info, err := in.scan(formats(), func(kind pb.SnapshotKind, body []byte) error {
 		if kind != pb.SnapshotKind_SNAPSHOT_KIND_DATA_FILE {
 			return nil
 		}
 		if f := new(pb.DataFileRecord); proto.Unmarshal(body, f) == nil && f.GetDetached() && f.GetRefs() > 0 {
-			missing[f.GetSha256()] = bundle.Reference{Path: f.GetPath(), SHA256: f.GetSha256(), Size: f.GetSize()}
+			missing[f.GetSha256()] = versioncodec.Reference{Path: f.GetPath(), SHA256: f.GetSha256(), Size: f.GetSize()}
 		}
 		return nil
 	})

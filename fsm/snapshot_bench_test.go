@@ -9,7 +9,7 @@ import (
 )
 
 // busy returns the state of a large installation: 500 environments with 200
-// deployments each, and 2,000 contents of 20 KB.
+// deployments each, and 2,000 versions of 20 KB.
 func busy() *State {
 	c := newChange(New(), Entry{}, nil)
 	policy := filled[Policy](&counted{})
@@ -24,7 +24,7 @@ func busy() *State {
 	}
 	for i := range 2000 {
 		content := bytes.Repeat([]byte{byte(i)}, 20_000)
-		c.bundles.put(&Bundle{Digest: fmt.Sprintf("%x", sha256.Sum256(content[:1+i])), Compressed: content, RawSize: 80_000, Term: 1, StoredAt: 1})
+		c.versions.put(&Version{Digest: fmt.Sprintf("%x", sha256.Sum256(content[:1+i])), Compressed: content, RawSize: 80_000, Term: 1, StoredAt: 1})
 	}
 	return c.commit()
 }
@@ -42,7 +42,7 @@ func busyDeployment(n uint64, environment string, policy *Policy) *Deployment {
 			{StateNone, Pending, PhaseNone, 1, "created"}, {Pending, Applying, Staging, 2, "staging"},
 			{Applying, Completed, PhaseNone, 3, "completed"},
 		},
-		Attempts: 1, Activation: n, EverCompleted: true, Policy: policy, NextPolicy: policy, HasContent: true,
+		Attempts: 1, Activation: n, EverCompleted: true, Policy: policy, NextPolicy: policy, HasVersion: true,
 	}
 }
 

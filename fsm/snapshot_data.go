@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -21,7 +21,7 @@ import (
 func WriteBackup(w io.Writer, s *State, content func(io.Writer, *DataFile) error) error {
 	f := newFrameWriter(w)
 	f.state(s)
-	parts := &dataPartWriter{to: f, compressor: bundle.NewCompressor()}
+	parts := &dataPartWriter{to: f, compressor: versioncodec.NewCompressor()}
 	for file := range tablesOf(s).dataFiles.all("") {
 		if f.err == nil && file.Detached && file.Refs > 0 && !s.DataLost(file) {
 			if err := parts.writeFile(file, content); err != nil {
@@ -35,7 +35,7 @@ func WriteBackup(w io.Writer, s *State, content func(io.Writer, *DataFile) error
 // dataPartWriter cuts files into frames.
 type dataPartWriter struct {
 	to         *frameWriter
-	compressor bundle.Compressor
+	compressor versioncodec.Compressor
 	file       *DataFile
 	pending    []byte
 	written    int64
@@ -47,7 +47,7 @@ func (w *dataPartWriter) writeFile(file *DataFile, content func(io.Writer, *Data
 		return err
 	}
 	if w.written != file.Size {
-		return fmt.Errorf("%w: %d bytes, not %d", bundle.ErrSize, w.written, file.Size)
+		return fmt.Errorf("%w: %d bytes, not %d", versioncodec.ErrSize, w.written, file.Size)
 	}
 	w.flush()
 	return w.to.err
@@ -107,7 +107,7 @@ func (in *frameReader) readDataFile(body []byte) error {
 		return nil
 	}
 	part := &pb.BackupDataPart{}
-	if proto.Unmarshal(body, part) != nil || part.GetSize() < 0 || !bundle.IsHash(part.GetSha256()) {
+	if proto.Unmarshal(body, part) != nil || part.GetSize() < 0 || !versioncodec.IsHash(part.GetSha256()) {
 		return corruptSnapshotError("a part of a data file is not readable")
 	}
 	if in.dataFile == nil {
@@ -151,7 +151,7 @@ func (r *dataPartReader) Read(p []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		r.raw, err = bundle.Decompress(packed, min(DataPart, r.left), DataPart)
+		r.raw, err = versioncodec.Decompress(packed, min(DataPart, r.left), DataPart)
 		if err != nil {
 			return 0, corruptSnapshotError("a part of a data file cannot be unpacked: %v", err)
 		}

@@ -15,8 +15,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -42,7 +42,7 @@ func populatedFrom(from source, records int) *State {
 		c.environments.put(filled[Environment](from))
 		c.deployments.put(filled[Deployment](from))
 		c.activations.put(filled[Activation](from))
-		c.bundles.put(filled[Bundle](from))
+		c.versions.put(filled[Version](from))
 		c.uploads.put(filled[Upload](from))
 		c.nodes.put(filled[Node](from))
 		c.holds.put(filled[Hold](from))
@@ -109,9 +109,9 @@ func checkSameState(t *testing.T, want, got *State) {
 	checkSameTable(t, tablesOf(want).environments.view, tablesOf(got).environments.view)
 	checkSameTable(t, tablesOf(want).deployments.view, tablesOf(got).deployments.view)
 	checkSameTable(t, tablesOf(want).deployments.by(byAge), tablesOf(got).deployments.by(byAge))
-	checkSameTable(t, tablesOf(want).deployments.by(byBundle), tablesOf(got).deployments.by(byBundle))
+	checkSameTable(t, tablesOf(want).deployments.by(byVersion), tablesOf(got).deployments.by(byVersion))
 	checkSameTable(t, tablesOf(want).activations.view, tablesOf(got).activations.view)
-	checkSameTable(t, tablesOf(want).bundles.view, tablesOf(got).bundles.view)
+	checkSameTable(t, tablesOf(want).versions.view, tablesOf(got).versions.view)
 	checkSameTable(t, tablesOf(want).uploads.view, tablesOf(got).uploads.view)
 	checkSameTable(t, tablesOf(want).nodes.view, tablesOf(got).nodes.view)
 	checkSameTable(t, tablesOf(want).holds.view, tablesOf(got).holds.view)
@@ -152,7 +152,7 @@ func TestSnapshotSharesRecords(t *testing.T) {
 	if a.Policy != b.Policy {
 		t.Error("one policy became two")
 	}
-	if s.DeploymentByContent("production", "a", "") != a {
+	if s.DeploymentByDigest("production", "a", "") != a {
 		t.Error("the index by content holds another record")
 	}
 	if newest := slices.Collect(s.Deployments("production")); newest[0] != b || newest[1] != a {
@@ -234,7 +234,7 @@ func TestSnapshotInfo(t *testing.T) {
 	}
 	for f := range s.DataFiles() { // a snapshot carries none
 		if f.Detached {
-			want.MissingData = append(want.MissingData, bundle.Reference{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
+			want.MissingData = append(want.MissingData, versioncodec.Reference{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
 		}
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

@@ -70,27 +70,27 @@ func tablesOf(s *State) *tables { return s.tables.(*tables) }
 
 func deploymentAge(d *Deployment) string { return join(d.Environment, number(d.Ordinal)) }
 
-// deploymentBundle returns the key that only one record can have (I12).
+// deploymentVersion returns the key that only one record can have (I12).
 // Imported records do not have it, so their commits can be deployed as if the
 // records were not there.
-func deploymentBundle(d *Deployment) string {
+func deploymentVersion(d *Deployment) string {
 	if d.Imported {
-		return deploymentBundleKey(d.Environment, "", d.ID)
+		return deploymentVersionKey(d.Environment, "", d.ID)
 	}
-	return deploymentBundleKey(d.Environment, d.Commit, d.Digest)
+	return deploymentVersionKey(d.Environment, d.Commit, d.Digest)
 }
 
-// recordOf returns the result of DeploymentByContent. If a commit that cannot be read has several records, it is the
+// recordOf returns the result of DeploymentByDigest. If a commit that cannot be read has several records, it is the
 // newest one.
-func recordOf(byBundle view[Deployment], environment, commit, digest string) *Deployment {
-	if known := byBundle.get(deploymentBundleKey(environment, commit, digest)); known != nil {
+func recordOf(byVersion view[Deployment], environment, commit, digest string) *Deployment {
+	if known := byVersion.get(deploymentVersionKey(environment, commit, digest)); known != nil {
 		return known
 	}
 	if digest != "" {
-		return byBundle.get(deploymentBundleKey(environment, commit, ""))
+		return byVersion.get(deploymentVersionKey(environment, commit, ""))
 	}
 	var newest *Deployment
-	for d := range byBundle.all(deploymentBundleKey(environment, commit, "")) {
+	for d := range byVersion.all(deploymentVersionKey(environment, commit, "")) {
 		if !d.Imported && (newest == nil || d.Ordinal > newest.Ordinal) {
 			newest = d
 		}
@@ -98,7 +98,7 @@ func recordOf(byBundle view[Deployment], environment, commit, digest string) *De
 	return newest
 }
 
-func deploymentBundleKey(environment, commit, digest string) string {
+func deploymentVersionKey(environment, commit, digest string) string {
 	return join(environment, commit, digest)
 }
 
@@ -140,10 +140,10 @@ func (s *State) Environments() iter.Seq[*Environment] { return tablesOf(s).envir
 // Deployment returns one deployment, or nil.
 func (s *State) Deployment(id string) *Deployment { return tablesOf(s).deployments.get(id) }
 
-// DeploymentByContent returns the deployment of a commit and digest, or nil (I12). A commit that could not be read has
+// DeploymentByDigest returns the deployment of a commit and digest, or nil (I12). A commit that could not be read has
 // no digest, and then its only record is returned.
-func (s *State) DeploymentByContent(environment, commit, digest string) *Deployment {
-	return recordOf(tablesOf(s).deployments.by(byBundle), environment, commit, digest)
+func (s *State) DeploymentByDigest(environment, commit, digest string) *Deployment {
+	return recordOf(tablesOf(s).deployments.by(byVersion), environment, commit, digest)
 }
 
 // Deployments yields an environment's deployments, the newest first.
@@ -177,11 +177,11 @@ func (s *State) Activation(environment string, index uint64) *Activation {
 	return tablesOf(s).activations.get(join(environment, number(index)))
 }
 
-// Bundle returns a stored bundle, or nil.
-func (s *State) Bundle(digest string) *Bundle { return tablesOf(s).bundles.get(digest) }
+// Version returns a stored version, or nil.
+func (s *State) Version(digest string) *Version { return tablesOf(s).versions.get(digest) }
 
-// Bundles yields all stored bundles.
-func (s *State) Bundles() iter.Seq[*Bundle] { return tablesOf(s).bundles.all("") }
+// Versions yields all stored versions.
+func (s *State) Versions() iter.Seq[*Version] { return tablesOf(s).versions.all("") }
 
 // Upload returns an unfinished upload, or nil.
 func (s *State) Upload(id string) *Upload { return tablesOf(s).uploads.get(id) }
@@ -223,7 +223,7 @@ func (s *State) FirstAudit() uint64 {
 // Request returns the remembered result of a request, or nil.
 func (s *State) Request(id string) *Request { return tablesOf(s).requests.get(id) }
 
-// Counts returns the number of deployments, bundles and remembered requests.
-func (s *State) Counts() (deployments, bundles, requests int) {
-	return tablesOf(s).deployments.len(), tablesOf(s).bundles.len(), tablesOf(s).requests.len()
+// Counts returns the number of deployments, versions and remembered requests.
+func (s *State) Counts() (deployments, versions, requests int) {
+	return tablesOf(s).deployments.len(), tablesOf(s).versions.len(), tablesOf(s).requests.len()
 }

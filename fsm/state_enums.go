@@ -95,7 +95,7 @@ var riskNames = [...]string{"", "Low", "Medium", "High", "Critical"}
 // String returns the spelling of plans and policies.
 func (r Risk) String() string { return riskNames[r] }
 
-// Kind is why an environment serves a bundle.
+// Kind is why an environment serves a version.
 type Kind uint8
 
 // The kinds of activations.
@@ -113,7 +113,7 @@ func (k Kind) String() string { return kindNames[k] }
 
 // transitions lists, for each state, the states that can follow it.
 //
-// A deployment that completed once becomes Completed again when a rollback activates its bundle. It becomes Pending
+// A deployment that completed once becomes Completed again when a rollback activates its version. It becomes Pending
 // again when the branch comes back to its commit, because there is one record for each commit and digest (I12). Such a
 // second attempt can be Superseded when the deployment is rolled back.
 var transitions = map[DeploymentState][]DeploymentState{

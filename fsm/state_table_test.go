@@ -89,8 +89,8 @@ func TestIndexesFollowTheirTable(t *testing.T) {
 	for d := range deployments.by(byAge).all("") {
 		deployments.drop(d.ID)
 		seen += d.ID
-		if n := deployments.len(); deployments.by(byAge).len() != n || deployments.by(byBundle).len() != n {
-			t.Errorf("%d records, and %d and %d in the indexes", n, deployments.by(byAge).len(), deployments.by(byBundle).len())
+		if n := deployments.len(); deployments.by(byAge).len() != n || deployments.by(byVersion).len() != n {
+			t.Errorf("%d records, and %d and %d in the indexes", n, deployments.by(byAge).len(), deployments.by(byVersion).len())
 		}
 	}
 	if seen != "abc" || deployments.len() != 0 {

@@ -8,7 +8,7 @@ type tables struct {
 	environments table[Environment]
 	deployments  table[Deployment]
 	activations  table[Activation]
-	bundles      table[Bundle]
+	versions     table[Version]
 	uploads      table[Upload]
 	nodes        table[Node]
 	holds        table[Hold]
@@ -38,8 +38,8 @@ type tables struct {
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
 const (
-	byAge    = 0
-	byBundle = 1
+	byAge     = 0
+	byVersion = 1
 )
 
 // removedFiles is the sparse index of data files that has those which an operator removed, by their hashes.
@@ -54,15 +54,15 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[Deployment] { return &t.deployments }, schema[Deployment]{
 		id: 2, kind: pb.SnapshotKind_SNAPSHOT_KIND_DEPLOYMENT, codec: deploymentCodec,
 		key:     func(d *Deployment) string { return d.ID },
-		indexes: []func(*Deployment) string{byAge: deploymentAge, byBundle: deploymentBundle},
+		indexes: []func(*Deployment) string{byAge: deploymentAge, byVersion: deploymentVersion},
 	}),
 	declare(func(t *tables) *table[Activation] { return &t.activations }, schema[Activation]{
 		id: 3, kind: pb.SnapshotKind_SNAPSHOT_KIND_ACTIVATION, codec: activationCodec,
 		key: func(a *Activation) string { return join(a.Environment, number(a.Index)) },
 	}),
-	declare(func(t *tables) *table[Bundle] { return &t.bundles }, schema[Bundle]{
-		id: 4, kind: pb.SnapshotKind_SNAPSHOT_KIND_BUNDLE, codec: bundleCodec, summary: appendBundleKey,
-		key: func(b *Bundle) string { return b.Digest },
+	declare(func(t *tables) *table[Version] { return &t.versions }, schema[Version]{
+		id: 4, kind: pb.SnapshotKind_SNAPSHOT_KIND_BUNDLE, codec: versionCodec, summary: appendVersionKey,
+		key: func(b *Version) string { return b.Digest },
 	}),
 	declare(func(t *tables) *table[Upload] { return &t.uploads }, schema[Upload]{
 		id: 5, kind: pb.SnapshotKind_SNAPSHOT_KIND_UPLOAD, codec: uploadCodec, summary: appendUploadKey,

@@ -18,7 +18,7 @@ const (
 )
 
 // nameProblem says why a file or folder name is refused in an environment's folders; "" if it is fine. A name is
-// refused if some system or tool would take it for another one, because a bundle has to mean the same on every node, in
+// refused if some system or tool would take it for another one, because a version has to mean the same on every node, in
 // every editor and in every diff.
 func nameProblem(name string) string {
 	switch {

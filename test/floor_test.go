@@ -14,12 +14,12 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
-// A cluster runs only in format.Floor or later, so a gate at or below it is always open. Only fsm needs such gates,
+// A cluster runs only in format.Floor or later, so a feature at or below it is always enabled. Only fsm checks for such features,
 // because it replays stored logs.
-func TestNoFormatGateAtOrBelowTheFloorOutsideFSM(t *testing.T) {
-	gates := gatesAtOrBelowTheFloor(t)
-	if !gates["DataOutsideLog"] {
-		t.Fatalf("the gates were not found: %v", gates)
+func TestNoFormatCheckAtOrBelowTheFloorOutsideFSM(t *testing.T) {
+	features := featuresAtOrBelowTheFloor(t)
+	if !features["DataOutsideLog"] {
+		t.Fatalf("the features were not found: %v", features)
 	}
 	files := sourceFiles(t, ".go")
 	for _, path := range slices.Sorted(maps.Keys(files)) {
@@ -27,8 +27,8 @@ func TestNoFormatGateAtOrBelowTheFloorOutsideFSM(t *testing.T) {
 			continue
 		}
 		for _, use := range usesOfFormats(t, path, files[path]) {
-			if gates[use.name] {
-				t.Errorf("%s:%d: format.%s is always enabled: delete the gate, and the code for earlier formats", path, use.line, use.name)
+			if features[use.name] {
+				t.Errorf("%s:%d: format.%s is always enabled: delete the check, and the code for earlier formats", path, use.line, use.name)
 			}
 		}
 	}
@@ -45,14 +45,14 @@ var enabled = other.Tags > formats.Gates`
 	}
 }
 
-// gatesAtOrBelowTheFloor returns the names of features of such formats.
-func gatesAtOrBelowTheFloor(t *testing.T) map[string]bool {
+// featuresAtOrBelowTheFloor returns the names of features of such formats.
+func featuresAtOrBelowTheFloor(t *testing.T) map[string]bool {
 	t.Helper()
 	file, err := parser.ParseFile(token.NewFileSet(), "../fsm/format/format.go", nil, parser.SkipObjectResolution)
 	if err != nil {
 		t.Fatal(err)
 	}
-	gates := map[string]bool{}
+	features := map[string]bool{}
 	for node := range ast.Preorder(file) {
 		constant, ok := node.(*ast.ValueSpec)
 		if !ok {
@@ -66,9 +66,9 @@ func gatesAtOrBelowTheFloor(t *testing.T) map[string]bool {
 		if err != nil {
 			t.Fatalf("format.%s must be a number: %v", name, err)
 		}
-		gates[name] = number <= format.Floor
+		features[name] = number <= format.Floor
 	}
-	return gates
+	return features
 }
 
 // formatUse is a reference to a constant of the package format.

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
@@ -27,7 +27,7 @@ type databaseLayer struct {
 	live                          bool
 }
 
-func (l databaseLayer) bundle(environment string) planning.Bundle {
+func (l databaseLayer) version(environment string) planning.StoredVersion {
 	settings := "{}"
 	if l.live {
 		settings = "null"
@@ -38,7 +38,7 @@ func (l databaseLayer) bundle(environment string) planning.Bundle {
 	layer := fmt.Sprintf("{id: %s, title: T, datasource: %s, table: %s, geometryColumn: geom, geometryType: Point, srid: 4326}",
 		cmp.Or(l.id, "owners"), id, cmp.Or(l.table, "people"))
 	folder := "environments/" + environment
-	return planning.Bundle{Dialect: dialects.Newest, Files: []parser.File{
+	return planning.StoredVersion{Dialect: dialects.Newest, Files: []parser.File{
 		{Path: folder + "/datasources.yaml", Content: []byte("datasources: [" + source + "]")},
 		{Path: folder + "/metadata.yaml", Content: []byte("services: [{id: s, title: S, layers: [" + layer + "]}]")},
 	}}
@@ -60,13 +60,13 @@ func serveErasures(t *testing.T) erasureAPI {
 // a capture. The string rows stands in for the content of the capture's file.
 func (a erasureAPI) deployLayer(environment string, layer databaseLayer, rows string) {
 	a.t.Helper()
-	encoded, digest, err := planning.EncodeBundle(layer.bundle(environment))
+	encoded, digest, err := planning.EncodeVersion(layer.version(environment))
 	if err != nil {
 		a.t.Fatal(err)
 	}
 	a.node.Advance(time.Second)
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	id := a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: environment, ExpectedSequence: a.node.Environment(environment).Sequence,
@@ -97,8 +97,8 @@ func (a erasureAPI) deployLayer(environment string, layer databaseLayer, rows st
 // active version if `owner` is empty.
 func (a erasureAPI) read(environment string, table *capture.Table, owner, rows string) {
 	a.t.Helper()
-	hash := bundle.Digest([]byte(rows))
-	files := []bundle.Reference{{SHA256: hash, Size: 1, Path: "capture"}}
+	hash := versioncodec.Digest([]byte(rows))
+	files := []versioncodec.Reference{{SHA256: hash, Size: 1, Path: "capture"}}
 	a.node.Lead(fsm.ReserveData(fsm.CaptureReservation(environment, table.Name), hash, "capture", files)[0])
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{
 		NodeId: "n1", Incarnation: "i1", Index: a.state().Index(), Held: []string{hash},
@@ -235,7 +235,7 @@ func TestDryRunOfAnErasureListsEachFileOnceAndErasesNothing(t *testing.T) {
 	request := eraseRequest("owners")
 	request.DryRun = true
 	response := must(a.erase(request))(t)
-	want := []string{bundle.Digest([]byte("rows")), bundle.Digest([]byte("more rows"))}
+	want := []string{versioncodec.Digest([]byte("rows")), versioncodec.Digest([]byte("more rows"))}
 	if tables := response.GetTables(); len(tables) != 1 || !slices.Equal(tables[0].GetFiles(), want) {
 		t.Errorf("the answer lists %v, want the files %q", tables, want)
 	}

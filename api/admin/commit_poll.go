@@ -24,7 +24,7 @@ func restsOnLastPoll(state *fsm.State, env *fsm.Environment, response *pb.WaitFo
 	case env.Retired, id == env.KnownHead():
 		return false
 	case response.GetState() == pb.CommitState_COMMIT_STATE_SERVED:
-		return id != env.SyncedCommit && state.DeploymentByContent(env.Name, id, env.Active.Digest) == nil
+		return id != env.SyncedCommit && state.DeploymentByDigest(env.Name, id, env.Active.Digest) == nil
 	default:
 		return response.GetState() == pb.CommitState_COMMIT_STATE_FAILED
 	}

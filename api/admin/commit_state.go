@@ -117,7 +117,7 @@ func (c commitCase) in(commit, digest string) bool {
 	if ancestors[c.id] && !c.known[commit].Dropped {
 		return true
 	}
-	// Only a commit on the branch can vouch for its ancestors, because a reset is how people withdraw data. It may be
+	// Only a commit on the branch can vouch for its ancestors, because a reset is how people hide data. It may be
 	// another commit with the version's files, such as an amended commit or a merge. That one does not vouch for a change
 	// that the version lacks, which must have been reverted before it was deployed.
 	return (ancestors[c.id] || c.changesNothing(ancestors)) && c.leadsTo(same)
@@ -129,7 +129,7 @@ func (c commitCase) withSameFiles(commit, digest string) map[string]bool {
 		return map[string]bool{commit: true}
 	}
 	isVersion := func(id string) bool {
-		return id == commit || c.known[id].Digest == digest || c.state.DeploymentByContent(c.env.Name, id, digest) != nil ||
+		return id == commit || c.known[id].Digest == digest || c.state.DeploymentByDigest(c.env.Name, id, digest) != nil ||
 			(id == c.env.LatestCommit && digest == c.env.LatestDigest)
 	}
 	same := map[string]bool{c.id: isVersion(c.id)} // c.id may be missing from the graph

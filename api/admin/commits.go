@@ -147,7 +147,7 @@ func (s *commits) commitResponse(ctx context.Context, state *fsm.State, env *fsm
 	}
 	response.State, response.Reasons = judgeCommit(state, env, visible, response.GetCommit())
 	if response.GetState() == pb.CommitState_COMMIT_STATE_SERVED && env.PollErrorCode == tagNotFound && restsOnLastPoll(state, env, response) {
-		// Git has responded: the later release that vouches for the commit was withdrawn, and no poll will replace it.
+		// Git has responded: the later release that vouches for the commit was dropped, and no poll will replace it.
 		response.State = pb.CommitState_COMMIT_STATE_FAILED
 		response.Reasons = commitReason(tagNotFound, "", "%s", env.PollError)
 	}

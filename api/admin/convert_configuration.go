@@ -10,17 +10,17 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// configuration returns the settings and data sources of the active bundle, with the place of each. It returns nil if
-// nothing is active or the bundle is not retained.
+// configuration returns the settings and data sources of the active version, with the place of each. It returns nil if
+// nothing is active or the version is not retained.
 func (c *core) configuration(state *fsm.State, e *fsm.Environment) *pb.Configuration {
 	if e.Active == nil {
 		return nil
 	}
-	stored := state.Bundle(e.Active.Digest)
+	stored := state.Version(e.Active.Digest)
 	if stored == nil {
 		return nil
 	}
-	opened, err := planning.UnpackBundle(stored.Compressed, stored.RawSize)
+	opened, err := planning.UnpackVersion(stored.Compressed, stored.RawSize)
 	if err != nil {
 		c.Logger.Error("the active content cannot be read", "environment", e.Name, "digest", e.Active.Digest, "error", err)
 		return nil

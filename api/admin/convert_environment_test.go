@@ -31,7 +31,7 @@ func TestEnvironmentShowsCountersHoldsAndOperations(t *testing.T) {
 	}
 }
 
-func TestNodeThatServesOtherContentHasNoCommit(t *testing.T) {
+func TestNodeThatServesAnotherVersionHasNoCommit(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("first")
 	for _, served := range []fsm.Served{{Environment: "development", Index: 1, Digest: "from before a restore"}, {Environment: "development", Index: 9}} {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -34,7 +34,7 @@ func TestWatchShowsProgressWithData(t *testing.T) {
 		return next
 	}
 	for _, environment := range []string{"production", "development"} {
-		a.node.Lead(fsm.ReserveData(environment, "digest", "commit of "+environment, []bundle.Reference{{Path: "a", SHA256: bundle.Digest(nil), Size: 9}})[0])
+		a.node.Lead(fsm.ReserveData(environment, "digest", "commit of "+environment, []versioncodec.Reference{{Path: "a", SHA256: versioncodec.Digest(nil), Size: 9}})[0])
 		report(environment, 0, fsm.StepTransfer, 4)
 	}
 	plain, next := watch(false), watch(true)
@@ -77,7 +77,7 @@ func TestProgressIsShownUntilANodeHasStaged(t *testing.T) {
 func TestWatchOfOneDeploymentShowsOnlyItsProgress(t *testing.T) {
 	a := serve(t)
 	id := a.node.Create("development", "roads")
-	a.node.Lead(fsm.ReserveData("production", "digest", "commit", []bundle.Reference{dataReference("roads")})[0])
+	a.node.Lead(fsm.ReserveData("production", "digest", "commit", []versioncodec.Reference{dataReference("roads")})[0])
 	a.state().Reservation("production").Progress = []fsm.Progress{{NodeID: "n1"}}
 	a.node.Environment("development").Operation = &fsm.Operation{DeploymentID: id, TargetID: id, Progress: []fsm.Progress{{NodeID: "n1"}}}
 	staging := "development " + admintest.Commit("roads")

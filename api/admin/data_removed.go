@@ -6,21 +6,21 @@ import (
 	"sync"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// bundlesWith returns the digests of the bundles that have a whole file with a hash. A file in a folder for data is a
-// part of the bundle like any other if no data source of the environment has a path.
-func bundlesWith(state *fsm.State, hash string) []string {
+// versionsWith returns the digests of the versions that have a whole file with a hash. A file in a folder for data is a
+// part of the version like any other if no data source of the environment has a path.
+func versionsWith(state *fsm.State, hash string) []string {
 	var digests []string
-	for b := range state.Bundles() {
-		encoded, err := bundle.Decompress(b.Compressed, b.RawSize, b.RawSize)
+	for b := range state.Versions() {
+		encoded, err := versioncodec.Decompress(b.Compressed, b.RawSize, b.RawSize)
 		if err != nil {
 			continue // it cannot be served either
 		}
-		files, err := bundle.Decode(encoded)
-		if err == nil && slices.ContainsFunc(files, func(f bundle.File) bool { return bundle.Digest(f.Content) == hash }) {
+		files, err := versioncodec.Decode(encoded)
+		if err == nil && slices.ContainsFunc(files, func(f versioncodec.File) bool { return versioncodec.Digest(f.Content) == hash }) {
 			digests = append(digests, b.Digest)
 		}
 	}

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// A file that was committed beside layers without a path is a part of the whole content. Its removal takes the content with
+// A file that was committed beside layers without a path is a part of the whole version. Its removal takes the version with
 // it, and the response names every node that still has the file, does not know of the removal, or does not respond.
 func TestRemovalOfAWholeFile(t *testing.T) {
 	nodes := inspected{"n1": {}, "n2": {}, "n3": {AppliedIndex: 1}}
@@ -20,7 +20,7 @@ func TestRemovalOfAWholeFile(t *testing.T) {
 	a.deploy(a.commit(t, strings.Repeat("01", 20), private))
 	digest := a.node.Environment("development").Active.Digest
 	service := pb.NewDataServiceClient(a.conn)
-	request := &pb.RemoveDataFileRequest{Sha256: bundle.Digest([]byte("names")), Reason: "personal data"}
+	request := &pb.RemoveDataFileRequest{Sha256: versioncodec.Digest([]byte("names")), Reason: "personal data"}
 	if _, err := service.RemoveDataFile(t.Context(), request); err == nil || !strings.Contains(err.Error(), "in use") {
 		t.Errorf("the content with the file is active: %v", err)
 	}
@@ -32,7 +32,7 @@ func TestRemovalOfAWholeFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a.node.Store().State().Bundle(digest) != nil {
+	if a.node.Store().State().Version(digest) != nil {
 		t.Error("the content with the file is still there")
 	}
 	nodes["n1"].AppliedIndex, nodes["n2"].AppliedIndex = removed.GetAppliedIndex(), removed.GetAppliedIndex()

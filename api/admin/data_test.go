@@ -6,33 +6,33 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
 
-func dataReference(name string) bundle.Reference {
-	return bundle.Reference{Path: name + ".geojson", SHA256: bundle.Digest([]byte(name)), Size: int64(len(name))}
+func dataReference(name string) versioncodec.Reference {
+	return versioncodec.Reference{Path: name + ".geojson", SHA256: versioncodec.Digest([]byte(name)), Size: int64(len(name))}
 }
 
 // commitData records a commit with data files that n1 holds, and returns the deployment.
 func (a *api) commitData(t *testing.T, environment, word string, names ...string) string {
 	t.Helper()
 	a.node.Advance(time.Second)
-	listed := []bundle.File{{Path: "metadata.json", Content: []byte(word)}}
-	var references []bundle.Reference
+	listed := []versioncodec.File{{Path: "metadata.json", Content: []byte(word)}}
+	var references []versioncodec.Reference
 	var hashes []string
 	for _, name := range names {
 		r := dataReference(name)
 		listed, references, hashes = append(listed, r.File()), append(references, r), append(hashes, r.SHA256)
 	}
-	encoded := must(bundle.Encode(listed))(t)
-	digest := bundle.Digest(encoded)
+	encoded := must(versioncodec.Encode(listed))(t)
+	digest := versioncodec.Digest(encoded)
 	index := a.node.Lead(fsm.ReserveData(environment, digest, admintest.Commit(word), references)[0]).Index
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{NodeId: "n1", Incarnation: "i1", Index: index, Held: hashes}}})
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: digest[:8], Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: digest[:8], Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	return a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: environment, ExpectedSequence: a.node.Environment(environment).Sequence, IdStem: environment + epoch.Add(time.Duration(len(word))*time.Second).Format("-20060102-150405"),

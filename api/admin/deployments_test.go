@@ -181,8 +181,8 @@ func TestPlans(t *testing.T) {
 	}
 }
 
-// A plan against another deployment needs both bundles.
-func TestPlansNeedBothContents(t *testing.T) {
+// A plan against another deployment needs both versions.
+func TestPlansNeedBothVersions(t *testing.T) {
 	a := serve(t)
 	id := a.node.Create("production", "roads")
 	state := a.node.Store().State()
@@ -199,7 +199,7 @@ func TestPlansNeedBothContents(t *testing.T) {
 }
 
 // What a promotion changes can be said only if both configurations are retained.
-func TestPromotionsNeedBothContents(t *testing.T) {
+func TestPromotionsNeedBothVersions(t *testing.T) {
 	a := serve(t)
 	a.node.Create("development", `{"services": []}`)
 	id := a.node.Create("production", `{"services": []}`)

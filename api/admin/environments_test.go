@@ -88,7 +88,7 @@ func TestPauseAndResume(t *testing.T) {
 	}
 }
 
-// The configuration in effect is read from the active bundle, and only on request.
+// The configuration in effect is read from the active version, and only on request.
 func TestConfiguration(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("roads")

@@ -27,7 +27,7 @@ const (
 	maxDifferences     = 200
 )
 
-// baseOf returns the activation whose bundle a deployment replaces: the one that was active when its plan was computed,
+// baseOf returns the activation whose version a deployment replaces: the one that was active when its plan was computed,
 // or when it was begun again. It is nil if nothing was active then, or if the history does not go back that far.
 func baseOf(state *fsm.State, d *fsm.Deployment) *fsm.Activation {
 	if d.Base != nil {
@@ -48,15 +48,15 @@ func baseOf(state *fsm.State, d *fsm.Deployment) *fsm.Activation {
 }
 
 // compare adds to a response what a deployment replaces, how the files differ, and which values change. It adds nothing
-// if one of the two bundles is no longer retained: files would then look as if they were new.
+// if one of the two versions is no longer retained: files would then look as if they were new.
 func compare(response *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deployment, base *fsm.Activation, plan plans.Plan) error {
-	next, err := bundleOf(state, d.Digest)
+	next, err := storedVersionOf(state, d.Digest)
 	if err != nil || next == nil {
 		return err
 	}
-	before := &planning.Bundle{}
+	before := &planning.StoredVersion{}
 	if base != nil {
-		before, err = bundleOf(state, base.Digest)
+		before, err = storedVersionOf(state, base.Digest)
 		if err != nil || before == nil {
 			return err
 		}
@@ -79,20 +79,20 @@ func compare(response *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deplo
 	return nil
 }
 
-// planAgainst computes the plan that leads from the bundle of another deployment to that of d.
+// planAgainst computes the plan that leads from the version of another deployment to that of d.
 func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.Deployment, features features) error {
 	if other.Environment != d.Environment {
 		return &problem{failure: NotFound, reason: "other_environment", message: "deployment " + other.ID + " is not of environment " + d.Environment}
 	}
-	next, err := bundleOf(state, d.Digest)
+	next, err := storedVersionOf(state, d.Digest)
 	if err != nil {
 		return err
 	}
-	before, err := bundleOf(state, other.Digest)
+	before, err := storedVersionOf(state, other.Digest)
 	if err != nil {
 		return err
 	}
-	for id, found := range map[string]*planning.Bundle{d.ID: next, other.ID: before} {
+	for id, found := range map[string]*planning.StoredVersion{d.ID: next, other.ID: before} {
 		if found == nil {
 			return &problem{failure: Precondition, reason: "no_content", message: "the content of deployment " + id + " is not kept any more"}
 		}
@@ -107,7 +107,7 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 		request.Signs.Undone = undoneSigns(other, d)
 	}
 	if response.GetRollback() {
-		request.Withdrawn = planning.NewVersions(nil).Withdrawn(state, state.Environment(d.Environment))
+		request.RolledBack = planning.NewVersions(nil).RolledBackLayers(state, state.Environment(d.Environment))
 		keepPolicy(&request, state, d)
 		keepRestrictions(&request, state, d)
 		keepChangeLimits(&request, state)
@@ -167,20 +167,20 @@ func fileDifferences(before, next map[string][]byte, withheldBefore, withheldNex
 	return differences
 }
 
-// bundleOf returns a stored bundle, or nil if it is no longer retained.
-func bundleOf(state *fsm.State, digest string) (*planning.Bundle, error) {
-	stored := state.Bundle(digest)
+// storedVersionOf returns a stored version, or nil if it is no longer retained.
+func storedVersionOf(state *fsm.State, digest string) (*planning.StoredVersion, error) {
+	stored := state.Version(digest)
 	if stored == nil {
 		return nil, nil
 	}
-	opened, err := planning.UnpackBundle(stored.Compressed, stored.RawSize)
+	opened, err := planning.UnpackVersion(stored.Compressed, stored.RawSize)
 	if err != nil {
 		return nil, fmt.Errorf("the content %s: %w", digest, err)
 	}
 	return &opened, nil
 }
 
-func filesOf(c *planning.Bundle) map[string][]byte {
+func filesOf(c *planning.StoredVersion) map[string][]byte {
 	files := make(map[string][]byte, len(c.Files))
 	for _, f := range c.Files {
 		files[f.Path] = f.Content

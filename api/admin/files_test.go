@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -38,7 +38,7 @@ func files(title, connection string) map[string]string {
 	}
 }
 
-// commit records the content of a commit, compared with what is deployed, and returns the deployment.
+// commit records the version of a commit, compared with what is deployed, and returns the deployment.
 func (a *api) commit(t *testing.T, sha string, files map[string]string) string {
 	t.Helper()
 	return a.commitTo(t, "development", sha, files)
@@ -48,17 +48,17 @@ func (a *api) commitTo(t *testing.T, environment, sha string, files map[string]s
 	t.Helper()
 	a.node.Advance(time.Second)
 	parse := func(digest string) *model.Model {
-		c, err := bundleOf(a.node.Store().State(), digest)
+		c, err := storedVersionOf(a.node.Store().State(), digest)
 		if err != nil || c == nil {
 			return nil
 		}
 		return c.Parse(environment).Model
 	}
-	var next planning.Bundle
+	var next planning.StoredVersion
 	for path, text := range files {
 		next.Files = append(next.Files, parser.File{Path: path, Content: []byte(text)})
 	}
-	encoded, digest, err := planning.EncodeBundle(next)
+	encoded, digest, err := planning.EncodeVersion(next)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,7 +78,7 @@ func (a *api) commitTo(t *testing.T, environment, sha string, files map[string]s
 		t.Fatal(err)
 	}
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: digest[:8], Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: digest[:8], Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	return a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: environment, ExpectedSequence: env.Sequence, IdStem: environment + "-20261121-14" + sha[:4], Commit: sha, Digest: digest,
@@ -134,7 +134,7 @@ func TestOnlyChangedFilesDiffer(t *testing.T) {
 	}
 }
 
-func TestCompareTwoContents(t *testing.T) {
+func TestCompareTwoVersions(t *testing.T) {
 	a := serve(t)
 	var ids []string
 	for i, connection := range []string{"Host=db;Database=gis;Username=u;Password=one", "Host=db;Database=gis;Username=u;Password=two", "Host=other;Database=gis;Username=u;Password=two"} {
@@ -158,7 +158,7 @@ func TestCompareTwoContents(t *testing.T) {
 }
 
 // A comparison of two versions has the changes of the features, too.
-func TestFeaturesOfTwoContents(t *testing.T) {
+func TestFeaturesOfTwoVersions(t *testing.T) {
 	a := serve(t, func(c *Config) { c.Compare = compareTitles })
 	var ids []string
 	for i, title := range []string{"Paths", "Roads"} {

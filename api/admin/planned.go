@@ -38,7 +38,7 @@ func planned(state *fsm.State, id, environment string) (*fsm.Deployment, error) 
 }
 
 // waitingOrRunning returns the newest deployment that waits, or else the one under way. It ignores rollbacks, whose
-// bundles got their plan when they were deployed.
+// versions got their plan when they were deployed.
 func waitingOrRunning(state *fsm.State, e *fsm.Environment) *fsm.Deployment {
 	if n := len(e.Waiting); n > 0 {
 		if d := state.Deployment(e.Waiting[n-1]); d != nil {
@@ -51,10 +51,10 @@ func waitingOrRunning(state *fsm.State, e *fsm.Environment) *fsm.Deployment {
 	return nil
 }
 
-// headDeployment returns the record for the newest commit. This is its own record, or that of a held bundle which it
+// headDeployment returns the record for the newest commit. This is its own record, or that of a held version which it
 // has, or else the newest record.
 func headDeployment(state *fsm.State, e *fsm.Environment) *fsm.Deployment {
-	if d := state.DeploymentByContent(e.Name, e.LatestCommit, e.LatestDigest); d != nil {
+	if d := state.DeploymentByDigest(e.Name, e.LatestCommit, e.LatestDigest); d != nil {
 		return d
 	}
 	if hold := state.Hold(e.Name, e.LatestDigest); hold != nil {

@@ -15,15 +15,15 @@ func promotion(state *fsm.State, d *fsm.Deployment, from string, features featur
 	if err != nil {
 		return nil, err
 	}
-	sourceBundle, err := bundleOf(state, digestAt(state, environment, d))
+	sourceVersion, err := storedVersionOf(state, digestAt(state, environment, d))
 	if err != nil {
 		return nil, err
 	}
-	ownBundle, err := bundleOf(state, d.Digest)
+	ownVersion, err := storedVersionOf(state, d.Digest)
 	if err != nil {
 		return nil, err
 	}
-	if sourceBundle == nil || ownBundle == nil {
+	if sourceVersion == nil || ownVersion == nil {
 		return nil, &problem{failure: Precondition, reason: "no_content", message: fmt.Sprintf(
 			"the cluster does not have the configurations of %s and %s at commit %.7s: in a clone of the repository, run honua plan . --between %s %s --to %s",
 			from, d.Environment, d.Commit, from, d.Environment, d.Commit)}
@@ -31,20 +31,20 @@ func promotion(state *fsm.State, d *fsm.Deployment, from string, features featur
 	plan, _ := planning.Promotion(planning.Request{ // what cannot be served has its reason in the plan
 		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
 		Signs:  planning.SignRulesOf(state, d.Environment),
-		Before: planning.Version{Commit: d.Commit, Model: ownBundle.Parse(d.Environment).Model, Policy: ownBundle.Policy},
-		After:  planning.Version{Commit: d.Commit, Model: sourceBundle.Parse(from).Model},
+		Before: planning.Version{Commit: d.Commit, Model: ownVersion.Parse(d.Environment).Model, Policy: ownVersion.Policy},
+		After:  planning.Version{Commit: d.Commit, Model: sourceVersion.Parse(from).Model},
 	})
 	return planning.Message(plan), nil
 }
 
-// digestAt returns the bundle digest of an environment at the commit of another one's deployment, or "" if that is not
+// digestAt returns the version digest of an environment at the commit of another one's deployment, or "" if that is not
 // known.
 func digestAt(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) string {
-	known := state.DeploymentByContent(env.Name, d.Commit, "")
+	known := state.DeploymentByDigest(env.Name, d.Commit, "")
 	switch {
 	case known != nil:
 		return known.Digest
-	case env.LatestCommit == d.Commit: // nothing was to be deployed, because the bundle was active
+	case env.LatestCommit == d.Commit: // nothing was to be deployed, because the version was active
 		return env.LatestDigest
 	case d.Crossing != nil && d.Gate() != nil && d.Gate().Environment == env.Name:
 		return d.Crossing.Digest

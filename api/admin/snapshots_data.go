@@ -14,7 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -60,12 +60,12 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 	if err := fsm.WriteSnapshot(&snapshot, saved); err != nil {
 		return err
 	}
-	command.Digest = bundle.Digest(snapshot.Bytes())
+	command.Digest = versioncodec.Digest(snapshot.Bytes())
 	command.Restrictions = restoreRestrictions(s.Store.State(), saved)
-	var files []bundle.Reference
+	var files []versioncodec.Reference
 	for f := range saved.DataFiles() {
 		if f.Complete() && f.Refs > 0 && lease.Has(f.SHA256) { // neither lost nor removed
-			files = append(files, bundle.Reference{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
+			files = append(files, versioncodec.Reference{Path: f.Path, SHA256: f.SHA256, Size: f.Size})
 		}
 	}
 	switch {
@@ -151,7 +151,7 @@ func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Le
 }
 
 // replicate reserves files that this node has, and returns the voters once a majority of them has the files.
-func (s *clusters) replicate(ctx context.Context, digest string, files []bundle.Reference) ([]string, error) {
+func (s *clusters) replicate(ctx context.Context, digest string, files []versioncodec.Reference) ([]string, error) {
 	for _, payload := range fsm.ReserveData("", digest, "", files) {
 		if _, _, err := s.execute(ctx, change{requestID: uuid.NewV7(s.ClusterTime()), payload: payload}); err != nil {
 			return nil, err
@@ -166,7 +166,7 @@ func (s *clusters) replicate(ctx context.Context, digest string, files []bundle.
 		if refusal := state.NoRoomFor(files, voters); refusal != nil {
 			return nil, &problem{failure: Exhausted, reason: refusal.Reason, message: refusal.Message}
 		}
-		if !slices.ContainsFunc(files, func(f bundle.Reference) bool { return !state.DataReplicated(f.SHA256, voters) }) {
+		if !slices.ContainsFunc(files, func(f versioncodec.Reference) bool { return !state.DataReplicated(f.SHA256, voters) }) {
 			return voters, nil
 		}
 		select {

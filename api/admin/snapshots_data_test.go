@@ -14,7 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
@@ -37,11 +37,11 @@ func TestBackupsWithDataThatAreRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		header := &pb.RestoreSnapshotHeader{Digest: bundle.Digest(file.Bytes()) + test.digest, Size: uint64(file.Len())}
+		header := &pb.RestoreSnapshotHeader{Digest: versioncodec.Digest(file.Bytes()) + test.digest, Size: uint64(file.Len())}
 		file.Truncate(file.Len() - test.missing)
 		_, err = readBackup(header, file, blobs.Lease())
 		refused := &problem{}
-		if errors.As(err, &refused) != (err != nil) || refused.reason != reason || (err == nil && !blobs.Has(bundle.Digest([]byte("roads")))) {
+		if errors.As(err, &refused) != (err != nil) || refused.reason != reason || (err == nil && !blobs.Has(versioncodec.Digest([]byte("roads")))) {
 			t.Errorf("want %q: %v", reason, err)
 		}
 	}
@@ -69,8 +69,8 @@ func (p noReservations) Propose(ctx context.Context, id string, issued int64, ca
 // foreignBackup returns the backup of a cluster with another name. Its one data file is sound if the content is "roads".
 func foreignBackup(t *testing.T, content string) []byte {
 	t.Helper()
-	roads := bundle.Reference{Path: "roads.geojson", SHA256: bundle.Digest([]byte("roads")), Size: 5}
-	encoded, err := bundle.Encode([]bundle.File{roads.File()})
+	roads := versioncodec.Reference{Path: "roads.geojson", SHA256: versioncodec.Digest([]byte("roads")), Size: 5}
+	encoded, err := versioncodec.Encode([]versioncodec.File{roads.File()})
 	store := fsm.NewStore(fsm.New())
 	for _, payload := range []*pb.Payload{
 		{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "c2", ClusterName: "other", Settings: &pb.SettingsValue{
@@ -78,10 +78,10 @@ func foreignBackup(t *testing.T, content string) []byte {
 		}}}},
 		{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}},
 		{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n9", Incarnation: "i9"}}},
-		fsm.ReserveData("production", "digest", "commit", []bundle.Reference{roads})[0],
+		fsm.ReserveData("production", "digest", "commit", []versioncodec.Reference{roads})[0],
 		{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{NodeId: "n9", Incarnation: "i9", Index: 4, Held: []string{roads.SHA256}}}},
 		{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-			UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+			UploadId: "u", Digest: versioncodec.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 		}}},
 	} {
 		data, encodeErr := fsm.Encode(fsm.Header{Term: 1, ProposedAt: epoch.UnixMilli()}, payload)
@@ -110,7 +110,7 @@ func TestFilesOfAForeignBackupAreSpreadOnlyByForce(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		header := &pb.RestoreSnapshotHeader{Digest: bundle.Digest(file), Size: uint64(len(file)), Reason: "a test", Force: force}
+		header := &pb.RestoreSnapshotHeader{Digest: versioncodec.Digest(file), Size: uint64(len(file)), Reason: "a test", Force: force}
 		_ = stream.Send(&pb.RestoreSnapshotRequest{Header: header, Data: file}) // the response says what is wrong
 		_, err = stream.CloseAndRecv()
 		return err
@@ -153,7 +153,7 @@ func (a *api) save(t *testing.T) (file []byte, err error) {
 func (a *api) restore(t *testing.T, file []byte) (*pb.RestoreSnapshotResponse, error) {
 	t.Helper()
 	stream := must(a.clusters.RestoreSnapshot(t.Context()))(t)
-	header := &pb.RestoreSnapshotHeader{Digest: bundle.Digest(file), Size: uint64(len(file)), Reason: "a test", Actor: "grace", Force: true}
+	header := &pb.RestoreSnapshotHeader{Digest: versioncodec.Digest(file), Size: uint64(len(file)), Reason: "a test", Actor: "grace", Force: true}
 	_ = stream.Send(&pb.RestoreSnapshotRequest{Header: header, Data: file[:9]}) // the response says what is wrong
 	_ = stream.Send(&pb.RestoreSnapshotRequest{Data: file[9:]})
 	return stream.CloseAndRecv()
@@ -198,7 +198,7 @@ func TestBackupWithDataIsRestored(t *testing.T) {
 				case "NO_ROOM":
 					report.NoRoom = hashes
 				default:
-					a.node.Call(fsm.ReserveData("", "another backup", "", []bundle.Reference{dataReference("lakes")})[0])
+					a.node.Call(fsm.ReserveData("", "another backup", "", []versioncodec.Reference{dataReference("lakes")})[0])
 				}
 				a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: report}})
 			}}

@@ -64,7 +64,7 @@ func TestEnvironmentListsWaitingDeployments(t *testing.T) {
 	}
 }
 
-// A rollback without a target does not replace the content that is served while another one is staged.
+// A rollback without a target does not replace the version that is served while another one is staged.
 func TestRollbackBeforeActivation(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("first")

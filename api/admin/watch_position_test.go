@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/config/sharedsettings"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -65,7 +65,7 @@ func TestWatchFailsAcrossARestoreIntoANewCluster(t *testing.T) {
 	node := admintest.New(t)
 	node.Create("production", "rivers")
 	before := newestPosition(node.Store().State())
-	digest := bundle.Digest(backup.Bytes())
+	digest := versioncodec.Digest(backup.Bytes())
 	node.Call(&pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 1, Data: backup.Bytes()}}})
 	node.Call(&pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "lost"}}})
 

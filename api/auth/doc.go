@@ -18,7 +18,7 @@
 // roles in Auth.Identities, and a request that might depend on a group fails as unavailable.
 //
 // The node verifies the signature, issuer, audience, expiry and algorithm, and never accepts none or a shared-secret
-// algorithm. A withdrawn signing key stops working within five minutes.
+// algorithm. A revoked signing key stops working within five minutes.
 //
 // Without a refresh token, a session expires with its ID token. Signing out invalidates the session on all nodes, and
 // revokes the refresh token unless the issuer is Google.

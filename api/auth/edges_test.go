@@ -100,7 +100,7 @@ func TestMostOfAnOIDCToken(t *testing.T) {
 	}
 }
 
-// The issuer is asked again exactly after the pause, and a key that it has withdrawn is accepted exactly until the
+// The issuer is asked again exactly after the pause, and a key that it has revoked is accepted exactly until the
 // stored keys are too old.
 func TestWhenTheIssuerIsAskedAgain(t *testing.T) {
 	p, now := newProvider(t), moment

@@ -16,7 +16,7 @@ import (
 	jose "github.com/go-jose/go-jose/v4"
 )
 
-// The least time between two requests for the issuer's keys, the time for which a key that the issuer has withdrawn may
+// The least time between two requests for the issuer's keys, the time for which a key that the issuer has revoked may
 // still be accepted, and the greatest size of the answer, bytes.
 const (
 	issuerPause = 2 * time.Second

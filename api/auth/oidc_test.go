@@ -235,7 +235,7 @@ func TestOIDCChecks(t *testing.T) {
 	}
 }
 
-// A new key of the issuer is accepted. A key that the issuer has withdrawn is accepted only for a short time.
+// A new key of the issuer is accepted. A key that the issuer has revoked is accepted only for a short time.
 func TestOIDCKeysRotate(t *testing.T) {
 	p, now := newProvider(t), moment
 	old, fresh := p.newKey("old", "RS256"), p.newKey("fresh", "RS256")

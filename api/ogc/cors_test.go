@@ -19,7 +19,7 @@ func TestShedRequestGetsTheCORSHeadersOfItsEnvironment(t *testing.T) {
 	b.activate("digest-2", model)
 	expired, cancel := context.WithCancel(t.Context())
 	cancel()
-	shed, _ := admission.NewGate(0, 0, &admission.Stats{}).Enter(expired, "towns")
+	shed, _ := admission.NewCPUQueue(0, 0, &admission.Stats{}).Enter(expired, "towns")
 
 	type response struct {
 		status          int

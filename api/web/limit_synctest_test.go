@@ -26,7 +26,7 @@ func TestFullListenerClosesAConnectionOnlyBetweenResponses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// This bypasses the gate, which would end the connection after its first response.
+		// This bypasses the CPU queue, which would end the connection after its first response.
 		server.main.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(4 * connlimit.EvictAfter) })
 		listener := bufconn.Listen(4096)
 		served := make(chan error, 1)

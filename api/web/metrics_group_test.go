@@ -108,7 +108,7 @@ func delivered(t *testing.T, cluster *admintest.Node) *prometheus.Registry {
 	return registry
 }
 
-// The metrics show how long a change took, and how long the content was active that was then rolled back.
+// The metrics show how long a change took, and how long the version was active that was then rolled back.
 func TestLeadTimeAndRestoreTime(t *testing.T) {
 	if families, err := delivered(t, admintest.New(t)).Gather(); len(families) != 0 || err != nil {
 		t.Errorf("before the first deployment: %v, %v", families, err)

@@ -37,7 +37,7 @@ type readyEnvironment struct {
 	PollError string     `json:"pollError,omitempty"`
 }
 
-// ready answers 200 while the node serves an activated content of every
+// ready answers 200 while the node serves an activated version of every
 // environment that it needs, and has not halted. If that may be out of date, the
 // body and staleHeader say so. It also has to keep up with its peers (I23).
 func (h *Health) ready(w http.ResponseWriter, r *http.Request) {

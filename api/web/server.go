@@ -109,12 +109,12 @@ func New(cfg Config) (*Server, error) {
 		cfg.Health.clusterTime = cfg.ClusterTime
 	}
 	budget := cpubudget.Get()
-	gate := admission.NewGate(budget.Readers, min(budget.CPUs, budget.Readers), &cfg.Metrics.queues)
-	cfg.TLS = gatedTLS(gate, cfg.TLS)
+	queue := admission.NewCPUQueue(budget.Readers, min(budget.CPUs, budget.Readers), &cfg.Metrics.queues)
+	cfg.TLS = queuedTLS(queue, cfg.TLS)
 	s := &Server{
-		main:    cfg.server(cfg.Origin.Handler(gated(gate, cfg.routes(), cfg.busyRoutes()))),
+		main:    cfg.server(cfg.Origin.Handler(queued(queue, cfg.routes(), cfg.busyRoutes()))),
 		metrics: cfg.server(cfg.metricsRoutes()),
-		console: cfg.server(cfg.ConsoleOrigin.Handler(gated(gate, cfg.consoleRoutes(), cfg.busyRoutes()))),
+		console: cfg.server(cfg.ConsoleOrigin.Handler(queued(queue, cfg.consoleRoutes(), cfg.busyRoutes()))),
 		limit:   cfg.MaxConnections,
 		logger:  cfg.Logger,
 		drainer: newDrainer(),

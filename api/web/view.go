@@ -29,7 +29,7 @@ type environmentView struct {
 	name string
 	// served is what this node serves; its digest is empty for nothing.
 	served Served
-	// active is the content that every node has to serve. It is nil before the first activation.
+	// active is the version that every node has to serve. It is nil before the first activation.
 	active *fsm.Active
 	// behindSince is only meaningful while the node is behind.
 	behindSince   time.Time

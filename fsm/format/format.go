@@ -60,8 +60,8 @@ const (
 // Format 5, since 0.5.0.
 const (
 	RowRestrictions      = 5 // restrictions on rows and columns
-	Withdrawals          = 5 // a withdrawn or corrected commit does not start (I21)
-	NarrowingExemption   = 5 // a change that only withdraws data keeps approvals
+	DroppedCommits       = 5 // a dropped or corrected commit does not start (I21)
+	NarrowingExemption   = 5 // a change that only hides data keeps approvals
 	IndependentPipelines = 5 // polls are recorded for each environment (I22)
 	SkipSlowVoters       = 5 // staging continues without a voter that is still importing
 	LayerTimes           = 5 // the state records when each layer last changed
@@ -138,7 +138,7 @@ const (
 const (
 	WithdrawalIndex   = 12 // the state records the newest rollback, erasure, removal of data or restore (I23)
 	RetainedCounters  = 12 // a restore does not set back the counters of a cluster that has served
-	WithdrawnLayers   = 12 // the state records the forms of layers that rollbacks withdrew
+	RolledBackLayers  = 12 // the state records the digests of layers that rollbacks withdrew
 	VisibleTargets    = 12 // a rollback passes over versions that readers cannot tell from the served one (I35)
 	RollingForward    = 12 // a rollback that takes back a rollback condemns nothing (I35)
 	RollbackApprovals = 12 // an approval that names a deployment's commit, digest or plan is not for its rollback (I5)

@@ -82,7 +82,7 @@ type deployedTables struct {
 // needs it several times for each table that it captures.
 func tablesToDeploy(versions *planning.Versions, state *fsm.State, d *fsm.Deployment) ([]*Table, error) {
 	cache := versions.UpcomingTables()
-	if cache != nil && state.Bundle(d.Digest) != nil {
+	if cache != nil && state.Version(d.Digest) != nil {
 		cached, _ := cache.Get(d.Environment)
 		if known, ok := cached.(*deployedTables); ok && known.digest == d.Digest {
 			return known.tables, nil

@@ -8,7 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -112,13 +112,13 @@ func (l *lab) must(choice Choice, err error) Choice {
 // commit creates a deployment that needs no approval.
 func (l *lab) commit(v version) *fsm.Deployment {
 	l.t.Helper()
-	encoded, digest, err := planning.EncodeBundle(planning.Bundle{Dialect: v.dialect(), Files: v.files()})
+	encoded, digest, err := planning.EncodeVersion(planning.StoredVersion{Dialect: v.dialect(), Files: v.files()})
 	if err != nil {
 		l.t.Fatal(err)
 	}
 	l.serial++
 	l.Lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	created := l.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: environment, ExpectedSequence: l.env().Sequence, IdStem: environment + "-20261121-143022",
@@ -146,7 +146,7 @@ func (l *lab) readWith(table *Table, owner string, comparison *pb.CaptureCompari
 	l.t.Helper()
 	l.serial++
 	hash := fmt.Sprintf("%064d", l.serial)
-	files := []bundle.Reference{{SHA256: hash, Size: 1, Path: "capture"}}
+	files := []versioncodec.Reference{{SHA256: hash, Size: 1, Path: "capture"}}
 	l.Lead(fsm.ReserveData(fsm.CaptureReservation(environment, tableName), hash, "capture", files)[0])
 	l.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{
 		NodeId: "n1", Incarnation: "i1", Index: l.state().Index(), Held: []string{hash},

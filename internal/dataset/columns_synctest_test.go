@@ -65,13 +65,13 @@ func (l *lab) expectColumns(c *Cache, want ColumnStats) {
 	}
 }
 
-// gate is a scheduler that lets one build pass for each value that it is sent.
-type gate struct {
+// stepper is a scheduler that lets one build pass for each value that it is sent.
+type stepper struct {
 	pass    chan error
 	entered atomic.Int64
 }
 
-func (g *gate) schedule(ctx context.Context, _ int64, work func(context.Context) error) error {
+func (g *stepper) schedule(ctx context.Context, _ int64, work func(context.Context) error) error {
 	g.entered.Add(1)
 	select {
 	case err := <-g.pass:
@@ -83,7 +83,7 @@ func (g *gate) schedule(ctx context.Context, _ int64, work func(context.Context)
 	return work(ctx)
 }
 
-func (g *gate) open(result error) {
+func (g *stepper) open(result error) {
 	g.pass <- result
 	synctest.Wait()
 }
@@ -93,7 +93,7 @@ func idleScheduler() Scheduler { return ScheduleOn(scheduler.New(scheduler.Confi
 
 func TestColumnsAreBuiltOnceAndOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, g := newLab(t), &gate{pass: make(chan error)}
+		l, g := newLab(t), &stepper{pass: make(chan error)}
 		c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(0))
 		x := l.open(c, spec)
 		l.expectColumns(c, ColumnStats{})
@@ -236,7 +236,7 @@ func TestColumnIndexesEndWithTheirData(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, g := newLab(t), &gate{pass: make(chan error)}
+				l, g := newLab(t), &stepper{pass: make(chan error)}
 				c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(1))
 				x := l.open(c, spec)
 				for _, column := range []string{"a", "b", "c1"} {
@@ -254,7 +254,7 @@ func TestColumnIndexesEndWithTheirData(t *testing.T) {
 
 func TestCloseEndsAColumnBuild(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, g := newLab(t), &gate{pass: make(chan error)}
+		l, g := newLab(t), &stepper{pass: make(chan error)}
 		c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(0))
 		x := l.open(c, spec)
 		l.sortBy(x, "a")

@@ -46,7 +46,7 @@ type Capture struct {
 	ApproveAlways bool
 }
 
-// DataFile is a file of the repository with the features of layers. A bundle has only its path, size and hash.
+// DataFile is a file of the repository with the features of layers. A version has only its path, size and hash.
 type DataFile struct {
 	Path   string // from the root of the repository
 	SHA256 string // lower-case hex

@@ -4,7 +4,7 @@
 // who may read those data.
 //
 // Package internal/parser parses files into a Model, and compares two models in a plan. Nearly every package imports
-// this one, so a change here rebuilds most of the module: parser messages, risk rules and the text of plans belong in catalog.
+// this one, so a change here rebuilds most of the module: parser messages, risk rules and the text of plans belong in internal/change/plans.
 //
 // Clusters store digests of these types. A digest depends on the names and the order of the fields, and ignores zero
 // values. A new field therefore needs the tag `json:",omitempty"`, and a zero value that keeps the behaviour of earlier

@@ -34,5 +34,5 @@ const (
 )
 
 // CodeIneffective marks a configuration key that is meant to hide data, but has no effect. It is an error in the commit that
-// introduces the key, and a warning afterwards; see catalog.IntroducedErrors.
+// introduces the key, and a warning afterwards; see parser.IntroducedErrors.
 const CodeIneffective = "ineffective"

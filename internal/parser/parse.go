@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
-// File is one file of a bundle: a slash-separated path from the repository's root and its bytes.
+// File is one file of a version: a slash-separated path from the repository's root and its bytes.
 type File struct {
 	Path    string
 	Content []byte

@@ -43,7 +43,7 @@ func (p *parser) indexData(data []model.DataFile) {
 	slices.SortFunc(p.model.Files, func(a, b model.FileDigest) int { return strings.Compare(a.Path, b.Path) })
 }
 
-// leaveOutData forgets the files in the folders for data if a data source has a path. A bundle then has only the files
+// leaveOutData forgets the files in the folders for data if a data source has a path. A version then has only the files
 // that are read, so the others are no part of the model.
 func (p *parser) leaveOutData() {
 	if p.problems.least < dialects.DataFiles {

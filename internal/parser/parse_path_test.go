@@ -68,7 +68,7 @@ func TestPaths(t *testing.T) {
 		if slices.ContainsFunc(source.Files, func(f model.DataFile) bool { return !glob.NewSet(patterns...).Match(f.Path) }) {
 			t.Errorf("%s: only %v would be read", c.path, patterns)
 		}
-		// I6: a node has only the files of the bundle.
+		// I6: a node has only the files of the version.
 		if node := parser.ParseWith(parsed.Dialect, "production", files, parsed.Model.DataFiles()); node.Model == nil || node.Model.DataSources[0].Data != source.Data {
 			t.Errorf("%s: in dialect %d: %v", c.path, parsed.Dialect, node.Problems)
 		}

@@ -3,7 +3,7 @@ package parser
 import "slices"
 
 // syntax is the part of a document that depends neither on its name nor on other files. It is immutable. It does not
-// refer to the file's bytes, which would keep their whole bundle in memory.
+// refer to the file's bytes, which would keep their whole version in memory.
 type syntax struct {
 	// strict is the content as strict JSON, or nil if the file is that already.
 	strict []byte

@@ -18,13 +18,13 @@ func TestEveryEnvironmentIsValid(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, environment := range Environments() {
-		var bundle []parser.File
+		var configuration []parser.File
 		for _, file := range files {
 			if strings.HasPrefix(file.Path, "environments/"+environment+"/") || strings.HasPrefix(file.Path, "environments/common/") {
-				bundle = append(bundle, parser.File{Path: file.Path, Content: file.Content})
+				configuration = append(configuration, parser.File{Path: file.Path, Content: file.Content})
 			}
 		}
-		model, problems := parser.Parse(environment, bundle)
+		model, problems := parser.Parse(environment, configuration)
 		if len(problems) > 0 {
 			t.Errorf("%s: %v", environment, problems)
 		}

@@ -4,7 +4,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Environment is one environment, with the content that it serves and the newest commit of its branch.
+// Environment is one environment, with the version that it serves and the newest commit of its branch.
 type Environment struct {
 	Name                       string      `json:"name"`
 	Branch                     string      `json:"branch"`
@@ -39,7 +39,7 @@ type Environment struct {
 	KeptPrivate []string         `json:"keptPrivate,omitempty"`
 	Planning    *Planning        `json:"planning,omitempty"`
 	Policy      *EffectivePolicy `json:"policy,omitempty"`
-	// Reexposed describes the withdrawn rows and columns that an automatic rollback made visible again.
+	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again.
 	Reexposed string `json:"reexposed,omitempty"`
 	// Faults are the causes behind HealthMessage. RowFindings do not affect the health.
 	Faults      []Fault      `json:"faults,omitempty"`
@@ -60,7 +60,7 @@ type Planning struct {
 	Description string `json:"description"`
 }
 
-// Operation is the work of bringing one content onto the nodes.
+// Operation is the work of bringing one version onto the nodes.
 type Operation struct {
 	ID               uint64     `json:"id"`
 	Kind             string     `json:"kind"`
@@ -95,7 +95,7 @@ type Pause struct {
 	Until  *Time  `json:"until"`
 }
 
-// Hold keeps one content from being deployed.
+// Hold keeps one version from being deployed.
 type Hold struct {
 	Digest       string `json:"digest"`
 	Commit       string `json:"commit"`
@@ -104,7 +104,7 @@ type Hold struct {
 	Since        *Time  `json:"since"`
 }
 
-// HoldOfLatest returns the hold that keeps the newest commit from being deployed, or nil. A hold applies to a content,
+// HoldOfLatest returns the hold that keeps the newest commit from being deployed, or nil. A hold applies to a version,
 // so that a later commit that changes only the README is held as well.
 func (e Environment) HoldOfLatest() *Hold {
 	for i, hold := range e.Holds {
@@ -115,7 +115,7 @@ func (e Environment) HoldOfLatest() *Hold {
 	return nil
 }
 
-// Served is the content of an environment that one node serves.
+// Served is the version of an environment that one node serves.
 type Served struct {
 	Environment     string `json:"environment,omitempty"`
 	NodeID          string `json:"nodeId"`
@@ -137,7 +137,7 @@ type EnvironmentList struct {
 	Freezes []Pause `json:"freezes,omitempty"`
 }
 
-// Activation is one decision that an environment serves a content.
+// Activation is one decision that an environment serves a version.
 type Activation struct {
 	Index        uint64 `json:"index"`
 	Epoch        uint64 `json:"epoch"`

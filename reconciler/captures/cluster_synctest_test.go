@@ -22,8 +22,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/compare"
@@ -473,19 +473,19 @@ func (c *cluster) served(name string) []row {
 
 // commit creates a deployment, which needs approval if it is critical.
 func (c *cluster) commit(v version, critical bool) string {
-	files := planning.Bundle{Dialect: model.Dialect(c.store.State().Meta().Format), Files: v.files(c.env)}
+	files := planning.StoredVersion{Dialect: model.Dialect(c.store.State().Meta().Format), Files: v.files(c.env)}
 	if v.legacy {
 		files.Dialect = dialects.Captures
 	}
 	if v.released {
 		files.Dialect = dialects.ChangeLimits
 	}
-	encoded, digest, err := planning.EncodeBundle(files)
+	encoded, digest, err := planning.EncodeVersion(files)
 	c.must(err)
 	c.mu.Lock()
 	c.byDigest[digest] = v
 	c.mu.Unlock()
-	c.must(c.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}).Err())
+	c.must(c.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}).Err())
 	m := &pb.CreateDeployment{
 		Environment: c.env, ExpectedSequence: c.environment().Sequence, IdStem: c.env + time.Now().UTC().Format("-20060102-150405"),
 		Commit: fmt.Sprintf("%040d", v.serial), Digest: digest, Branch: c.environment().Branch, Risk: pb.RiskValue_RISK_VALUE_LOW,
@@ -496,7 +496,7 @@ func (c *cluster) commit(v version, critical bool) string {
 	return c.lead(m).DeploymentID
 }
 
-// advance takes the next step of a deployment or rollback, if it can, as the leader's planner does. A deployment fails its
+// advance takes the next step of a deployment or rollback, if it can, as the leader's decider does. A deployment fails its
 // verification if broken is set.
 func (c *cluster) advance(broken bool) {
 	state := c.store.State()
@@ -632,7 +632,7 @@ func (c *cluster) restoreWith(file []byte, m *pb.RestoreBackup) fsm.Result {
 	saved, err := fsm.ReadSnapshot(bytes.NewReader(file))
 	c.must(err)
 	m.UploadId = "upload"
-	m.Digest = bundle.Digest(file)
+	m.Digest = versioncodec.Digest(file)
 	m.Reason = "a drill"
 	parts := slices.Collect(slices.Chunk(file, fsm.MaxChunk))
 	for i, part := range parts {

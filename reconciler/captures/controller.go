@@ -90,7 +90,7 @@ func New(config Config) (*Controller, error) {
 }
 
 // SetUpcoming says, for some environments, which deployment waits only for its captures. An empty id means that none does.
-// Only the leader's planner knows that, because it has the calendar.
+// Only the leader's decider knows that, because it has the calendar.
 func (c *Controller) SetUpcoming(deployments map[string]string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -109,11 +109,11 @@ func (t *target) request(state *fsm.State) capturefile.Request {
 	request := capturefile.Request{Layers: t.Layers, Key: capture.ScopeOf(state.Capture(t.record(state).Published())).Header.Key}
 	request.IDProperties = t.StoresIDProperties()
 	request.Known = capture.ScopeOf(t.lastPublished(state)).Definition
-	// Two hashes detect a change to a view: SQL is the hash of the view's text, and Catalog is the hash of its system
+	// Two hashes detect a change to a view: SQL is the hash of the view's text, and SystemCatalog is the hash of its system
 	// catalog entries. Getting the text can block on a lock, so the read may normally skip the text and rely on
-	// Catalog. But a capture from 0.8.0 has only the SQL hash. To compare with such a capture, the read must wait for
+	// SystemCatalog. But a capture from 0.8.0 has only the SQL hash. To compare with such a capture, the read must wait for
 	// the lock.
-	request.SkipLockedSQL = request.Known.SQL == "" || request.Known.Catalog != ""
+	request.SkipLockedSQL = request.Known.SQL == "" || request.Known.SystemCatalog != ""
 	for _, layer := range t.Layers {
 		if live := state.LayerRows(t.environment, layer.ID); request.Key == "" && live != nil && live.KeyTable == layer.Table {
 			request.Key = live.Key

@@ -301,9 +301,9 @@ func (d *database) sourceOf(table string) capturefile.Source {
 // returns ErrLocked, unless request.SkipLockedSQL allows it to omit the SQL digest.
 func (d *database) definitionFor(request capturefile.Request) (capturefile.Definition, error) {
 	definition := capturefile.Definition{
-		SQL: "digest of " + d.definition, Catalog: "catalog of " + d.definition, Effects: "effects of " + d.effects,
+		SQL: "digest of " + d.definition, SystemCatalog: "catalog of " + d.definition, Effects: "effects of " + d.effects,
 	}
-	known := request.Known.Catalog == definition.Catalog && request.Known.SQL != ""
+	known := request.Known.SystemCatalog == definition.SystemCatalog && request.Known.SQL != ""
 	switch {
 	case known || !d.lockedBelow:
 	case request.SkipLockedSQL:

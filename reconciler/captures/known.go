@@ -43,9 +43,9 @@ func repeats(published *fsm.Capture, rows rowSet) bool {
 	sameRows := sameFile || (rows.areThoseOf(published) && scope.Header.SameLayout(&rows.Header))
 	definition := rows.Definition
 	if definition.SQL == "" { // a lock prevented printing it; with equal rows, a later read can compare it
-		definition.Catalog = scope.Catalog
+		definition.SystemCatalog = scope.SystemCatalog
 	}
-	recorded := scope.SQL != "" || scope.Catalog != ""
+	recorded := scope.SQL != "" || scope.SystemCatalog != ""
 	return sameRows && recorded && !scope.Changed(definition)
 }
 

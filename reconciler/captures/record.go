@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -125,8 +125,8 @@ func (t *tenure) logOutcome(ctx context.Context, on *target, comparison *pb.Capt
 	}
 }
 
-func (rows rowSet) references(on *target) []bundle.Reference {
-	return []bundle.Reference{{SHA256: rows.file.SHA256, Size: rows.file.Size, Path: "capture of " + on.Name}}
+func (rows rowSet) references(on *target) []versioncodec.Reference {
+	return []versioncodec.Reference{{SHA256: rows.file.SHA256, Size: rows.file.Size, Path: "capture of " + on.Name}}
 }
 
 // reserve makes room for a file, after which the nodes fetch it.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -186,11 +186,11 @@ func TestFullQuotaEvictsInvisibleCapturesFirst(t *testing.T) {
 		for inUse := range state.CapturesInUse() {
 			sizes[inUse.SHA256] = inUse.Size
 		}
-		file := bundle.Reference{SHA256: strings.Repeat("a", 64), Size: state.MaxDataBytes(), Path: "data/large.csv"}
+		file := versioncodec.Reference{SHA256: strings.Repeat("a", 64), Size: state.MaxDataBytes(), Path: "data/large.csv"}
 		for _, size := range sizes {
 			file.Size -= size
 		}
-		c.must(c.apply(0, "", fsm.ReserveData(production, strings.Repeat("b", 64), "commit", []bundle.Reference{file})[0]).Err())
+		c.must(c.apply(0, "", fsm.ReserveData(production, strings.Repeat("b", 64), "commit", []versioncodec.Reference{file})[0]).Err())
 		c.rollBackRows("a")
 		c.want("a", 100, -1)
 	})

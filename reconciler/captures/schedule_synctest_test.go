@@ -10,7 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/config/sharedsettings"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
@@ -311,7 +311,7 @@ func TestEarlierCapturesYieldTheirRoomToCommits(t *testing.T) {
 			free -= inUse.Size
 		}
 		reserve := func(size int64) error {
-			files := []bundle.Reference{{SHA256: strings.Repeat("a", 64), Size: size, Path: "data/large.csv"}}
+			files := []versioncodec.Reference{{SHA256: strings.Repeat("a", 64), Size: size, Path: "data/large.csv"}}
 			return c.apply(0, "", fsm.ReserveData(production, strings.Repeat("b", 64), "commit", files)[0]).Err()
 		}
 		if reserve(free+1) == nil || !c.store.State().Capture(earlier).Retained {

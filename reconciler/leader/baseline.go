@@ -41,7 +41,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b := *known
 	b.policy = planning.ActivePolicy(env.Active, known.policy)
 	b.retained = retainedPolicy(env)
-	b.withdrawn = w.versions.Withdrawn(state, env)
+	b.rolledBack = w.versions.RolledBackLayers(state, env)
 	b.activation = env.Active.Index
 	b.model = b.model.Restricted(state.Restrictions(env.Name)).WithLimits(planning.RetainedLimits(env))
 	b.model = capture.InEffect(b.model, state, env)
@@ -71,7 +71,7 @@ func retainedPolicy(env *fsm.Environment) string {
 }
 
 func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environment) (*baseline, error) {
-	stored := state.Bundle(env.Active.Digest)
+	stored := state.Version(env.Active.Digest)
 	if stored == nil {
 		return nil, fmt.Errorf("%w: its bundle is missing", errActiveUnreadable)
 	}
@@ -84,7 +84,7 @@ func readActive(versions *planning.Versions, state *fsm.State, env *fsm.Environm
 	if len(stored.Data) == 0 && !slices.ContainsFunc(b.model.Files, inDataFolder) {
 		return b, nil
 	}
-	active, err := planning.UnpackBundle(stored.Compressed, stored.RawSize)
+	active, err := planning.UnpackVersion(stored.Compressed, stored.RawSize)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errActiveUnreadable, err)
 	}

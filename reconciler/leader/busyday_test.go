@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
@@ -55,7 +55,7 @@ func (b *busyDay) look() {
 		for _, name := range []string{"prod", "staging"} {
 			b.read(name)
 		}
-		d := b.plan()
+		d := b.decide()
 		if len(d.Proposals)+len(d.Uploads)+len(d.Questions)+len(d.Reviews) == 0 {
 			return
 		}
@@ -116,19 +116,19 @@ func (b *busyDay) push(number int) {
 func (b *busyDay) read(name string) {
 	b.t.Helper()
 	metadata := emptyCatalog + strings.Repeat(" ", b.commits)
-	encoded, err := bundle.Encode([]bundle.File{{Path: parser.MetadataPath(name), Content: []byte(metadata)}})
+	encoded, err := versioncodec.Encode([]versioncodec.File{{Path: parser.MetadataPath(name), Content: []byte(metadata)}})
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.layers[bundle.Digest(encoded)] = b.commits
+	b.layers[versioncodec.Digest(encoded)] = b.commits
 	b.in.Candidates[name] = &Candidate{
 		Environment: name, Branch: "main", Commit: b.head, BasedOn: activeDigest(b.store.State().Environment(name)),
-		Digest: bundle.Digest(encoded), Encoded: encoded,
+		Digest: versioncodec.Digest(encoded), Encoded: encoded,
 		plan: plans.Plan{Risk: model.RiskLow, FromCommit: b.store.State().Environment(name).DeployedCommit()},
 	}
 }
 
-// note checks each new content of production against what staging did itself.
+// note checks each new version of production against what staging did itself.
 func (b *busyDay) note() {
 	b.t.Helper()
 	staging, prod := b.store.State().Environment("staging"), b.store.State().Environment("prod")
@@ -182,11 +182,11 @@ func TestLeaderDoesNotSpinAtAGateDuringAShortOutage(t *testing.T) {
 	b.look()
 	b.stagingIs(false)
 	b.report()
-	if d := b.plan(); d.Wake != b.in.Now+1000 {
+	if d := b.decide(); d.Wake != b.in.Now+1000 {
 		t.Errorf("the leader wakes %d ms from now", d.Wake-b.in.Now)
 	}
 	b.in.Now += 2000
-	if d := b.plan(); len(d.Proposals) > 0 || (d.Wake != 0 && d.Wake <= b.in.Now) {
+	if d := b.decide(); len(d.Proposals) > 0 || (d.Wake != 0 && d.Wake <= b.in.Now) {
 		t.Errorf("%v, wakes %d ms from now", d.Proposals, d.Wake-b.in.Now)
 	}
 }

@@ -21,7 +21,7 @@ func TestI12UnchangedFilesArePlannedOnlyIfTheyNeedARecord(t *testing.T) {
 	// In this state, as after a restore, the version no longer waits.
 	env, watcher := empty.Environment("dev"), r.pipelines.watcher
 	var decided Decisions
-	planCandidate(Inputs{State: empty, Candidates: watcher.known}, env, &decided)
+	decideCandidate(Inputs{State: empty, Candidates: watcher.known}, env, &decided)
 	if len(decided.Reread) != 1 || len(decided.Proposals)+len(decided.Uploads) > 0 {
 		t.Errorf("a candidate without a plan leads to %+v", decided)
 	}

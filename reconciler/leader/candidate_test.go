@@ -60,13 +60,13 @@ func TestPrepare(t *testing.T) {
 	}
 }
 
-func TestPreparedContentIsWhatWasRead(t *testing.T) {
+func TestPreparedVersionIsWhatWasRead(t *testing.T) {
 	file := "environments:\n  prod:\n    minimumApprovers: 2\n"
 	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, file))
 	if len(c.Problems) > 0 {
 		t.Fatal(c.Problems)
 	}
-	opened, err := planning.DecodeBundle(c.Encoded)
+	opened, err := planning.DecodeVersion(c.Encoded)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,9 +132,9 @@ func TestPolicyValue(t *testing.T) {
 	}
 }
 
-// A data file that an operator removed gets into no content, neither by its hash nor as a part of it. A file that no data
-// source reads stays out of contents with hashes, and keeps nothing from being deployed.
-func TestRemovedDataFileIsInNoContent(t *testing.T) {
+// A data file that an operator removed gets into no version, neither by its hash nor as a part of it. A file that no data
+// source reads stays out of versions with hashes, and keeps nothing from being deployed.
+func TestRemovedDataFileIsInNoVersion(t *testing.T) {
 	source := func(name string) string {
 		return `{"datasources": [{"id": "files", "type": "GeoJSON", "path": "data/` + name + `"}]}`
 	}
@@ -176,7 +176,7 @@ func TestCandidatesThatAreOutOfDate(t *testing.T) {
 	r.decides("reread main", "wake 2000")
 }
 
-func TestActiveContentThatCannotBeRead(t *testing.T) {
+func TestActiveVersionThatCannotBeRead(t *testing.T) {
 	r := newRig(t)
 	broken := r.candidate("c1", "{")
 	r.upload(broken)
@@ -197,7 +197,7 @@ func TestCandidateClassifiesDataFiles(t *testing.T) {
 		t.Errorf("%d files, data %+v", len(c.files), c.data)
 	}
 	for dialect, want := range map[model.Dialect]bool{model.Dialect(3): false, model.Dialect(2): true} {
-		if c.lacks(planning.Bundle{Files: []parser.File{{Path: "x"}}}, dialect) != want {
+		if c.lacks(planning.StoredVersion{Files: []parser.File{{Path: "x"}}}, dialect) != want {
 			t.Errorf("in dialect %d a file is missing: %t", dialect, !want)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 // dials is a cluster of three voters whose clocks can be set. a leads.
 type dials struct {
 	t       *testing.T
-	planner *Planner
+	decider *Decider
 	state   *fsm.State
 	uptime  time.Duration
 	// ahead is by how much a voter's clock is ahead of the right time.
@@ -20,7 +20,7 @@ type dials struct {
 }
 
 func newDials(t *testing.T) *dials {
-	return &dials{t: t, planner: NewPlanner(), state: newRig(t).store.State(), ahead: map[string]time.Duration{}}
+	return &dials{t: t, decider: NewDecider(), state: newRig(t).store.State(), ahead: map[string]time.Duration{}}
 }
 
 func (d *dials) right() int64 { return start + d.uptime.Milliseconds() }
@@ -30,9 +30,9 @@ func (d *dials) clock(id string) int64 { return d.right() + d.ahead[id].Millisec
 // look reports the given voters' clocks to the leader, and reconciles.
 func (d *dials) look(heard ...string) Actions {
 	for _, id := range heard {
-		d.planner.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, NowMs: d.clock(id)}, d.clock("a"))
+		d.decider.Heard(id, &pb.GetNodeStatusResponse{NodeId: id, NowMs: d.clock(id)}, d.clock("a"))
 	}
-	return d.planner.Look(Observation{
+	return d.decider.Look(Observation{
 		State: d.state, Format: fsm.FormatVersion, Now: d.clock("a"), Uptime: d.uptime,
 		Voters: []string{"a", "b", "c"}, Members: []string{"a", "b", "c"}, Silence: func(string) time.Duration { return 0 },
 	})
@@ -116,13 +116,13 @@ func TestClocksThatDisagree(t *testing.T) {
 
 // The replicated clock is set back once the voters have agreed for a minute, and only if it is
 // wrong by more than a minute.
-func TestPlanSetsTheClockBack(t *testing.T) {
+func TestDecideSetsTheClockBack(t *testing.T) {
 	r := newRig(t)
 	r.in.Now += 30 * 24 * 3_600_000
 	r.apply(observe(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: fsm.FormatVersion}))
 	r.in.Now = start
 	corrects := func() bool {
-		for _, p := range r.plan().Proposals {
+		for _, p := range r.decide().Proposals {
 			if p.Key == "time" {
 				r.apply(p.Payload)
 				return true
@@ -208,7 +208,7 @@ func TestReadingsOfWrongClocksAreConverted(t *testing.T) {
 	d.ahead["b"] = 365 * 24 * time.Hour
 	d.look("a", "b", "c")
 	for _, id := range []string{"a", "b"} {
-		if got := d.planner.peers[id].clusterTime(d.clock(id) - 1000); got != d.right()-1000 {
+		if got := d.decider.peers[id].clusterTime(d.clock(id) - 1000); got != d.right()-1000 {
 			t.Errorf("a second ago by the clock of %s is %d, want %d", id, got, d.right()-1000)
 		}
 	}

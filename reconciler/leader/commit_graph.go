@@ -54,7 +54,7 @@ func graphValue(found Finding) *pb.CommitGraphValue {
 }
 
 // graphQueue has the commit graphs that wait to be written to the Raft log, in the order in which they were read from
-// Git. No deployment waits for them, so recordGraphs proposes them directly, without involving the Planner.
+// Git. No deployment waits for them, so recordGraphs proposes them directly, without involving the Decider.
 type graphQueue struct {
 	mu      sync.Mutex
 	waiting []*pb.CommitGraphValue

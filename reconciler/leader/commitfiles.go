@@ -51,10 +51,10 @@ func (f commitFiles) parse(dialect model.Dialect, environment string) parser.Par
 	return f.cache.ParseShared(dialect, environment, f.files, slices.Concat(f.data, f.unread))
 }
 
-// bundle returns the stored form of the files. If no data source names a data file, the bundle has every file as it is,
+// storedVersion returns the stored form of the files. If no data source names a data file, the version has every file as it is,
 // and so the digest that earlier releases gave it. Otherwise it has the hashes of the data files that are named.
-func (f commitFiles) bundle(parsed parser.Parsed, dialect model.Dialect, policy []byte) planning.Bundle {
-	c := planning.Bundle{Files: f.files, Policy: policy, Dialect: dialect}
+func (f commitFiles) storedVersion(parsed parser.Parsed, dialect model.Dialect, policy []byte) planning.StoredVersion {
+	c := planning.StoredVersion{Files: f.files, Policy: policy, Dialect: dialect}
 	switch {
 	case dialect < dialects.DataFiles:
 		c.Files = slices.Clone(f.files)
@@ -103,13 +103,13 @@ func (f commitFiles) whole(sha256 string) []byte {
 	return content.Bytes()
 }
 
-// lacks reports whether a bundle without references misses one of its files.
-func (f commitFiles) lacks(c planning.Bundle, dialect model.Dialect) bool {
+// lacks reports whether a version without references misses one of its files.
+func (f commitFiles) lacks(c planning.StoredVersion, dialect model.Dialect) bool {
 	return dialect < dialects.DataFiles && slices.ContainsFunc(c.Files, func(file parser.File) bool { return file.Content == nil })
 }
 
-// within returns the data files that get into the state with a bundle, by themselves or as a part of it.
-func (f commitFiles) within(c planning.Bundle, dialect model.Dialect) []model.DataFile {
+// within returns the data files that get into the state with a version, by themselves or as a part of it.
+func (f commitFiles) within(c planning.StoredVersion, dialect model.Dialect) []model.DataFile {
 	if dialect < dialects.DataFiles {
 		return f.data
 	}

@@ -3,8 +3,8 @@ package leader
 import (
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -17,7 +17,7 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 	const named = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
 	withData := func(metadata string) *gitsync.Reading {
 		r := readingOf(metadata, "")
-		r.Files = append(r.Files, gitsync.File{Path: name, Content: []byte("{}"), SHA256: bundle.Digest([]byte("{}")), Size: 2})
+		r.Files = append(r.Files, gitsync.File{Path: name, Content: []byte("{}"), SHA256: versioncodec.Digest([]byte("{}")), Size: 2})
 		return r
 	}
 	unread := func(metadata string) *gitsync.Reading {
@@ -37,7 +37,7 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 			if got := prepare("prod", "main", b, c.read(c.metadata)); got.Digest != old || len(got.Problems) > 0 {
 				t.Errorf("%s: the digest changes; %v", c.metadata, got.Problems)
 			}
-			next, err := planning.DecodeBundle(prepare("prod", "main", b, c.read(c.metadata+"\n")).Encoded)
+			next, err := planning.DecodeVersion(prepare("prod", "main", b, c.read(c.metadata+"\n")).Encoded)
 			if err != nil || next.Dialect != c.next || len(next.Files) != 1 {
 				t.Errorf("%s: the next version has dialect %d and %d files; %v", c.metadata, next.Dialect, len(next.Files), err)
 			}
@@ -55,7 +55,7 @@ func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 	read := func(metadata string) *gitsync.Reading {
 		r := readingOf(metadata, "")
 		r.Files = append(r.Files, gitsync.File{
-			Path: "environments/common/data/a.geojson", Content: []byte("{}"), SHA256: bundle.Digest([]byte("{}")), Size: 2,
+			Path: "environments/common/data/a.geojson", Content: []byte("{}"), SHA256: versioncodec.Digest([]byte("{}")), Size: 2,
 		})
 		return r
 	}
@@ -70,7 +70,7 @@ func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 			planned = m.DataSources[0].Dialect
 			return nil
 		}
-		next, err := planning.DecodeBundle(prepare("prod", "main", b, read(metadata+"\n")).Encoded)
+		next, err := planning.DecodeVersion(prepare("prod", "main", b, read(metadata+"\n")).Encoded)
 		if err != nil || next.Dialect != dialect || planned != dialect {
 			t.Errorf("dialect %d: the next version is stored in dialect %d and planned in %d; %v", dialect, next.Dialect, planned, err)
 		}
@@ -82,7 +82,7 @@ func TestSidecarKeepsTheDigestOfTheFourthDialect(t *testing.T) {
 	read := func(sidecarIsData bool) *gitsync.Reading {
 		r := readingOf(`{"services":[],"dataSources":[{"id":"d","type":"CSV","path":"a.csv"}]}`, "")
 		asData := func(path, content string) gitsync.File {
-			return gitsync.File{Path: path, Content: []byte(content), SHA256: bundle.Digest([]byte(content)), Size: int64(len(content))}
+			return gitsync.File{Path: path, Content: []byte(content), SHA256: versioncodec.Digest([]byte(content)), Size: int64(len(content))}
 		}
 		sidecar := gitsync.File{Path: "environments/prod/a.csvt", Content: []byte("String")}
 		if sidecarIsData {

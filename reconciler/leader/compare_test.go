@@ -22,7 +22,7 @@ func candidateOf(t *testing.T, policy string) *Candidate {
 }
 
 // A commit whose policy cannot be read must not get the digest of the same
-// files without a policy, because that content may be active or held.
+// files without a policy, because that version may be active or held.
 func TestUnreadablePolicyHasNoDigest(t *testing.T) {
 	plain := candidateOf(t, "")
 	if plain.Digest == "" || len(plain.Problems) > 0 {

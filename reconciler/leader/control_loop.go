@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/captures"
@@ -17,11 +17,11 @@ import (
 
 // Pauses of the loop.
 const (
-	// planInterval is the minimum time between two reconciliations, so that a burst of commands causes few of them. With
+	// decisionInterval is the minimum time between two reconciliations, so that a burst of commands causes few of them. With
 	// hundreds of environments a reconciliation takes longer, and the interval is then twice its duration, up to
-	// planIntervalMax.
-	planInterval    = 2 * time.Millisecond
-	planIntervalMax = 20 * time.Millisecond
+	// decisionIntervalMax.
+	decisionInterval    = 2 * time.Millisecond
+	decisionIntervalMax = 20 * time.Millisecond
 	// retryBackoff is the backoff after a failed proposal or request.
 	retryBackoff = 200 * time.Millisecond
 	// statusInterval is how often each member's status is polled.
@@ -31,7 +31,7 @@ const (
 // How much is done at once when a commit touches hundreds of environments. More would not be faster, and would delay
 // urgent work such as heartbeats.
 const (
-	// maxConcurrentUploads is the number of bytes that are uploaded at the same time. A large content counts as one chunk, and
+	// maxConcurrentUploads is the number of bytes that are uploaded at the same time. A large version counts as one chunk, and
 	// a small one as uploadLeast at least.
 	maxConcurrentUploads = 4 * fsm.MaxChunk
 	uploadLeast          = fsm.MaxChunk / 16
@@ -45,7 +45,7 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 		Config:      l.config,
 		term:        term,
 		begun:       l.config.Now(),
-		planner:     NewPlanner(),
+		decider:     NewDecider(),
 		transferred: &l.transferred,
 		access:      &l.access,
 		steps:       &l.steps,
@@ -56,14 +56,14 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 		pollers:     map[string]*poller{},
 		watched:     map[string]context.CancelFunc{},
 
-		compressor: sync.OnceValue(bundle.NewCompressor),
+		compressor: sync.OnceValue(versioncodec.NewCompressor),
 
 		uploads:      semaphore.NewWeighted(maxConcurrentUploads),
 		requestSlots: map[string]*semaphore.Weighted{},
 	}
-	t.planner.versions = t.Versions
+	t.decider.versions = t.Versions
 	if t.CheckRows != nil {
-		t.planner.rowChecks = map[string]rowCheck{}
+		t.decider.rowChecks = map[string]rowCheck{}
 	}
 	defer t.workers.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -82,13 +82,13 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	return nil
 }
 
-// controlLoop is the state of the leader's control loop in one term. Only the goroutine of run uses its planner and maps;
+// controlLoop is the state of the leader's control loop in one term. Only the goroutine of run uses its decider and maps;
 // workers send it closures through events.
 type controlLoop struct {
 	Config
 	term    uint64
 	begun   time.Time
-	planner *Planner
+	decider *Decider
 	events  chan func()
 	workers sync.WaitGroup
 	// agreedBegun is when the term began by the clocks of a majority, in Unix milliseconds, or 0 while they do not agree.
@@ -97,8 +97,8 @@ type controlLoop struct {
 	pollers  map[string]*poller
 	watched  map[string]context.CancelFunc
 	settings *fsm.Settings
-	// compressor compresses contents. It is made when the first one is uploaded.
-	compressor func() bundle.Compressor
+	// compressor compresses versions. It is made when the first one is uploaded.
+	compressor func() versioncodec.Compressor
 	uploads    *semaphore.Weighted
 	// requestSlots has a semaphore for each node, which limits the requests in flight.
 	requestSlots map[string]*semaphore.Weighted
@@ -118,7 +118,7 @@ func (l *controlLoop) run(ctx context.Context) {
 		changed, begun := l.Store.Changed(), l.Now()
 		var wake time.Duration
 		l.steps.do("planning", func() { wake = l.reconcile(ctx) })
-		if !clock.Sleep(ctx, min(max(planInterval, 2*l.Now().Sub(begun)), planIntervalMax)) {
+		if !clock.Sleep(ctx, min(max(decisionInterval, 2*l.Now().Sub(begun)), decisionIntervalMax)) {
 			return
 		}
 		timer := time.NewTimer(wake)
@@ -146,13 +146,13 @@ func (l *controlLoop) drain() {
 	}
 }
 
-// reconcile plans, and starts the new actions. It returns the time after which the
+// reconcile decides, and starts the new actions. It returns the time after which the
 // decisions may change without an event.
 func (l *controlLoop) reconcile(ctx context.Context) time.Duration {
 	state, members, now := l.Store.State(), l.Group.Members(), l.Now()
 	l.pollStatuses(ctx, members)
 	l.followBranches(ctx, state)
-	actions := l.planner.Look(Observation{
+	actions := l.decider.Look(Observation{
 		State: state, Format: fsm.FormatVersion, Now: now.UnixMilli(), Uptime: now.Sub(l.begun),
 		Voters: l.Group.Voters(), Members: members, Silence: l.Group.Silence,
 		OldReadings: !state.FormatEnabled(fsm.FormatVersion) && len(l.readings.unconfirmed(state)) > 0,
@@ -195,7 +195,7 @@ func (l *controlLoop) start(ctx context.Context, action Action) {
 		}
 		done := l.execute(ctx, action, by)
 		l.post(ctx, func() {
-			l.planner.Finish(action.Key, l.Now().Sub(l.begun), done != nil)
+			l.decider.Finish(action.Key, l.Now().Sub(l.begun), done != nil)
 			if done != nil {
 				done()
 			}

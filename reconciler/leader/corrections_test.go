@@ -34,7 +34,7 @@ func (r *reviewRig) see(commit string, layers ...string) {
 
 // propose applies the proposals of one reconciliation whose keys have a prefix, and returns them.
 func (r *reviewRig) propose(prefix string) (applied []*pb.Payload) {
-	for _, p := range r.plan().Proposals {
+	for _, p := range r.decide().Proposals {
 		if strings.HasPrefix(p.Key, prefix) {
 			r.apply(p.Payload)
 			applied = append(applied, p.Payload)
@@ -43,7 +43,7 @@ func (r *reviewRig) propose(prefix string) (applied []*pb.Payload) {
 	return applied
 }
 
-// record takes a commit to its deployment in prod as the planner does, without beginning any.
+// record takes a commit to its deployment in prod as the decider does, without beginning any.
 func (r *reviewRig) record(commit string, layers ...string) (id string) {
 	r.see(commit, layers...)
 	r.propose("head/")
@@ -52,7 +52,7 @@ func (r *reviewRig) record(commit string, layers ...string) (id string) {
 	in := r.in
 	in.State, in.Candidates = r.store.State(), map[string]*Candidate{"prod": c}
 	var d Decisions
-	planCandidate(in, r.env(), &d)
+	decideCandidate(in, r.env(), &d)
 	return r.apply(d.Proposals[0].Payload).DeploymentID
 }
 
@@ -69,7 +69,7 @@ func (r *reviewRig) approve(id string) {
 }
 
 // I21: from the moment that the leader sees a head, a waiting deployment begins only once its commit is found behind it.
-func TestI21WithdrawnBeforeTheHeadIsRead(t *testing.T) {
+func TestI21CommitDroppedBeforeTheHeadIsRead(t *testing.T) {
 	for _, amended := range []bool{false, true} {
 		r := newCorrectionRig(t, 0)
 		id := r.record("c2", "roads", "parks", "wells")
@@ -163,7 +163,7 @@ func TestI21TheNewestBegins(t *testing.T) {
 	newer := r.deployment(r.record("c3", "roads", "parks", "wells", "trees"))
 	r.review()
 	begins := func() string {
-		for _, p := range r.plan().Proposals {
+		for _, p := range r.decide().Proposals {
 			if m := p.Payload.GetBeginStaging(); m != nil {
 				return m.GetDeploymentId()
 			}
@@ -207,7 +207,7 @@ func TestI21CorrectionInANewPlan(t *testing.T) {
 }
 
 func TestCandidateOfALostTagIsForgotten(t *testing.T) {
-	p := NewPlanner()
+	p := NewDecider()
 	p.Found([]*Candidate{{Environment: "prod"}, {Environment: "stage"}})
 	p.Seen(map[string]Sighting{"prod": {Head: "c2", Untagged: []string{"id"}}, "stage": {Head: "c2"}})
 	if p.candidates["prod"] != nil || p.candidates["stage"] == nil {

@@ -64,7 +64,7 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 	}
 	r.raise(fsm.FormatVersion)
 	c = find(t, l, r, reading, 1)
-	opened, err := planning.DecodeBundle(c.Encoded)
+	opened, err := planning.DecodeVersion(c.Encoded)
 	if c.Code != "" || err != nil || opened.Dialect != model.Dialect(2) {
 		t.Fatalf("it still waits: %q %q, %v", c.Code, c.Err, err)
 	}
@@ -87,7 +87,7 @@ func TestWaitingIsNoFailure(t *testing.T) {
 	}
 }
 
-// I12: builds before and after an upgrade give a commit the same digest. A bundle that the first dialect can read keeps
+// I12: builds before and after an upgrade give a commit the same digest. A version that the first dialect can read keeps
 // its digest, whatever format is in effect.
 func TestI12OneDigestInEveryFormat(t *testing.T) {
 	r := newRigIn(t, format.Initial)
@@ -100,12 +100,12 @@ func TestI12OneDigestInEveryFormat(t *testing.T) {
 	}
 }
 
-// A setting that earlier releases ignored has no effect on a bundle that they activated, only a warning. It takes
+// A setting that earlier releases ignored has no effect on a version that they activated, only a warning. It takes
 // effect with the next commit under the new format.
-func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
+func TestActiveVersionIsObeyedFromTheNextCommitOn(t *testing.T) {
 	reading := commitOf("c2", hiding)
 	files, _ := checkout.Split(reading.Files)
-	_, digest, err := planning.EncodeBundle(planning.Bundle{Files: files})
+	_, digest, err := planning.EncodeVersion(planning.StoredVersion{Files: files})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,11 +121,11 @@ func TestActiveContentIsObeyedFromTheNextCommitOn(t *testing.T) {
 	}
 }
 
-// Rules that are newer than the active bundle do not refuse a commit that leaves the content unchanged.
+// Rules that are newer than the active version do not refuse a commit that leaves the version unchanged.
 func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	reading := commitOf("c2", `{"services": [], "Services": []}`)
 	files, _ := checkout.Split(reading.Files)
-	_, digest, err := planning.EncodeBundle(planning.Bundle{Files: files})
+	_, digest, err := planning.EncodeVersion(planning.StoredVersion{Files: files})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,13 +3,13 @@
 // # One reconciliation
 //
 // [Leader.Lead] runs for one term. Its loop collects what has happened: a new state, a poll of a branch, or a node's
-// response or status. A [Planner] turns this into the [Inputs] of [Plan], which returns [Decisions]: commands to propose,
-// nodes to call, bundles to upload, branches to read again. Lead executes each of them in a goroutine of its own, whose
+// response or status. A [Decider] turns this into the [Inputs] of [Decide], which returns [Decisions]: commands to propose,
+// nodes to call, versions to upload, branches to read again. Lead executes each of them in a goroutine of its own, whose
 // result comes back to the loop.
 //
 // # Concurrency
 //
-// The planner belongs to the goroutine of the loop. A [BranchWatcher] and its [Pipelines]
+// The decider belongs to the goroutine of the loop. A [BranchWatcher] and its [Pipelines]
 // belong to that of their branch's poller. None of them has a timer, a network or a
 // goroutine, so that the simulator runs the same code on simulated time.
 //
@@ -17,7 +17,7 @@
 //
 //   - Everything that matters is in the replicated state. The next leader begins with
 //     nothing else, and continues.
-//   - Plan is a pure function. It is level-triggered: it reads the current state, not the changes.
+//   - Decide is a pure function. It is level-triggered: it reads the current state, not the changes.
 //   - Every command names the term and the sequence of the environment on which it is based.
 //     The state machine refuses it if they are out of date (I10).
 //

@@ -31,7 +31,7 @@ func sleep(d time.Duration) {
 }
 
 // I16: a repository that fails in the same way for an hour causes one audit record, and another kind of failure causes
-// a second one. The active bundle stays.
+// a second one. The active version stays.
 func TestI16FaultOfThePollIsRecordedOnce(t *testing.T) {
 	leading(t, nil, func(t *testing.T, f *fakes) {
 		sleep(2 * time.Second)
@@ -143,7 +143,7 @@ func TestErrorsFitIntoTheLog(t *testing.T) {
 	}
 	r.in.Polls["main"] = Poll{Branch: "main", Head: "c1"}
 	var d Decisions
-	planPolls(r.in, &d)
+	decidePolls(r.in, &d)
 	poll := d.Proposals[0].Payload.GetObservePoll()
 	if len(poll.GetFindings()) != 900 {
 		t.Fatalf("%d findings", len(poll.GetFindings()))
@@ -176,7 +176,7 @@ func TestI12RefusedTreeIsTheSameRecord(t *testing.T) {
 	leading(t, refuse, func(t *testing.T, f *fakes) {
 		sleep(5 * time.Minute)
 		state := f.rig.store.State()
-		refused := state.DeploymentByContent("prod", "c1", "")
+		refused := state.DeploymentByDigest("prod", "c1", "")
 		if refused == nil || refused.State != fsm.Failed || refused.ReasonCode != "rejected_tree" || f.timesRead() != 1 {
 			t.Fatalf("%+v, read %d times", refused, f.timesRead())
 		}

@@ -17,7 +17,7 @@ func (r *rig) says(node string, newest uint32) {
 }
 
 // A later format is proposed once the build of every node knows it, including non-voters and unavailable nodes.
-func TestPlanRaisesTheFormat(t *testing.T) {
+func TestDecideRaisesTheFormat(t *testing.T) {
 	r := newRigIn(t, format.Floor)
 	r.in.Format = format.Floor + 2
 	r.in.Members = append(r.in.Members, "reader")
@@ -30,11 +30,11 @@ func TestPlanRaisesTheFormat(t *testing.T) {
 	r.decides("wake 2000")
 	r.says("reader", format.Floor+1)
 	r.decides("propose format RaiseFormat", "wake 2000")
-	if got := r.plan().Proposals[0].Payload.GetRaiseFormat().GetFormat(); got != format.Floor+1 {
+	if got := r.decide().Proposals[0].Payload.GetRaiseFormat().GetFormat(); got != format.Floor+1 {
 		t.Fatalf("format %d is proposed; the oldest node knows %d", got, format.Floor+1)
 	}
 	r.in.Peers["b"] = Peer{Status: &pb.GetNodeStatusResponse{NodeId: "b", Incarnation: "b1", Format: format.Floor}}
-	if got := r.show(r.plan()); got != "propose node/b available=true\nwake 2000" {
+	if got := r.show(r.decide()); got != "propose node/b available=true\nwake 2000" {
 		t.Fatalf("while a node was started with an older build: %s", got)
 	}
 	r.says("b", format.Floor+1)
@@ -48,7 +48,7 @@ func TestPlanRaisesTheFormat(t *testing.T) {
 
 // The leader also waits for nodes that are recorded but no longer members, because the state machine would refuse the
 // format.
-func TestPlanWaitsForAllRegisteredNodes(t *testing.T) {
+func TestDecideWaitsForAllRegisteredNodes(t *testing.T) {
 	r := newRigIn(t, format.Floor)
 	r.in.Format = format.Floor + 1
 	for _, id := range []string{"a", "b", "c"} {
@@ -62,7 +62,7 @@ func TestPlanWaitsForAllRegisteredNodes(t *testing.T) {
 
 // In an upgraded cluster every node can go back to the build before, until an operator finishes the upgrade or all
 // nodes have run for a day.
-func TestPlanAllowsADayForADowngrade(t *testing.T) {
+func TestDecideAllowsADayForADowngrade(t *testing.T) {
 	r := newRigIn(t, format.Floor)
 	r.in.Format, r.in.ClockTrusted = format.Floor+1, true
 	const last = 5000
@@ -71,7 +71,7 @@ func TestPlanAllowsADayForADowngrade(t *testing.T) {
 		r.in.Peers[id].Status.StartedMs = last - int64(1-i%2) // the one in the middle
 	}
 	raises := func() bool {
-		for _, p := range r.plan().Proposals {
+		for _, p := range r.decide().Proposals {
 			if p.Payload.GetRaiseFormat() != nil {
 				return true
 			}

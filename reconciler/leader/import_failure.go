@@ -39,5 +39,5 @@ func (c *Candidate) notImported(err error) Candidate {
 // holdLifted reports whether a candidate's failed checks were recorded, and someone has lifted the hold since. The poll
 // that was requested with that evaluates them again.
 func (c *Candidate) holdLifted(state *fsm.State, env *fsm.Environment) bool {
-	return c.ReasonCode == fsm.ReasonCheckFailed && state.DeploymentByContent(env.Name, c.Commit, c.Digest) != nil && !c.settled(state, env)
+	return c.ReasonCode == fsm.ReasonCheckFailed && state.DeploymentByDigest(env.Name, c.Commit, c.Digest) != nil && !c.settled(state, env)
 }

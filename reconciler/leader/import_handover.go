@@ -24,12 +24,12 @@ const (
 // so that elections end if no node can.
 func (l *controlLoop) handOverIfUnable(ctx context.Context) {
 	code := gitsync.Code(gitsync.ErrStorage)
-	for _, c := range l.planner.candidates {
+	for _, c := range l.decider.candidates {
 		unable := c.Code == code || c.Code == codeImportFailed
 		if !unable || l.Yield == nil {
 			continue
 		}
-		to := successors(l.NodeID, l.Group.Voters(), l.planner.peers)
+		to := successors(l.NodeID, l.Group.Voters(), l.decider.peers)
 		if len(to) == 0 {
 			return
 		}

@@ -43,7 +43,7 @@ type fakes struct {
 	polls []time.Time
 	// prepared counts the polls that were announced to the repository.
 	prepared int
-	// upload is how long it takes to store a bundle.
+	// upload is how long it takes to store a version.
 	upload time.Duration
 	// repository replaces the fakes as the repository, unless it is nil.
 	repository Repository

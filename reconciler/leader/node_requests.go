@@ -52,7 +52,7 @@ func (q Question) Ask(state *fsm.State) (Ask, bool) {
 	}
 }
 
-// activatedAt is the raft index at which an operation's content was activated.
+// activatedAt is the raft index at which an operation's version was activated.
 func activatedAt(state *fsm.State, op *fsm.Operation, environment string) uint64 {
 	if a := state.Activation(environment, op.ActivationIndex); a != nil {
 		return a.RaftIndex
@@ -75,7 +75,7 @@ func Verified(r *pb.VerifyResponse) (Answer, bool) {
 }
 
 // Counts reports whether a response comes from the node's registered incarnation. One from a new incarnation does not
-// count until that is registered, because Plan would ignore it and repeat the request at once.
+// count until that is registered, because Decide would ignore it and repeat the request at once.
 func (q Question) Counts(state *fsm.State, a Answer) bool {
 	incarnation := ""
 	if n := state.Node(q.Node); n != nil {
@@ -96,7 +96,7 @@ func (l *controlLoop) requestNode(ctx context.Context, q Question) func() {
 		l.Logger.DebugContext(ctx, msgNodeSilent, "node", q.Node, "environment", q.Environment, "error", err)
 		return nil
 	}
-	return func() { l.planner.Answered(q, response) }
+	return func() { l.decider.Answered(q, response) }
 }
 
 func (l *controlLoop) callNode(ctx context.Context, q Question) (_ Answer, err error) {
@@ -153,7 +153,7 @@ func (l *controlLoop) pollStatus(ctx context.Context, id string) {
 	for {
 		next := time.Now().Add(clock.UntilTick(statusInterval)) // so that a call that times out is repeated at once
 		status, err := l.status(ctx, id)
-		l.post(ctx, func() { l.planner.Heard(id, status, l.Now().UnixMilli()) })
+		l.post(ctx, func() { l.decider.Heard(id, status, l.Now().UnixMilli()) })
 		if err == nil {
 			l.shareRetryAfter(ctx, id)
 			l.recheckGit(ctx, id, status, &git)

@@ -32,7 +32,7 @@ func (early) Verify(context.Context, *pb.VerifyRequest, ...grpc.CallOption) (*pb
 // No request is sent for an operation that has ended, and "not yet" is not a result.
 func TestRequestsWithoutAUsableResponseFail(t *testing.T) {
 	r := newRig(t)
-	term := &controlLoop{Config: Config{Store: r.store, Nodes: early{}, Tracer: tracing.None()}, planner: NewPlanner()}
+	term := &controlLoop{Config: Config{Store: r.store, Nodes: early{}, Tracer: tracing.None()}, decider: NewDecider()}
 	if _, err := term.callNode(t.Context(), Question{Environment: "prod", Operation: 1, Node: "a"}); !errors.Is(err, errNoResponse) {
 		t.Errorf("the operation has ended: %v", err)
 	}
@@ -63,7 +63,7 @@ func TestNodeRequestsAndResponsesAreConverted(t *testing.T) {
 	}
 	r.decides("ask c to stage", "wake 2000") // another data directory has responded
 	r.in.Answers[Question{"prod", op.ID, "c", false}] = Staged(&pb.StageResponse{Incarnation: "c1", Abstained: true, Problems: []string{"no room"}})
-	prototest.Has(t, r.plan().Proposals[0].Payload, `record_staging { services: 4 answers { accepted: true } answers { accepted: true } answers { abstained: true problems: "no room" } }`)
+	prototest.Has(t, r.decide().Proposals[0].Payload, `record_staging { services: 4 answers { accepted: true } answers { accepted: true } answers { abstained: true problems: "no room" } }`)
 	r.answer(false, true, "c")
 	r.carryOut()
 	r.carryOut()

@@ -83,11 +83,11 @@ func aboutToActivate(env *fsm.Environment, now time.Time) bool {
 
 // newBytes returns the size of a deployment's data files that the active version lacks.
 func newBytes(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) (size int64) {
-	bundle := state.Bundle(d.Digest)
-	if bundle == nil {
+	stored := state.Version(d.Digest)
+	if stored == nil {
 		return 0
 	}
-	for _, hash := range bundle.Data {
+	for _, hash := range stored.Data {
 		if file := state.DataFile(hash); file != nil && !isActiveFile(state, env, hash) {
 			size += file.Size
 		}
@@ -96,17 +96,17 @@ func newBytes(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) (size i
 }
 
 func isActiveFile(state *fsm.State, env *fsm.Environment, sha256 string) bool {
-	active := state.Bundle(activeDigest(env))
+	active := state.Version(activeDigest(env))
 	return active != nil && slices.Contains(active.Data, sha256)
 }
 
-// anyWithdrawn reports whether a pipeline works on a commit that is no longer on the branch, or has lost its tag (I21).
-func (p *Pipelines) anyWithdrawn(ctx context.Context, poll Poll) bool {
+// anyDropped reports whether a pipeline works on a commit that is no longer on the branch, or has lost its tag (I21).
+func (p *Pipelines) anyDropped(ctx context.Context, poll Poll) bool {
 	state := p.executor.State()
 	checked := map[Poll]bool{}
 	for _, env := range p.watcher.Watched(state) {
 		line := p.pipeline(env.Name)
-		if !checked[line.poll] && p.withdrawn(ctx, &pin{lines: []*pipeline{line}}, poll) {
+		if !checked[line.poll] && p.dropped(ctx, &pin{lines: []*pipeline{line}}, poll) {
 			return true
 		}
 		checked[line.poll] = true
@@ -123,9 +123,9 @@ func (p *Pipelines) rereadOutdated(ctx context.Context, lines []*pipeline) {
 	}))
 }
 
-// finishSmallWork waits until the busy pipelines have no small work left. The planner must know the poll's head.
+// finishSmallWork waits until the busy pipelines have no small work left. The decider must know the poll's head.
 func (p *poller) finishSmallWork(ctx context.Context, poll Poll, busy []*pipeline) {
-	if len(busy) == 0 || p.pipelines.anyWithdrawn(ctx, poll) {
+	if len(busy) == 0 || p.pipelines.anyDropped(ctx, poll) {
 		return
 	}
 	timeout := time.NewTimer(smallWorkTime)

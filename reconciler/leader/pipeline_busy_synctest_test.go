@@ -16,10 +16,10 @@ import (
 // slowFeed is a repository whose commits are numbers. Each has one data file, which needs a download.
 type slowFeed struct {
 	*fakes
-	// size is what a download reports. withdrawn is a commit that the next one replaces.
-	size      int64
-	withdrawn string
-	fetched   sync.Map
+	// size is what a download reports. dropped is a commit that the next one replaces.
+	size    int64
+	dropped string
+	fetched sync.Map
 }
 
 const (
@@ -41,7 +41,7 @@ func (s *slowFeed) ReadEach(_ context.Context, requests []gitsync.Request, each 
 		number, _ := strconv.Atoi(request.Commit) // the first commit counts as 0
 		reading := readingOf(emptyCatalog+strings.Repeat(" ", number), "")
 		reading.Commit.SHA = request.Commit
-		if request.Deployed != "" && request.Deployed == s.withdrawn {
+		if request.Deployed != "" && request.Deployed == s.dropped {
 			reading.Relation = gitsync.Rewritten
 		}
 		file := "file" + request.Commit
@@ -66,7 +66,7 @@ func TestBusyFeedIsDeployed(t *testing.T) {
 	}{
 		"only the first commit is lost":         {&slowFeed{}, 8, "2 3 4 5 6 7 8"},
 		"a single correction replaces":          {&slowFeed{}, 2, "2"},
-		"I21 a withdrawn commit never starts":   {&slowFeed{withdrawn: "5"}, 8, "2 3 4 6 7 8"},
+		"I21 a withdrawn commit never starts":   {&slowFeed{dropped: "5"}, 8, "2 3 4 6 7 8"},
 		"I22 no poll waits for a bulk transfer": {&slowFeed{size: 400 << 20}, 3, "3"},
 	} {
 		t.Run(name, func(t *testing.T) {

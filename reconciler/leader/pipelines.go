@@ -22,7 +22,7 @@ type Executor interface {
 	// Go calls work in the background. It calls the result on the goroutine that owns the Pipelines, when no other call to
 	// them is in progress.
 	Go(work func() (then func()))
-	// Found passes a candidate to the planner, possibly before its poll has ended.
+	// Found passes a candidate to the decider, possibly before its poll has ended.
 	Found(ctx context.Context, c *Candidate)
 }
 
@@ -247,15 +247,15 @@ func (p *Pipelines) accept(ctx context.Context, s step, finding Finding) *Candid
 	return c
 }
 
-// countReplaced counts a cancellation if a complete candidate is replaced by other content before it is recorded. Its
+// countReplaced counts a cancellation if a complete candidate is replaced by another version before it is recorded. Its
 // transfer or upload is lost then.
 func (p *Pipelines) countReplaced(s step, successor *Candidate) {
 	c, state := s.earlier, p.executor.State()
 	if c == nil || c.Commit == s.poll.Head || c.Code != "" || c.Absent || c.inProgress() {
 		return
 	}
-	sameContent := successor != nil && successor.Digest == c.Digest
-	if !sameContent && !c.settled(state, state.Environment(s.name)) {
+	sameVersion := successor != nil && successor.Digest == c.Digest
+	if !sameVersion && !c.settled(state, state.Environment(s.name)) {
 		s.cancellations++
 	}
 }

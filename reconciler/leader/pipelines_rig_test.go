@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
@@ -18,13 +18,13 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// pipelineRig is an Executor whose background jobs run only when the test says so, with a planner and a real state machine.
+// pipelineRig is an Executor whose background jobs run only when the test says so, with a decider and a real state machine.
 // A commit gives each environment some data files by their names. Those that start with "large" are deferred until they are
 // downloaded, and those that end with "broken" are no GeoJSON.
 type pipelineRig struct {
 	*rig
 	pipelines *Pipelines
-	planner   *Planner
+	decider   *Decider
 	uptime    time.Duration
 	polls     uint64
 
@@ -44,7 +44,7 @@ type pipelineRig struct {
 }
 
 func newPipelineRig(t *testing.T, environments ...*pb.EnvironmentValue) *pipelineRig {
-	r := &pipelineRig{rig: newRig(t), planner: NewPlanner(), commits: map[string]map[string][]string{}, stored: map[string]bool{}}
+	r := &pipelineRig{rig: newRig(t), decider: NewDecider(), commits: map[string]map[string][]string{}, stored: map[string]bool{}}
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{
 		Reason: "test", Settings: &pb.SettingsValue{PollIntervalMs: 30_000, Environments: environments},
 	}}})
@@ -65,7 +65,7 @@ func environment(name string, after ...string) *pb.EnvironmentValue {
 
 func (r *pipelineRig) State() *fsm.State { return r.store.State() }
 
-func (r *pipelineRig) Found(_ context.Context, c *Candidate) { r.planner.Found([]*Candidate{c}) }
+func (r *pipelineRig) Found(_ context.Context, c *Candidate) { r.decider.Found([]*Candidate{c}) }
 
 func (r *pipelineRig) Go(work func() func()) { r.jobs = append(r.jobs, work) }
 
@@ -131,7 +131,7 @@ func (r *pipelineRig) read(request gitsync.Request) *gitsync.Reading {
 		if strings.HasSuffix(name, "broken") {
 			data = data[:60]
 		}
-		reading.Files = append(reading.Files, gitsync.File{Path: folder + "data/" + name + ".geojson", Content: data, SHA256: bundle.Digest(data), Size: int64(len(data))})
+		reading.Files = append(reading.Files, gitsync.File{Path: folder + "data/" + name + ".geojson", Content: data, SHA256: versioncodec.Digest(data), Size: int64(len(data))})
 	}
 	reading.Files = append(reading.Files,
 		gitsync.File{Path: folder + "datasources.json", Content: []byte(`{"datasources": [` + strings.Join(sources, ",") + `]}`)},
@@ -153,10 +153,10 @@ func (r *pipelineRig) poll() {
 	r.polls++
 	poll := Poll{Branch: "main", Head: r.branch[len(r.branch)-1], Generation: r.polls, NextPoll: int64(r.polls)}
 	sightings, _ := r.pipelines.watcher.Sight(r.State(), poll.Head, nil) // no tags are followed
-	r.planner.Seen(sightings)
+	r.decider.Seen(sightings)
 	candidates := r.pipelines.Advance(r.t.Context(), &poll)
-	r.planner.Pin("main", r.pipelines.Pinned())
-	r.planner.Polled(poll, candidates)
+	r.decider.Pin("main", r.pipelines.Pinned())
+	r.decider.Polled(poll, candidates)
 	r.settle()
 }
 
@@ -179,12 +179,12 @@ func (r *pipelineRig) runAll() {
 	}
 }
 
-// settle carries out the planner's proposals and uploads. Nobody approves, so deployments keep waiting.
+// settle carries out the decider's proposals and uploads. Nobody approves, so deployments keep waiting.
 func (r *pipelineRig) settle() {
 	for range 50 {
 		r.uptime += time.Second
 		r.in.Now += 1000
-		actions := r.planner.Look(Observation{
+		actions := r.decider.Look(Observation{
 			State: r.State(), Now: r.in.Now, Uptime: r.uptime, Voters: r.in.Voters, Members: r.in.Members,
 			Silence: func(string) time.Duration { return 0 },
 		})
@@ -200,10 +200,10 @@ func (r *pipelineRig) carryOutAction(action Action) {
 		r.upload(action.Upload)
 	case action.Proposal != nil:
 		r.apply(action.Proposal)
-		r.planner.Executed(action.Proposal)
+		r.decider.Executed(action.Proposal)
 		r.replicate(action.Proposal.GetReserveData())
 	}
-	r.planner.Finish(action.Key, r.uptime, true)
+	r.decider.Finish(action.Key, r.uptime, true)
 }
 
 // expectLog checks what the jobs did since the last call.

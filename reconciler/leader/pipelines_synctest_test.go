@@ -10,7 +10,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// feed pushes other content for each poll, and returns the commits that were active meanwhile.
+// feed pushes another version for each poll, and returns the commits that were active meanwhile.
 func (f *fakes) feed(commits int) map[string]bool {
 	served := map[string]bool{}
 	for i := 1; i <= commits; i++ {

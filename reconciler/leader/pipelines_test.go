@@ -186,7 +186,7 @@ func TestCommitsThatCancelNothingDoNotPin(t *testing.T) {
 	r.expectRecorded("stage fix")
 }
 
-func TestI21WithdrawnCommitIsNeverFinished(t *testing.T) {
+func TestI21DroppedCommitIsNeverFinished(t *testing.T) {
 	r := newPipelineRig(t, environment("stage"))
 	r.outrun(5)
 	r.branch = r.branch[:3]
@@ -204,7 +204,7 @@ func TestI21CommitThatLostItsTagIsNeverFinished(t *testing.T) {
 			return map[string]string{"v1": tagged}, nil
 		}
 		pinned := &pin{lines: []*pipeline{{name: "stage", poll: Poll{Head: "c1", Tag: "v1"}}}}
-		if got := r.pipelines.withdrawn(t.Context(), pinned, Poll{Head: "c2", Tag: "v2"}); got != want {
+		if got := r.pipelines.dropped(t.Context(), pinned, Poll{Head: "c2", Tag: "v2"}); got != want {
 			t.Errorf("v1 names %q: withdrawn is %t", tagged, got)
 		}
 	}

@@ -22,7 +22,7 @@ func (l *controlLoop) followBranches(ctx context.Context, state *fsm.State) {
 		return
 	}
 	l.settings = settings
-	l.planner.SettingsChanged()
+	l.decider.SettingsChanged()
 	for branch, p := range l.pollers {
 		p.stop()
 		delete(l.pollers, branch)
@@ -118,8 +118,8 @@ func (p *poller) run(ctx context.Context) {
 		poll.NextPoll = p.ClusterTime().Add(pause).UnixMilli()
 		pinned := p.pipelines.Pinned()
 		p.notify(ctx, func() {
-			p.planner.Pin(poll.Branch, pinned)
-			p.planner.Polled(poll, candidates)
+			p.decider.Pin(poll.Branch, pinned)
+			p.decider.Polled(poll, candidates)
 		})
 		requested = p.await(ctx, next)
 	}
@@ -133,7 +133,7 @@ func (p *poller) close() {
 	}
 }
 
-// notify calls a function on the planner's goroutine, unless the settings have changed by then.
+// notify calls a function on the decider's goroutine, unless the settings have changed by then.
 func (p *poller) notify(ctx context.Context, event func()) {
 	p.post(ctx, func() {
 		if ctx.Err() == nil {
@@ -223,15 +223,15 @@ func (p *poller) lookUpHead(ctx context.Context, expected bool) (head, tag strin
 	return head, tag, err
 }
 
-// reportHead tells the planner of a head before its files are read, which can take long.
+// reportHead tells the decider of a head before its files are read, which can take long.
 func (p *poller) reportHead(ctx context.Context, head string) error {
 	sightings, err := p.watcher.Sight(p.Store.State(), head, func(tags []string) (map[string]string, error) { return p.lookUpTags(ctx, tags) })
 	if err != nil {
 		return err
 	}
 	p.notify(ctx, func() {
-		p.planner.Seen(sightings)
-		p.planner.fetching[p.watcher.branch] = head
+		p.decider.Seen(sightings)
+		p.decider.fetching[p.watcher.branch] = head
 	})
 	return nil
 }

@@ -48,7 +48,7 @@ func (p *poller) Found(ctx context.Context, c *Candidate) {
 		p.early.add(ctx, c)
 		return
 	}
-	p.notify(ctx, func() { p.planner.Found([]*Candidate{c}) })
+	p.notify(ctx, func() { p.decider.Found([]*Candidate{c}) })
 }
 
 // evaluated logs and traces the result of reading a commit from Git, and collects the commit graph that came with it.
@@ -84,11 +84,11 @@ func readOne(ctx context.Context, from commitReader, request gitsync.Request) (r
 	return reading, err
 }
 
-// candidateQueue gives candidates to the planner while their poll continues. It does not wait for the planner.
+// candidateQueue gives candidates to the decider while their poll continues. It does not wait for the decider.
 type candidateQueue struct {
 	*poller
 	found []*Candidate
-	// taken is closed when the planner has the newest candidates that were given to it. It is nil before the first ones.
+	// taken is closed when the decider has the newest candidates that were given to it. It is nil before the first ones.
 	taken chan struct{}
 }
 
@@ -105,11 +105,11 @@ func (h *candidateQueue) add(ctx context.Context, c *Candidate) {
 	h.found, h.taken = nil, taken
 	h.workers.Go(func() {
 		defer close(taken)
-		h.notify(ctx, func() { h.planner.Found(part) })
+		h.notify(ctx, func() { h.decider.Found(part) })
 	})
 }
 
-// closeCandidateQueue waits until the planner has the candidates that were given to it, because the result of the whole poll must
+// closeCandidateQueue waits until the decider has the candidates that were given to it, because the result of the whole poll must
 // come after them.
 func (p *poller) closeCandidateQueue() {
 	if p.early.taken != nil {

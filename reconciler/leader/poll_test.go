@@ -13,7 +13,7 @@ func TestNewerPollIsRecordedToo(t *testing.T) {
 	}
 	older := Poll{Branch: "main", Generation: 1, NextPoll: 10}
 	for _, newer := range []Poll{{Branch: "main", Generation: 2, NextPoll: 10}, {Branch: "main", Generation: 1, NextPoll: 20}} {
-		p := NewPlanner()
+		p := NewDecider()
 		p.Polled(older, nil)
 		p.Polled(newer, nil)
 		p.Executed(recorded(older))

@@ -52,7 +52,7 @@ func (c *Candidate) progress() scheduler.Progress {
 }
 
 // workInProgress returns what the leader is doing for each environment that is not idle.
-func (p *Planner) workInProgress(in *Inputs) map[string]fsm.Planning {
+func (p *Decider) workInProgress(in *Inputs) map[string]fsm.Planning {
 	work, busy := map[string]fsm.Planning{}, map[string]bool{}
 	for env := range in.State.Environments() {
 		c, head := in.Candidates[env.Name], p.fetching[env.Branch]
@@ -79,7 +79,7 @@ func (p *Planner) workInProgress(in *Inputs) map[string]fsm.Planning {
 }
 
 // recordPlanning proposes the progress that the state lacks, so that every node can show it.
-func (p *Planner) recordPlanning(in *Inputs, uptime time.Duration, actions *Actions) {
+func (p *Decider) recordPlanning(in *Inputs, uptime time.Duration, actions *Actions) {
 	const key = "planning"
 	work := p.workInProgress(in)
 	var reports []*pb.PlanningValue
@@ -102,7 +102,7 @@ func (p *Planner) recordPlanning(in *Inputs, uptime time.Duration, actions *Acti
 	}
 }
 
-func (p *Planner) planningIsDue(env *fsm.Environment, now fsm.Planning, uptime time.Duration) bool {
+func (p *Decider) planningIsDue(env *fsm.Environment, now fsm.Planning, uptime time.Duration) bool {
 	recorded := env.Planning
 	if now.Commit == "" {
 		delete(p.busySince, env.Name)

@@ -19,7 +19,7 @@ func TestOnlyALongTransferCostsALogEntry(t *testing.T) {
 		{fsm.StepTransfer, 3 * time.Second, false},
 		{fsm.StepTransfer, 6 * time.Second, true},
 	} {
-		p := &Planner{busySince: map[string]time.Duration{"dev": time.Minute}}
+		p := &Decider{busySince: map[string]time.Duration{"dev": time.Minute}}
 		work := fsm.Planning{Commit: "c1", Step: test.step}
 		if due := p.planningIsDue(&fsm.Environment{Name: "dev"}, work, time.Minute+test.after); due != test.due {
 			t.Errorf("%s after %s: due is %t", test.step, test.after, due)

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
@@ -32,7 +32,7 @@ func concertCommit(sha, begins, layerKeys string) *gitsync.Reading {
 	metadata := `{"services": [{"id": "s", "title": "S", "layers": [{` + layerKeys + `"id": "concerts", "title": "Concerts",
 		"datasource": "concerts", "geometryType": "Point", "srid": 4326, "properties": [{"name": "begins", "type": "datetime"}]}]}]}`
 	return &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: sha}, Files: []gitsync.File{
-		{Path: "environments/prod/data/concerts.geojson", Content: data, SHA256: bundle.Digest(data), Size: int64(len(data))},
+		{Path: "environments/prod/data/concerts.geojson", Content: data, SHA256: versioncodec.Digest(data), Size: int64(len(data))},
 		{Path: "environments/prod/datasources.json", Content: []byte(`{"datasources": [{"id": "concerts", "type": "GeoJSON", "path": "data/concerts.geojson"}]}`)},
 		{Path: "environments/prod/metadata.json", Content: []byte(metadata)},
 	}}
@@ -51,7 +51,7 @@ func newReadingsRig(t *testing.T, dialect model.Dialect, deployed *gitsync.Readi
 		t.Fatal(err)
 	}
 	files := newCommitFiles(deployed, nil)
-	stored := files.bundle(files.parse(dialect, "prod"), dialect, nil)
+	stored := files.storedVersion(files.parse(dialect, "prod"), dialect, nil)
 	c := r.candidate(deployed.Commit.SHA, "")
 	c.encode(stored)
 	c.Data = stored.Data
@@ -73,7 +73,7 @@ func (r *readingsRig) lead() {
 // holdData lets the voters hold a candidate's data files.
 func (r *readingsRig) holdData(c *Candidate) {
 	r.in.Candidates["prod"] = c
-	for _, proposal := range r.plan().Proposals {
+	for _, proposal := range r.decide().Proposals {
 		if reservation := proposal.Payload.GetReserveData(); reservation != nil {
 			r.apply(proposal.Payload)
 			r.replicate(reservation)

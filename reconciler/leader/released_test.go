@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/dataset"
@@ -118,7 +118,7 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 		inDataFolder := parser.InDataFolder("prod", file.Path)
 		switch {
 		case named, inDataFolder && len(selected.Data) == 0 && dialect < model.Dialect(4):
-			file.SHA256 = bundle.Digest(file.Content)
+			file.SHA256 = versioncodec.Digest(file.Content)
 			file.Size = int64(len(file.Content))
 		case inDataFolder, !strings.HasPrefix(file.Path, "environments/"):
 			continue
@@ -137,7 +137,7 @@ func describeVersion(t *testing.T, w io.Writer, dialect model.Dialect, reading *
 		fmt.Fprintf(w, "\trefused: %s%s\n", candidate.Code, candidate.ReasonCode)
 		return
 	}
-	stored, err := planning.DecodeBundle(candidate.Encoded)
+	stored, err := planning.DecodeVersion(candidate.Encoded)
 	if err != nil {
 		t.Fatal(err)
 	}

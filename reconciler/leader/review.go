@@ -18,14 +18,14 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Review is a query about the state that is too slow for Plan, because it reads bundles or the repository. The watcher of
+// Review is a query about the state that is too slow for Decide, because it reads versions or the repository. The watcher of
 // Branch evaluates it in the background.
 type Review struct {
 	Branch string
 
 	kind        reviewKind
 	environment string
-	// object is the id of a deployment, or the digest of a bundle.
+	// object is the id of a deployment, or the digest of a version.
 	object string
 }
 

@@ -72,7 +72,7 @@ func (r *reviewRig) push(commit string, layers ...string) (id string) {
 
 // step carries out what one reconciliation decides about the environments, and reports whether there was anything.
 func (r *reviewRig) step() (busy bool) {
-	d := r.plan()
+	d := r.decide()
 	for _, p := range d.Proposals {
 		if strings.HasPrefix(p.Key, "env/") {
 			r.apply(p.Payload)
@@ -92,7 +92,7 @@ func (r *reviewRig) deploy() {
 
 // review evaluates the reviews of one reconciliation, and returns their keys.
 func (r *reviewRig) review() (keys []string) {
-	for _, review := range r.plan().Reviews {
+	for _, review := range r.decide().Reviews {
 		commands, err := r.watcher.fork().Review(r.store.State(), review, r.read)
 		if err != nil || review.Branch != "main" {
 			r.t.Fatalf("%+v: %v", review, err)
@@ -130,7 +130,7 @@ func TestI18PlanFollowsTheActiveVersion(t *testing.T) {
 	if d.PreviousCommit != "c2" || d.Rewritten || d.ChangedFiles != 3 || d.RelevantFiles != 2 || len(d.Contributors) != 1 || d.Contributors[0].Commit != "c3" {
 		t.Errorf("%+v", d)
 	}
-	if last := d.History[len(d.History)-1].Message; last != "planned again against c2: risk High" { // a removal only withdraws data
+	if last := d.History[len(d.History)-1].Message; last != "planned again against c2: risk High" { // a removal only hides data
 		t.Errorf("the history ends with %q", last)
 	}
 	r.deploy()
@@ -169,15 +169,15 @@ func TestGateGetsManifestsAndTheTime(t *testing.T) {
 			t.Errorf("the evidence is %+v", e)
 		}
 		observes := func() bool {
-			return slices.ContainsFunc(r.plan().Proposals, func(p Proposal) bool { return p.Payload.GetObserveGates().GetDueMs() == r.in.Now })
+			return slices.ContainsFunc(r.decide().Proposals, func(p Proposal) bool { return p.Payload.GetObserveGates().GetDueMs() == r.in.Now })
 		}
 		r.in.Now += gateHeartbeat - 1
-		if observes() || (timed && r.plan().Wake != r.in.Now+1) {
-			t.Errorf("healthy for %d, too early: %s", healthyFor, r.show(r.plan()))
+		if observes() || (timed && r.decide().Wake != r.in.Now+1) {
+			t.Errorf("healthy for %d, too early: %s", healthyFor, r.show(r.decide()))
 		}
 		r.in.Now++
 		if observes() != timed {
-			t.Errorf("healthy for %d: %s", healthyFor, r.show(r.plan()))
+			t.Errorf("healthy for %d: %s", healthyFor, r.show(r.decide()))
 		}
 		r.in.ClockTrusted = false
 		if observes() {

@@ -49,8 +49,8 @@ func (l *controlLoop) checkRows(ctx context.Context, r Review) func() {
 		return nil
 	}
 	return func() {
-		if result.operation > l.planner.rowChecks[env.Name].operation {
-			l.planner.rowChecks[env.Name] = result
+		if result.operation > l.decider.rowChecks[env.Name].operation {
+			l.decider.rowChecks[env.Name] = result
 		}
 	}
 }

@@ -17,7 +17,7 @@ func TestActivationWaitsForRowChecks(t *testing.T) {
 		r.carryOut()
 		op := r.env().Operation
 		r.in.rowChecks = map[string]rowCheck{"prod": {operation: op.ID - 1}}
-		if d := r.plan(); len(d.Proposals) > 0 || !slices.Contains(d.Reviews, rowReview(r.env())) {
+		if d := r.decide(); len(d.Proposals) > 0 || !slices.Contains(d.Reviews, rowReview(r.env())) {
 			t.Fatalf("without a result for this operation: %+v", d)
 		}
 		if !rowsPass(r.in, r.env(), &fsm.Operation{ID: op.ID, Kind: fsm.Rollback}, &Decisions{}) {

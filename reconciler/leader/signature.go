@@ -17,8 +17,8 @@ func verification(settings *fsm.Settings, environment string) gitsync.Verificati
 	return gitsync.Verification{Mode: gitsync.VerifyMode(es.Verification.Mode), EveryCommit: es.Verification.EveryCommit}
 }
 
-// unsigned returns a candidate without the required signature. Its record has the digest of its content (I12), but the
-// hold is on the commit, because the same content in a signed commit may be deployed.
+// unsigned returns a candidate without the required signature. Its record has the digest of its version (I12), but the
+// hold is on the commit, because the same version in a signed commit may be deployed.
 func unsigned(environment, branch string, b baseline, reading *gitsync.Reading) *Candidate {
 	b.earlier = nil // the commit is recorded even if its version is active
 	c := prepare(environment, branch, b, reading)

@@ -18,7 +18,7 @@ const (
 	stuckTicks = 6
 )
 
-// stepWatch tracks the running steps of the leader's control loop, such as planning, to detect one that hangs. Git
+// stepWatch tracks the running steps of the leader's control loop, such as deciding, to detect one that hangs. Git
 // fetches, and the import and comparison of data files, are not tracked: they may take long, and have their own
 // timeouts.
 type stepWatch struct {

@@ -13,36 +13,36 @@ import (
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
-// errNoBundle means that neither the state nor the disk has a bundle.
-var errNoBundle = errors.New("the content is not there")
+// errVersionMissing means that neither the state nor the disk has a version.
+var errVersionMissing = errors.New("the content is not there")
 
-// openBundle reads a bundle from this node's disk.
-func (n *Node) openBundle(digest string) (planning.Bundle, error) {
-	encoded, err := n.bundles.get(digest)
+// readStored reads a version from this node's disk.
+func (n *Node) readStored(digest string) (planning.StoredVersion, error) {
+	encoded, err := n.versions.get(digest)
 	if err != nil {
-		return planning.Bundle{}, err
+		return planning.StoredVersion{}, err
 	}
-	return planning.DecodeBundle(encoded)
+	return planning.DecodeVersion(encoded)
 }
 
 // version returns a version from the cache, or else from the disk.
 func (n *Node) version(environment, digest string) (planning.Version, error) {
-	return n.config.Versions.Get(environment, digest, func() (planning.Bundle, error) { return n.openBundle(digest) })
+	return n.config.Versions.Get(environment, digest, func() (planning.StoredVersion, error) { return n.readStored(digest) })
 }
 
-// modelFromDisk always reads the stored bundle.
-func (n *Node) modelFromDisk(environment, digest string) (*model.Model, planning.Bundle, error) {
-	opened, err := n.openBundle(digest)
+// modelFromDisk always reads the stored version.
+func (n *Node) modelFromDisk(environment, digest string) (*model.Model, planning.StoredVersion, error) {
+	opened, err := n.readStored(digest)
 	if err != nil {
 		return nil, opened, err
 	}
-	version, err := n.config.Versions.Get(environment, digest, func() (planning.Bundle, error) { return opened, nil })
+	version, err := n.config.Versions.Get(environment, digest, func() (planning.StoredVersion, error) { return opened, nil })
 	return version.Model, opened, err
 }
 
 // parse builds a model that shares no memory with the one that is served.
 func (n *Node) parse(environment string, encoded []byte) (*model.Model, error) {
-	opened, err := planning.DecodeBundle(encoded)
+	opened, err := planning.DecodeVersion(encoded)
 	if err != nil {
 		return nil, err
 	}
@@ -50,10 +50,10 @@ func (n *Node) parse(environment string, encoded []byte) (*model.Model, error) {
 	return version.Model, err
 }
 
-// warnOfDialectDifferences logs which parts of a bundle from an earlier release would have another meaning by the present rules.
+// warnOfDialectDifferences logs which parts of a version from an earlier release would have another meaning by the present rules.
 // The node serves it as before, because a new build must not change what a cluster serves. Only a starting node needs
-// this: later contents were read by the present rules.
-func (n *Node) warnOfDialectDifferences(environment, digest string, opened planning.Bundle) {
+// this: later versions were read by the present rules.
+func (n *Node) warnOfDialectDifferences(environment, digest string, opened planning.StoredVersion) {
 	if opened.Dialect >= model.NewestDialect {
 		return
 	}
@@ -69,24 +69,24 @@ func (n *Node) warnOfDialectDifferences(environment, digest string, opened plann
 	}
 }
 
-// model returns the model of a bundle in the state, after it has stored the
-// content on this node's disk.
+// model returns the model of a version in the state, after it has stored the
+// version on this node's disk.
 func (n *Node) model(state *fsm.State, environment, digest string) (*model.Model, error) {
-	if stored := state.Bundle(digest); stored != nil {
+	if stored := state.Version(digest); stored != nil {
 		if err := n.store(digest, stored); err != nil {
 			return nil, err
 		}
 	}
 	model, _, err := n.modelFromDisk(environment, digest)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errNoBundle, err)
+		return nil, fmt.Errorf("%w: %w", errVersionMissing, err)
 	}
 	return model, nil
 }
 
-// store puts a bundle on disk. If that fails, this node ends.
-func (n *Node) store(digest string, content *fsm.Bundle) error {
-	err := n.bundles.put(digest, content.Compressed, content.RawSize)
+// store puts a version on disk. If that fails, this node ends.
+func (n *Node) store(digest string, stored *fsm.Version) error {
+	err := n.versions.put(digest, stored.Compressed, stored.RawSize)
 	if errors.Is(err, errDisk) {
 		n.fail(err)
 	}
@@ -122,7 +122,7 @@ func problemError(problems []model.Problem) error {
 			return p
 		}
 	}
-	return errNoBundle
+	return errVersionMissing
 }
 
 func problemTexts(problems []model.Problem) []string {

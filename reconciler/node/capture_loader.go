@@ -159,7 +159,7 @@ func (n *Node) loadCapture(ctx context.Context, state *fsm.State, env *fsm.Envir
 	tables, err := capture.Active(n.config.Versions, state, env)
 	table := capture.Named(tables, c.Table)
 	if table == nil {
-		return errors.Join(errNoBundle, err)
+		return errors.Join(errVersionMissing, err)
 	}
 	requester := scheduler.Requester{Environment: env.Name, Priority: scheduler.Staging}
 	if c.RollbackTo != "" {

@@ -64,7 +64,7 @@ type Config struct {
 	// LostIncarnation is set if the node has lost its Raft log. It is the value that Incarnation had before the loss.
 	// Until the node is part of a cluster again, it keeps serving the versions that it activated before the loss.
 	LostIncarnation string
-	// DataDirectory holds the bundles and the journal.
+	// DataDirectory holds the versions and the journal.
 	DataDirectory string
 	// LayerDirectory has the files that layers read and that did not come with a commit; optional.
 	LayerDirectory string

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
@@ -123,7 +123,7 @@ func TestServedPathsNameTheActiveFiles(t *testing.T) {
 	l.beginWithFile("roads")
 	l.activate()
 	l.catchUp(n)
-	want := map[string]string{"environments/" + l.focus + "/data/a.geojson": bundle.Digest([]byte("roads"))}
+	want := map[string]string{"environments/" + l.focus + "/data/a.geojson": versioncodec.Digest([]byte("roads"))}
 	if got := n.servedPaths(); !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -142,7 +142,7 @@ func TestInspectionRepairsADataFile(t *testing.T) {
 	}
 	room = 5
 	l.catchUp(n)
-	path := n.Data().Blobs().Path(bundle.Digest([]byte("roads")))
+	path := n.Data().Blobs().Path(versioncodec.Digest([]byte("roads")))
 	if err := os.WriteFile(path, []byte("toads"), 0o600); err != nil {
 		t.Fatal(err)
 	}

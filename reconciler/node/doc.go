@@ -16,7 +16,7 @@
 // # Decisions
 //
 //   - Applying an entry of the log has no side effects. Only this package acts on the state.
-//   - Whatever a node promised, such as a staged bundle, is on disk before it responds. After a
+//   - Whatever a node promised, such as a staged version, is on disk before it responds. After a
 //     failed write the node ends.
 //   - Anything that breaks after a deployment is drift. It is repaired or reported, and never rolled back.
 package node

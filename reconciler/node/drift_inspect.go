@@ -7,16 +7,16 @@ import (
 	"slices"
 	"time"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // The kinds of drift: where the difference is.
 const (
-	// driftContent means that the stored bundle does not have the digest under which it is stored.
-	driftContent = "content"
-	// DriftCatalog means that the services differ from the content.
+	// driftVersion means that the stored version does not have the digest under which it is stored.
+	driftVersion = "content"
+	// DriftCatalog means that the services differ from the version.
 	DriftCatalog = "catalog"
 	// driftFile means that somebody changed a state or approval file.
 	driftFile = "file"
@@ -60,10 +60,10 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var found inspection
-	encoded, drift := n.inspectBundle(s)
+	encoded, drift := n.inspectVersion(s)
 	found.drift = append(found.drift, drift...)
 	if encoded != nil {
-		found.digest = bundle.Digest(encoded)
+		found.digest = versioncodec.Digest(encoded)
 		found.drift = append(found.drift, n.inspectCatalog(ctx, s, encoded)...)
 	}
 	scope := registry.ProbeDue
@@ -74,7 +74,7 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 	}
 	results, ok := n.probeLayers(ctx, s.Environment, scope)
 	if (files || slices.ContainsFunc(results, n.failsOnDataFile(s.Environment))) && n.repairData(ctx, s.Environment) {
-		found.drift = append(found.drift, Drift{Kind: driftContent, Object: s.Environment, Message: "a data file was damaged or missing on this node's disk", Corrected: true})
+		found.drift = append(found.drift, Drift{Kind: driftVersion, Object: s.Environment, Message: "a data file was damaged or missing on this node's disk", Corrected: true})
 		results, ok = n.probeLayers(ctx, s.Environment, scope)
 	}
 	found.drift = append(found.drift, layerDrift(results)...)
@@ -123,27 +123,27 @@ func layerDrift(results []registry.ProbeResult) (found []Drift) {
 	return found
 }
 
-// inspectBundle reads the stored bundle and computes its digest again. It replaces a damaged or missing content from
+// inspectVersion reads the stored version and computes its digest again. It replaces a damaged or missing version from
 // the replicated state.
-func (n *Node) inspectBundle(s Serving) ([]byte, []Drift) {
-	encoded, err := n.bundles.get(s.Digest)
+func (n *Node) inspectVersion(s Serving) ([]byte, []Drift) {
+	encoded, err := n.versions.get(s.Digest)
 	if err == nil {
 		return encoded, nil
 	}
-	drift := Drift{Kind: driftContent, Object: s.Digest, Message: err.Error()}
-	if stored := n.config.Store.State().Bundle(s.Digest); stored != nil {
+	drift := Drift{Kind: driftVersion, Object: s.Digest, Message: err.Error()}
+	if stored := n.config.Store.State().Version(s.Digest); stored != nil {
 		if err = n.store(s.Digest, stored); err == nil {
-			encoded, err = n.bundles.get(s.Digest)
+			encoded, err = n.versions.get(s.Digest)
 		}
 		drift.Corrected = err == nil
 	}
 	return encoded, []Drift{drift}
 }
 
-// comparison has the digest of a bundle that was equal to the catalog, and the fingerprint that both had.
+// comparison has the digest of a version that was equal to the catalog, and the fingerprint that both had.
 type comparison struct{ digest, fingerprint string }
 
-// inspectCatalog compares the catalog in memory with the stored bundle, and builds it again if they differ. A bundle is
+// inspectCatalog compares the catalog in memory with the stored version, and builds it again if they differ. A version is
 // parsed only for the first comparison, because that takes long.
 func (n *Node) inspectCatalog(ctx context.Context, s Serving, encoded []byte) []Drift {
 	if known := n.compared[s.Environment]; known.digest == s.Digest && n.catalogDifference(s, known.fingerprint) == "" {
@@ -151,11 +151,11 @@ func (n *Node) inspectCatalog(ctx context.Context, s Serving, encoded []byte) []
 	}
 	model, err := n.parse(s.Environment, encoded)
 	if err != nil {
-		return []Drift{{Kind: driftContent, Object: s.Digest, Message: err.Error()}}
+		return []Drift{{Kind: driftVersion, Object: s.Digest, Message: err.Error()}}
 	}
 	want, err := model.Fingerprint()
 	if err != nil {
-		return []Drift{{Kind: driftContent, Object: s.Digest, Message: err.Error()}}
+		return []Drift{{Kind: driftVersion, Object: s.Digest, Message: err.Error()}}
 	}
 	difference := n.catalogDifference(s, want)
 	if difference == "" {
@@ -260,5 +260,5 @@ func (n *Node) inspectIndexes(ctx context.Context, environment string) []Drift {
 	if !n.config.ScrubIndexes(ctx, served, func(int) {}) {
 		return nil
 	}
-	return []Drift{{Kind: driftContent, Object: environment, Message: "an index was damaged on this node's disk", Corrected: true}}
+	return []Drift{{Kind: driftVersion, Object: environment, Message: "an index was damaged on this node's disk", Corrected: true}}
 }

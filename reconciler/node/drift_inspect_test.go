@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 )
 
 // I6: `honua environment drift` verifies the indexes of its environment. The frequent probes leave them to the scrub.
@@ -13,10 +13,10 @@ func TestInspectionVerifiesIndexes(t *testing.T) {
 	l.alter = func(c *Config) {
 		c.Cluster = holder{}
 		c.ScrubIndexes = func(_ context.Context, include func(string) bool, _ func(int)) bool {
-			if include(bundle.Digest([]byte("of another environment"))) {
+			if include(versioncodec.Digest([]byte("of another environment"))) {
 				t.Error("an index is read that the environment does not serve")
 			}
-			return include(bundle.Digest([]byte("roads")))
+			return include(versioncodec.Digest([]byte("roads")))
 		}
 	}
 	n := l.open()

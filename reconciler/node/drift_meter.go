@@ -36,7 +36,7 @@ func (m *driftMeter) record(environment string, found inspection) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	before, now := m.open[environment], map[openKey]bool{}
-	for _, kind := range []string{driftContent, DriftCatalog, driftFile, DriftSource, driftData} {
+	for _, kind := range []string{driftVersion, DriftCatalog, driftFile, DriftSource, driftData} {
 		m.count(environment, kind).Open = 0
 	}
 	for _, d := range found.drift {

@@ -128,7 +128,7 @@ func TestDamagedFeatureIsNamed(t *testing.T) {
 	}
 }
 
-// A catalog that differs from its content is built again (I6), which is no new activation (I2). That is so as well if
+// A catalog that differs from its version is built again (I6), which is no new activation (I2). That is so as well if
 // the two were equal before.
 func TestCatalogDriftIsCorrected(t *testing.T) {
 	l, n := deployed(t)
@@ -170,10 +170,10 @@ func TestAnotherCatalogIsReplaced(t *testing.T) {
 	}
 }
 
-// A stored bundle that is damaged or gone is written again from the replicated state.
-func TestContentDriftIsCorrected(t *testing.T) {
+// A stored version that is damaged or gone is written again from the replicated state.
+func TestVersionDriftIsCorrected(t *testing.T) {
 	l, n := deployed(t)
-	path := n.bundles.path(n.Serves()[0].Digest)
+	path := n.versions.path(n.Serves()[0].Digest)
 	for what, harm := range map[string]func() error{
 		"damaged": func() error { return os.WriteFile(path, []byte("HONUABND00000000garbage"), 0o600) },
 		"gone":    func() error { return os.Remove(path) },
@@ -185,7 +185,7 @@ func TestContentDriftIsCorrected(t *testing.T) {
 		if len(found) != 1 || !strings.HasPrefix(found[0], "content "+n.Serves()[0].Digest) || !strings.HasSuffix(found[0], "(corrected)") {
 			t.Errorf("%s: %q", what, found)
 		}
-		if _, err := n.bundles.get(n.Serves()[0].Digest); err != nil {
+		if _, err := n.versions.get(n.Serves()[0].Digest); err != nil {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

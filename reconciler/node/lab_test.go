@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
@@ -38,7 +38,7 @@ type lab struct {
 	disk     durable.FS
 	registry *registry.Registry
 	caughtUp atomic.Bool
-	// dialect is that of the next bundles.
+	// dialect is that of the next versions.
 	dialect model.Dialect
 	// alter changes the configuration of the node, or is nil.
 	alter func(*Config)
@@ -106,7 +106,7 @@ func (l *lab) apply(header fsm.Header, payload *pb.Payload) fsm.Result {
 
 func (l *lab) environment() *fsm.Environment { return l.store.State().Environment(l.focus) }
 
-// begin records a bundle with the given layers and takes it to staging.
+// begin records a version with the given layers and takes it to staging.
 func (l *lab) begin(file string, layers ...string) {
 	l.t.Helper()
 	l.beginRecorded(l.record(file, layers...))
@@ -120,7 +120,7 @@ func (l *lab) beginRecorded(id string) {
 	}}})
 }
 
-// record uploads a bundle with the given layers and records its deployment, whose id it returns.
+// record uploads a version with the given layers and records its deployment, whose id it returns.
 func (l *lab) record(file string, layers ...string) string {
 	l.t.Helper()
 	metadata := `{"services":[{"id":"s","title":"s","layers":[`
@@ -136,21 +136,21 @@ func (l *lab) record(file string, layers ...string) string {
 // recordFiles is record with the texts of both files.
 func (l *lab) recordFiles(sources, metadata string) string {
 	l.t.Helper()
-	files := planning.Bundle{Dialect: l.dialect, Files: []parser.File{
+	files := planning.StoredVersion{Dialect: l.dialect, Files: []parser.File{
 		{Path: parser.DataSourcesPath(l.focus), Content: []byte(sources)},
 		{Path: parser.MetadataPath(l.focus), Content: []byte(metadata)},
 	}}
 	if model := files.Parse(l.focus).Model; model != nil {
 		files.Restrictions = model.Restrictions()
 	}
-	encoded, digest, err := planning.EncodeBundle(files)
+	encoded, digest, err := planning.EncodeVersion(files)
 	if err != nil {
 		l.t.Fatal(err)
 	}
 	l.commits++
 	commit := string(rune('a' + l.commits))
 	l.lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: commit, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: commit, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	return l.lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: l.focus, ExpectedSequence: l.environment().Sequence, IdStem: l.focus + "-20260102-030405",

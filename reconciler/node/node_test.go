@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -44,7 +44,7 @@ func wantPhases(t *testing.T, l *lab, want ...string) {
 	}
 }
 
-// A bundle is staged and activated. After a restart it is served from disk
+// A version is staged and activated. After a restart it is served from disk
 // before the node hears from the cluster, and that is no new activation (I2,
 // I14).
 func TestActivateAndResume(t *testing.T) {
@@ -85,10 +85,10 @@ func TestActivateAndResume(t *testing.T) {
 	wantPhases(t, l, "Intent 1", "Active 1", "Resumed 1", "Intent 2", "Active 2")
 }
 
-// A bundle that an earlier release activated keeps the meaning that it had then: the columns that were published stay
+// A version that an earlier release activated keeps the meaning that it had then: the columns that were published stay
 // published. The log names the settings that take effect only at the next change (I6).
-func TestI6ActiveContentIsReadAsItWasActivated(t *testing.T) {
-	encoded, digest, err := planning.EncodeBundle(planning.Bundle{Files: []parser.File{
+func TestI6ActiveVersionIsReadAsItWasActivated(t *testing.T) {
+	encoded, digest, err := planning.EncodeVersion(planning.StoredVersion{Files: []parser.File{
 		{Path: parser.DataSourcesPath("prod"), Content: []byte(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"a.geojson"}]}`)},
 		{Path: parser.MetadataPath("prod"), Content: []byte(`{"services":[{"id":"s","title":"s","layers":[{"id":"l","title":"l","datasource":"files",
 "geometryType":"Point","srid":4326,"fields":[{"name":"name","type":"string"}],"sqlView":{}}]}]}`)},
@@ -96,15 +96,15 @@ func TestI6ActiveContentIsReadAsItWasActivated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	bundles, err := openBundleStore(durable.Files{FS: durable.Disk{}}, t.TempDir())
+	versions, err := openVersionStore(durable.Files{FS: durable.Disk{}}, t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := bundles.put(digest, bundle.Compress(encoded), int64(len(encoded))); err != nil {
+	if err := versions.put(digest, versioncodec.Compress(encoded), int64(len(encoded))); err != nil {
 		t.Fatal(err)
 	}
 	var log bytes.Buffer
-	n := &Node{bundles: bundles, config: Config{Logger: slog.New(slog.NewTextHandler(&log, nil))}}
+	n := &Node{versions: versions, config: Config{Logger: slog.New(slog.NewTextHandler(&log, nil))}}
 	model, opened, err := n.modelFromDisk("prod", digest)
 	if err != nil {
 		t.Fatal(err)
@@ -161,8 +161,8 @@ func TestOnlyTheNewestStateIsActivated(t *testing.T) {
 	wantPhases(t, l, "Intent 3", "Active 3")
 }
 
-// A bundle whose file was damaged on disk is taken from the state again.
-func TestDamagedContentIsRepaired(t *testing.T) {
+// A version whose file was damaged on disk is taken from the state again.
+func TestDamagedVersionIsRepaired(t *testing.T) {
 	l := newLab(t)
 	n := l.open()
 	stop := l.run(n)
@@ -170,7 +170,7 @@ func TestDamagedContentIsRepaired(t *testing.T) {
 	l.activate()
 	l.awaitServing(n, 1)
 	stop()
-	damage(t, n.bundles.path(l.environment().Active.Digest), 2)
+	damage(t, n.versions.path(l.environment().Active.Digest), 2)
 	n = l.open()
 	if _, ok := l.registry.Digest(labEnvironment); ok {
 		t.Error("a damaged content is served")

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
@@ -25,17 +25,17 @@ func (l *lab) beginWithFile(text string) string {
 // beginWithServices is like beginWithFile, with the elements of the list of services and an encoded plan.
 func (l *lab) beginWithServices(text, services string, plan []byte) string {
 	l.t.Helper()
-	file := model.DataFile{Path: "environments/" + l.focus + "/data/a.geojson", SHA256: bundle.Digest([]byte(text)), Size: int64(len(text))}
-	encoded, digest, err := planning.EncodeBundle(planning.Bundle{Dialect: model.NewestDialect, Data: []model.DataFile{file}, Files: []parser.File{
+	file := model.DataFile{Path: "environments/" + l.focus + "/data/a.geojson", SHA256: versioncodec.Digest([]byte(text)), Size: int64(len(text))}
+	encoded, digest, err := planning.EncodeVersion(planning.StoredVersion{Dialect: model.NewestDialect, Data: []model.DataFile{file}, Files: []parser.File{
 		{Path: parser.DataSourcesPath(l.focus), Content: []byte(`{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.geojson"}]}`)},
 		{Path: parser.MetadataPath(l.focus), Content: []byte(`{"services":[` + services + `]}`)},
 	}})
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	l.lead(fsm.ReserveData(l.focus, digest, text, []bundle.Reference{bundle.Reference(file)})[0])
+	l.lead(fsm.ReserveData(l.focus, digest, text, []versioncodec.Reference{versioncodec.Reference(file)})[0])
 	l.lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{NodeId: "n2", Incarnation: "i2", Index: l.index, Held: []string{file.SHA256}}}})
-	l.lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: text, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}}})
+	l.lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: text, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}}})
 	l.beginRecorded(l.lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: l.focus, ExpectedSequence: l.environment().Sequence, IdStem: l.focus + "-20260102-030405", Commit: text, Digest: digest, Branch: "main",
 		PreviousCommit: l.environment().DeployedCommit(), Voters: []string{"n2"}, Plan: plan,
@@ -69,7 +69,7 @@ func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
 	l.finish()
 	catchUp(false, old)
 	text, newest := "", ""
-	for l.store.State().Bundle(old) != nil {
+	for l.store.State().Version(old) != nil {
 		text += "+"
 		newest = l.beginWithFile(text)
 		if response, err := n.Stage(t.Context(), l.question()); err != nil || response.GetAccepted() {
@@ -86,7 +86,7 @@ func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
 			t.Errorf("caught up %t: %v, %v", caughtUp, blobs.Hashes(), err)
 		}
 	}
-	if _, err := n.bundles.get(old); err != nil || !blobs.Has(oldFile) {
+	if _, err := n.versions.get(old); err != nil || !blobs.Has(oldFile) {
 		t.Errorf("what is served was pruned: %v", err)
 	}
 	put(text)

@@ -55,14 +55,14 @@ func (n *Node) Withheld(id, source string) (place string, ok bool, err error) {
 	return "", false, err
 }
 
-// previewed reads the content of a deployment, and separates the data sources that may be opened from the others.
+// previewed reads the version of a deployment, and separates the data sources that may be opened from the others.
 func (n *Node) previewed(id string) (*fsm.Deployment, *model.Model, []registry.Withheld, error) {
 	state := n.config.Store.State()
 	deployment := state.Deployment(id)
 	if deployment == nil {
 		return nil, nil, nil, fmt.Errorf("%w: no deployment %q", errNoPreview, id)
 	}
-	if state.Bundle(deployment.Digest) == nil {
+	if state.Version(deployment.Digest) == nil {
 		return nil, nil, nil, fmt.Errorf("%w: the content of %s is not kept", errNoPreview, id)
 	}
 	next, err := n.model(state, deployment.Environment, deployment.Digest)

@@ -93,7 +93,7 @@ func TestSecretsStayUntilASourceIsOpened(t *testing.T) {
 	}
 }
 
-// A bundle that the cluster does not keep any more has no preview, although the node may still have it on its disk.
+// A version that the cluster does not keep any more has no preview, although the node may still have it on its disk.
 func TestPreviewOfADeletedVersionFails(t *testing.T) {
 	l := newLab(t)
 	n := l.open()

@@ -4,8 +4,8 @@ import (
 	"testing"
 )
 
-// A node can stage the next content while it still activates the one of an
-// older state. Deleting old contents must leave the next one alone: otherwise
+// A node can stage the next version while it still activates the one of an
+// older state. Deleting old versions must leave the next one alone: otherwise
 // the node would reject it, and its digest would be held. The simulator found
 // this.
 func TestPruneKeepsWhatIsBeingStaged(t *testing.T) {
@@ -21,11 +21,11 @@ func TestPruneKeepsWhatIsBeingStaged(t *testing.T) {
 	l.finish()
 	l.begin("points.geojson", "second")
 	digest := l.environment().Operation.Digest
-	stored := l.store.State().Bundle(digest)
-	if older.Bundle(digest) != nil {
+	stored := l.store.State().Version(digest)
+	if older.Version(digest) != nil {
 		t.Fatal("the older state knows the second content")
 	}
-	if err := n.bundles.put(digest, stored.Compressed, stored.RawSize); err != nil {
+	if err := n.versions.put(digest, stored.Compressed, stored.RawSize); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := n.CatchUp(t.Context(), older); err != nil {
@@ -34,7 +34,7 @@ func TestPruneKeepsWhatIsBeingStaged(t *testing.T) {
 	if l.environment().Active.Index != 1 || len(n.Serves()) != 1 {
 		t.Fatalf("the older state was not acted on: %+v", n.Serves())
 	}
-	if _, err := n.bundles.get(digest); err != nil {
+	if _, err := n.versions.get(digest); err != nil {
 		t.Errorf("the content that is being staged is gone: %v", err)
 	}
 }

@@ -59,7 +59,7 @@ func (n *Node) awaitCaughtUp(ctx context.Context) bool {
 	return ctx.Err() == nil
 }
 
-// reconcile activates the contents that the newest state names. It may skip
+// reconcile activates the versions that the newest state names. It may skip
 // activations that were replaced before this node saw them (I1).
 func (n *Node) reconcile(ctx context.Context) error {
 	data := newPrefetcher(n)

@@ -69,7 +69,7 @@ func TestConcurrentStageRequestsShareOneResult(t *testing.T) {
 	}
 }
 
-// If a leader gives up its request while the content is being built, the work continues, and later requests get its
+// If a leader gives up its request while the version is being built, the work continues, and later requests get its
 // response.
 func TestStagingOutlivesACancelledRequest(t *testing.T) {
 	l := newLab(t)
@@ -97,9 +97,9 @@ func TestStagingOutlivesACancelledRequest(t *testing.T) {
 	}
 }
 
-// If an operation ends while its content is still being built, nobody will activate the catalog. The node releases it,
+// If an operation ends while its version is still being built, nobody will activate the catalog. The node releases it,
 // so that its data sources are closed.
-func TestOperationThatEndsWhileItsContentIsBuilt(t *testing.T) {
+func TestOperationThatEndsWhileItsVersionIsBuilt(t *testing.T) {
 	for name, end := range map[string]func(*lab, *Node){
 		"it is cancelled": func(l *lab, n *Node) {
 			l.decide("grace", &pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: l.environment().Operation.DeploymentID, Reason: "it hangs"}}})

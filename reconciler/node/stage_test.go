@@ -31,10 +31,10 @@ func TestReasonsOfRefusals(t *testing.T) {
 	if err := problemError([]model.Problem{warning, wrong}); err == nil || !strings.Contains(err.Error(), "wrong") {
 		t.Error(err)
 	}
-	if err := problemError([]model.Problem{warning}); !errors.Is(err, errNoBundle) {
+	if err := problemError([]model.Problem{warning}); !errors.Is(err, errVersionMissing) {
 		t.Error(err)
 	}
-	encoded, _, _ := encodedContent(t, `{"services": [`)
+	encoded, _, _ := encodedVersion(t, `{"services": [`)
 	if model, err := new(Node).parse("x", encoded); err == nil || model != nil {
 		t.Errorf("a broken file became %+v", model)
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
@@ -73,7 +73,7 @@ func TestRestoreWithholdsNoLayer(t *testing.T) {
 	l.finish()
 	l.catchUp(n)
 	served := l.environment().Active.Digest
-	digest := bundle.Digest(backup.Bytes())
+	digest := versioncodec.Digest(backup.Bytes())
 	upload := &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 1, Data: backup.Bytes()}
 	l.decide("ann", &pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: upload}})
 	restore := &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a drill"}

@@ -2,7 +2,7 @@
 // them as the statuses of commits.
 //
 // The replicated state has the events, and how many of them each target has received. The leader has one goroutine for
-// each target. It does what Plan decides, and waits neither for other targets nor for deployments.
+// each target. It does what Decide decides, and waits neither for other targets nor for deployments.
 //
 // A message is sent, and then recorded as delivered. If the leader dies in between, the next one sends the message
 // again, with the same id. Some targets cannot recognise a repetition. For them, the leader records a claim before it

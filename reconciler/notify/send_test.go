@@ -191,7 +191,7 @@ func TestSlackEditsItsMessage(t *testing.T) {
 		Target: "slack", First: number, Last: number, Step: delivered, Reference: "C1:17.5",
 	}}})
 	r.Call(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
-	if step := r.plan("slack", 0, nil); step.Action != Send {
+	if step := r.decide("slack", 0, nil); step.Action != Send {
 		t.Errorf("an edit is claimed: %+v", step)
 	}
 	r.send("slack")

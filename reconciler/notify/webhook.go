@@ -46,7 +46,7 @@ type webhookData struct {
 	RollbackTo        string     `json:"rollbackTo"`
 	// AskedAgain says why earlier approvals do not count any more.
 	AskedAgain string `json:"askedAgain,omitempty"`
-	// Reexposed describes the withdrawn rows and columns that an automatic rollback made visible again.
+	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again.
 	Reexposed string `json:"reexposed,omitempty"`
 	// Earlier is an approved deployment that begins by itself before this one.
 	Earlier *webhookEarlier `json:"earlier,omitempty"`

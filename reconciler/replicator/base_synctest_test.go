@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -73,11 +73,11 @@ func (l *lab) reserveVersions(contents ...string) {
 	l.full.Store(true)
 	lease := l.nodes["a"].Blobs().Lease()
 	defer lease.Release()
-	var files []bundle.Reference
+	var files []versioncodec.Reference
 	for _, content := range contents {
 		hash, err := lease.Put(int64(len(content)), strings.NewReader(content))
 		l.must(err)
-		files = append(files, bundle.Reference{Path: "export.csv", SHA256: hash, Size: int64(len(content))})
+		files = append(files, versioncodec.Reference{Path: "export.csv", SHA256: hash, Size: int64(len(content))})
 		l.apply(fsm.ReserveData("prod", "digest", "commit", files)[0])
 	}
 	l.heldBy(contents[len(contents)-1], "a")
@@ -135,7 +135,7 @@ func TestTroubleWithADeltaDoesNotFailTheTransfer(t *testing.T) {
 		"damaged base": {func(s scene) error { return damage(s.receiver) }, []string{"delta", "plain resumed"}},
 		"deleted base": {func(s scene) error { return os.Remove(basePath(s.receiver)) }, []string{"delta", "plain resumed"}},
 		"erased base": {func(s scene) error {
-			s.apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{{Path: "export.csv", SHA256: hashOf(next), Size: int64(len(next))}})[0])
+			s.apply(fsm.ReserveData("prod", "digest", "commit", []versioncodec.Reference{{Path: "export.csv", SHA256: hashOf(next), Size: int64(len(next))}})[0])
 			s.apply(&pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: hashOf(old), Reason: "personal"}}})
 			return s.receiver.Blobs().Erase()
 		}, []string{"delta", "plain resumed"}},

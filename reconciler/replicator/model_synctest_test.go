@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/interleave"
 	"github.com/honua-io/honua-gitops/test/lib/memdisk"
@@ -122,8 +122,8 @@ func newModel(t *testing.T, random *rand.Rand) *model {
 // reserveBase gives all nodes a version that another environment keeps. Commits come and go too fast to leave many bases.
 func (m *model) reserveBase(text string) {
 	content := m.contents[text]
-	file := bundle.Reference{Path: "export", SHA256: m.hash(text), Size: int64(len(content))}
-	m.log.apply(fsm.ReserveData("dev", "base", "commit", []bundle.Reference{file})[0])
+	file := versioncodec.Reference{Path: "export", SHA256: m.hash(text), Size: int64(len(content))}
+	m.log.apply(fsm.ReserveData("dev", "base", "commit", []versioncodec.Reference{file})[0])
 	for _, n := range m.nodes {
 		m.tasks.Go(func() {
 			_, err := n.Blobs().Put(file.Size, strings.NewReader(content))
@@ -339,7 +339,7 @@ func (m *model) begin(p *process, name string, step func() error) {
 func (m *model) commit(p *process) error {
 	lease := p.Blobs().Lease()
 	defer lease.Release()
-	var files []bundle.Reference
+	var files []versioncodec.Reference
 	for _, text := range m.texts {
 		if m.random.IntN(3) == 0 || p.Removed(m.hash(text)) {
 			continue
@@ -350,7 +350,7 @@ func (m *model) commit(p *process) error {
 			return err
 		}
 		path, _, _ := strings.Cut(text, "@")
-		files = append(files, bundle.Reference{Path: path, SHA256: hash, Size: int64(len(content))})
+		files = append(files, versioncodec.Reference{Path: path, SHA256: hash, Size: int64(len(content))})
 	}
 	digest := seed.Pick(m.random, "one", "another")
 	return p.Propose(m.t.Context(), fsm.ReserveData("prod", digest, "commit", files)[0])

@@ -21,7 +21,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -45,7 +45,7 @@ const (
 	served  = "served"
 )
 
-func hashOf(text string) string { return bundle.Digest([]byte(text)) }
+func hashOf(text string) string { return versioncodec.Digest([]byte(text)) }
 
 // newLab returns a cluster without nodes.
 func newLab(t *testing.T) *lab {
@@ -136,11 +136,11 @@ func collect(to io.Writer) func(*pb.FetchBlobResponse) error {
 func (l *lab) commit(texts ...string) {
 	lease := l.nodes["a"].Blobs().Lease()
 	defer lease.Release()
-	var files []bundle.Reference
+	var files []versioncodec.Reference
 	for _, text := range texts {
 		hash, err := lease.Put(int64(len(text)), strings.NewReader(text))
 		l.must(err)
-		files = append(files, bundle.Reference{Path: text, SHA256: hash, Size: int64(len(text))})
+		files = append(files, versioncodec.Reference{Path: text, SHA256: hash, Size: int64(len(text))})
 	}
 	l.apply(fsm.ReserveData("prod", "digest", "commit", files)[0])
 }
@@ -250,7 +250,7 @@ func TestRemovalReachesDownloadsAndServedFiles(t *testing.T) {
 
 func TestOperatorMayCopyALostFileSlowly(t *testing.T) {
 	inLab(t, func(l *lab) {
-		l.apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}})[0])
+		l.apply(fsm.ReserveData("prod", "digest", "commit", []versioncodec.Reference{{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}})[0])
 		file, err := os.Create(l.nodes["b"].Blobs().Path(hashOf(parcels)))
 		l.must(err)
 		for _, part := range []string{parcels[:4], parcels[4:]} {
@@ -406,9 +406,9 @@ func TestRetainedFilesAreFetchedApartFromReservedOnes(t *testing.T) {
 		if c.Blobs().Has(hashOf(parcels)) {
 			t.Error("it is only reserved")
 		}
-		encoded, err := bundle.Encode([]bundle.File{bundle.Reference{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}.File()})
+		encoded, err := versioncodec.Encode([]versioncodec.File{versioncodec.Reference{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}.File()})
 		l.must(err)
-		l.apply(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}}})
+		l.apply(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{UploadId: "u", Digest: versioncodec.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}}})
 		l.commit()
 		l.must(errors.Join(c.FetchRetained(l.t.Context()), c.prune(0)))
 		if !c.Blobs().Has(hashOf(parcels)) {
@@ -502,7 +502,7 @@ func TestOnlyRelevantEntriesCauseAStep(t *testing.T) {
 				upgrade("b")
 			}, true},
 			{"a reservation", func() {
-				l.apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{{Path: "p", SHA256: hashOf(parcels), Size: 10}})[0])
+				l.apply(fsm.ReserveData("prod", "digest", "commit", []versioncodec.Reference{{Path: "p", SHA256: hashOf(parcels), Size: 10}})[0])
 			}, true},
 			{"this node", func() { upgrade("a") }, true},
 		} {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -21,7 +21,7 @@ func TestI22BulkTransferDelaysNoOtherEnvironment(t *testing.T) {
 		defer lease.Release()
 		hash, err := lease.Put(int64(len(large)), strings.NewReader(large))
 		l.must(err)
-		l.apply(fsm.ReserveData("dev", "large", "commit", []bundle.Reference{{Path: "large", SHA256: hash, Size: int64(len(large))}})[0])
+		l.apply(fsm.ReserveData("dev", "large", "commit", []versioncodec.Reference{{Path: "large", SHA256: hash, Size: int64(len(large))}})[0])
 		l.heldBy(large, "a")
 		if l.sent.Load() == 0 {
 			l.t.Fatal("the large transfer has not started")
@@ -60,8 +60,8 @@ func TestBulkTransferStartsOnceAndEndsWithItsReservation(t *testing.T) {
 			l.t.Fatalf("%d transfers were started, want 1", len(started))
 		}
 
-		file := bundle.Reference{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}
-		l.apply(fsm.ReserveData("prod", "newer", "commit", []bundle.Reference{file})[0])
+		file := versioncodec.Reference{Path: parcels, SHA256: hashOf(parcels), Size: int64(len(parcels))}
+		l.apply(fsm.ReserveData("prod", "newer", "commit", []versioncodec.Reference{file})[0])
 
 		if done, err := started[0](l.t.Context()); !done || err != nil {
 			l.t.Errorf("after a newer reservation, done is %t, and the error is %v", done, err)

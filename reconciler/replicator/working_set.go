@@ -47,7 +47,7 @@ func (w *workingSet) update(state *fsm.State) {
 	w.sources = sources
 	w.files = map[string]bool{}
 	for env := range state.Environments() {
-		for _, b := range state.BundlesInService(env) {
+		for _, b := range state.VersionsInService(env) {
 			for _, file := range b.Data {
 				w.files[file] = true
 			}
@@ -64,7 +64,7 @@ func (w *workingSet) sourcesIn(state *fsm.State) (sources []string) {
 		return nil
 	}
 	for env := range state.Environments() {
-		for _, b := range state.BundlesInService(env) {
+		for _, b := range state.VersionsInService(env) {
 			sources = append(sources, b.Digest)
 		}
 	}

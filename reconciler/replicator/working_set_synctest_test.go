@@ -4,17 +4,17 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // retain records a version with the reserved file, which no environment serves or stages.
 func (l *lab) retain(text string) {
-	file := bundle.Reference{Path: text, SHA256: hashOf(text), Size: int64(len(text))}
-	encoded, err := bundle.Encode([]bundle.File{file.File()})
+	file := versioncodec.Reference{Path: text, SHA256: hashOf(text), Size: int64(len(text))}
+	encoded, err := versioncodec.Encode([]versioncodec.File{file.File()})
 	l.must(err)
 	l.apply(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: "u", Digest: versioncodec.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	l.commit()
 }

@@ -51,7 +51,7 @@ func (w *Watcher) checkChanges(ctx context.Context, active, next *model.Model, r
 	defer cancel()
 	var failures []string
 	for _, p := range plans.ChangedLayers(active, next) {
-		if !p.NewSource.IsDatabase() || len(p.After.Checks) == 0 || onlyWithdraws(p, active, next) {
+		if !p.NewSource.IsDatabase() || len(p.After.Checks) == 0 || onlyHides(p, active, next) {
 			continue
 		}
 		problems := compare.CheckTable(ctx, bound[p.After.ID])
@@ -100,9 +100,9 @@ func (w *Watcher) withoutOldFailures(ctx context.Context, environment string, la
 	return problems
 }
 
-// onlyWithdraws reports whether a layer shows less than before, and its checks would say what they said before. Such a
+// onlyHides reports whether a layer shows less than before, and its checks would say what they said before. Such a
 // change is not checked, because it can be as urgent as a rollback. The other layers of the commit do not matter.
-func onlyWithdraws(p plans.DataPair, active, next *model.Model) bool {
+func onlyHides(p plans.DataPair, active, next *model.Model) bool {
 	changed := aspect.Changed(p.Before, p.After) | aspect.Changed(p.OldSource, p.NewSource)
 	if changed.Any(aspect.Origin | aspect.Geometry) {
 		return false

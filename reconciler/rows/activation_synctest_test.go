@@ -40,7 +40,7 @@ func TestOnlyChangedLayersAreCheckedBeforeActivation(t *testing.T) {
 }
 
 // Every table has 4 rows, so a check of wells fails whenever it runs. The layer preview publishes wells_new already.
-func TestWithdrawalIsExemptFromChecksLayerByLayer(t *testing.T) {
+func TestHidingIsExemptFromChecksLayerByLayer(t *testing.T) {
 	atLeast := func(rows int) model.Check { return model.Check{Count: &model.CountRange{Min: &rows}} }
 	name := model.Property{Name: "name", Type: "string"}
 	code := model.Property{Name: "code", Type: "string"}

@@ -144,16 +144,16 @@ func TestRetiredEnvironmentIsListedUntilItIsRemoved(t *testing.T) {
 	}
 }
 
-func TestI21RestoreDoesNotStartAWithdrawnCommit(t *testing.T) {
+func TestI21RestoreDoesNotStartADroppedCommit(t *testing.T) {
 	t.Parallel()
 	c := startWithApprovals(t, production)
 	good, backup := c.Repo.Commits()[0], filepath.Join(t.TempDir(), "backup.snap")
 	c.CLI("environment", "pause", "--all", "--reason", "test").Expect(t, 0)
-	withdrawn := c.Repo.SetTitle(production, "Withdrawn")
-	id := approveCommit(t, c, withdrawn, "ada")
+	dropped := c.Repo.SetTitle(production, "Withdrawn")
+	id := approveCommit(t, c, dropped, "ada")
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	c.Repo.Git("reset", "-q", "--hard", good)
-	awaitState(t, c, production, withdrawn, "Superseded")
+	awaitState(t, c, production, dropped, "Superseded")
 
 	back := c.Repo.Hide()
 	wantTexts(t, c.CLI("cluster", "snapshot", "restore", backup, "--reason", "test", "--yes"), id+" is approved again")
@@ -162,7 +162,7 @@ func TestI21RestoreDoesNotStartAWithdrawnCommit(t *testing.T) {
 	wantTexts(t, c.CLI("deployment", "show", id), "Git to show that commit")
 	back()
 	c.CLI("environment", "sync", production).Expect(t, 0)
-	awaitState(t, c, production, withdrawn, "Superseded")
+	awaitState(t, c, production, dropped, "Superseded")
 }
 
 func TestNewClusterTakesTheSettingsOfItsBackup(t *testing.T) {
@@ -186,15 +186,15 @@ func TestNewClusterTakesTheSettingsOfItsBackup(t *testing.T) {
 	wantTexts(t, fresh.CLI("settings", "show"), "environments.staging.branch", fresh.Repo.Dir)
 }
 
-// A rollback would bring a withdrawn column back unreviewed, so only the withdrawal gets a notice.
+// A rollback would bring a hidden column back unreviewed, so only the commit that hides it gets a notice.
 func TestRevertThatPublishesAgainSuggestsNoRollback(t *testing.T) {
 	t.Parallel()
 	c := startWithApprovals(t, production)
-	withdrawal := withdrawColumn(c)
-	awaitState(t, c, production, withdrawal, "AwaitingApproval")
+	hiding := hideColumn(c)
+	awaitState(t, c, production, hiding, "AwaitingApproval")
 	wantTexts(t, c.CLI("status"), "stay public until it is approved")
-	approveCommit(t, c, withdrawal, "ada")
-	c.AwaitServed(production, withdrawal)
+	approveCommit(t, c, hiding, "ada")
+	c.AwaitServed(production, hiding)
 	c.Repo.Git("revert", "--no-commit", "HEAD")
 	awaitState(t, c, production, c.Repo.Commit("Revert"), "AwaitingApproval")
 	if status := c.CLI("status", "-o", "json").Expect(t, 0).Out; strings.Contains(status, "rollback_available") {
@@ -202,7 +202,7 @@ func TestRevertThatPublishesAgainSuggestsNoRollback(t *testing.T) {
 	}
 }
 
-func TestNotificationSaysThatWithdrawnDataStayPublic(t *testing.T) {
+func TestNotificationSaysThatDataToHideStayPublic(t *testing.T) {
 	t.Parallel()
 	box := &letterbox{got: map[string]string{}}
 	receiver := httptest.NewServer(box)
@@ -219,7 +219,7 @@ func TestNotificationSaysThatWithdrawnDataStayPublic(t *testing.T) {
 	})
 	approveCommit(t, c, c.Repo.Commits()[0], "ada")
 	c.AwaitServed(production, c.Repo.Commits()[0])
-	withdrawColumn(c)
+	hideColumn(c)
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		if !box.has("/team", "stay public until it is approved") {
 			return errors.New("no notification has the notice")
@@ -228,10 +228,10 @@ func TestNotificationSaysThatWithdrawnDataStayPublic(t *testing.T) {
 	})
 }
 
-// withdrawColumn commits production's layer without the column population.
-func withdrawColumn(c *harness.Cluster) string {
+// hideColumn commits production's layer without the column population.
+func hideColumn(c *harness.Cluster) string {
 	const path = "environments/production/metadata.json"
 	metadata := c.Repo.Git("show", "HEAD:"+path)
 	c.Repo.Write(path, regexp.MustCompile(`,\s*\{\s*"name":\s*"population"[^}]*\}`).ReplaceAllString(metadata, ""))
-	return c.Repo.Commit("Withdraw a column")
+	return c.Repo.Commit("Hide a column")
 }

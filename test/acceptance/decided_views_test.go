@@ -134,7 +134,7 @@ func everywhere(t *testing.T, c *harness.Cluster, d *pb.Deployment, state, appro
 	}
 }
 
-// activated returns how often a deployment's content was activated, and the kinds of all activations of its
+// activated returns how often a deployment's version was activated, and the kinds of all activations of its
 // environment.
 func activated(t *testing.T, c *harness.Cluster, d *pb.Deployment) (times int, kinds []string) {
 	t.Helper()

@@ -23,14 +23,14 @@ func TestDocumentedRecipes(t *testing.T) {
 	const layerFile = "environments/common/layers/stops.yaml"
 	w := publishedStops(t)
 	blocks := pages.Marked(t, "recipes")
-	rename, withdraw, undo, arcGIS := blocks[0], blocks[1], blocks[2], blocks[3]
+	rename, hide, undo, arcGIS := blocks[0], blocks[1], blocks[2], blocks[3]
 
 	w.write("data/stops.csv", strings.Replace(stopsCSV(0), ",name,", ",stop_name,", 1))
 	w.follow(rename)
 	w.run("git commit -am Rename")
 
 	w.run("grep -v stop_name " + layerFile + " > edited && mv edited " + layerFile)
-	w.follow(withdraw)
+	w.follow(hide)
 
 	w.follow(undo)
 	w.run("git diff --exit-code HEAD~2")

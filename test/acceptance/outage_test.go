@@ -166,7 +166,7 @@ func lastUpdated(t *testing.T, c *harness.Cluster) (value string) {
 	return value
 }
 
-// I17: whatever happens to the branch, the nodes continue to serve the same content, and the next good commit is
+// I17: whatever happens to the branch, the nodes continue to serve the same version, and the next good commit is
 // deployed.
 func TestNothingFromGitDeletesAnything(t *testing.T) {
 	t.Parallel()

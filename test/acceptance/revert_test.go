@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
-// A revert in Git is a normal commit: it deploys the same content as an earlier one. (If the removal of a layer needs
+// A revert in Git is a normal commit: it deploys the same version as an earlier one. (If the removal of a layer needs
 // an approval, the revert needs one too.)
 func TestRevertInGitDeploys(t *testing.T) {
 	t.Parallel()
@@ -30,7 +30,7 @@ func TestRevertInGitDeploys(t *testing.T) {
 	c.CheckJournals(development)
 }
 
-// A rollback takes its content from the log. It works without the repository, and so does a restart of all nodes. When
+// A rollback takes its version from the log. It works without the repository, and so does a restart of all nodes. When
 // the repository is back, the commit that was rolled back is not deployed again.
 func TestRollbackWithoutTheRepository(t *testing.T) {
 	t.Parallel()

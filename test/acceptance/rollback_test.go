@@ -51,7 +51,7 @@ func copyCities(t *testing.T, n *harness.Node, name string) string {
 	return path
 }
 
-// A content whose verification fails on one node is rolled back automatically, once, and stays held after restarts.
+// A version whose verification fails on one node is rolled back automatically, once, and stays held after restarts.
 // Data that break later are drift, and cause no rollback.
 func TestFailedVerificationRollsBackOnce(t *testing.T) {
 	t.Parallel()
@@ -77,7 +77,7 @@ func TestFailedVerificationRollsBackOnce(t *testing.T) {
 			}
 			return nil
 		})
-		copyCities(t, n, "extra.geojson") // the failed content would work now
+		copyCities(t, n, "extra.geojson") // the failed version would work now
 	}
 	for _, n := range c.Nodes {
 		n.Kill()

@@ -97,7 +97,7 @@ func attributes(ctx context.Context, b *bench) (err error) {
 	return errors.Join(err, b.attributePages(ctx, leader), b.filteredDownloads(ctx, repo, leader))
 }
 
-func (b *bench) startAddresses(ctx context.Context, p plan) (*running, error) {
+func (b *bench) startAddresses(ctx context.Context, p clusterSpec) (*running, error) {
 	cluster, err := b.startCluster(ctx, p)
 	if err != nil {
 		return nil, err

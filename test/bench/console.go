@@ -43,7 +43,7 @@ func (b *bench) consoleOfEnvironments(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := b.startCluster(ctx, plan{repository: repo.httpURL(), environments: names, pollSeconds: consolePoll})
+	cluster, err := b.startCluster(ctx, clusterSpec{repository: repo.httpURL(), environments: names, pollSeconds: consolePoll})
 	if err != nil {
 		return err
 	}

@@ -101,7 +101,7 @@ func (b *bench) withSites(ctx context.Context, specs []siteSpec, use func([]*sit
 		if err != nil {
 			return err
 		}
-		cluster, err := b.withProgram(spec.program).startCluster(ctx, plan{
+		cluster, err := b.withProgram(spec.program).startCluster(ctx, clusterSpec{
 			repository: repo.httpURL(), environments: names,
 			pollSeconds: neverSeconds, webhookSecret: hookSecret, policy: section{"AfterRollback": "auto"},
 		})

@@ -67,7 +67,7 @@ func crowd(ctx context.Context, b *bench) error {
 	}
 	repo.writeBorders()
 	repo.commit("Publish the borders")
-	cluster, err := b.startCluster(ctx, plan{
+	cluster, err := b.startCluster(ctx, clusterSpec{
 		repository: repo.httpURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
 	})
 	if err != nil {

@@ -38,7 +38,7 @@ func data(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := b.startCluster(ctx, plan{
+	cluster, err := b.startCluster(ctx, clusterSpec{
 		repository: repo.httpURL(), environments: []string{"development", decided}, pollSeconds: neverSeconds,
 	})
 	if err != nil {

@@ -129,7 +129,7 @@ func newDeploying(ctx context.Context, b *bench, s size) (*deploying, error) {
 	if s.transport == "http" {
 		url = repo.httpURL()
 	}
-	cluster, err := b.startCluster(ctx, plan{
+	cluster, err := b.startCluster(ctx, clusterSpec{
 		repository: url, environments: []string{"development"}, pollSeconds: neverSeconds,
 		webhookSecret: hookSecret, nodes: s.nodes,
 	})

@@ -43,7 +43,7 @@ func (b *bench) touchAll(ctx context.Context, count int) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := b.startCluster(ctx, plan{repository: repo.httpURL(), environments: names, pollSeconds: neverSeconds})
+	cluster, err := b.startCluster(ctx, clusterSpec{repository: repo.httpURL(), environments: names, pollSeconds: neverSeconds})
 	if err != nil {
 		return err
 	}

@@ -62,7 +62,7 @@ func isolationOver(ctx context.Context, b *bench, transport, url string, repo *g
 	r := &isolationRun{repo: repo}
 	r.commit()
 	var err error
-	r.cluster, err = b.startCluster(ctx, plan{
+	r.cluster, err = b.startCluster(ctx, clusterSpec{
 		repository: url, environments: []string{bulkEnvironment, urgentEnvironment}, pollSeconds: neverSeconds,
 		policy: section{"AfterRollback": "auto", "MinimumRiskLevelForApproval": "Critical"},
 	})

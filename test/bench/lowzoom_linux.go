@@ -88,7 +88,7 @@ func lowZoom(ctx context.Context, b *bench) (err error) {
 		if err := writeLowZoomFiles(ctx, data); err != nil {
 			return err
 		}
-		cluster, err := b.withProgram(program).startCluster(ctx, plan{
+		cluster, err := b.withProgram(program).startCluster(ctx, clusterSpec{
 			repository: repo.fileURL(), nodes: 1, environments: []string{"development"}, pollSeconds: neverSeconds,
 			registry: section{"DataDirectory": data},
 		})

@@ -42,7 +42,7 @@ func firstDeployments(ctx context.Context, b *bench, versions int) (took []float
 	if err := export.writeHistory(b.t, versions); err != nil {
 		return nil, err
 	}
-	cluster, err := b.startCluster(ctx, plan{
+	cluster, err := b.startCluster(ctx, clusterSpec{
 		repository: repo.httpURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
 	})
 	if err != nil {

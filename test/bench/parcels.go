@@ -125,8 +125,8 @@ func writeParcels(path string, bytes int, seed uint64, version int) error {
 	return errors.Join(w.Flush(), out.Close())
 }
 
-func (r *parcelRepository) plan(nodes int) plan {
-	return plan{repository: r.url, nodes: nodes, environments: []string{"development"}, pollSeconds: neverSeconds}
+func (r *parcelRepository) plan(nodes int) clusterSpec {
+	return clusterSpec{repository: r.url, nodes: nodes, environments: []string{"development"}, pollSeconds: neverSeconds}
 }
 
 // deploy commits files, and returns the time from the sync until all nodes serve them, and the status afterwards.

@@ -28,7 +28,7 @@ func privateLayers(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := b.startCluster(ctx, plan{
+	cluster, err := b.startCluster(ctx, clusterSpec{
 		repository: repo.fileURL(), nodes: 1, environments: []string{"public", "private"}, pollSeconds: 1, readers: true,
 	})
 	if err != nil {

@@ -36,7 +36,7 @@ func (b *bench) startReplicas(ctx context.Context, c *running, count int) (repli
 	ports := testports.ForTest(b.t)
 	for slot := range count {
 		grpc, raft, gossip := ports.Address(3*slot), ports.Address(3*slot+1), ports.Address(3*slot+2)
-		n := c.NewReplica(slot, c.plan.adjust, func(settings section) {
+		n := c.NewReplica(slot, c.spec.adjust, func(settings section) {
 			settings["Api"].(section)["GrpcAddress"] = grpc
 			maps.Copy(settings["Cluster"].(section), section{"RaftAddress": raft, "GossipAddress": gossip})
 		})
@@ -61,7 +61,7 @@ func replicaChurn(ctx context.Context, b *bench) error {
 	}
 	var clusters []*running
 	for range 2 {
-		c, err := b.startCluster(ctx, plan{
+		c, err := b.startCluster(ctx, clusterSpec{
 			repository: repo.fileURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
 		})
 		if err != nil {

@@ -14,15 +14,15 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
-// running is a cluster of the harness that follows a plan. Its nodes are killed when the measurement ends.
+// running is a cluster of the harness that follows a spec. Its nodes are killed when the measurement ends.
 type running struct {
 	*harness.Cluster
-	plan plan
+	spec clusterSpec
 }
 
 // newCluster prepares a cluster of b.program, and does not start it.
-func (b *bench) newCluster(p plan) *running {
-	return &running{plan: p, Cluster: harness.Start(b.t, harness.Options{
+func (b *bench) newCluster(p clusterSpec) *running {
+	return &running{spec: p, Cluster: harness.Start(b.t, harness.Options{
 		Idle: true, Program: b.program, Launch: b.launch,
 		Nodes: cmp.Or(p.nodes, nodeCount), Environments: p.environments, PollSeconds: p.pollSeconds,
 		RepositoryOf: func(string) string { return p.repository },
@@ -31,7 +31,7 @@ func (b *bench) newCluster(p plan) *running {
 }
 
 // startCluster starts a new cluster, and waits until it is healthy.
-func (b *bench) startCluster(ctx context.Context, p plan) (*running, error) {
+func (b *bench) startCluster(ctx context.Context, p clusterSpec) (*running, error) {
 	c := b.newCluster(p)
 	return c, c.startHealthy(ctx)
 }
@@ -56,7 +56,7 @@ func (b *bench) smallOf(ctx context.Context, pollSeconds int, example func() ([]
 	if err != nil {
 		return nil, err
 	}
-	return b.startCluster(ctx, plan{
+	return b.startCluster(ctx, clusterSpec{
 		repository: repo.fileURL(), environments: []string{"development"}, pollSeconds: pollSeconds,
 	})
 }

@@ -14,7 +14,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -25,7 +25,7 @@ import (
 // and writes it as a snapshot into the data directories of a cluster that was never started.
 type seed struct {
 	environments, deployments int
-	// contents is the number of contents that each environment alternates between. contentBytes is the compressed size of
+	// versions is the number of versions that each environment alternates between. contentBytes is the compressed size of
 	// each.
 	contents, contentBytes int
 	// missing is a folder that does not exist, as the repository.
@@ -48,7 +48,7 @@ func (s *seed) plant(b *bench) (*running, error) {
 	for i := range s.environments {
 		names = append(names, environmentName(i))
 	}
-	cluster := b.newCluster(plan{
+	cluster := b.newCluster(clusterSpec{
 		repository: "file://" + s.missing, environments: names, pollSeconds: neverSeconds, historyLimit: s.deployments,
 	})
 	s.nodes, s.state = cluster.Nodes, fsm.New()
@@ -144,13 +144,13 @@ func (s *seed) live(name string) error {
 	return nil
 }
 
-// upload adds a content with a small catalog, and with a large file that no one reads and that cannot be compressed.
+// upload adds a version with a small catalog, and with a large file that no one reads and that cannot be compressed.
 func (s *seed) upload(name string, n int) (string, error) {
 	noise := make([]byte, s.contentBytes*3/4)
 	random := rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, name, n)))
 	_, _ = random.Read(noise) // never fails
 	folder := "environments/" + name + "/"
-	encoded, digest, err := planning.EncodeBundle(planning.Bundle{Files: []parser.File{
+	encoded, digest, err := planning.EncodeVersion(planning.StoredVersion{Files: []parser.File{
 		{Path: folder + "appsettings.json", Content: fmt.Appendf(nil, `{"Note": "%x"}`, noise)},
 		{Path: folder + "datasources.json", Content: []byte(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"cities.geojson"}]}`)},
 		{Path: folder + "metadata.json", Content: fmt.Appendf(nil, `{"services":[{"id":"s","title":"S","layers":[`+layerText+`]}]}`, fmt.Sprintf("layer-%d", n))},
@@ -159,7 +159,7 @@ func (s *seed) upload(name string, n int) (string, error) {
 		return "", err
 	}
 	_, err = s.do(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	return digest, err
 }

@@ -47,7 +47,7 @@ func snapshotInstall(ctx context.Context, b *bench) error {
 // installLargeSnapshot returns the peak memory of a follower that missed the whole history, and the size of the snapshot
 // from which it caught up, in megabytes.
 func (b *bench) installLargeSnapshot(ctx context.Context) (peak, size float64, err error) {
-	// The cluster retains ten versions of each environment, and a content has to fit into one command.
+	// The cluster retains ten versions of each environment, and a version has to fit into one command.
 	s := &seed{
 		environments: 480, deployments: 10, contents: 10, contentBytes: 150_000, lagging: true,
 		missing: filepath.Join(b.scratch, "no-such-repository"),

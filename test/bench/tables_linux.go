@@ -108,7 +108,7 @@ func (r *tableRun) commit() {
 func (r *tableRun) start(ctx context.Context, registry section) (stop func(), err error) {
 	r.repo = gitserver.NewRepo(r.t, filepath.Join(r.t.TempDir(), "config.git"))
 	r.commit()
-	cluster, err := r.startCluster(ctx, plan{
+	cluster, err := r.startCluster(ctx, clusterSpec{
 		repository: "file://" + r.repo.Dir, pollSeconds: neverSeconds, registry: registry,
 		environments: []string{bulkEnvironment, urgentEnvironment}, policy: section{"MinimumRiskLevelForApproval": "Critical"},
 	})

@@ -74,7 +74,7 @@ func (r *townRun) run(ctx context.Context, count int) (err error) {
 	if err != nil {
 		return err
 	}
-	cluster, err := r.startCluster(ctx, plan{
+	cluster, err := r.startCluster(ctx, clusterSpec{
 		repository: repo.fileURL(), environments: []string{"development"}, pollSeconds: neverSeconds,
 		registry: section{"DataDirectory": data},
 	})

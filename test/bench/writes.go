@@ -94,7 +94,7 @@ func manyEnvironmentsCluster(ctx context.Context, b *bench) (*running, error) {
 	for i := range manyEnvironments {
 		names = append(names, environmentName(i))
 	}
-	return b.startCluster(ctx, plan{repository: repo.fileURL(), environments: names, pollSeconds: neverSeconds})
+	return b.startCluster(ctx, clusterSpec{repository: repo.fileURL(), environments: names, pollSeconds: neverSeconds})
 }
 
 func environmentName(i int) string { return fmt.Sprintf("environment-%03d", i) }

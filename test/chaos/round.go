@@ -6,7 +6,7 @@
 // A run of the chaos program (cmd/honua-chaos) has several rounds. Each round runs in a cell: when that ends, the
 // kernel removes everything that the round started (package cell). Package harness starts the nodes, each on its own
 // host. Clients then use the cluster (package clients), while faults are done according to a schedule that follows
-// from a seed (packages plan and faults). At the end everything is healed, and the cluster has to come to rest. All
+// from a seed (packages schedule and faults). At the end everything is healed, and the cluster has to come to rest. All
 // observations go to files (package history). Package check decides from these files alone whether the promises held.
 package chaos
 
@@ -27,7 +27,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/chaos/clients"
 	"github.com/honua-io/honua-gitops/test/chaos/faults"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 	"github.com/honua-io/honua-gitops/test/lib/cell"
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
@@ -43,7 +43,7 @@ type Config struct {
 	// Length is how long faults are done.
 	Length time.Duration
 	Nodes  int
-	Kinds  []plan.Kind
+	Kinds  []schedule.Kind
 	// Planted is the defect that the binary was built with.
 	Planted string
 }
@@ -167,7 +167,7 @@ func (r *round) start(ctx context.Context) (err error) {
 	r.repo.CommitData() // so that every later version has one to be compared with
 	clocks := harness.NewClocks(r.t)
 	for _, n := range r.cluster.Nodes {
-		if slices.Contains(r.Kinds, plan.Clock) {
+		if slices.Contains(r.Kinds, schedule.Clock) {
 			clocks.Give(n, nil)
 		}
 		n.Start()
@@ -184,7 +184,7 @@ func (r *round) start(ctx context.Context) (err error) {
 
 func (r *round) policy(e history.Environment) harness.Section {
 	p := harness.Section{"StagingTimeout": "00:00:20", "HealthCheckTimeout": "00:00:20", "RequiresApproval": e.Approvers > 0}
-	throttles := slices.Contains(r.Kinds, plan.Throttle) || slices.Contains(r.Kinds, plan.Lag)
+	throttles := slices.Contains(r.Kinds, schedule.Throttle) || slices.Contains(r.Kinds, schedule.Lag)
 	if e.Name == development && throttles { // short enough for a throttled node to be skipped
 		p["StagingTimeout"] = "00:00:04"
 	}
@@ -232,8 +232,8 @@ func (r *round) pollReplica(ctx context.Context, n *harness.Node) (stop func()) 
 
 // rage does faults while clients and pollers are at work.
 func (r *round) rage(ctx context.Context) error {
-	kinds := slices.DeleteFunc(slices.Clone(r.Kinds), plan.Kind.ChecksProgress)
-	schedule := plan.Make(plan.Config{Seed: r.Seed, Length: r.Length, Nodes: r.Nodes, Kinds: kinds, Windows: faults.Windows()})
+	kinds := slices.DeleteFunc(slices.Clone(r.Kinds), schedule.Kind.ChecksProgress)
+	schedule := schedule.Make(schedule.Config{Seed: r.Seed, Length: r.Length, Nodes: r.Nodes, Kinds: kinds, Windows: faults.Windows()})
 	for i := range schedule {
 		schedule[i].At += time.Since(r.begun)
 	}

@@ -15,7 +15,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/chaos/clients"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
@@ -123,12 +123,12 @@ func (r *round) checkProgress(ctx context.Context) error {
 	defer stop()
 	observers.Go(func() { r.leaders.follow(ctx) })
 	observers.Go(func() { clients.Poll(ctx, r.cluster.Nodes, environments(), r.polls, r.begun) })
-	for _, kind := range plan.Kinds() {
+	for _, kind := range schedule.Kinds() {
 		if !kind.ChecksProgress() || !slices.Contains(r.Kinds, kind) {
 			continue
 		}
-		fault := plan.Fault{Number: -1, Kind: kind, At: time.Since(r.begun), Node: int(r.Seed % uint64(r.Nodes)), Seed: r.Seed}
-		if err := r.doer.Run(ctx, []plan.Fault{fault}); err != nil {
+		fault := schedule.Fault{Number: -1, Kind: kind, At: time.Since(r.begun), Node: int(r.Seed % uint64(r.Nodes)), Seed: r.Seed}
+		if err := r.doer.Run(ctx, []schedule.Fault{fault}); err != nil {
 			return err
 		}
 		if err := r.deployEverywhere(ctx, "After "+string(kind)); err != nil {

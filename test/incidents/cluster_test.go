@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/change/policy"
@@ -81,7 +81,7 @@ type incident struct {
 	// stalled means that the node does not finish staging in production.
 	stalled bool
 	// planner and watcher are the leader's memory. They are nil after a failover.
-	planner *leader.Planner
+	planner *leader.Decider
 	watcher *leader.BranchWatcher
 	steps   []string
 }
@@ -202,7 +202,7 @@ func (i *incident) wait(d time.Duration) {
 // settle lets the leader work until a poll changes nothing.
 func (i *incident) settle() {
 	if i.planner == nil {
-		i.planner = leader.NewPlanner()
+		i.planner = leader.NewDecider()
 		i.watcher = leader.NewBranchWatcher(i.state.Settings(), branch, i.blobs)
 		i.planner.Heard(node, &pb.GetNodeStatusResponse{NowMs: i.now}, i.now)
 	}
@@ -360,7 +360,7 @@ var compressed sync.Map
 func compress(raw []byte) []byte {
 	packed, ok := compressed.Load(string(raw))
 	if !ok {
-		packed = bundle.Compress(raw)
+		packed = versioncodec.Compress(raw)
 		compressed.Store(string(raw), packed)
 	}
 	return packed.([]byte)

@@ -9,8 +9,8 @@ import (
 type operator struct {
 	history
 	rules setup
-	// withdrawn has the forms of layers that rollbacks took from readers, and that nobody has brought back.
-	withdrawn set[form]
+	// undoneRevisions has the revisions of layers that rollbacks took from readers, and that nobody has brought back.
+	undoneRevisions set[partRevision]
 	// hidden means that layer b was private, and that no deployment has published it since.
 	hidden bool
 	// reverted has the commits that Git took back. They must not start automatically.
@@ -113,7 +113,7 @@ func (o *operator) approves(v version, p plan) {
 // invalid head has.
 func (o *operator) takenBack(v, head version) bool {
 	for p := range part(len(layerOf)) {
-		if v.form(p) != o.served.form(p) && head.form(p) == o.served.form(p) && head.flaw != invalid {
+		if v.revisionOf(p) != o.served.revisionOf(p) && head.revisionOf(p) == o.served.revisionOf(p) && head.flaw != invalid {
 			return true
 		}
 	}
@@ -137,7 +137,7 @@ func (o *operator) seesDeploymentStart(c *commit, p plan, head version) {
 	expect(approved || !o.hidden || v.private(), "%s publishes a private layer without an approval", v)
 	rewritten := len(o.had) > 0 && !c.finds(func(ancestor *commit) bool { return ancestor.version == o.served })
 	expect(approved || !rewritten || o.rules.trusting, "%s starts after a force push, without an approval", v)
-	for _, layer := range o.withdrawnLayers(v) {
+	for _, layer := range o.undoneLayers(v) {
 		expect(p.warnsOf(layer), "%s brings back the rolled-back layer %s, and its plan does not say so", v, layer)
 		needsApproval := o.rules.approvals || o.rules.cautious
 		informed := approved && o.warned.has(warning{v, layer})
@@ -146,10 +146,10 @@ func (o *operator) seesDeploymentStart(c *commit, p plan, head version) {
 	o.approved.remove(v)
 }
 
-// withdrawnLayers returns the layers that a version would bring back in a withdrawn form.
-func (o *operator) withdrawnLayers(v version) (layers []string) {
+// undoneLayers returns the layers that a version would bring back in a revision that was rolled back.
+func (o *operator) undoneLayers(v version) (layers []string) {
 	for p, layer := range layerOf {
-		if f := v.form(part(p)); f != o.served.form(part(p)) && o.withdrawn.has(f) {
+		if f := v.revisionOf(part(p)); f != o.served.revisionOf(part(p)) && o.undoneRevisions.has(f) {
 			layers = append(layers, layer)
 		}
 	}
@@ -157,7 +157,7 @@ func (o *operator) withdrawnLayers(v version) (layers []string) {
 }
 
 func (o *operator) seesReadersGet(v version) {
-	o.withdrawn.removeFunc(func(f form) bool { return f == v.form(f.part) && f != o.served.form(f.part) })
+	o.undoneRevisions.removeFunc(func(f partRevision) bool { return f == v.revisionOf(f.part) && f != o.served.revisionOf(f.part) })
 	o.left = version{}
 	o.steppedBack = o.rollback != version{}
 	if o.steppedBack || o.activations > 0 {
@@ -202,7 +202,7 @@ func (o *operator) seesRollback(to version) {
 		return
 	}
 	o.left = o.served
-	o.withdraws(to)
+	o.noteUndone(to)
 	for o.had[len(o.had)-1] != to {
 		undone := o.had[len(o.had)-1]
 		if o.rollbackKind == manual && undone.looksLike(o.served) {
@@ -213,14 +213,14 @@ func (o *operator) seesRollback(to version) {
 	}
 }
 
-// withdraws notes what a rollback takes from readers. A change of access counts only if nothing else of its layer changes.
+// noteUndone notes what a rollback takes from readers. A change of access counts only if nothing else of its layer changes.
 // A private layer stays private, so the rollback does not withdraw that.
-func (o *operator) withdraws(to version) {
+func (o *operator) noteUndone(to version) {
 	var layers []string
 	for p, layer := range layerOf {
 		staysPrivate := part(p) == access && o.served.private()
-		if f := o.served.form(part(p)); f != to.form(part(p)) && !staysPrivate && !slices.Contains(layers, layer) {
-			o.withdrawn.add(f)
+		if f := o.served.revisionOf(part(p)); f != to.revisionOf(part(p)) && !staysPrivate && !slices.Contains(layers, layer) {
+			o.undoneRevisions.add(f)
 			layers = append(layers, layer)
 		}
 	}

@@ -99,10 +99,10 @@ func (i *incident) revertEarlier() bool {
 	}
 	v := i.head.version
 	for p := range partCount {
-		changed := mistake.version.form(p)
+		changed := mistake.version.revisionOf(p)
 		switch {
-		case changed == mistake.parent.version.form(p):
-		case changed != v.form(p):
+		case changed == mistake.parent.version.revisionOf(p):
+		case changed != v.revisionOf(p):
 			return false
 		default:
 			v = v.with(p, mistake.parent.version)

@@ -31,8 +31,8 @@ const (
 // layerOf names the layer to which each part belongs that readers can see.
 var layerOf = []string{data: "a", title: "b", access: "b"}
 
-// form is one revision of a part.
-type form struct {
+// partRevision is one revision of a part.
+type partRevision struct {
 	part     part
 	revision int
 }
@@ -43,8 +43,8 @@ type version struct {
 	flaw      flaw
 }
 
-func (v version) form(p part) form { return form{p, v.revisions[p]} }
-func (v version) private() bool    { return v.revisions[access] != 0 }
+func (v version) revisionOf(p part) partRevision { return partRevision{p, v.revisions[p]} }
+func (v version) private() bool                  { return v.revisions[access] != 0 }
 
 // with returns the version with one part of another.
 func (v version) with(p part, other version) version {

@@ -122,7 +122,7 @@ func checkRecords(before, after *fsm.State, env *fsm.Environment, event Event) e
 // records holds the ids of the deployments of each commit, by digest.
 type records map[string]map[string]string
 
-// add checks that a commit has only one deployment for each content. If a
+// add checks that a commit has only one deployment for each version. If a
 // commit could not be read, and so has a deployment without a digest, it has no
 // other one.
 func (r records) add(d *fsm.Deployment) error {
@@ -140,7 +140,7 @@ func (r records) add(d *fsm.Deployment) error {
 
 // checkOperation checks that an operation belongs to a deployment in the right
 // state. A rollback has to lead to a deployment that completed and whose
-// content is kept (I7).
+// version is kept (I7).
 func checkOperation(after *fsm.State, env *fsm.Environment) error {
 	op := env.Operation
 	if op == nil {
@@ -153,7 +153,7 @@ func checkOperation(after *fsm.State, env *fsm.Environment) error {
 	}
 	target := after.Deployment(op.TargetID)
 	switch {
-	case target == nil || after.Bundle(op.Digest) == nil:
+	case target == nil || after.Version(op.Digest) == nil:
 		return fmt.Errorf("the content of operation %d is not kept", op.ID)
 	case op.Kind == fsm.Rollback && !target.EverCompleted:
 		return fmt.Errorf("I7: rolling back to %s, which never completed", target.ID)

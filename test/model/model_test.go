@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 	"github.com/honua-io/honua-gitops/test/model"
@@ -126,13 +126,13 @@ func (m *machine) any() string {
 
 func (m *machine) create() {
 	text := fmt.Sprint(rapid.IntRange(0, 6).Draw(m.t, "content"))
-	encoded, err := bundle.Encode([]bundle.File{{Path: "environments/prod/metadata.json", Content: []byte(text)}})
+	encoded, err := versioncodec.Encode([]versioncodec.File{{Path: "environments/prod/metadata.json", Content: []byte(text)}})
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	digest := bundle.Digest(encoded)
+	digest := versioncodec.Digest(encoded)
 	m.lead(model.Other, &pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: fmt.Sprint("u", m.index), Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded),
+		UploadId: fmt.Sprint("u", m.index), Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
 	c := &pb.CreateDeployment{
 		Environment: env, ExpectedSequence: m.env().Sequence, Digest: digest, Branch: "main",
@@ -282,7 +282,7 @@ func (m *machine) callers() map[string]callerAction {
 }
 
 // poll records that the head of the branch is one of ten commits. In some cases
-// that commit has the same content as the active one.
+// that commit has the same version as the active one.
 func (m *machine) poll() {
 	finding := &pb.PollFinding{Environment: env, Commit: fmt.Sprint("c", rapid.IntRange(0, 9).Draw(m.t, "head"))}
 	if active := m.env().Active; active != nil && rapid.Bool().Draw(m.t, "back") {

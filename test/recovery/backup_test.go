@@ -56,7 +56,7 @@ func saveState(t *testing.T, c *harness.Cluster, path string) (saved inspected) 
 }
 
 // A snapshot of one cluster is restored on an empty one. That one then has the history, the approvals and the audit
-// chain, and serves the same content.
+// chain, and serves the same version.
 func TestRestoreOnAnEmptyCluster(t *testing.T) {
 	t.Parallel()
 	from, served := approved(t, 1)

@@ -32,7 +32,7 @@ const (
 	signingKey  = "canary-signing-key-4b2e"
 	mailPhrase  = "canary-mail-password-d81a"
 
-	// literal stands in the repository itself, which is a mistake. It is kept as a part of the content, but never
+	// literal stands in the repository itself, which is a mistake. It is kept as a part of the version, but never
 	// shown.
 	literal = "canary-db-password-literal-1a7b"
 

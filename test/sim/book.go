@@ -155,7 +155,7 @@ func (b *book) compare(n *node) {
 
 func (b *book) wasHead(c *commit) {
 	for _, name := range environmentNames {
-		if v := c.content[name]; v != nil && v.digest != "" {
+		if v := c.variants[name]; v != nil && v.digest != "" {
 			b.heads[name+"/"+v.digest] = true
 		}
 	}
@@ -190,7 +190,7 @@ func (a activation) before(o activation) bool {
 	return a.epoch < o.epoch || (a.epoch == o.epoch && a.index < o.index)
 }
 
-// check runs after every step: each node serves only contents that were
+// check runs after every step: each node serves only versions that were
 // activated (I6), and never shows an older state than before (I9).
 func (b *book) check() {
 	for _, n := range b.w.nodes {

@@ -38,7 +38,7 @@ type attempt struct {
 	denied bool
 }
 
-// act makes a request and plans the next one.
+// act makes a request and schedules the next one.
 func (c *caller) act() {
 	w := c.w
 	if w.calm {

@@ -11,7 +11,7 @@ type chances struct {
 	random *rand.Rand
 	seed   uint64
 	// key is the key of the event that happens now, children counts the events
-	// that it planned, and harms the harms that it decided on.
+	// that it scheduled, and harms the harms that it decided on.
 	key, children, harms uint64
 }
 
@@ -26,7 +26,7 @@ func (c *chances) begin(key uint64) {
 	c.source.Seed(c.seed, key)
 }
 
-// child returns the key of the next event that the current one plans.
+// child returns the key of the next event that the current one schedules.
 func (c *chances) child() uint64 {
 	c.children++
 	return mixed(c.key, c.children)

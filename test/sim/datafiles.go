@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -40,7 +40,7 @@ func (l *Library) addDataVariants(pack packer, environment string) error {
 			`{"datasources": [{"id": "a", "type": "GeoJSON", "path": "data/0.geojson"}, {"id": "b", "type": "GeoJSON", "path": "data/1.geojson"}]}`)})
 		for k := range 2 {
 			content := fmt.Appendf(nil, "%-*s", dataBytes, fmt.Sprintf(`{"type": "FeatureCollection", "name": "%d", "features": []}`, i+k))
-			hash := bundle.Digest(content)
+			hash := versioncodec.Digest(content)
 			l.blobs[hash] = content
 			v.files = append(v.files, gitsync.File{Path: fmt.Sprintf("environments/%s/data/%d.geojson", environment, k), Content: content, SHA256: hash, Size: dataBytes})
 		}
@@ -187,7 +187,7 @@ func (w *world) lastHolder(n *node) bool {
 	return slices.ContainsFunc(slices.Collect(w.latest().DataFiles()), func(f *fsm.DataFile) bool { return !w.copiedElsewhere(n, f) })
 }
 
-// disturbFiles fills a disk, damages a file or removes one, and plans the next harm.
+// disturbFiles fills a disk, damages a file or removes one, and schedules the next harm.
 func (w *world) disturbFiles() {
 	if w.calm {
 		return
@@ -217,7 +217,7 @@ func (w *world) disturbFiles() {
 // copy that the simulation itself has destroyed counts.
 func (t *transition) filesOnMajority() {
 	w, m := t.b.w, t.payload.GetCreateDeployment()
-	b := t.prev.Bundle(m.GetDigest())
+	b := t.prev.Version(m.GetDigest())
 	if b == nil || len(m.GetProblems()) > 0 {
 		return
 	}

@@ -35,7 +35,7 @@ type inode struct{ data, safe []byte }
 const (
 	dataFolder     = "/data"
 	journalPath    = dataFolder + "/journal.jsonl"
-	bundleFolder   = dataFolder + "/bundles"
+	versionFolder  = dataFolder + "/bundles"
 	stateFolder    = "/state"
 	approvalFolder = "/approvals"
 )
@@ -100,10 +100,10 @@ func (d *disk) journal() []byte {
 	return nil
 }
 
-// holds reports whether a content is safely on disk.
+// holds reports whether a version is safely on disk.
 func (d *disk) holds(digest string) bool {
-	file := d.safe[filepath.Join(bundleFolder, digest+".bundle")]
-	packed := d.n.w.library.contents[digest]
+	file := d.safe[filepath.Join(versionFolder, digest+".bundle")]
+	packed := d.n.w.library.packedVersions[digest]
 	return file != nil && packed != nil && bytes.HasSuffix(file.safe, packed)
 }
 
@@ -112,7 +112,7 @@ func kind(path string) string {
 	switch {
 	case path == journalPath:
 		return "the journal"
-	case strings.HasPrefix(path, bundleFolder):
+	case strings.HasPrefix(path, versionFolder):
 		return "a bundle"
 	case strings.HasPrefix(path, blobFolder):
 		return "a data file"

@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/gitsync"
 )
 
-// disturb does one harm, and plans the next.
+// disturb does one harm, and schedules the next.
 func (w *world) disturb() {
 	if w.calm {
 		return
@@ -169,7 +169,7 @@ func (w *world) editSettings() {
 	w.kickLeader()
 }
 
-// push changes the repository, and plans the next change.
+// push changes the repository, and schedules the next change.
 func (w *world) push() {
 	if w.calm {
 		return
@@ -185,11 +185,11 @@ func (w *world) push() {
 	}
 	switch kind {
 	case 0, 1, 2, 3, 4, 5, 16, 17, 18, 19:
-		w.advance(b, b.head, w.newContent(w.git.commits[b.head].content))
+		w.advance(b, b.head, w.newVariants(w.git.commits[b.head].variants))
 	case 6, 7:
-		w.breakContent(b)
+		w.breakVersion(b)
 	case 8:
-		w.advance(b, b.head, pick(w, w.git.commits).content)
+		w.advance(b, b.head, pick(w, w.git.commits).variants)
 	case 9, 10:
 		w.rewrite(b)
 	case 11:
@@ -223,16 +223,16 @@ func (w *world) pushed(b *branch, how string) {
 	}
 	names := ""
 	for _, name := range environmentNames {
-		if v := c.content[name]; v != nil {
+		if v := c.variants[name]; v != nil {
 			names += fmt.Sprintf(" %s=%s(%.7s)", name, v.name, v.digest)
 		}
 	}
 	w.say("%s of %s on %s:%s", how, c.sha[:7], b.name, names)
 }
 
-// breakContent commits a content that fails the checks.
-func (w *world) breakContent(b *branch) {
-	content := maps.Clone(w.git.commits[b.head].content)
+// breakVersion commits a version that fails the checks.
+func (w *world) breakVersion(b *branch) {
+	content := maps.Clone(w.git.commits[b.head].variants)
 	name := pick(w, environmentNames[:])
 	content[name] = pick(w, w.library.broken[name])
 	w.advance(b, b.head, content)
@@ -248,7 +248,7 @@ func (w *world) rewrite(b *branch) {
 		}
 	}
 	if w.chance(0.5) {
-		w.advance(b, n, w.newContent(w.git.commits[n].content))
+		w.advance(b, n, w.newVariants(w.git.commits[n].variants))
 		w.count("git rewritten")
 		return
 	}

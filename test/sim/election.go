@@ -38,7 +38,7 @@ func (w *world) depose(why string) {
 	w.elect()
 }
 
-// elect plans an election.
+// elect schedules an election.
 func (w *world) elect() {
 	if w.raft.electing {
 		return

@@ -12,7 +12,7 @@ import (
 // State implements leader.Executor.
 func (p *poller) State() *fsm.State { return p.t.n.state }
 
-// ReadEach implements leader.Executor. Each read takes simulated time, and some contents turn out to need a download.
+// ReadEach implements leader.Executor. Each read takes simulated time, and some versions turn out to need a download.
 func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
 	w := p.t.n.w
 	for i, request := range requests {
@@ -39,7 +39,7 @@ func (w *world) fastBranch() bool { return w.config.Seed%8 == 1 && !w.calm }
 // contentID stands for the Git id of an environment's data. Environments with the same variant share a download.
 func (p *poller) contentID(request gitsync.Request) string {
 	w := p.t.n.w
-	v := w.git.commits[w.git.bySHA[request.Commit]].content[request.Environment]
+	v := w.git.commits[w.git.bySHA[request.Commit]].variants[request.Environment]
 	switch {
 	case v == nil:
 		return ""
@@ -49,7 +49,7 @@ func (p *poller) contentID(request gitsync.Request) string {
 	return strings.ReplaceAll(v.name, " ", "-")
 }
 
-// isLarge decides once for each content whether it needs a download.
+// isLarge decides once for each version whether it needs a download.
 func (p *poller) isLarge(id string) bool {
 	w := p.t.n.w
 	if _, decided := p.large[id]; !decided && id != "" {
@@ -94,6 +94,6 @@ func (p *poller) Go(work func() func()) {
 
 // Found implements leader.Executor.
 func (p *poller) Found(_ context.Context, c *leader.Candidate) {
-	p.t.planner.Found([]*leader.Candidate{c})
+	p.t.decider.Found([]*leader.Candidate{c})
 	p.t.kick(2)
 }

@@ -12,9 +12,9 @@ type commit struct {
 	sha    string
 	parent int
 	author string
-	// content is what each environment has at this commit; nil if it has no
+	// variants is what each environment has at this commit; nil if it has no
 	// folder.
-	content map[string]*variant
+	variants map[string]*variant
 }
 
 // branch is one branch; head is the number of its newest commit.
@@ -38,7 +38,7 @@ func newGit() *git { return &git{bySHA: map[string]int{}, branches: map[string]*
 // add makes a commit on top of a parent, or the first commit if parent is -1.
 func (g *git) add(parent int, author string, content map[string]*variant) int {
 	n := len(g.commits)
-	c := &commit{sha: fmt.Sprintf("%07x%033x", 0xa000000+n, n), parent: parent, author: author, content: content}
+	c := &commit{sha: fmt.Sprintf("%07x%033x", 0xa000000+n, n), parent: parent, author: author, variants: content}
 	g.commits = append(g.commits, c)
 	g.bySHA[c.sha] = n
 	return n
@@ -104,7 +104,7 @@ func (g *git) read(branchName, environment, sha, deployed string) (*gitsync.Read
 		Commit:   gitsync.CommitInfo{SHA: sha, Author: c.author, AuthorEmail: c.author + "@example.org", Message: "change " + sha[:7], Time: time.UnixMilli(epochMs)},
 		Relation: g.relation(sha, deployed),
 	}
-	v := c.content[environment]
+	v := c.variants[environment]
 	if v == nil {
 		r.NoEnvironment = true
 	} else {
@@ -150,7 +150,7 @@ func (g *git) contributions(n int, deployed, environment string) []gitsync.Contr
 			break
 		}
 		c := g.commits[n]
-		if (c.parent >= 0 && g.commits[c.parent].content[environment] == c.content[environment]) || seen[c.author] {
+		if (c.parent >= 0 && g.commits[c.parent].variants[environment] == c.variants[environment]) || seen[c.author] {
 			continue
 		}
 		seen[c.author] = true

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
@@ -23,24 +23,24 @@ type variant struct {
 	name   string
 	files  []gitsync.File
 	policy []byte
-	// digest is the digest of its content; empty if the variant fails its
+	// digest is the digest of its version; empty if the variant fails its
 	// checks.
 	digest string
 }
 
-// Library holds the contents and policies that all runs choose from. It is made
-// once, because packing a content costs more than a whole run.
+// Library holds the versions and policies that all runs choose from. It is made
+// once, because packing a version costs more than a whole run.
 type Library struct {
 	variants map[string][]*variant
 	broken   map[string][]*variant
 	policies []*pb.PolicyValue
 	// gated are policies that let production wait for staging.
 	gated []*pb.PolicyValue
-	// contents are the packed contents by their digest.
-	contents map[string][]byte
-	// policyIn has the normalised policy of each content that has one.
+	// packedVersions are the packed versions by their digest.
+	packedVersions map[string][]byte
+	// policyIn has the normalised policy of each version that has one.
 	policyIn map[string]string
-	// layers has the titles of the layers of each content.
+	// layers has the titles of the layers of each version.
 	layers map[string]map[string]string
 	// withData are the variants with data files, and blobs these files by their hashes.
 	withData map[string][]*variant
@@ -51,9 +51,9 @@ type Library struct {
 // the last one.
 var environmentNames = [...]string{"production", "staging"}
 
-// NewLibrary makes the contents and policies.
+// NewLibrary makes the versions and policies.
 func NewLibrary() (*Library, error) {
-	l := &Library{variants: map[string][]*variant{}, broken: map[string][]*variant{}, contents: map[string][]byte{}, layers: map[string]map[string]string{}}
+	l := &Library{variants: map[string][]*variant{}, broken: map[string][]*variant{}, packedVersions: map[string][]byte{}, layers: map[string]map[string]string{}}
 	l.policyIn = map[string]string{}
 	l.withData, l.blobs = map[string][]*variant{}, map[string][]byte{}
 	scratch, err := os.MkdirTemp("", "sim")
@@ -119,10 +119,10 @@ func layersOf(environment string, i int) map[string]string {
 }
 
 func plain(environment string, i int) *variant {
-	// The text grows, so that the contents have one to five chunks.
+	// The text grows, so that the versions have one to five chunks.
 	title := fmt.Sprintf("%s %d", environment, i)
 	for n := range i {
-		title += fmt.Sprintf(" %x", bundle.Digest(fmt.Appendf(nil, "%d/%d", i, n))[:24])
+		title += fmt.Sprintf(" %x", versioncodec.Digest(fmt.Appendf(nil, "%d/%d", i, n))[:24])
 	}
 	var layers []string
 	for _, name := range layerNames {
@@ -149,7 +149,7 @@ func brokenVariants(environment string) []*variant {
 	}
 }
 
-// policyFile returns a policy file that is part of the content. Of two such policies, one may be stricter than the other,
+// policyFile returns a policy file that is part of the version. Of two such policies, one may be stricter than the other,
 // or each may have a control that the other lacks.
 func policyFile(environment string, i int) []byte {
 	controls := []string{
@@ -182,7 +182,7 @@ func settingsPolicy(i int) policy.Policy {
 	return p
 }
 
-// packer is what a leader needs to make contents: a state in the newest format, and a store for data files.
+// packer is what a leader needs to make versions: a state in the newest format, and a store for data files.
 type packer struct {
 	state *fsm.State
 	blobs *blobstore.Store
@@ -197,7 +197,7 @@ func newPacker(directory string) (packer, error) {
 	return packer{state: state, blobs: blobs}, err
 }
 
-// pack lets the leader's code make a content of a variant, and keeps it packed.
+// pack lets the leader's code make a version of a variant, and keeps it packed.
 func (l *Library) pack(with packer, environment string, v *variant) error {
 	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "0"}, Files: v.files, Policy: v.policy}
 	watcher := leader.NewBranchWatcher(&fsm.Settings{}, "main", with.blobs)
@@ -207,15 +207,15 @@ func (l *Library) pack(with packer, environment string, v *variant) error {
 		return fmt.Errorf("variant %s of %s is no valid content: %v", v.name, environment, c.Problems)
 	}
 	v.digest = c.Digest
-	l.contents[v.digest] = bundle.Compress(c.Encoded)
-	packed, err := planning.UnpackBundle(l.contents[v.digest], int64(len(c.Encoded)))
+	l.packedVersions[v.digest] = versioncodec.Compress(c.Encoded)
+	packed, err := planning.UnpackVersion(l.packedVersions[v.digest], int64(len(c.Encoded)))
 	l.policyIn[v.digest] = string(packed.Policy)
 	return err
 }
 
 // identifies reports whether a digest from the state stands for a variant. The library has no digest for a variant that fails its
-// checks, but the state has one, under which no content is stored.
+// checks, but the state has one, under which no version is stored.
 func (l *Library) identifies(digest string, v *variant) bool {
-	_, stored := l.contents[digest]
+	_, stored := l.packedVersions[digest]
 	return digest == v.digest || (v.digest == "" && !stored)
 }

@@ -40,7 +40,7 @@ type deliveryWorker struct {
 	claimed *fsm.Claim
 }
 
-// messages carries out the next step of the product's notification plan for each target.
+// messages carries out the next step of the product's notification loop for each target.
 func (t *tenure) messages() {
 	settings := t.n.state.Settings()
 	if settings == nil {
@@ -55,7 +55,7 @@ func (t *tenure) messages() {
 		if c.busy {
 			continue
 		}
-		step := notify.Plan(t.n.state, to.Name, t.n.clock(), c.claimed)
+		step := notify.Decide(t.n.state, to.Name, t.n.clock(), c.claimed)
 		if step.Action == notify.Rest {
 			if step.Wait > 0 {
 				t.kick(step.Wait.Milliseconds())

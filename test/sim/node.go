@@ -30,7 +30,7 @@ type node struct {
 	// starting means that its process runs and opens its disk; up means that it
 	// takes part in the cluster.
 	starting, up bool
-	// lives counts its processes. What one process planned, the next one does
+	// lives counts its processes. What one process scheduled, the next one does
 	// not do.
 	lives int
 	// format is the newest format that its build knows; takenBack means that it
@@ -81,7 +81,7 @@ type waiter struct {
 // clock returns the time of the node's own clock, in Unix milliseconds.
 func (n *node) clock() int64 { return n.w.now + n.skew }
 
-// after plans something that is not done if the process has ended by then.
+// after schedules something that is not done if the process has ended by then.
 func (n *node) after(ms int64, run func()) {
 	life := n.lives
 	n.w.after(ms, func() {

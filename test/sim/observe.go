@@ -172,7 +172,7 @@ func (t *transition) environment(was, is *fsm.Environment) {
 		t.b.polls[is.Branch] = 0
 	}
 	t.polled(was, is)
-	t.contents(is)
+	t.retainedVersions(is)
 	for _, id := range ids(was, is) {
 		t.deployment(id)
 	}
@@ -203,13 +203,13 @@ func (t *transition) polled(was, is *fsm.Environment) {
 	}
 }
 
-// contents checks that the state keeps every content that is active, being
+// retainedVersions checks that the state keeps every version that is active, being
 // applied or waiting (I7).
-func (t *transition) contents(is *fsm.Environment) {
-	if is.Active != nil && t.next.Bundle(is.Active.Digest) == nil {
+func (t *transition) retainedVersions(is *fsm.Environment) {
+	if is.Active != nil && t.next.Version(is.Active.Digest) == nil {
 		t.broken("I7", "the active content of %s is gone", is.Name)
 	}
-	if is.Operation != nil && t.next.Bundle(is.Operation.Digest) == nil {
+	if is.Operation != nil && t.next.Version(is.Operation.Digest) == nil {
 		t.broken("I7", "the content that %s applies is gone", is.Name)
 	}
 	for _, id := range is.Waiting {
@@ -217,7 +217,7 @@ func (t *transition) contents(is *fsm.Environment) {
 		if d == nil || !d.State.Waiting() {
 			t.broken("states", "%s waits for deployment %s, which does not wait", is.Name, id)
 		}
-		if t.next.Bundle(d.Digest) == nil {
+		if t.next.Version(d.Digest) == nil {
 			t.broken("I7", "the content of %s, which waits, is gone", id)
 		}
 	}
@@ -287,7 +287,7 @@ func (t *transition) again(id string) {
 }
 
 // record checks that there is only one deployment for an environment, commit
-// and content (I12).
+// and version (I12).
 func (t *transition) record() {
 	if t.payload.GetCreateDeployment() == nil {
 		return

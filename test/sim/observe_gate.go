@@ -203,7 +203,7 @@ func (t *transition) rollsForward(env *fsm.Environment) bool {
 	return !op.Automatic && last.condemns && last.replaced == op.Digest
 }
 
-// everyoneStaged checks that every available participant has staged the content,
+// everyoneStaged checks that every available participant has staged the version,
 // and a majority of the voters.
 func (t *transition) everyoneStaged(op *fsm.Operation) {
 	voters := t.payload.GetActivate().GetVoters()

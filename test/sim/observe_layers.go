@@ -19,7 +19,7 @@ var layerNames = [...]string{"depots", "roads", "wells"}
 // layerVersion is a layer with a title, or without one if it is missing.
 type layerVersion struct{ name, title string }
 
-// changedLayers returns what becomes of the layers that differ between two contents.
+// changedLayers returns what becomes of the layers that differ between two versions.
 func (l *Library) changedLayers(from, to string) (changed []layerVersion) {
 	for _, name := range layerNames {
 		if title := l.layers[to][name]; title != l.layers[from][name] {
@@ -121,8 +121,8 @@ func (t *transition) planIsTrue(env *fsm.Environment, d *fsm.Deployment) {
 	}
 }
 
-// passesByContent checks each layer of a deployment that begins at a gate. It reports whether staging has served them all.
-func (t *transition) passesByContent(env *fsm.Environment, d *fsm.Deployment, gate *fsm.Gate) (tried bool) {
+// passesByLayers checks each layer of a deployment that begins at a gate. It reports whether staging has served them all.
+func (t *transition) passesByLayers(env *fsm.Environment, d *fsm.Deployment, gate *fsm.Gate) (tried bool) {
 	w, now := t.b.w, t.next.Now()
 	if w.offBranch(env, d) {
 		t.broken("gates", "deployment %s begins, and its commit has left the branch", d.ID)

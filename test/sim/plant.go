@@ -21,15 +21,15 @@ const (
 	SkipIntent Fault = "skip the intent"
 	// SkipSync swaps before the line is safely on disk (I2).
 	SkipSync Fault = "skip the sync of the intent"
-	// SkipBundleSync serves a content that is not safely on disk (I6).
-	SkipBundleSync Fault = "skip the sync of a bundle"
-	// SkipDirectorySync serves a content whose name is not safely on disk (I6).
+	// SkipVersionSync serves a version that is not safely on disk (I6).
+	SkipVersionSync Fault = "skip the sync of a bundle"
+	// SkipDirectorySync serves a version whose name is not safely on disk (I6).
 	SkipDirectorySync Fault = "skip the sync of a directory"
 	// SkipDataSync calls a node the holder of a data file that is not safely on disk (I20).
 	SkipDataSync Fault = "skip the sync of a data file"
 	// SwapStaged serves what is only staged (I1, I6).
 	SwapStaged Fault = "serve what is staged"
-	// ServeForeign serves a content that was never activated (I6).
+	// ServeForeign serves a version that was never activated (I6).
 	ServeForeign Fault = "serve another content"
 	// ActOnOld lets a node act on old states, too (I1).
 	ActOnOld Fault = "activate what came before"
@@ -52,13 +52,13 @@ const (
 	RollBackAnywhere Fault = "roll back to what failed"
 	// LoseEntry skips an entry on one node (I11).
 	LoseEntry Fault = "skip an entry"
-	// CopyRecord makes a second record of one content (I12).
+	// CopyRecord makes a second record of one version (I12).
 	CopyRecord Fault = "record a commit twice"
 	// HideRewrite reports a rewritten branch as one that only grew (I13).
 	HideRewrite Fault = "hide a rewritten branch"
 	// ForgeAudit alters an audit record (I16).
 	ForgeAudit Fault = "alter the audit"
-	// MisreadCommit reads a content from a commit that does not hold it (I17).
+	// MisreadCommit reads a version from a commit that does not hold it (I17).
 	MisreadCommit Fault = "take garbage for a content"
 	// ForgetFinish loses the ends of operations (liveness).
 	ForgetFinish Fault = "lose the end of operations"
@@ -93,7 +93,7 @@ const (
 // HideBuild is not among them: it needs two builds.
 func Faults() []Fault {
 	return []Fault{
-		ActivateTwice, SkipIntent, SkipSync, SkipBundleSync, SkipDirectorySync, SwapStaged, ServeForeign, ActOnOld, DropAcknowledged, ExecuteTwice, DenyExecuted,
+		ActivateTwice, SkipIntent, SkipSync, SkipVersionSync, SkipDirectorySync, SwapStaged, ServeForeign, ActOnOld, DropAcknowledged, ExecuteTwice, DenyExecuted,
 		CountTwice, ForgeTerm, ReuseIndex, RollBackAnywhere, LoseEntry, CopyRecord, HideRewrite, ForgeAudit, MisreadCommit,
 		ForgetFinish, ForgetFollow, ReadAnywhere, ReadAtOnce, ShowOlder, OpenGate, SkipDataSync, KeepPlan, RollBackPolicy,
 		KeepWholePolicy, SkipFirstPoll, TrustBackup,
@@ -138,11 +138,11 @@ func (w *world) plantProposal(p *proposal) fsm.Header {
 	return h
 }
 
-// plantPoll tells the planner of a failed poll that never took place.
+// plantPoll tells the decider of a failed poll that never took place.
 func (t *tenure) plantPoll(branch string) {
 	if t.n.w.planted(SkipFirstPoll) {
-		t.planner.Polled(leader.Poll{Branch: branch, Code: "planted"}, nil)
-		t.planner.Executed(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{Branch: branch}}})
+		t.decider.Polled(leader.Poll{Branch: branch, Code: "planted"}, nil)
+		t.decider.Executed(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{Branch: branch}}})
 	}
 }
 
@@ -193,7 +193,7 @@ func (w *world) plantExecution(n *node, entry *logEntry, result fsm.Result) {
 			}
 		}
 	case RollBackAnywhere:
-		if d := state.Deployment(result.DeploymentID); d != nil && d.State == fsm.Failed && d.HasContent {
+		if d := state.Deployment(result.DeploymentID); d != nil && d.State == fsm.Failed && d.HasVersion {
 			d.EverCompleted = true
 		}
 	case CopyRecord:
@@ -232,10 +232,10 @@ func (d *disk) plantSync(path string) bool {
 	switch d.n.w.config.Fault {
 	case SkipSync:
 		return path == journalPath
-	case SkipBundleSync:
-		return path != journalPath && kind(path) == "a bundle" && path != bundleFolder
+	case SkipVersionSync:
+		return path != journalPath && kind(path) == "a bundle" && path != versionFolder
 	case SkipDirectorySync:
-		return path == bundleFolder
+		return path == versionFolder
 	default:
 		return false
 	}
@@ -252,7 +252,7 @@ func (n *node) plantJournal() {
 // plantAhead lets a node act before it has caught up.
 func (n *node) plantAhead() bool { return n.w.planted(ActOnOld) }
 
-// plantReading returns, for a commit, a content that no head ever had.
+// plantReading returns, for a commit, a version that no head ever had.
 func (w *world) plantReading(environment, sha string) *gitsync.Reading {
 	for _, v := range w.library.variants[environment] {
 		if !w.book.heads[environment+"/"+v.digest] {

@@ -19,7 +19,7 @@ type poller struct {
 	// ctx ends the background work when the poller stops.
 	ctx    context.Context
 	cancel context.CancelFunc
-	// large says for each content that was read whether it still needs a download.
+	// large says for each version that was read whether it still needs a download.
 	large map[string]bool
 	// busy is set while a task calls the pipelines.
 	busy    bool
@@ -37,7 +37,7 @@ func (t *tenure) follow() {
 		return
 	}
 	t.settings = settings
-	t.planner.SettingsChanged()
+	t.decider.SettingsChanged()
 	for _, branch := range t.branches {
 		t.pollers[branch].stop()
 	}
@@ -111,7 +111,7 @@ func (p *poller) poll() {
 	}
 	poll.Head = head
 	sightings, _ := p.watcher.Sight(p.State(), head, nil) // only the lookup of tags can fail, and no branch here has any
-	p.t.planner.Seen(sightings)
+	p.t.decider.Seen(sightings)
 	p.t.kick(2)
 	found := p.pipelines.Advance(p.ctx, &poll)
 	p.finish(poll, found)
@@ -135,7 +135,7 @@ func (w *world) read(branch string, request gitsync.Request) (*gitsync.Reading, 
 	return reading, err
 }
 
-// finish hands the poll to the planner and plans the next one.
+// finish hands the poll to the decider and schedules the next one.
 func (p *poller) finish(poll leader.Poll, found []*leader.Candidate) {
 	if p.stopped {
 		return
@@ -146,8 +146,8 @@ func (p *poller) finish(poll leader.Poll, found []*leader.Candidate) {
 		wait = min(wait, 700)
 	}
 	poll.NextPoll = p.t.n.clock() + wait
-	p.t.planner.Pin(p.branch, p.pipelines.Pinned())
-	p.t.planner.Polled(poll, found)
+	p.t.decider.Pin(p.branch, p.pipelines.Pinned())
+	p.t.decider.Polled(poll, found)
 	p.t.kick(2)
 	p.waiting = true
 	mine := p.wakes

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -72,7 +72,7 @@ func (w *world) addNode(id string, file *settingsFile) *node {
 	return n
 }
 
-// populateGit makes the branches. It also decides which nodes reject a content
+// populateGit makes the branches. It also decides which nodes reject a version
 // or fail to serve it.
 func (w *world) populateGit() {
 	for _, name := range environmentNames {
@@ -91,7 +91,7 @@ func (w *world) populateGit() {
 			w.natures[v.digest] = nature
 		}
 	}
-	first := w.git.add(-1, people[0], w.newContent(nil))
+	first := w.git.add(-1, people[0], w.newVariants(nil))
 	w.git.branches["main"] = &branch{name: "main", head: first}
 	if !w.alwaysGated && w.chance(0.3) {
 		w.git.branches["develop"] = &branch{name: "develop", head: first}
@@ -99,9 +99,9 @@ func (w *world) populateGit() {
 	w.pushed(w.git.branches["main"], "first commit")
 }
 
-// newContent returns a content with other variants for some environments, or
+// newVariants returns a version with other variants for some environments, or
 // for all if there is no old one.
-func (w *world) newContent(old map[string]*variant) map[string]*variant {
+func (w *world) newVariants(old map[string]*variant) map[string]*variant {
 	next, same := map[string]*variant{}, w.random.IntN(8) // the others have a policy without a gate
 	for _, name := range environmentNames {
 		next[name] = old[name]
@@ -173,7 +173,7 @@ func (w *world) encoded(s *pb.SettingsValue) *settingsFile {
 	if err != nil {
 		w.broken("driver", "%v", err)
 	}
-	return &settingsFile{settings: s, value: value, digest: bundle.Digest(value)}
+	return &settingsFile{settings: s, value: value, digest: versioncodec.Digest(value)}
 }
 
 // changedSettings returns the settings with other policies for some

@@ -60,14 +60,14 @@ func (n *node) halfConfig() half.Config {
 // silent discards the log messages of all nodes: only what they do is checked.
 var silent = slog.New(slog.DiscardHandler)
 
-// server is the product's registry, in which a content is rejected or fails as
+// server is the product's registry, in which a version is rejected or fails as
 // its nature in this run says.
 type server struct {
 	*real.Registry
 	n *node
 }
 
-// Build builds a catalog. A content that this node rejects fails the strict
+// Build builds a catalog. A version that this node rejects fails the strict
 // checks.
 func (s *server) Build(ctx context.Context, in real.BuildInput) (*real.Catalog, []model.Problem) {
 	n := s.n
@@ -106,7 +106,7 @@ func (s *server) Swap(environment string, next *real.Catalog) string {
 	return previous
 }
 
-// ProbeLayers reports a failure if the served content is to fail on this node. Simulated layers respond at once.
+// ProbeLayers reports a failure if the served version is to fail on this node. Simulated layers respond at once.
 func (s *server) ProbeLayers(_ context.Context, environment string, scope real.ProbeScope) ([]real.ProbeResult, bool) {
 	if scope == real.ProbeNone {
 		return nil, false
@@ -123,7 +123,7 @@ func (s *server) ProbeLayers(_ context.Context, environment string, scope real.P
 	return []real.ProbeResult{result}, ok
 }
 
-// follow plans, after a change of the state, to activate what the node does not
+// follow schedules, after a change of the state, to activate what the node does not
 // serve yet.
 func (n *node) follow() {
 	if n.acting {
@@ -201,7 +201,7 @@ func (n *node) hear(ask ask, answer func(half *pb.StageResponse, verified *pb.Ve
 	})
 }
 
-// stage lets the node half stage a content. If the same question comes again
+// stage lets the node half stage a version. If the same question comes again
 // meanwhile, it waits for the same answer.
 func (n *node) stage(request *pb.StageRequest, answer func(*pb.StageResponse)) {
 	staging, err := n.half.BeginStaging(n.w.ctx, n.state, request)

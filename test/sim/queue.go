@@ -1,7 +1,7 @@
 package sim
 
 // event is something that happens at a time. Events of the same time happen in
-// the order in which they were planned.
+// the order in which they were scheduled.
 type event struct {
 	at    int64
 	order uint64

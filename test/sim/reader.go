@@ -1,6 +1,6 @@
 package sim
 
-// looks makes a linearizable read on one of the nodes, and plans the next one.
+// looks makes a linearizable read on one of the nodes, and schedules the next one.
 func (w *world) looks() {
 	if w.calm {
 		return

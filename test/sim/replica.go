@@ -6,7 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 )
 
-// pull plans the arrival of the log.
+// pull schedules the arrival of the log.
 func (n *node) pull() {
 	if n.pulling || !n.up {
 		return

@@ -16,12 +16,12 @@ var gateWaits = [...]int64{0, 20_000, 45_000}
 // outageMs is the length from which on a trouble counts as an outage, in milliseconds.
 const outageMs = 60_000
 
-// trials is what the log says of the tests in an environment. It is made of the commands and of the contents that became
+// trials is what the log says of the tests in an environment. It is made of the commands and of the versions that became
 // active, not of what the state machine notes for its gates.
 type trials struct {
-	// served are the contents that completed, without those that a rollback took back.
+	// served are the versions that completed, without those that a rollback took back.
 	served []trial
-	// completed are all contents that completed, rollbacks too.
+	// completed are all versions that completed, rollbacks too.
 	completed []trial
 	// broken has the nodes that reported broken data last, with the time of the first such report.
 	broken map[string]bool
@@ -29,7 +29,7 @@ type trials struct {
 	ails, healthy int64
 }
 
-// trial is a content that an environment serves since a time of the simulation's clock.
+// trial is a version that an environment serves since a time of the simulation's clock.
 type trial struct {
 	digest string
 	since  int64
@@ -76,7 +76,7 @@ func (t *transition) tried() {
 	}
 }
 
-// complete notes that a content is served from now on, or again because of a rollback. A rollback takes back what came after
+// complete notes that a version is served from now on, or again because of a rollback. A rollback takes back what came after
 // its target was served last.
 func (t *trials) complete(digest string, rollback bool, now int64) {
 	is := func(one trial) bool { return one.digest == digest }
@@ -128,7 +128,7 @@ func (t *transition) passes(env *fsm.Environment, d *fsm.Deployment, gate *fsm.G
 	if !changesFaulty { // I25
 		trials.ails, trials.healthy = 0, 0
 	}
-	tried := t.passesByContent(env, d, gate) && len(d.Evidence.Tried) > 0
+	tried := t.passesByLayers(env, d, gate) && len(d.Evidence.Tried) > 0
 	switch {
 	case at < 0 && !tried:
 		t.broken("gates", "deployment %s begins, and %s does not serve commit %.7s", d.ID, gate.Environment, d.Commit)
@@ -145,11 +145,11 @@ func (t *transition) passes(env *fsm.Environment, d *fsm.Deployment, gate *fsm.G
 	}
 }
 
-// atGate returns what the environment at a gate has at a deployment's commit. A later commit with the same content for the
+// atGate returns what the environment at a gate has at a deployment's commit. A later commit with the same version for the
 // deployment's own environment has no deployment of its own, and stands for this one.
 func (w *world) atGate(d *fsm.Deployment, gate *fsm.Gate) (tested []*variant) {
 	for _, commit := range w.git.commits[w.git.bySHA[d.Commit]:] {
-		own, other := commit.content[d.Environment], commit.content[gate.Environment]
+		own, other := commit.variants[d.Environment], commit.variants[gate.Environment]
 		if own != nil && own.digest == d.Digest && other != nil {
 			tested = append(tested, other)
 		}
@@ -173,14 +173,14 @@ func opensLater(state *fsm.State, d *fsm.Deployment) bool {
 // waitsAtGate checks that a deployment which waits at a gate has a reason, and that status names it.
 func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	name := d.Gate().Environment
-	other, tested := state.Environment(name), w.git.commits[w.git.bySHA[d.Commit]].content[name]
+	other, tested := state.Environment(name), w.git.commits[w.git.bySHA[d.Commit]].variants[name]
 	for _, later := range w.atGate(d, d.Gate()) {
 		if d.Crossing != nil && w.library.identifies(d.Crossing.Digest, later) {
 			tested = later
 		}
 	}
-	if head, _ := w.git.headOf(d.Branch); servesVariant(other, head.content[name]) {
-		tested = head.content[name] // it has the same content for this environment, so it counts too
+	if head, _ := w.git.headOf(d.Branch); servesVariant(other, head.variants[name]) {
+		tested = head.variants[name] // it has the same version for this environment, so it counts too
 	}
 	_, words := admin.WaitsFor(state, d)
 	w.count("gates closed at the end")

@@ -19,7 +19,7 @@ const (
 )
 
 // tenure carries out, in one term and on simulated time, what the product's
-// planner says.
+// decider says.
 type tenure struct {
 	n     *node
 	term  uint64
@@ -27,9 +27,9 @@ type tenure struct {
 	begun int64
 	// time is what the leader gives to entries: the time that it knew at the moment timed.
 	time, timed int64
-	// due is when the next look is planned; 0 if none is.
+	// due is when the next look is scheduled; 0 if none is.
 	due     int64
-	planner *leader.Planner
+	decider *leader.Decider
 	// heard says with which status each member was last heard.
 	heard           map[string]hearsay
 	pollers         map[string]*poller
@@ -51,7 +51,7 @@ func (w *world) lead(n *node, term uint64) {
 	if n.tenure != nil {
 		n.tenure.end()
 	}
-	t := &tenure{n: n, term: term, begun: w.now, planner: leader.NewPlanner(), heard: map[string]hearsay{}, pollers: map[string]*poller{}, deliveryWorkers: map[string]*deliveryWorker{}}
+	t := &tenure{n: n, term: term, begun: w.now, decider: leader.NewDecider(), heard: map[string]hearsay{}, pollers: map[string]*poller{}, deliveryWorkers: map[string]*deliveryWorker{}}
 	n.tenure = t
 	t.time, t.timed = n.state.Now(), w.now
 	if t.time == 0 {
@@ -82,7 +82,7 @@ func (t *tenure) end() {
 	}
 }
 
-// after plans something that only this tenure does.
+// after schedules something that only this tenure does.
 func (t *tenure) after(ms int64, run func()) {
 	t.n.after(ms, func() {
 		if !t.over {
@@ -91,7 +91,7 @@ func (t *tenure) after(ms int64, run func()) {
 	})
 }
 
-// kick plans a look, unless an earlier one is planned.
+// kick schedules a look, unless an earlier one is scheduled.
 func (t *tenure) kick(ms int64) {
 	at := t.n.w.now + max(ms, 2)
 	if t.over || (t.due != 0 && t.due <= at) {
@@ -117,7 +117,7 @@ func (t *tenure) stateChanged() {
 // is set.
 func (t *tenure) uptime() time.Duration { return time.Duration(t.n.w.now-t.begun) * time.Millisecond }
 
-// look gathers what is known, lets the planner plan, and carries out its
+// look gathers what is known, lets the decider decide, and carries out its
 // actions. It reports whether something rests or is under way.
 func (t *tenure) look() (busy bool) {
 	w, n := t.n.w, t.n
@@ -131,7 +131,7 @@ func (t *tenure) look() (busy bool) {
 	for _, id := range members {
 		t.hear(w.node(id))
 	}
-	actions := t.planner.Look(leader.Observation{
+	actions := t.decider.Look(leader.Observation{
 		State: n.state, Format: n.format, Now: n.clock(), Uptime: t.uptime(), Voters: w.voters(), Members: members, Silence: t.silence,
 	})
 	if actions.Time > 0 {
@@ -153,7 +153,7 @@ func (t *tenure) look() (busy bool) {
 	if wake > 0 && actions.Wake < time.Hour {
 		t.kick(wake)
 	}
-	return actions.Resting || !t.planner.Idle() || len(actions.Reread) > 0
+	return actions.Resting || !t.decider.Idle() || len(actions.Reread) > 0
 }
 
 // founded lets a new cluster begin with the newest format that all its nodes know and with all settings, before any
@@ -192,7 +192,7 @@ func (t *tenure) silence(id string) time.Duration {
 }
 
 // deadline returns how long it takes until a time limit in the state is
-// reached; 0 if there is none. The planner also asks to be woken regularly to
+// reached; 0 if there is none. The decider also asks to be woken regularly to
 // see whether every node can still be reached. That is not needed here: losing
 // contact to a node wakes the leader half.
 func (t *tenure) deadline() int64 {
@@ -228,13 +228,13 @@ func (t *tenure) deadline() int64 {
 	return max(0, next-now)
 }
 
-// carryOut carries out an action of the planner.
+// carryOut carries out an action of the decider.
 func (t *tenure) carryOut(action leader.Action) {
 	done := func(ok bool, effect func()) {
 		if t.over {
 			return
 		}
-		t.planner.Finish(action.Key, t.uptime(), ok)
+		t.decider.Finish(action.Key, t.uptime(), ok)
 		if ok {
 			effect()
 		}
@@ -249,13 +249,13 @@ func (t *tenure) carryOut(action leader.Action) {
 		t.upload(action.Upload, done)
 	default:
 		t.propose(action.Proposal, func(r fsm.Result, err error) {
-			done(err == nil && r.Refusal == nil, func() { t.planner.Executed(action.Proposal) })
+			done(err == nil && r.Refusal == nil, func() { t.decider.Executed(action.Proposal) })
 		})
 	}
 }
 
 // finish is called when an action ends. ok tells whether it succeeded, and
-// effect tells the planner what it changed.
+// effect tells the decider what it changed.
 type finish func(ok bool, effect func())
 
 // propose puts a decision of this term into the log.
@@ -273,7 +273,7 @@ func (t *tenure) propose(payload *pb.Payload, answer func(fsm.Result, error)) {
 func (t *tenure) hear(n *node) {
 	w := t.n.w
 	if w.blocked(t.n, n) {
-		t.planner.Heard(n.id, nil, t.n.clock())
+		t.decider.Heard(n.id, nil, t.n.clock())
 		delete(t.heard, n.id)
 		return
 	}
@@ -290,7 +290,7 @@ func (t *tenure) hear(n *node) {
 		status.Format = n.format
 	}
 	status.StartedMs = 0 // as if it had run its build for long: then a later format comes into force as soon as all nodes know it
-	t.planner.Heard(n.id, status, t.n.clock())
+	t.decider.Heard(n.id, status, t.n.clock())
 	t.heard[n.id] = now
 }
 
@@ -317,9 +317,9 @@ func (t *tenure) register(n *node) {
 }
 
 // once proposes a decision that in the product the cluster makes, not the
-// planner. Only one with the same key is under way at a time.
+// decider. Only one with the same key is under way at a time.
 func (t *tenure) once(key string, payload *pb.Payload) {
-	if t.planner.Begin(key, t.uptime()) {
+	if t.decider.Begin(key, t.uptime()) {
 		t.carryOut(leader.Action{Key: key, Proposal: payload})
 	}
 }
@@ -392,17 +392,17 @@ func (t *tenure) answered(q leader.Question, staged *pb.StageResponse, verified 
 		done(false, nil)
 		return
 	}
-	done(true, func() { t.planner.Answered(q, a) })
+	done(true, func() { t.decider.Answered(q, a) })
 }
 
-// chunkBytes is small, so that a content has several chunks.
+// chunkBytes is small, so that a version has several chunks.
 const chunkBytes = 150
 
-// upload puts a candidate's content into the state, chunk by chunk.
+// upload puts a candidate's version into the state, chunk by chunk.
 func (t *tenure) upload(c *leader.Candidate, done finish) {
 	w := t.n.w
 	var chunks []*pb.Payload
-	for chunk := range leader.Chunks(c, w.id("upload"), w.library.contents[c.Digest], chunkBytes) {
+	for chunk := range leader.Chunks(c, w.id("upload"), w.library.packedVersions[c.Digest], chunkBytes) {
 		chunks = append(chunks, chunk)
 	}
 	var next func(i int)

@@ -9,7 +9,7 @@ import (
 // release before, and nodes are upgraded while everything else goes on.
 const newest = fsm.FormatVersion
 
-// upgrades lets most runs begin with the release before, and plans the first upgrade of a node.
+// upgrades lets most runs begin with the release before, and schedules the first upgrade of a node.
 func (w *world) upgrades() {
 	if newest == format.Floor || w.alwaysGated || w.aboutPolicies() || w.chance(0.4) {
 		return
@@ -20,7 +20,7 @@ func (w *world) upgrades() {
 	w.after(w.between(1000, 8000), w.upgrade)
 }
 
-// upgrade gives one node another build, and plans the next upgrade. Sometimes it takes a new build
+// upgrade gives one node another build, and schedules the next upgrade. Sometimes it takes a new build
 // back, which the guide to upgrades advises against once the format is in force. The leader does
 // not learn of that before it hears from the node again.
 func (w *world) upgrade() {

@@ -31,7 +31,7 @@ func (w *world) verdict() {
 // for, or that the state says why it does not.
 func (w *world) inStep(state *fsm.State, env *fsm.Environment) {
 	head, _ := w.git.headOf(env.Branch)
-	v := head.content[env.Name]
+	v := head.variants[env.Name]
 	switch {
 	case v == nil && env.Active == nil:
 		return
@@ -64,7 +64,7 @@ func (w *world) inStep(state *fsm.State, env *fsm.Environment) {
 	if op := env.Operation; op != nil && op.Gated {
 		return // a rollback waits for approval, and everything else waits for it
 	}
-	known := state.DeploymentByContent(env.Name, head.sha, v.digest)
+	known := state.DeploymentByDigest(env.Name, head.sha, v.digest)
 	what := "there is no record of it"
 	if known != nil {
 		what = "deployment " + known.ID + " is " + known.State.String()
@@ -75,7 +75,7 @@ func (w *world) inStep(state *fsm.State, env *fsm.Environment) {
 // refused checks that the state says so if the head of a branch fails the
 // checks.
 func (w *world) refused(state *fsm.State, env *fsm.Environment, head *commit) {
-	d := state.DeploymentByContent(env.Name, head.sha, env.LatestDigest)
+	d := state.DeploymentByDigest(env.Name, head.sha, env.LatestDigest)
 	if d != nil && d.State == fsm.Failed && len(d.Problems) > 0 && d.ReasonCode != "" {
 		return
 	}
@@ -102,7 +102,7 @@ func (w *world) heldRightly(state *fsm.State, env *fsm.Environment, hold *fsm.Ho
 	nature := w.natures[hold.Digest]
 	switch hold.Reason {
 	case "staging_rejected":
-		if nature.rejects == "" && !w.disturbed { // a node whose disk returns errors may reject any content
+		if nature.rejects == "" && !w.disturbed { // a node whose disk returns errors may reject any version
 			w.broken("liveness", "%.7s of %s is held as rejected, and no node rejects it", hold.Digest, env.Name)
 		}
 	case "verification_failed":

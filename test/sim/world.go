@@ -49,10 +49,10 @@ type world struct {
 	stagingBegan map[uint64]int64
 }
 
-// nature tells how the nodes react to a content that passes the leader's
+// nature tells how the nodes react to a version that passes the leader's
 // checks.
 type nature struct {
-	// rejects names the node that rejects the content at staging, fails the
+	// rejects names the node that rejects the version at staging, fails the
 	// node on which its verification fails.
 	rejects, fails string
 }
@@ -70,7 +70,7 @@ func newWorld(ctx context.Context, library *Library, config Config) *world {
 	return w
 }
 
-// after plans something, milliseconds from now.
+// after schedules something, milliseconds from now.
 func (w *world) after(ms int64, run func()) { w.queue.push(w.now+ms, w.child(), run) }
 
 // count notes that something happened, for the coverage of a bulk of runs.

@@ -42,7 +42,7 @@ type approval struct {
 }
 
 // I5, I19, I21: what an audience newly reaches was in the approved plan, with at least the design's risk. Nothing that was
-// withdrawn or corrected starts automatically, and harmless edits are Low.
+// dropped or corrected starts automatically, and harmless edits are Low.
 func TestNoEditPublishesUnnoticed(t *testing.T) {
 	playExposureStories(t, func(*exposureStory, town) {})
 }

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 // This test injects every kind of fault except those that take minutes. `make test-system` has separate tests for the
 // slow kinds.
 func TestChaosEverything(t *testing.T) {
-	long := []plan.Kind{plan.Degrade, plan.BlockedLog, plan.ClosedLog, plan.HungDisk, plan.NoGit, plan.Outage}
-	kinds := slices.DeleteFunc(plan.Kinds(), func(k plan.Kind) bool { return slices.Contains(long, k) })
-	chaos(t, "--minutes", "0.6", "--faults", plan.Join(kinds), "--least", "child=1,throttle=1,lag=1,remove=1")
+	long := []schedule.Kind{schedule.Degrade, schedule.BlockedLog, schedule.ClosedLog, schedule.HungDisk, schedule.NoGit, schedule.Outage}
+	kinds := slices.DeleteFunc(schedule.Kinds(), func(k schedule.Kind) bool { return slices.Contains(long, k) })
+	chaos(t, "--minutes", "0.6", "--faults", schedule.Join(kinds), "--least", "child=1,throttle=1,lag=1,remove=1")
 }

@@ -17,38 +17,38 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
-// gateSchema has a view that can be read only while nobody holds the advisory lock 42: reading it waits for a share
+// blockingSchema has a view that can be read only while nobody holds the advisory lock 42: reading it waits for a share
 // of that lock. Looking the view up in the database's catalog does not wait.
-const gateSchema = citySchema + `
+const blockingSchema = citySchema + `
 CREATE FUNCTION public.gate() RETURNS boolean LANGUAGE plpgsql VOLATILE SET lock_timeout = 0 AS $$ BEGIN PERFORM pg_advisory_xact_lock_shared(42); RETURN true; END $$;
 CREATE VIEW public.gated AS SELECT * FROM public.cities WHERE public.gate(); GRANT SELECT ON public.gated TO honua;`
 
 // The view is one more layer beside the cities of the harness. Such a change needs no approval.
 const (
-	gatedMetadata = `{"services": [{"id": "gis-service", "title": "GIS Service", "layers": [
+	blockingMetadata = `{"services": [{"id": "gis-service", "title": "GIS Service", "layers": [
  {"id": "cities", "title": "World Cities", "datasource": "files", "table": "cities", "geometryColumn": "geometry", "geometryType": "Point",
   "srid": 4326, "properties": [{"name": "name", "type": "string"}, {"name": "population", "type": "integer"}]},
  {"id": "gated", "title": "Cities", "datasource": "main-db", "table": "public.gated", "geometryColumn": "geom", "idColumn": "id",
   "geometryType": "Point", "srid": 4326, "properties": [{"name": "name", "type": "string"}]}]}]}`
-	gatedSources = `{"datasources": [{"id": "files", "type": "GeoJSON", "connectionString": "cities.geojson"},
+	blockingSources = `{"datasources": [{"id": "files", "type": "GeoJSON", "connectionString": "cities.geojson"},
  {"id": "main-db", "type": "PostgreSQL", "connectionString": "${DB_CONNECTION_STRING}"}]}`
 )
 
-// gate is a database in which reads of the view can be made to wait.
-type gate struct {
+// blockingView is a database in which reads of the view can be made to wait.
+type blockingView struct {
 	t      *testing.T
 	server *postgres.Server
 }
 
-func newGate(t *testing.T) *gate {
+func newBlockingView(t *testing.T) *blockingView {
 	t.Helper()
 	server := postgres.ForTest(t)
-	must(t, server.Run(t.Context(), "postgres", gateSchema))
+	must(t, server.Run(t.Context(), "postgres", blockingSchema))
 	t.Setenv("DB_CONNECTION_STRING", server.Net("honua", readerPassword, "postgres"))
-	return &gate{t, server}
+	return &blockingView{t, server}
 }
 
-func (g *gate) connect() *pgx.Conn {
+func (g *blockingView) connect() *pgx.Conn {
 	g.t.Helper()
 	conn, err := pgx.Connect(g.t.Context(), g.server.URL(postgres.Admin, postgres.AdminPassword, "postgres"))
 	must(g.t, err)
@@ -57,7 +57,7 @@ func (g *gate) connect() *pgx.Conn {
 }
 
 // close makes every later read of the view wait.
-func (g *gate) close() *pgx.Conn {
+func (g *blockingView) close() *pgx.Conn {
 	g.t.Helper()
 	conn := g.connect()
 	_, err := conn.Exec(g.t.Context(), "SELECT pg_advisory_lock(42)")
@@ -65,8 +65,8 @@ func (g *gate) close() *pgx.Conn {
 	return conn
 }
 
-// closeBehind waits for the lock behind the reads that already wait. So the gate closes again after those.
-func (g *gate) closeBehind() *pgx.Conn {
+// closeBehind waits for the lock behind the reads that already wait. So the view blocks again after those.
+func (g *blockingView) closeBehind() *pgx.Conn {
 	g.t.Helper()
 	conn, ended := g.connect(), make(chan struct{})
 	go func() {
@@ -78,7 +78,7 @@ func (g *gate) closeBehind() *pgx.Conn {
 }
 
 // awaitWaiting waits until this many connections wait for the lock.
-func (g *gate) awaitWaiting(n int) {
+func (g *blockingView) awaitWaiting(n int) {
 	g.t.Helper()
 	watch := g.connect()
 	harness.Eventually(g.t, harness.DeployWithin, func() error {
@@ -123,22 +123,22 @@ func awaitEnd(t *testing.T, c *harness.Cluster, commit string) *pb.Deployment {
 	return found
 }
 
-func deployGated(c *harness.Cluster) string {
+func deployBlockingView(c *harness.Cluster) string {
 	c.StopReader("its queries would wait at the gate, and the database stops")
-	c.Repo.Write("environments/development/metadata.json", gatedMetadata)
-	c.Repo.Write("environments/development/datasources.json", gatedSources)
+	c.Repo.Write("environments/development/metadata.json", blockingMetadata)
+	c.Repo.Write("environments/development/datasources.json", blockingSources)
 	return c.Repo.Commit("cities behind a gate")
 }
 
 // If the database stops during staging, the deployment fails with the error that the runbook explains. Nothing is
-// activated, and the nodes continue to serve the same content.
+// activated, and the nodes continue to serve the same version.
 func TestDatabaseStopsDuringStaging(t *testing.T) {
-	g := newGate(t)
+	g := newBlockingView(t)
 	c := harness.Start(t, harness.Options{})
 	before, err := c.Environment(development)
 	must(t, err)
 	g.close()
-	commit := deployGated(c)
+	commit := deployBlockingView(c)
 	awaitPhase(t, c, commit, pb.DeploymentPhase_DEPLOYMENT_PHASE_STAGING)
 	g.awaitWaiting(len(c.Nodes))
 	must(t, g.server.Kill())
@@ -160,13 +160,13 @@ func TestDatabaseStopsDuringStaging(t *testing.T) {
 
 // A database that is down stops no rollback, even if the rollback also changes how a live layer is read.
 func TestRollbackWhileTheDatabaseIsDown(t *testing.T) {
-	g := newGate(t)
+	g := newBlockingView(t)
 	c := harness.Start(t, harness.Options{})
-	good := deployGated(c)
+	good := deployBlockingView(c)
 	c.AwaitServed(development, good)
 	before := c.AwaitSettled(development)
 	mistakes := strings.NewReplacer("World Cities", "A mistake", `"idColumn": "id",`, `"idColumn": "id", "filter": "name <> 'Paris'",`)
-	c.Repo.Write("environments/development/metadata.json", mistakes.Replace(gatedMetadata))
+	c.Repo.Write("environments/development/metadata.json", mistakes.Replace(blockingMetadata))
 	c.AwaitServed(development, c.Repo.Commit("a mistake"))
 	c.AwaitSettled(development)
 	must(t, g.server.Kill())
@@ -180,7 +180,7 @@ func TestRollbackWhileTheDatabaseIsDown(t *testing.T) {
 }
 
 // If the database stops during verification, layers fail that had passed at staging. The deployment is rolled back if
-// the policy says so. Otherwise it has failed, and its content stays active.
+// the policy says so. Otherwise it has failed, and its version stays active.
 func TestDatabaseStopsDuringVerification(t *testing.T) {
 	for name, test := range map[string]struct {
 		rollback bool
@@ -190,18 +190,18 @@ func TestDatabaseStopsDuringVerification(t *testing.T) {
 		"kept":        {false, pb.DeploymentState_DEPLOYMENT_STATE_FAILED},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := newGate(t)
+			g := newBlockingView(t)
 			c := harness.Start(t, harness.Options{
 				Policies: map[string]harness.Section{development: {"AutoRollback": test.rollback}},
-				Adjust: func(_ *harness.Node, settings harness.Section) { // so that only probes wait at the gate
+				Adjust: func(_ *harness.Node, settings harness.Section) { // so that only probes wait for the view
 					settings["Registry"].(harness.Section)["DataCheckInterval"] = "0"
 				},
 			})
 			before, err := c.Environment(development)
 			must(t, err)
 			holder := g.close()
-			commit := deployGated(c)
-			for range 3 { // staging reads the table three times, and the gate closes again behind each read
+			commit := deployBlockingView(c)
+			for range 3 { // staging reads the table three times, and the view blocks again behind each read
 				g.awaitWaiting(len(c.Nodes))
 				next := g.closeBehind()
 				g.awaitWaiting(len(c.Nodes) + 1)

@@ -12,7 +12,7 @@ import (
 const development = "development"
 
 // The cluster follows a repository behind OpenSSH with a key. If the server shows another host key than the known
-// one, nodes do not trust it and continue to serve the same content.
+// one, nodes do not trust it and continue to serve the same version.
 func TestRepositoryBehindOpenSSH(t *testing.T) {
 	t.Parallel()
 	server := newSSHD(t)

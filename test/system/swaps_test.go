@@ -31,11 +31,11 @@ var deployments = flag.Int("deployments", 20, "how many commits are deployed und
 const readsEvery = 200 * time.Millisecond
 
 // 100 clients read features from three nodes while commits are deployed, one after another. No response fails, and
-// each one has only the content that its header names (I6). The next commit is made only after clients of every node
+// each one has only the version that its header names (I6). The next commit is made only after clients of every node
 // have seen the last one, however fast deployments are.
 func TestDeploymentsUnderLoad(t *testing.T) {
 	const clients = 100
-	newGate(t) // the gate stays open
+	newBlockingView(t) // the gate stays open
 	c := harness.Start(t, harness.Options{Idle: true, PollSeconds: 3600, Policies: map[string]harness.Section{
 		development: {"RequiresApproval": false, "MinimumRiskLevelForApproval": "Critical"},
 	}})

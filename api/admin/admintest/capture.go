@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -40,7 +40,7 @@ func (n *Node) HoldCapture() {
 func (n *Node) createCapture(environment, owner, digit string, comparison *pb.CaptureComparison) string {
 	n.t.Helper()
 	hash := strings.Repeat(digit, 64)
-	files := []bundle.Reference{{SHA256: hash, Size: 1, Path: "capture"}}
+	files := []versioncodec.Reference{{SHA256: hash, Size: 1, Path: "capture"}}
 	n.Lead(fsm.ReserveData(fsm.CaptureReservation(environment, capturedTable), hash, "capture", files)[0])
 	n.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{
 		NodeId: "n1", Incarnation: "i1", Index: n.store.State().Index(), Held: []string{hash},

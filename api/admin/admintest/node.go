@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -81,7 +81,7 @@ func (n *Node) Gate(branch string, healthyFor time.Duration) {
 	n.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: changed}}})
 }
 
-// Push records the contents of a commit in both environments with their manifests, and the poll that found it. It returns
+// Push records the versions of a commit in both environments with their manifests, and the poll that found it. It returns
 // the deployment to production.
 func (n *Node) Push(word string) string {
 	n.t.Helper()
@@ -175,30 +175,30 @@ func Commit(word string) string {
 	return (fmt.Sprintf("%x", word) + strings.Repeat("0", 40))[:40]
 }
 
-// Create records the content of a commit and returns the deployment's id.
+// Create records the version of a commit and returns the deployment's id.
 func (n *Node) Create(environment, word string) string {
 	n.t.Helper()
-	return n.CreateWithForm(environment, word, "")
+	return n.CreateWithVisibleDigest(environment, word, "")
 }
 
-// CreateWithForm is Create for a version that readers cannot tell from others with the same form.
-func (n *Node) CreateWithForm(environment, word, form string) string {
+// CreateWithVisibleDigest is Create for a version that readers cannot tell from others with the same digest.
+func (n *Node) CreateWithVisibleDigest(environment, word, visibleDigest string) string {
 	n.t.Helper()
 	n.Advance(time.Second)
-	raw, err := bundle.Encode([]bundle.File{{Path: "environments/" + environment + "/metadata.json", Content: []byte(word)}})
+	raw, err := versioncodec.Encode([]versioncodec.File{{Path: "environments/" + environment + "/metadata.json", Content: []byte(word)}})
 	if err != nil {
 		n.t.Fatal(err)
 	}
-	digest := bundle.Digest(raw)
+	digest := versioncodec.Digest(raw)
 	n.Lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
-		UploadId: digest[:8], Digest: digest, Total: 1, RawSize: int64(len(raw)), Data: bundle.Compress(raw),
+		UploadId: digest[:8], Digest: digest, Total: 1, RawSize: int64(len(raw)), Data: versioncodec.Compress(raw),
 	}}})
 	return n.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: environment, ExpectedSequence: n.Environment(environment).Sequence,
 		IdStem: environment + n.now.Format("-20060102-150405"), Commit: Commit(word),
 		Digest: digest, Branch: "main", Author: "Ada", AuthorEmail: "ada@example.com", Message: "add " + word, CommittedAtMs: n.now.Add(-5 * time.Minute).UnixMilli(),
 		Contributors: []*pb.ContributorValue{{Name: "Ada", Email: "ada@example.com", Role: "author"}},
-		Risk:         pb.RiskValue_RISK_VALUE_LOW, EstimatedMs: 1500, Form: form,
+		Risk:         pb.RiskValue_RISK_VALUE_LOW, EstimatedMs: 1500, Form: visibleDigest,
 		Plan: []byte(`{"environment":"` + environment + `","risk":"High","added":[{"kind":"Layer","id":"` + word + `","service":"gis","file":"metadata.json"}],
 			"modified":[{"kind":"Layer","id":"cities","fields":["srid"],"file":"metadata.json","breaking":true}],
 			"breaking":[{"kind":"Layer","id":"cities","reason":"srid changed"}]}`),
@@ -218,7 +218,7 @@ func (n *Node) Stage(environment, id string) {
 	}}})
 }
 
-// Finish activates the staged bundle, and the only node verifies it.
+// Finish activates the staged version, and the only node verifies it.
 func (n *Node) Finish(environment string) {
 	n.t.Helper()
 	n.finish(environment)

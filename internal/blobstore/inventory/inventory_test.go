@@ -8,21 +8,21 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 func hashesOf(names ...string) (hashes []string) {
 	for _, name := range names {
-		hashes = append(hashes, bundle.Digest([]byte(name)))
+		hashes = append(hashes, versioncodec.Digest([]byte(name)))
 	}
 	slices.Sort(hashes)
 	return hashes
 }
 
-func references(names ...string) (files []bundle.Reference) {
+func references(names ...string) (files []versioncodec.Reference) {
 	for _, name := range names {
-		files = append(files, bundle.Reference{Path: name, SHA256: hashesOf(name)[0], Size: 1})
+		files = append(files, versioncodec.Reference{Path: name, SHA256: hashesOf(name)[0], Size: 1})
 	}
 	return files
 }
@@ -32,15 +32,15 @@ func reserve(names ...string) *pb.Payload {
 }
 
 func storeVersion(t *testing.T, names ...string) *pb.Payload {
-	var files []bundle.File
+	var files []versioncodec.File
 	for _, r := range references(names...) {
 		files = append(files, r.File())
 	}
-	encoded, err := bundle.Encode(files)
+	encoded, err := versioncodec.Encode(files)
 	if err != nil {
 		t.Fatal(err)
 	}
-	chunk := &pb.UploadChunk{UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}
+	chunk := &pb.UploadChunk{UploadId: "u", Digest: versioncodec.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}
 	return &pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: chunk}}
 }
 

@@ -9,11 +9,11 @@ import (
 )
 
 // narrowToShared removes from two views what either of them hides, and reports whether there was any. What a change
-// withdraws is meant to be private, and what it reveals stays private until somebody has approved it.
+// hides is meant to be private, and what it reveals stays private until somebody has approved it.
 func narrowToShared(ctx context.Context, old, next *view) (narrowed bool, err error) {
 	size := func() int { return old.count() + next.count() + len(old.side.Columns) + len(next.side.Columns) }
 	before := size()
-	withdrawn, err := old.rowsHiddenIn(ctx, next)
+	hidden, err := old.rowsHiddenIn(ctx, next)
 	if err != nil {
 		return false, err
 	}
@@ -21,7 +21,7 @@ func narrowToShared(ctx context.Context, old, next *view) (narrowed bool, err er
 	if err != nil {
 		return false, err
 	}
-	old.narrow(next, withdrawn)
+	old.narrow(next, hidden)
 	next.narrow(old, revealed)
 	return size() < before, nil
 }

@@ -12,7 +12,7 @@ import (
 // LostFiles returns the data files of a version that were removed, or that no node has. Each event of a watch calls it, and
 // nearly always no file of any version is lost.
 func (c *Versions) LostFiles(state *fsm.State, digest string) (lost []*fsm.DataFile) {
-	version := state.Bundle(digest)
+	version := state.Version(digest)
 	if version == nil {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -31,18 +31,18 @@ func TestLostAndUnreplicatedFilesFollowHoldersAndDisks(t *testing.T) {
 		m := &pb.RecordData{NodeId: "a", Incarnation: "first", Index: store.State().Index(), Held: held, Missing: missing}
 		return apply(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: m}})
 	}
-	rivers := bundle.Reference{Path: "rivers", SHA256: bundle.Digest([]byte("rivers")), Size: 6}
-	roads := bundle.Reference{Path: "roads", SHA256: bundle.Digest([]byte("roads")), Size: 5}
-	encoded, err := bundle.Encode([]bundle.File{rivers.File(), roads.File()})
+	rivers := versioncodec.Reference{Path: "rivers", SHA256: versioncodec.Digest([]byte("rivers")), Size: 6}
+	roads := versioncodec.Reference{Path: "roads", SHA256: versioncodec.Digest([]byte("roads")), Size: 5}
+	encoded, err := versioncodec.Encode([]versioncodec.File{rivers.File(), roads.File()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	chunk := &pb.UploadChunk{UploadId: "u", Digest: bundle.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: bundle.Compress(encoded)}
+	chunk := &pb.UploadChunk{UploadId: "u", Digest: versioncodec.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}
 	settings := &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}}}
 	apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
 	apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
 	register("first")
-	apply(fsm.ReserveData("prod", "digest", "commit", []bundle.Reference{rivers, roads})[0])
+	apply(fsm.ReserveData("prod", "digest", "commit", []versioncodec.Reference{rivers, roads})[0])
 
 	steps := []struct {
 		name  string

@@ -30,7 +30,7 @@ func NewNotices(state *fsm.State, versions *Versions, visible func(environment s
 // Of returns the notices for the waiting deployment d. Each tells approvers one of the following:
 //
 //   - The data that d publishes are already public in another environment.
-//   - d withdraws public data, and those data stay public until d is deployed.
+//   - d hides public data, and those data stay public until d is deployed.
 //   - Some data could not be searched for email addresses and phone numbers.
 //   - An earlier deployment has the same files as d, so a rollback to that deployment would serve them at once.
 //
@@ -52,7 +52,7 @@ func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {
 		if environments, layers := n.alreadyPublic(env.Name, change.Publications()); len(layers) > 0 {
 			found = append(found, health.AlreadyPublic.With(d.ID, ListNames(environments), ListNames(layers)))
 		}
-		if layers := withdrawnLayers(active, waiting, d, target != nil); len(layers) > 0 {
+		if layers := layersThatHide(active, waiting, d, target != nil); len(layers) > 0 {
 			found = append(found, health.StillPublic.With(d.ID, ListNames(layers)))
 		}
 		if layers := unsearchedLayers(version.Model, change); len(layers) > 0 {
@@ -146,9 +146,9 @@ func (n *Notices) servedVersions() map[string]*exposure.Version {
 	return n.served
 }
 
-// withdrawnLayers returns the public layers of which a waiting version shows less. Features that a data file loses count
+// layersThatHide returns the public layers of which a waiting version shows less. Features that a data file loses count
 // only for a revert: otherwise they are as likely to be a broken export, which nobody should be urged to approve.
-func withdrawnLayers(active, waiting []exposure.Grant, d *fsm.Deployment, isRevert bool) (layers []string) {
+func layersThatHide(active, waiting []exposure.Grant, d *fsm.Deployment, isRevert bool) (layers []string) {
 	for _, loss := range exposure.NewChange(waiting, active, nil).Gains() {
 		if loss.IsPublic() {
 			layers = append(layers, loss.Layer)

@@ -4,7 +4,7 @@
 // # Caching
 //
 // Unchanged inputs are not processed again. The leader reads only the files whose Git ids changed
-// (gitsync/readcache.go), and neither parses nor plans an environment without such files. A node parses each content
+// (gitsync/readcache.go), and neither parses nor plans an environment without such files. A node parses each version
 // once, and shares one immutable model per environment and digest (internal/change/planning/versions.go). The drift check
 // builds its own from the disk. Building a new version's model, logging it and planning it still take time for every
 // layer.
@@ -39,7 +39,7 @@ type Version struct {
 	// Exposures are warnings that the configuration may reveal data by mistake. They come from Model.Exposures. A plan
 	// reports only those that the earlier version did not have.
 	Exposures []model.Problem
-	// Dialect is that of its bundle, if it has one.
+	// Dialect is that of its version, if it has one.
 	Dialect model.Dialect
 	// Ignored is the first key about access that this dialect is too old to obey, or zero.
 	Ignored model.Problem
@@ -55,8 +55,8 @@ type Request struct {
 	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
 	Compare Compare
-	// Withdrawn is what earlier rollbacks took from readers. A plan that brings it back is High at least.
-	Withdrawn Withdrawn
+	// RolledBack is what earlier rollbacks took from readers. A plan that brings it back is High at least.
+	RolledBack RolledBackLayers
 
 	// capturing means that the plan is for a capture, and not for a commit.
 	capturing bool
@@ -92,7 +92,7 @@ func Make(r Request) (plans.Plan, []model.Problem) {
 	r.announceReassignedIDs(&plan, changes)
 	r.announceCorrections(&plan, changes)
 	plan, errs := r.complete(plan, changes)
-	r.addWithdrawn(&plan)
+	r.addRolledBack(&plan)
 	return plan, append(errs, parser.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
 

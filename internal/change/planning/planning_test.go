@@ -15,7 +15,7 @@ import (
 // version has one layer of a database, with some more members.
 func version(t *testing.T, layer, settings string) Version {
 	t.Helper()
-	v, err := NewVersions(nil).Parse("production", Bundle{Dialect: model.NewestDialect, Files: []parser.File{
+	v, err := NewVersions(nil).Parse("production", StoredVersion{Dialect: model.NewestDialect, Files: []parser.File{
 		{Path: parser.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[
 			{"id":"parcels","title":"P","datasource":"pg","geometryColumn":"geom","geometryType":"Point","srid":4326,` + layer + `}]}]}`)},
 		{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"pg","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
@@ -50,7 +50,7 @@ func TestWhatAPlanNames(t *testing.T) {
 		return Request{Before: version(t, all, before), After: version(t, all, after)}
 	}
 	about := func(members string) Version {
-		v, err := NewVersions(nil).Parse("production", Bundle{Dialect: model.NewestDialect, Files: []parser.File{
+		v, err := NewVersions(nil).Parse("production", StoredVersion{Dialect: model.NewestDialect, Files: []parser.File{
 			{Path: parser.MetadataPath("production"), Content: []byte(`{"services":[],"catalog":{` + members + `}}`)},
 		}})
 		if err != nil {
@@ -213,7 +213,7 @@ func TestCatalogOfAFirstDeploymentIsNoReason(t *testing.T) {
 		`"catalog": {"title": "Open data"}`:               model.RiskLow,
 		`"catalog": {"title": "Open data"}, "servces": 1`: model.RiskMedium,
 	} {
-		first, err := NewVersions(nil).Parse("production", Bundle{Dialect: model.NewestDialect, Files: []parser.File{
+		first, err := NewVersions(nil).Parse("production", StoredVersion{Dialect: model.NewestDialect, Files: []parser.File{
 			{Path: parser.MetadataPath("production"), Content: []byte(`{"services": [], ` + members + "}")},
 		}})
 		if err != nil {

@@ -132,12 +132,12 @@ func UnrestoredControls(state *fsm.State, env *fsm.Environment) []string {
 	return keys
 }
 
-// ActivePolicy returns the Version.Policy against which plans compare: that of the active bundle, unless a rollback
+// ActivePolicy returns the StoredVersion.Policy against which plans compare: that of the active version, unless a rollback
 // retained another one.
-func ActivePolicy(active *fsm.Active, inBundle []byte) []byte {
+func ActivePolicy(active *fsm.Active, inVersion []byte) []byte {
 	switch {
 	case !active.PolicyRetained:
-		return inBundle
+		return inVersion
 	case active.Policy == nil:
 		return nil
 	}

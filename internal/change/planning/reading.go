@@ -24,14 +24,14 @@ func (c *Versions) ReadingDifferences(
 	if err != nil || old.Model == nil || old.Dialect >= model.NewestDialect {
 		return nil, err
 	}
-	stored := state.Bundle(digest)
-	bundle, err := UnpackBundle(stored.Compressed, stored.RawSize)
+	stored := state.Version(digest)
+	unpacked, err := UnpackVersion(stored.Compressed, stored.RawSize)
 	if err != nil {
 		return nil, err
 	}
 	// The earliest dialects stored every file, also those that only look like data.
-	files := slices.DeleteFunc(bundle.Files, func(f parser.File) bool { return parser.InDataFolder(environment, f.Path) })
-	newest := c.Files().Parse(model.NewestDialect, environment, files, bundle.Data)
+	files := slices.DeleteFunc(unpacked.Files, func(f parser.File) bool { return parser.InDataFolder(environment, f.Path) })
+	newest := c.Files().Parse(model.NewestDialect, environment, files, unpacked.Data)
 	if newest.Model == nil {
 		return refusedReadings(newest.Problems), nil
 	}

@@ -19,7 +19,7 @@ import (
 // stored leave them zero, and so does fullModel.
 func fieldsAfterTheRelease() []string { return nil }
 
-// Gates, rollback targets, withdrawals and captures store digests, which cover the Go names of the model's fields, their
+// Gates, rollback targets, rolled-back layers and captures store digests, which cover the Go names of the model's fields, their
 // order, and the String methods of their types. 2893526f (0.12.0) wrote the golden file, which is never recorded again.
 func TestDigestsOfAFullModelKeepTheirReleasedValues(t *testing.T) {
 	want, err := os.ReadFile("testdata/digests.golden")
@@ -147,14 +147,14 @@ func digestsOf(m *model.Model) string {
 			m.DataSources[0].Data = model.DataFile{}
 		}
 		version := Version{Model: m, Dialect: 12, Policy: []byte(`{"minimumApprovers":2}`)}
-		fmt.Fprintln(&text, kind, "version", version.Form())
+		fmt.Fprintln(&text, kind, "version", version.VisibleDigest())
 		for _, c := range version.Components() {
 			fmt.Fprintln(&text, kind, "component", strings.TrimSpace(c.Name+" "+c.Definition+" "+c.Data))
 		}
 		for _, fingerprint := range LayerFingerprints(m) {
 			fmt.Fprintln(&text, kind, "fingerprint", fingerprint.Definition, fingerprint.Full)
 		}
-		fmt.Fprintln(&text, kind, "form", newFormIndex(m).form(strings.ToLower(layer.ID)).parts)
+		fmt.Fprintln(&text, kind, "form", newLayerIndex(m).digests(strings.ToLower(layer.ID)).parts)
 	}
 	return text.String()
 }

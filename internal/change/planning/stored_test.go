@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
@@ -18,18 +18,18 @@ func files() []parser.File {
 	}
 }
 
-func TestContentSurvives(t *testing.T) {
+func TestStoredVersionSurvivesEncoding(t *testing.T) {
 	for name, policy := range map[string][]byte{"without policy": nil, "with policy": []byte(`{"a":1}`)} {
 		t.Run(name, func(t *testing.T) {
-			encoded, digest, err := planning.EncodeBundle(planning.Bundle{Files: files(), Policy: policy})
+			encoded, digest, err := planning.EncodeVersion(planning.StoredVersion{Files: files(), Policy: policy})
 			if err != nil {
 				t.Fatal(err)
 			}
-			opened, err := planning.UnpackBundle(bundle.Compress(encoded), int64(len(encoded)))
+			opened, err := planning.UnpackVersion(versioncodec.Compress(encoded), int64(len(encoded)))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if digest != bundle.Digest(encoded) || !bytes.Equal(opened.Policy, policy) || (policy == nil) != (opened.Policy == nil) {
+			if digest != versioncodec.Digest(encoded) || !bytes.Equal(opened.Policy, policy) || (policy == nil) != (opened.Policy == nil) {
 				t.Fatalf("it opens as %+v", opened)
 			}
 			for i, f := range opened.Files {
@@ -41,36 +41,36 @@ func TestContentSurvives(t *testing.T) {
 	}
 }
 
-// I6: a digest means the same catalog in every build. A content in the first dialect keeps the digest that the first
+// I6: a digest means the same catalog in every build. A version in the first dialect keeps the digest that the first
 // release gave it. The same files in a later dialect have another digest.
 func TestI6DialectIsPartOfTheDigest(t *testing.T) {
 	const released = "89f1f9b47f1134db7a4fe6471610c402f4eed0bac7504cb5f94f6270690c7148"
-	_, strict, err := planning.EncodeBundle(planning.Bundle{Files: files(), Dialect: model.Dialect(1)})
+	_, strict, err := planning.EncodeVersion(planning.StoredVersion{Files: files(), Dialect: model.Dialect(1)})
 	if err != nil || strict != released {
 		t.Fatalf("the digest is %s, it was %s (%v)", strict, released, err)
 	}
-	encoded, lenient, err := planning.EncodeBundle(planning.Bundle{Files: files(), Dialect: model.Dialect(2)})
+	encoded, lenient, err := planning.EncodeVersion(planning.StoredVersion{Files: files(), Dialect: model.Dialect(2)})
 	if err != nil || lenient == strict {
 		t.Fatalf("two dialects, one digest (%v)", err)
 	}
-	opened, err := planning.DecodeBundle(encoded)
+	opened, err := planning.DecodeVersion(encoded)
 	if err != nil || opened.Dialect != model.Dialect(2) || len(opened.Files) != len(files()) {
 		t.Fatalf("it opens as %+v (%v)", opened, err)
 	}
-	encoded, _, err = planning.EncodeBundle(planning.Bundle{Files: files(), Dialect: model.NewestDialect + 1})
+	encoded, _, err = planning.EncodeVersion(planning.StoredVersion{Files: files(), Dialect: model.NewestDialect + 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := planning.DecodeBundle(encoded); !errors.Is(err, planning.ErrDialect) {
+	if _, err := planning.DecodeVersion(encoded); !errors.Is(err, planning.ErrDialect) {
 		t.Fatalf("a content of a later build opens: %v", err)
 	}
 }
 
-// I6: the digest covers the policy too, because a content is identified by its digest.
+// I6: the digest covers the policy too, because a version is identified by its digest.
 func TestI6DigestCoversThePolicy(t *testing.T) {
 	seen := map[string]bool{}
 	for _, policy := range [][]byte{nil, []byte("{}"), []byte(`{"a":1}`)} {
-		_, digest, err := planning.EncodeBundle(planning.Bundle{Files: files(), Policy: policy})
+		_, digest, err := planning.EncodeVersion(planning.StoredVersion{Files: files(), Policy: policy})
 		if err != nil || seen[digest] {
 			t.Fatalf("digest %s, error %v", digest, err)
 		}
@@ -79,17 +79,17 @@ func TestI6DigestCoversThePolicy(t *testing.T) {
 }
 
 func TestDamage(t *testing.T) {
-	if _, err := planning.DecodeBundle([]byte("garbage")); err == nil {
+	if _, err := planning.DecodeVersion([]byte("garbage")); err == nil {
 		t.Fatal("garbage opens")
 	}
-	encoded, _, err := planning.EncodeBundle(planning.Bundle{Files: files()})
+	encoded, _, err := planning.EncodeVersion(planning.StoredVersion{Files: files()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := planning.UnpackBundle(bundle.Compress(encoded), int64(len(encoded))-1); err == nil {
+	if _, err := planning.UnpackVersion(versioncodec.Compress(encoded), int64(len(encoded))-1); err == nil {
 		t.Fatal("a content of another size opens")
 	}
-	if _, _, err := planning.EncodeBundle(planning.Bundle{Files: append(files(), files()...)}); err == nil {
+	if _, _, err := planning.EncodeVersion(planning.StoredVersion{Files: append(files(), files()...)}); err == nil {
 		t.Fatal("a file may be in a content once")
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/lru"
 )
 
-// ErrNotKept means that a state does not have a bundle.
+// ErrNotKept means that a state does not have a version.
 var ErrNotKept = errors.New("the bundle is not kept")
 
 // These limit a cache between two calls of Prune. A version counts with the size of its files.
@@ -82,17 +82,17 @@ func (c *Versions) Stored(state *fsm.State, environment, digest string) (Version
 	if digest == "" {
 		return Version{}, nil
 	}
-	stored := state.Bundle(digest)
+	stored := state.Version(digest)
 	if stored == nil {
 		return Version{}, ErrNotKept
 	}
-	return c.Get(environment, digest, func() (Bundle, error) {
-		return UnpackBundle(stored.Compressed, stored.RawSize)
+	return c.Get(environment, digest, func() (StoredVersion, error) {
+		return UnpackVersion(stored.Compressed, stored.RawSize)
 	})
 }
 
-// Get returns a version. If that is not cached, it calls open, which must return the bundle with this digest.
-func (c *Versions) Get(environment, digest string, open func() (Bundle, error)) (Version, error) {
+// Get returns a version. If that is not cached, it calls open, which must return the version with this digest.
+func (c *Versions) Get(environment, digest string, open func() (StoredVersion, error)) (Version, error) {
 	key := versionKey{environment, digest}
 	if c != nil {
 		if known, ok := c.parsed.Get(key); ok {
@@ -112,16 +112,16 @@ func (c *Versions) Get(environment, digest string, open func() (Bundle, error)) 
 
 // Parse parses the files in b. Unlike Get, it returns a Version that shares no memory with the cached versions. If the
 // files are invalid, the error is the first model.Problem of severity Error.
-func (c *Versions) Parse(environment string, b Bundle) (Version, error) {
+func (c *Versions) Parse(environment string, b StoredVersion) (Version, error) {
 	return c.parseWith(c.Files().Parse, environment, b)
 }
 
 type parseFunc func(model.Dialect, string, []parser.File, []model.DataFile) parser.Parsed
 
-func (c *Versions) parseWith(parse parseFunc, environment string, b Bundle) (Version, error) {
+func (c *Versions) parseWith(parse parseFunc, environment string, b StoredVersion) (Version, error) {
 	parsed := parse(max(b.Dialect, dialects.Initial), environment, b.Files, b.Data)
 	v := Version{Model: parsed.Model, Dialect: b.Dialect}
-	v.Policy = bytes.Clone(b.Policy) // or it would keep the whole bundle in memory
+	v.Policy = bytes.Clone(b.Policy) // or it would keep the whole version in memory
 	for _, problem := range parsed.Problems {
 		if problem.Severity == model.Error {
 			return Version{}, problem
@@ -153,7 +153,7 @@ func (c *Versions) Prune(state *fsm.State) {
 	}
 	wanted := map[versionKey]bool{}
 	for env := range state.Environments() {
-		for _, b := range state.BundlesAtHand(env) {
+		for _, b := range state.VersionsAtHand(env) {
 			wanted[versionKey{env.Name, b.Digest}] = len(b.Data) > 0 // the model names their indexes
 		}
 		wanted[versionKey{env.Name, env.Base().Digest}] = true

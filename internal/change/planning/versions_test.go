@@ -14,8 +14,8 @@ import (
 func TestVersionsShareAModelUntilItIsDropped(t *testing.T) {
 	versions := NewVersions(nil)
 	get := func(environment, digest string) *model.Model {
-		version, err := versions.Get(environment, digest, func() (Bundle, error) {
-			return Bundle{Files: []parser.File{{Path: parser.MetadataPath(environment), Content: []byte(`{"services": []}`)}}}, nil
+		version, err := versions.Get(environment, digest, func() (StoredVersion, error) {
+			return StoredVersion{Files: []parser.File{{Path: parser.MetadataPath(environment), Content: []byte(`{"services": []}`)}}}, nil
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -49,7 +49,7 @@ func feedModel(t *testing.T, versions *Versions, title string, size int64) *mode
 	const sources = `{"datasources": [{"id": "x", "type": "CSV", "path": "/x.csv"}, {"id": "y", "type": "CSV", "path": "/y.csv"}]}`
 	const metadata = `{"services": [{"id": "maps", "title": "Maps", "layers": [
 		{"id": "x", "title": "X", "datasource": "x"}, {"id": "y", "title": %q, "datasource": "y"}]}]}`
-	b := Bundle{
+	b := StoredVersion{
 		Dialect: model.NewestDialect,
 		Files: []parser.File{
 			{Path: parser.DataSourcesPath("a"), Content: []byte(sources)},
@@ -60,7 +60,7 @@ func feedModel(t *testing.T, versions *Versions, title string, size int64) *mode
 			{Path: "y.csv", SHA256: fmt.Sprintf("%064d", 0), Size: 1},
 		},
 	}
-	version, err := versions.Get("a", fmt.Sprint(title, size), func() (Bundle, error) { return b, nil })
+	version, err := versions.Get("a", fmt.Sprint(title, size), func() (StoredVersion, error) { return b, nil })
 	if err != nil {
 		t.Fatal(err)
 	}

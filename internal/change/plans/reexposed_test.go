@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/modeltest"
 )
 
-func TestReexposedNamesWithdrawnRowsAndColumns(t *testing.T) {
+func TestReexposedNamesHiddenRowsAndColumns(t *testing.T) {
 	for _, test := range []struct{ active, target, want string }{
 		{"x h=1 where a = 1", "x h=1", "x (rows)"},
 		{"x h=1 name", "x h=1 name,phone", "x (columns)"},

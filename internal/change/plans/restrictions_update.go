@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/exposure"
 )
 
-// maxAddedRestrictions bounds the restrictions that one activation adds beside those of its bundle, in bytes. They
+// maxAddedRestrictions bounds the restrictions that one activation adds beside those of its version, in bytes. They
 // travel in one log entry.
 const maxAddedRestrictions = 128 << 10
 

@@ -9,7 +9,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 
@@ -55,7 +55,7 @@ func encodePlan(plan Plan) ([]byte, error) {
 		return text, nil
 	}
 	packed := binary.AppendUvarint([]byte{packedPlan}, uint64(len(text)))
-	return append(packed, bundle.Compress(text)...), nil
+	return append(packed, versioncodec.Compress(text)...), nil
 }
 
 // Decode reads what Encode wrote.
@@ -66,7 +66,7 @@ func Decode(stored []byte) (Plan, error) {
 		if n <= 0 || size > maxPlanJSON {
 			return plan, fmt.Errorf("%w: its size is missing", errPlan)
 		}
-		text, err := bundle.Decompress(stored[1+n:], int64(size), maxPlanJSON)
+		text, err := versioncodec.Decompress(stored[1+n:], int64(size), maxPlanJSON)
 		if err != nil {
 			return plan, fmt.Errorf("%w: %w", errPlan, err)
 		}

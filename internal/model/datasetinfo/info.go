@@ -1,5 +1,5 @@
 // Package datasetinfo has the values with which a publisher describes a catalog, a service or a layer: contact, links,
-// translations and time columns. Package catalog reads them, and api/ogc shows them.
+// translations and time columns. Package parser reads them, and api/ogc shows them.
 package datasetinfo
 
 import (

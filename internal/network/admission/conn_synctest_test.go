@@ -30,7 +30,7 @@ func TestLongTurnEndsWhenTheRequestWaits(t *testing.T) {
 		}, longTurnLength},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			g := NewGate(2, 1, &Stats{})
+			g := NewCPUQueue(2, 1, &Stats{})
 			first, second := enter(t, g, "layer"), enter(t, g, "layer")
 			silent, _ := io.Pipe()
 			defer silent.Close()

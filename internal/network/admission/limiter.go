@@ -1,7 +1,7 @@
 // Package admission shares the processors, memory and disk of a node between its clients, so that none of them can
 // exhaust the node or block the others.
 //
-// Two stages bound the CPU time of readers (I33). Every request takes a short turn at the [Gate], which is all that a cheap
+// Two stages bound the CPU time of readers (I33). Every request takes a short turn at the [CPUQueue], which is all that a cheap
 // one needs. Work that can take long, such as a query, also takes a slot of a [Limiter]. Work on the rows of a database
 // alternates with waiting, and takes long turns instead. The stages cannot deadlock, because every turn expires.
 package admission

@@ -99,7 +99,7 @@ func (d *Document) AuthOptions() []oauth2.AuthCodeOption {
 	return nil
 }
 
-// RevocationURL returns where one refresh token can be revoked, or "". Google would withdraw the person's grant for all
+// RevocationURL returns where one refresh token can be revoked, or "". Google would revoke the person's grant for all
 // devices and for all clients of the project.
 func (d *Document) RevocationURL() string {
 	if d.Issuer == googleIssuer {

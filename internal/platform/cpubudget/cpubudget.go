@@ -32,14 +32,14 @@ type Budget struct {
 
 // Get returns the budget of this process. It is computed once, before Apply changes GOMAXPROCS.
 var Get = sync.OnceValue(func() Budget {
-	return plan(runtime.NumCPU(), runtime.GOMAXPROCS(0), os.Getenv("GOMAXPROCS") != "")
+	return compute(runtime.NumCPU(), runtime.GOMAXPROCS(0), os.Getenv("GOMAXPROCS") != "")
 })
 
 // Apply sets GOMAXPROCS for a node.
 func Apply() { runtime.GOMAXPROCS(Get().Processors) }
 
-// plan computes a budget. Unless the operator has fixed it, maxProcs is Go's default, which follows the container's quota.
-func plan(machineCPUs, maxProcs int, fixed bool) Budget {
+// compute computes a budget. Unless the operator has fixed it, maxProcs is Go's default, which follows the container's quota.
+func compute(machineCPUs, maxProcs int, fixed bool) Budget {
 	cpus := min(machineCPUs, maxProcs)
 	readers := cpus + 1 // or a CPU would be idle whenever one request hands its slot to the next
 	if fixed {

@@ -17,7 +17,7 @@ func TestReadersLeaveProcessorsSpare(t *testing.T) {
 		"GOMAXPROCS above the CPUs": {2, 16, true, Budget{CPUs: 2, Readers: 3, Processors: 16}},
 		"GOMAXPROCS of 1":           {2, 1, true, Budget{CPUs: 1, Readers: 1, Processors: 1}},
 	} {
-		if got := plan(test.machine, test.maxProcs, test.fixed); got != test.want {
+		if got := compute(test.machine, test.maxProcs, test.fixed); got != test.want {
 			t.Errorf("%s: %+v, want %+v", name, got, test.want)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// cityPlan returns the plan for a table with the common column types, and cityRow one of its rows in binary format.
-func cityPlan(t testing.TB) *plan {
+// cityMapping returns the mapping for a table with the common column types, and cityRow one of its rows in binary format.
+func cityMapping(t testing.TB) *mapping {
 	t.Helper()
 	names := map[string]string{"id": "int4", "geom": "geometry", "name": "text", "population": "int4", "area": "float8",
 		"capital": "bool", "founded": "date", "seen": "timestamptz"}
@@ -30,14 +30,14 @@ func cityPlan(t testing.TB) *plan {
 		"founded": "date", "seen": "datetime"} {
 		layer.Properties = append(layer.Properties, model.Property{Name: name, Type: kind})
 	}
-	p, err := table.planFor(layer)
+	p, err := table.mappingFor(layer)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
 
-func cityRow(t testing.TB, p *plan) [][]byte {
+func cityRow(t testing.TB, p *mapping) [][]byte {
 	t.Helper()
 	point, err := hex.DecodeString("0101000020e6100000cdcccccccccc02400ad7a3703d6a4840") // SRID=4326;POINT(2.35 48.83)
 	if err != nil {
@@ -56,7 +56,7 @@ func cityRow(t testing.TB, p *plan) [][]byte {
 // A feature needs no memory allocations, and a statement few, so that large pages do not burden the garbage
 // collector.
 func TestAllocations(t *testing.T) {
-	p := cityPlan(t)
+	p := cityMapping(t)
 	row, buffer := cityRow(t, p), make([]byte, 0, featureBytes)
 	if allocated := testing.AllocsPerRun(100, func() {
 		if _, err := p.append(buffer[:0], row, wkb.Options{}); err != nil {
@@ -71,7 +71,7 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-func page(t testing.TB, p *plan, q geo.Query) *statement {
+func page(t testing.TB, p *mapping, q geo.Query) *statement {
 	c := &conditions{}
 	if err := c.inside(p, q, columnStats{}, true); err != nil {
 		t.Fatal(err)
@@ -80,7 +80,7 @@ func page(t testing.TB, p *plan, q geo.Query) *statement {
 }
 
 func BenchmarkFeature(b *testing.B) {
-	p := cityPlan(b)
+	p := cityMapping(b)
 	row, buffer := cityRow(b, p), make([]byte, 0, featureBytes)
 	b.ReportAllocs()
 	for b.Loop() {
@@ -91,7 +91,7 @@ func BenchmarkFeature(b *testing.B) {
 }
 
 func BenchmarkStatement(b *testing.B) {
-	p := cityPlan(b)
+	p := cityMapping(b)
 	q := geo.Query{Limit: 10, Offset: 5, BBox: &geo.BBox{MinX: 1, MinY: 2, MaxX: 4, MaxY: 5}}
 	b.ReportAllocs()
 	for b.Loop() {

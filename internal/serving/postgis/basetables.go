@@ -52,7 +52,7 @@ func sourceOf(ctx context.Context, q rowQuerier, t *table) (capturefile.Source, 
 
 // ForeignKeys returns the tables that a layer's rows come from, and the tables that their foreign keys reference.
 func (s *source) ForeignKeys(ctx context.Context, layer *model.Layer) (keys capturefile.ForeignKeys, err error) {
-	p, err := s.backgroundPlan(ctx, layer)
+	p, err := s.backgroundMapping(ctx, layer)
 	if err != nil {
 		return keys, err
 	}

@@ -24,7 +24,7 @@ const (
 // inside adds the condition that a geometry intersects a box. Rows without a geometry are in every box
 // (/req/core/fc-bbox-response C). The condition only includes them if some are known to exist, because a search for
 // them reads the whole index.
-func (c *conditions) inside(p *plan, q geo.Query, known columnStats, prefilter bool) error {
+func (c *conditions) inside(p *mapping, q geo.Query, known columnStats, prefilter bool) error {
 	one, err := p.boxCondition(*q.BBox, prefilter)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ type boxCondition struct {
 	direct bool
 }
 
-func (p *plan) boxCondition(b geo.BBox, prefilter bool) (boxCondition, error) {
+func (p *mapping) boxCondition(b geo.BBox, prefilter bool) (boxCondition, error) {
 	if b.EPSG() == p.srid {
 		return boxCondition{b.Parts(), p.meetsDirectly, true}, nil
 	}
@@ -87,7 +87,7 @@ func (p *plan) boxCondition(b geo.BBox, prefilter bool) (boxCondition, error) {
 }
 
 // foreignBox compares with a box that is a box neither in the table's CRS nor in WGS 84. Each row is converted to its CRS.
-func (p *plan) foreignBox(b geo.BBox, prefilter bool) (boxCondition, error) {
+func (p *mapping) foreignBox(b geo.BBox, prefilter bool) (boxCondition, error) {
 	toDegrees, known := projection.Between(b.EPSG(), geo.WGS84)
 	if !known {
 		return boxCondition{}, fmt.Errorf("%w: bbox in EPSG:%d", geo.ErrCRS, b.EPSG())
@@ -113,7 +113,7 @@ func (p *plan) foreignBox(b geo.BBox, prefilter bool) (boxCondition, error) {
 // precision, so they are only right at some distance from the edge of the box. Geometries near the edge are compared
 // exactly; points by their coordinates, which is faster. With AND instead of CASE, the planner would expect too few
 // rows.
-func (p *plan) meetsDirectly(s *statement, part geo.BBox) {
+func (p *mapping) meetsDirectly(s *statement, part geo.BBox) {
 	geometry, boxed := p.searched(), p.boxed()
 	s.add(boxed, p.table.operators, "&&) ")
 	s.bindBox(p, part, p.srid)
@@ -151,7 +151,7 @@ func wellInside(b geo.BBox) (geo.BBox, bool) {
 }
 
 // envelope adds a box as a geometry.
-func (p *plan) envelope(s *statement, b geo.BBox, srid int) {
+func (p *mapping) envelope(s *statement, b geo.BBox, srid int) {
 	s.add(p.function("ST_MakeEnvelope"), "(")
 	for _, v := range []float64{b.MinX, b.MinY, b.MaxX, b.MaxY} {
 		s.bind(v, "::float8")
@@ -164,10 +164,10 @@ func (p *plan) envelope(s *statement, b geo.BBox, srid int) {
 const datumShift = 0.05
 
 // canNarrow reports whether near can find the rows in a box in degrees.
-func (p *plan) canNarrow(b geo.BBox) bool { return geo.IsInDegrees(p.srid) || isSmall(b) }
+func (p *mapping) canNarrow(b geo.BBox) bool { return geo.IsInDegrees(p.srid) || isSmall(b) }
 
 // near compares with the converted box, which is slightly enlarged so that no row in the box is missed.
-func (p *plan) near(s *statement, b geo.BBox) {
+func (p *mapping) near(s *statement, b geo.BBox) {
 	if geo.IsInDegrees(p.srid) && (p.wraps.Load() > 0 || !isSmall(b)) {
 		p.overlap(s, geo.Around([]geo.BBox{p.roughly(b)}, int(p.wraps.Load())))
 		return
@@ -184,7 +184,7 @@ func (p *plan) near(s *statement, b geo.BBox) {
 
 // roughly returns a box in another system with degrees. It holds the places whether or not the database knows the shift
 // between the two datums.
-func (p *plan) roughly(b geo.BBox) geo.BBox {
+func (p *mapping) roughly(b geo.BBox) geo.BBox {
 	margin := datumShift
 	if there, known := projection.Between(geo.WGS84, p.srid); known {
 		if image, converted := projection.Image(b, there); converted {
@@ -196,7 +196,7 @@ func (p *plan) roughly(b geo.BBox) geo.BBox {
 }
 
 // overlap compares the boxes of rows with boxes in the table's system.
-func (p *plan) overlap(s *statement, parts []geo.BBox) {
+func (p *mapping) overlap(s *statement, parts []geo.BBox) {
 	for i, part := range parts {
 		s.add([]string{"(", " OR "}[min(i, 1)], p.boxed(), p.table.operators, "&&) ")
 		s.bindBox(p, part, p.srid)

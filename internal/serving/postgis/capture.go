@@ -210,7 +210,7 @@ func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []
 	natural := slices.Clone(request.Optional)
 	r.header.All = slices.ContainsFunc(layers, func(layer *model.Layer) bool { return len(layer.Properties) == 0 })
 	for i, layer := range layers {
-		p, err := t.newPlan(layer)
+		p, err := t.newMapping(layer)
 		if err != nil {
 			return err
 		}
@@ -264,7 +264,7 @@ func (r *captureRead) add(stored capturefile.Column, c *column, f form) {
 	}
 }
 
-func (r *captureRead) addID(p *plan) {
+func (r *captureRead) addID(p *mapping) {
 	stored := capturefile.Column{Name: p.id.name, Type: capturefile.TypeID}
 	if p.id.hasType("uuid") {
 		stored.UUID = true
@@ -274,7 +274,7 @@ func (r *captureRead) addID(p *plan) {
 	r.unique = r.unique || p.key() != ""
 }
 
-func (r *captureRead) addGeometry(ctx context.Context, q rowQuerier, p *plan, skipped *unconvertible) error {
+func (r *captureRead) addGeometry(ctx context.Context, q rowQuerier, p *mapping, skipped *unconvertible) error {
 	stored := capturefile.Column{Name: p.geometry.name, Type: capturefile.TypeGeometry, LayerSRID: p.srid, SRID: geo.WGS84}
 	if slices.Contains(r.header.Columns, stored) {
 		return nil
@@ -322,7 +322,7 @@ func (r *captureRead) addShape(stored capturefile.Column, shape, leftOut string)
 }
 
 // mayHaveEmptyPoints reports whether the column's type allows geometries with an empty point as a member.
-func (p *plan) mayHaveEmptyPoints() bool {
+func (p *mapping) mayHaveEmptyPoints() bool {
 	return slices.Contains([]string{"Geometry", "GeometryCollection", "MultiPoint"}, p.geometry.geometry)
 }
 

@@ -13,7 +13,7 @@ import (
 // CaptureDifferences looks for rows that a capture would serve differently, among those that a filter selects.
 func (s *source) CaptureDifferences(ctx context.Context, layer *model.Layer, where *cql.Filter) (capturefile.Differences, error) {
 	var found capturefile.Differences
-	p, err := s.backgroundPlan(ctx, layer)
+	p, err := s.backgroundMapping(ctx, layer)
 	if err != nil {
 		return found, err
 	}
@@ -45,7 +45,7 @@ func (s *source) CaptureDifferences(ctx context.Context, layer *model.Layer, whe
 }
 
 // selectIrregularRows counts the null ids, the empty geometries, and the curves.
-func (p *plan) selectIrregularRows(s *statement, c *conditions) {
+func (p *mapping) selectIrregularRows(s *statement, c *conditions) {
 	s.add("SELECT count(*) - count(", p.quoted(p.id), ")")
 	for _, test := range []string{"ST_IsEmpty", "ST_HasArc"} {
 		s.add(", count(*) FILTER (WHERE ", p.function(test), "(", p.shape(), "))")
@@ -55,7 +55,7 @@ func (p *plan) selectIrregularRows(s *statement, c *conditions) {
 }
 
 // selectRepeatedIDs counts the ids that a selected row shares with another. Without visibleIDs, that may be a hidden one.
-func (p *plan) selectRepeatedIDs(s *statement, c *conditions, visibleIDs bool) {
+func (p *mapping) selectRepeatedIDs(s *statement, c *conditions, visibleIDs bool) {
 	selected := "1"
 	if visibleIDs {
 		selected = "2"
@@ -69,7 +69,7 @@ func (p *plan) selectRepeatedIDs(s *statement, c *conditions, visibleIDs bool) {
 }
 
 // selectMisplaced counts the geometries that are no longitudes and latitudes in WGS 84. It fails if one cannot be converted.
-func (p *plan) selectMisplaced(s *statement, c *conditions) {
+func (p *mapping) selectMisplaced(s *statement, c *conditions) {
 	shape := p.shape()
 	if p.srid != geo.WGS84 || p.isMixed() {
 		shape = p.converted(geo.WGS84)

@@ -64,7 +64,7 @@ func (s *source) examine(ctx context.Context, layer *model.Layer, budget int) ([
 	return slices.Concat(s.warnings, findings, s.damaged.Findings(layer), s.altered.Findings(layer)), err
 }
 
-// checkTable compares the layer with the database's catalog.
+// checkTable compares the layer with the database's system catalog.
 func (s *source) checkTable(ctx context.Context, conn *session, layer *model.Layer, budget int) ([]geo.Finding, error) {
 	t, err := s.tables.load(ctx, conn, layer.Table)
 	if err != nil {
@@ -140,7 +140,7 @@ func suggestTable(wanted string, names []string) string {
 	return levenshtein.Suggest(wanted, names)
 }
 
-// check compares the layer with the table's columns, as the database's catalog describes them.
+// check compares the layer with the table's columns, as the database's system catalog describes them.
 func (t *table) check(layer *model.Layer) []geo.Finding {
 	var findings []geo.Finding
 	if !t.readable {
@@ -379,7 +379,7 @@ func (t *table) checkGroups(c *column, layer *model.Layer, groups []sample) []ge
 	return findings
 }
 
-// tryQuery reads features. This finds problems that the database's catalog does not show, such as a view that fails, a
+// tryQuery reads features. This finds problems that the database's system catalog does not show, such as a view that fails, a
 // reference system that the database does not know, or geometries that cannot be converted. It reads many features only
 // if mayRead allows it.
 func (s *source) tryQuery(ctx context.Context, layer *model.Layer, budget int) error {
@@ -406,7 +406,7 @@ func (s *source) tryQuery(ctx context.Context, layer *model.Layer, budget int) e
 // rowsWithin returns how many of a layer's first rows may be read, up to one more than sampleRows.
 func (s *source) rowsWithin(ctx context.Context, layer *model.Layer, budget int) (rows int, err error) {
 	err = s.withConnection(ctx, layer, func(conn *session, t *table) error {
-		p, err := t.planFor(layer)
+		p, err := t.mappingFor(layer)
 		if err != nil {
 			return err
 		}

@@ -13,7 +13,7 @@ import (
 
 // A table that changed after a deployment was checked is not read with what is left of it.
 func TestTablesThatNoLongerFit(t *testing.T) {
-	p := cityPlan(t)
+	p := cityMapping(t)
 	good := model.Layer{Table: "public.cities", GeometryColumn: "geom", SRID: geo.WGS84, Properties: []model.Property{{Name: "name", Type: "string"}, {Name: "area", Type: "number"}}}
 	for name, spoil := range map[string]func(*table, *model.Layer){
 		"":                               func(*table, *model.Layer) {},
@@ -28,7 +28,7 @@ func TestTablesThatNoLongerFit(t *testing.T) {
 		layer.Properties = slices.Clone(good.Properties)
 		changed := &table{schema: "public", name: "cities", key: "id", postgis: p.table.postgis, columns: p.table.columns}
 		spoil(changed, &layer)
-		if _, err := changed.newPlan(&layer); errors.Is(err, geo.ErrUnavailable) != (name != "") {
+		if _, err := changed.newMapping(&layer); errors.Is(err, geo.ErrUnavailable) != (name != "") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
@@ -68,7 +68,7 @@ func TestWhatATableNameCanMean(t *testing.T) {
 // Rows of another system, and those whose coordinates are no numbers, have warnings of their own. They do not show that a
 // table has metres instead of degrees.
 func TestRowsThatShowNoUnits(t *testing.T) {
-	p := cityPlan(t)
+	p := cityMapping(t)
 	layer := &model.Layer{Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: geo.WGS84}
 	good := sample{Kind: "ST_Point", SRID: geo.WGS84, Degrees: true, Finite: true, Count: 10, ID: "1", X: 7, Y: 51}
 	metres := sample{Kind: "ST_Point", SRID: geo.WGS84, Finite: true, Count: 10, ID: "2", X: 400_000, Y: 5_700_000}

@@ -25,7 +25,7 @@ type columnStats struct {
 const factShare = 200
 
 // statsOf returns the facts of a layer's geometry column, and reads them if they are unknown or old.
-func (ts *tables) statsOf(ctx context.Context, q rowQuerier, p *plan) (columnStats, error) {
+func (ts *tables) statsOf(ctx context.Context, q rowQuerier, p *mapping) (columnStats, error) {
 	if err := ts.systemsOf(ctx, q, p); err != nil {
 		return columnStats{}, err
 	}
@@ -35,7 +35,7 @@ func (ts *tables) statsOf(ctx context.Context, q rowQuerier, p *plan) (columnSta
 	return known, err
 }
 
-func (ts *tables) cachedStats(ctx context.Context, q rowQuerier, p *plan) (columnStats, error) {
+func (ts *tables) cachedStats(ctx context.Context, q rowQuerier, p *mapping) (columnStats, error) {
 	ts.mu.Lock()
 	known, found := ts.stats[p.factKey]
 	now := time.Now()
@@ -59,7 +59,7 @@ func (ts *tables) cachedStats(ctx context.Context, q rowQuerier, p *plan) (colum
 	return known, nil
 }
 
-func (p *plan) look(ctx context.Context, q rowQuerier) (columnStats, error) {
+func (p *mapping) look(ctx context.Context, q rowQuerier) (columnStats, error) {
 	var f columnStats
 	if !p.geometry.notNull {
 		statement := "SELECT EXISTS (SELECT FROM " + p.table.quoted + " AS t WHERE " + p.quoted(p.geometry) + " IS NULL)"

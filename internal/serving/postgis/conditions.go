@@ -134,7 +134,7 @@ func (c *column) notBefore(v time.Time) time.Time {
 
 // id adds the condition that a row has the id that a request's path contains. The first comparison can use an index on the
 // column, and the second one accepts only the spelling that features show, whatever the column's collation is.
-func (c *conditions) id(p *plan, id string) {
+func (c *conditions) id(p *mapping, id string) {
 	if strings.ContainsRune(id, 0) || !utf8.ValidString(id) || !p.table.encoding.holds(id) {
 		c.none = true
 		return

@@ -12,7 +12,7 @@ import (
 
 // A condition that a column cannot meet selects no row, instead of every row or an error.
 func TestConditionsThatNothingMeets(t *testing.T) {
-	p := cityPlan(t)
+	p := cityMapping(t)
 	equal := func(property string, value any) cql.Node {
 		return &cql.Comparison{Property: property, Type: "string", Operator: cql.Equal, Value: value}
 	}
@@ -43,13 +43,13 @@ func TestConditionsThatNothingMeets(t *testing.T) {
 }
 
 func TestIDsThatNoRowHas(t *testing.T) {
-	p := cityPlan(t)
+	p := cityMapping(t)
 	for kind, ids := range map[string][]string{
 		"int4": {"7", "07", "x", "7\x00"}, "uuid": {"017f22e2-79b0-7cc3-98c4-dc0c0c07398f", "7", "017f22e2-79b0-7cc3-98c4-dc0c0c07398f\x00"}, "text": {"a", "a\x00", "\xff"},
 	} {
 		id := *p.id
 		id.typeName = kind
-		other := &plan{id: &id, table: p.table}
+		other := &mapping{id: &id, table: p.table}
 		for i, text := range ids {
 			c := &conditions{}
 			c.id(other, text)
@@ -82,7 +82,7 @@ func TestSearchesWithoutAnEstimate(t *testing.T) {
 
 // A cursor counts only for the ids for which it was made.
 func TestCursorsOfOtherIDs(t *testing.T) {
-	s, p := &source{}, mapPlan(t, "Point", geo.WGS84)
+	s, p := &source{}, mapLayerMapping(t, "Point", geo.WGS84)
 	for name, test := range map[string]struct {
 		key    string
 		unique []string

@@ -17,7 +17,7 @@ const maxPoints = 1 << 16
 
 // crowd returns a condition for the points that a tile shows if more than its limit overlap it, otherwise nil. It chooses
 // them as mvt.Crowd does.
-func (s *source) crowd(ctx context.Context, conn *session, p *plan, t geo.Tile, c *conditions) (func(*statement), error) {
+func (s *source) crowd(ctx context.Context, conn *session, p *mapping, t geo.Tile, c *conditions) (func(*statement), error) {
 	if p.geometry.geometry != "Point" {
 		return nil, nil
 	}
@@ -36,13 +36,13 @@ func (s *source) crowd(ctx context.Context, conn *session, p *plan, t geo.Tile, 
 	return p.among(mvt.OnePerSpot(mvt.InMortonOrder(small), max(1, t.Limit)), false), nil
 }
 
-func (p *plan) hasWholeIDs() bool { return p.id.hasType("int2", "int4", "int8") }
+func (p *mapping) hasWholeIDs() bool { return p.id.hasType("int2", "int4", "int8") }
 
 // hasKeys reports whether an index finds rows by whole numbers as their ids.
-func (p *plan) hasKeys() bool { return p.key() != "" && p.hasWholeIDs() }
+func (p *mapping) hasKeys() bool { return p.key() != "" && p.hasWholeIDs() }
 
 // among returns the condition that a row is one of the chosen ones, which have their keys or hashes as Key.
-func (p *plan) among(chosen []mvt.Small, byKey bool) func(*statement) {
+func (p *mapping) among(chosen []mvt.Small, byKey bool) func(*statement) {
 	var list strings.Builder
 	for i, one := range chosen {
 		list.WriteString([]string{"{", ","}[min(i, 1)])
@@ -70,7 +70,7 @@ func (p *plan) among(chosen []mvt.Small, byKey bool) func(*statement) {
 }
 
 // hash returns SQL for a number of 32 bits that spreads the rows evenly. For whole numbers as ids, it is that of hashOf.
-func (p *plan) hash() string {
+func (p *mapping) hash() string {
 	if p.hasWholeIDs() {
 		return "((coalesce(" + p.quoted(p.id) + ", 0)::pg_catalog.int8 & 2147483647) * 2654435769 & 4294967295)"
 	}
@@ -80,7 +80,7 @@ func (p *plan) hash() string {
 func hashOf(id int64) uint32 { return uint32((id & (1<<31 - 1)) * 2654435769) }
 
 // around returns the width of the map of the world in the units of the table's system, roughly if that is not a map of the world.
-func (p *plan) around() float64 {
+func (p *mapping) around() float64 {
 	if worldWidth := geo.WorldWidth(p.srid); worldWidth > 0 {
 		return worldWidth
 	}
@@ -88,11 +88,11 @@ func (p *plan) around() float64 {
 }
 
 // pixel returns the size of a pixel in the same units.
-func (p *plan) pixel(t geo.Tile) float64 { return p.around() / float64(int(mvt.Pixels)<<t.Matrix) }
+func (p *mapping) pixel(t geo.Tile) float64 { return p.around() / float64(int(mvt.Pixels)<<t.Matrix) }
 
 // shares returns how far a point of the table's system is from the centre of the map of the world to the east and to the north,
 // as shares of the whole map. Other systems than those of the whole world have a map of their own.
-func (p *plan) shares(x, y float64) (east, north float64) {
+func (p *mapping) shares(x, y float64) (east, north float64) {
 	if geo.IsInDegrees(p.srid) {
 		const radian = math.Pi / 180
 		sine := math.Sin(max(-89, min(89, y)) * radian)
@@ -102,7 +102,7 @@ func (p *plan) shares(x, y float64) (east, north float64) {
 }
 
 // selectCoordinates finds points with their coordinates in the table's system, and with their ids or the hashes of those.
-func (p *plan) selectCoordinates(c *conditions) *statement {
+func (p *mapping) selectCoordinates(c *conditions) *statement {
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, []int16{binaryFormat, binaryFormat, binaryFormat}
 	shape := p.searched()
@@ -121,7 +121,7 @@ func (p *plan) selectCoordinates(c *conditions) *statement {
 }
 
 // selectPixels finds the first point of each pixel, with the share of the map at which its pixel begins; see shares.
-func (p *plan) selectPixels(t geo.Tile, c *conditions) *statement {
+func (p *mapping) selectPixels(t geo.Tile, c *conditions) *statement {
 	s := newStatement()
 	s.without, s.fresh, s.results = c.without, c.fresh, []int16{binaryFormat, binaryFormat, binaryFormat}
 	shape := p.searched()
@@ -147,7 +147,7 @@ func (p *plan) selectPixels(t geo.Tile, c *conditions) *statement {
 }
 
 // convertibleOnly adds the condition that a row's geometry can be converted.
-func (p *plan) convertibleOnly(s *statement) {
+func (p *mapping) convertibleOnly(s *statement) {
 	if s.without != nil {
 		s.add(" AND NOT (")
 		s.without(s)
@@ -155,9 +155,9 @@ func (p *plan) convertibleOnly(s *statement) {
 	}
 }
 
-// readPoints reads the rows of selectCoordinates for a plan, or of selectPixels if that is nil. It returns their number too, because not
+// readPoints reads the rows of selectCoordinates for a mapping, or of selectPixels if that is nil. It returns their number too, because not
 // all of them are on the map.
-func (s *source) readPoints(ctx context.Context, conn *session, p *plan, t geo.Tile, st *statement) (small []mvt.Small, read int, err error) {
+func (s *source) readPoints(ctx context.Context, conn *session, p *mapping, t geo.Tile, st *statement) (small []mvt.Small, read int, err error) {
 	err = s.eachRow(ctx, conn, st, func(row [][]byte) error {
 		read++
 		if row[0] == nil || row[1] == nil {

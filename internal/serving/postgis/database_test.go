@@ -243,7 +243,7 @@ func TestCornersInDegrees(t *testing.T) {
 		s := startServer(t, func(string, string) reply { return test.answer }).open(t, patient)
 		withConn(t, s, func(conn *session) {
 			points := []orb.Point{{400_000, 5_700_000}, {500_000, 5_800_000}}
-			if got := mapPlan(t, "Point", utm32).inDegrees(t.Context(), conn, points); got != test.converted || (got && points[1] != (orb.Point{8, 52})) {
+			if got := mapLayerMapping(t, "Point", utm32).inDegrees(t.Context(), conn, points); got != test.converted || (got && points[1] != (orb.Point{8, 52})) {
 				t.Errorf("%s: %t, %v", name, got, points)
 			}
 		})
@@ -292,7 +292,7 @@ func TestPagesThatEndWithRowsWithoutAName(t *testing.T) {
 		return reply{rows: [][][]byte{texts(`["Paris","4"]`), texts(`["Lyon","3"]`)}}
 	})
 	s := db.open(t, patient)
-	p := mapPlan(t, "Point", geo.WGS84)
+	p := mapLayerMapping(t, "Point", geo.WGS84)
 	order := &sorting{p, p.terms([]geo.Sort{{Property: "name"}})}
 	last := "6"
 	withConn(t, s, func(conn *session) {
@@ -341,7 +341,7 @@ func TestPointsInMemory(t *testing.T) {
 	load := func(limit int) (all *points, err error) {
 		t.Helper()
 		return all, s.withConnection(ctx, cityLayer(), func(conn *session, table *table) error {
-			p, err := table.planFor(cityLayer())
+			p, err := table.mappingFor(cityLayer())
 			if err != nil {
 				return err
 			}

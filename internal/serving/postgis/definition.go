@@ -50,10 +50,10 @@ const selectSQL = withTree + `, parts(part) AS (
 )
 SELECT ARRAY(SELECT part COLLATE "C" FROM parts ORDER BY 1)`
 
-// selectCatalog returns two lists without locking any table. The first has the same information as selectSQL, in the internal
+// selectSystemCatalog returns two lists without locking any table. The first has the same information as selectSQL, in the internal
 // form of the system catalog. The second says which row-level security policies of each table apply to the reading role and to
 // the owners of the views. A GRANT or ALTER ROLE can change the second list without changing any view or policy.
-const selectCatalog = withTree + `, roles(label, oid) AS (
+const selectSystemCatalog = withTree + `, roles(label, oid) AS (
   SELECT 'reader', oid FROM pg_catalog.pg_roles WHERE rolname = CURRENT_USER
   UNION
   SELECT pg_catalog.concat('owner ', pg_catalog.pg_get_userbyid(relowner)), relowner FROM tree WHERE relkind IN ('v', 'm')
@@ -83,11 +83,11 @@ SELECT ARRAY(
 // definitionOf returns the digests of the views and policies that determine which rows t returns. conn must be in a transaction.
 func definitionOf(ctx context.Context, conn *session, t *table, request capturefile.Request) (capturefile.Definition, error) {
 	var stored, effects []string
-	if err := conn.QueryRow(ctx, selectCatalog, t.quoted).Scan(&stored, &effects); err != nil {
+	if err := conn.QueryRow(ctx, selectSystemCatalog, t.quoted).Scan(&stored, &effects); err != nil {
 		return capturefile.Definition{}, err
 	}
-	definition := capturefile.Definition{Catalog: digestOf(stored), Effects: digestOf(effects)}
-	if definition.Catalog == request.Known.Catalog && request.Known.SQL != "" {
+	definition := capturefile.Definition{SystemCatalog: digestOf(stored), Effects: digestOf(effects)}
+	if definition.SystemCatalog == request.Known.SystemCatalog && request.Known.SQL != "" {
 		definition.SQL = request.Known.SQL
 		return definition, nil
 	}

@@ -1,9 +1,9 @@
 // Package postgis reads layers from PostgreSQL tables and views with PostGIS.
 //
 // A source is one pool of read-only connections to one database. A request looks up the layer's table in the
-// database's own catalog, unless that was done recently, and gets the layer's plan: which columns it reads, and in
-// which form. From the plan and the request's conditions it builds a statement. Names in it are quoted and come from
-// the database's catalog, and values are bound, never written into the text. Rows arrive in binary form and become
+// database's system catalog, unless that was done recently, and gets the layer's mapping: which columns it reads, and in
+// which form. From the mapping and the request's conditions it builds a statement. Names in it are quoted and come from
+// the database's system catalog, and values are bound, never written into the text. Rows arrive in binary form and become
 // GeoJSON one by one, so that a page of ten thousand features needs no more memory than one of ten.
 //
 // The node encodes tiles itself. At low zoom levels, lines and polygons come from a coarseScan. Points come from the

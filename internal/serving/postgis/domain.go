@@ -22,13 +22,13 @@ const (
 )
 
 // findDomain returns the domain of a layer's CRS. Sides that it does not find are farAway.
-func (s *source) findDomain(ctx context.Context, conn *session, p *plan) (geo.BBox, error) {
+func (s *source) findDomain(ctx context.Context, conn *session, p *mapping) (geo.BBox, error) {
 	box := geo.BBox{MinX: -farAway, MinY: -farAway, MaxX: farAway, MaxY: farAway}
 	if geo.IsInDegrees(p.srid) {
 		const maxLongitude = 180 + 360*geo.MaxWraps
 		return geo.BBox{MinX: -maxLongitude, MinY: -90, MaxX: maxLongitude, MaxY: 90}, nil
 	}
-	d := domainSearch{source: s, conn: conn, plan: p}
+	d := domainSearch{source: s, conn: conn, mapping: p}
 	x, y := 0.0, 0.0
 	for !d.converts(ctx, x, y) {
 		x += zoneStep
@@ -48,10 +48,10 @@ func (s *source) findDomain(ctx context.Context, conn *session, p *plan) (geo.BB
 
 // domainSearch asks the database about single positions. After an error it asks no more.
 type domainSearch struct {
-	source *source
-	conn   *session
-	plan   *plan
-	err    error
+	source  *source
+	conn    *session
+	mapping *mapping
+	err     error
 }
 
 func (d *domainSearch) converts(ctx context.Context, x, y float64) bool {
@@ -59,10 +59,10 @@ func (d *domainSearch) converts(ctx context.Context, x, y float64) bool {
 		return false
 	}
 	st := newStatement()
-	st.add("SELECT count(", d.plan.function("ST_Transform"), "(")
-	st.bindBox(d.plan, geo.BBox{MinX: x, MinY: y, MaxX: x, MaxY: y}, d.plan.srid)
+	st.add("SELECT count(", d.mapping.function("ST_Transform"), "(")
+	st.bindBox(d.mapping, geo.BBox{MinX: x, MinY: y, MaxX: x, MaxY: y}, d.mapping.srid)
 	st.add(", ", strconv.Itoa(geo.WGS84), "))")
-	st.results = d.plan.formats[:1]
+	st.results = d.mapping.formats[:1]
 	_, err := d.source.count(ctx, d.conn, st)
 	if !isUnconvertible(err) {
 		d.err = err
@@ -94,7 +94,7 @@ func (d *domainSearch) reach(ctx context.Context, x, y, east, north float64) flo
 }
 
 // outside returns the SQL condition that a row's geometry leaves a domain, or has a coordinate that is not a number.
-func (p *plan) outside(domain geo.BBox) string {
+func (p *mapping) outside(domain geo.BBox) string {
 	shape := p.shape()
 	between := func(low, high string, from, to float64) string {
 		number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }

@@ -70,7 +70,7 @@ func (s *source) updateUnconvertible(layer *model.Layer, domain geo.BBox, change
 }
 
 // excluded returns the condition that a row's geometry is known not to be convertible, or nil if no such row is known.
-func (s *source) excluded(layer *model.Layer, p *plan) func(*statement) {
+func (s *source) excluded(layer *model.Layer, p *mapping) func(*statement) {
 	known := s.unconvertibleOf(layer)
 	if known == nil {
 		return nil
@@ -108,11 +108,11 @@ func (s *source) exclude(ctx context.Context, layer *model.Layer, q geo.Query, e
 			return err
 		}
 		defer x.save() // also after a timeout, so that the next request continues the search
-		foreign, compares := x.plan.foreignAreas(q.Where)
+		foreign, compares := x.mapping.foreignAreas(q.Where)
 		if compares {
 			x.systems = append(x.systems, foreign)
 		}
-		if q.BBox != nil && q.BBox.EPSG() != x.plan.srid {
+		if q.BBox != nil && q.BBox.EPSG() != x.mapping.srid {
 			if _, inDegrees := projection.Boxes(*q.BBox, geo.WGS84); !inDegrees { // see foreignBox
 				x.systems = append(x.systems, q.BBox.EPSG())
 			}
@@ -136,21 +136,21 @@ type exclusion struct {
 	source  *source
 	conn    *session
 	layer   *model.Layer
-	plan    *plan
+	mapping *mapping
 	systems []int // reference systems into which geometries are converted
 	domain  geo.BBox
 	found   map[string]string // as unconvertible.hashes
 }
 
 func (s *source) newExclusion(ctx context.Context, conn *session, layer *model.Layer, t *table, srid int) (*exclusion, error) {
-	p, err := t.planFor(layer)
+	p, err := t.mappingFor(layer)
 	if err != nil {
 		return nil, err
 	}
 	if err := s.tables.systemsOf(ctx, conn, p); err != nil {
 		return nil, s.classify(ctx, err)
 	}
-	x := &exclusion{source: s, conn: conn, layer: layer, plan: p, systems: []int{srid}, found: map[string]string{}}
+	x := &exclusion{source: s, conn: conn, layer: layer, mapping: p, systems: []int{srid}, found: map[string]string{}}
 	if known := s.unconvertibleOf(layer); known != nil {
 		x.domain = known.domain
 		return x, nil
@@ -168,11 +168,11 @@ func (x *exclusion) save() {
 
 // ids returns the ids of a page's rows.
 func (x *exclusion) ids(ctx context.Context, q geo.Query) ([]string, error) {
-	c, err := x.source.conditions(ctx, x.conn, x.layer, x.plan, q, false)
+	c, err := x.source.conditions(ctx, x.conn, x.layer, x.mapping, q, false)
 	if err != nil || c.none {
 		return nil, err
 	}
-	p, st := x.plan, newStatement()
+	p, st := x.mapping, newStatement()
 	st.add("SELECT ", p.quoted(p.id), asText)
 	p.addFrom(st)
 	c.where(st)
@@ -206,7 +206,7 @@ func (x *exclusion) eachRow(ctx context.Context, st *statement, visit func(row [
 
 // among adds the rows that have these ids, or all rows for nil.
 func (x *exclusion) among(st *statement, ids []string) {
-	p := x.plan
+	p := x.mapping
 	p.addFrom(st)
 	st.add(" WHERE ", p.quoted(p.geometry), " IS NOT NULL")
 	if ids != nil {
@@ -248,7 +248,7 @@ func (x *exclusion) searchRows(ctx context.Context, ids []string) error {
 
 // noteOutside records the rows outside the domain as damaged, so that probes report them.
 func (x *exclusion) noteOutside(ctx context.Context, ids []string) error {
-	p, st := x.plan, newStatement()
+	p, st := x.mapping, newStatement()
 	st.add("SELECT ", p.quoted(p.id), asText)
 	x.among(st, ids)
 	st.add(" AND ", p.outside(x.domain), " LIMIT ", strconv.Itoa(sampleRows))
@@ -261,7 +261,7 @@ func (x *exclusion) note(id string) {
 
 // convert tries to convert the geometries of some rows, or of all for nil, except those outside the domain.
 func (x *exclusion) convert(ctx context.Context, ids []string) error {
-	p, st := x.plan, newStatement()
+	p, st := x.mapping, newStatement()
 	st.without = func(st *statement) { st.add(p.outside(x.domain)) }
 	st.add("SELECT count(*)")
 	for _, srid := range x.systems {
@@ -295,7 +295,7 @@ func (x *exclusion) bisect(ctx context.Context, ids []string) error {
 
 // hashes returns a hash of the geometries of some rows, by id. Rows that are gone or have no geometry are missing.
 func (x *exclusion) hashes(ctx context.Context, ids []string) (map[string]string, error) {
-	p, st := x.plan, newStatement()
+	p, st := x.mapping, newStatement()
 	st.add("SELECT ", p.quoted(p.id), asText, ", sum(pg_catalog.hashtext(", p.quoted(p.geometry), asText, "))", asText)
 	x.among(st, ids)
 	st.add(" GROUP BY 1")

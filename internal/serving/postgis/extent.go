@@ -43,7 +43,7 @@ WHERE c.oid = $1::text::pg_catalog.regclass AND c.relkind IN ('r', 'm') AND NOT 
 func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, error) {
 	var extent *geo.BBox
 	err := s.withConnection(ctx, layer, func(conn *session, t *table) error {
-		p, err := t.planFor(layer)
+		p, err := t.mappingFor(layer)
 		if err != nil {
 			return err
 		}
@@ -76,7 +76,7 @@ func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, err
 }
 
 // indexExtent returns nil if no suitable index exists.
-func (p *plan) indexExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) {
+func (p *mapping) indexExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) {
 	var holdsAll bool
 	if err := q.QueryRow(ctx, indexHoldsAll, p.table.quoted, p.geometry.name).Scan(&holdsAll); err != nil || !holdsAll {
 		return nil, err
@@ -90,7 +90,7 @@ func (p *plan) indexExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error)
 
 // passExtent returns the box in degrees around all geometries. It returns nil if there are none, if some cannot be
 // converted, or if it takes too long.
-func (p *plan) passExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) {
+func (p *mapping) passExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) {
 	bounded, cancel := context.WithTimeout(ctx, passLimit)
 	defer cancel()
 	box, err := p.box(bounded, q, p.function("ST_Extent")+"("+p.measured()+")", " FROM "+p.table.quoted+" AS t")
@@ -104,7 +104,7 @@ func (p *plan) passExtent(ctx context.Context, q rowQuerier) (*geo.BBox, error) 
 }
 
 // measured returns SQL for a row's geometry in degrees, for finding an extent.
-func (p *plan) measured() string {
+func (p *mapping) measured() string {
 	switch {
 	case p.goesOn():
 		return p.inDegreesWhole()
@@ -118,7 +118,7 @@ func isWide(box *geo.BBox) bool { return box.MaxX-box.MinX > 180 }
 
 // pacificExtent returns the extent of a table that lies on both sides of the antimeridian, by the rule of package
 // envelope. It returns nil for a worldwide table, and if the search fails or takes too long: the usual box is right too.
-func (p *plan) pacificExtent(ctx context.Context, q rowQuerier) *geo.BBox {
+func (p *mapping) pacificExtent(ctx context.Context, q rowQuerier) *geo.BBox {
 	ctx, cancel := context.WithTimeout(ctx, pacificLimit)
 	defer cancel()
 	part := "d.geom"
@@ -143,7 +143,7 @@ func (p *plan) pacificExtent(ctx context.Context, q rowQuerier) *geo.BBox {
 
 // box reads the corners of the box that an SQL expression returns. It returns nil for null and for a box that is not
 // finite.
-func (p *plan) box(ctx context.Context, q rowQuerier, expression, from string, args ...any) (*geo.BBox, error) {
+func (p *mapping) box(ctx context.Context, q rowQuerier, expression, from string, args ...any) (*geo.BBox, error) {
 	corner := func(name string) string { return p.function(name) + "(e)" }
 	var corners [4]*float64
 	err := q.QueryRow(ctx, "SELECT "+corner("ST_XMin")+", "+corner("ST_YMin")+", "+corner("ST_XMax")+", "+corner("ST_YMax")+
@@ -161,7 +161,7 @@ func (p *plan) box(ctx context.Context, q rowQuerier, expression, from string, a
 
 // inDegrees lets the database convert points from the table's reference system, which only the database may know. It may
 // change their order.
-func (p *plan) inDegrees(ctx context.Context, q rowQuerier, points []orb.Point) bool {
+func (p *mapping) inDegrees(ctx context.Context, q rowQuerier, points []orb.Point) bool {
 	xs, ys := make([]float64, len(points)), make([]float64, len(points))
 	for i, point := range points {
 		xs[i], ys[i] = point[0], point[1]

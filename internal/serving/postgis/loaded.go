@@ -33,7 +33,7 @@ func (s *source) Load(ctx context.Context, layer *model.Layer, t geo.Tile, limit
 	defer cancel()
 	var all *points
 	err := s.withConnection(ctx, layer, func(conn *session, table *table) error {
-		p, err := table.planFor(layer)
+		p, err := table.mappingFor(layer)
 		if err != nil || p.geometry.geometry != "Point" || !p.geometry.hasType("geometry") || table.bytes > int64(limit) || s.tables.isHeavy(p) {
 			return err
 		}
@@ -72,21 +72,21 @@ func (s *source) Load(ctx context.Context, layer *model.Layer, t geo.Tile, limit
 
 // points are all points of a layer in memory. To keep them small, their values are in blocks, one after the other.
 type points struct {
-	plan   *plan
-	onMap  mvt.Points // their values say where a row begins: the number of the block, and the offset in the block in blockBits bits
-	blocks [][]byte
-	size   int
+	mapping *mapping
+	onMap   mvt.Points // their values say where a row begins: the number of the block, and the offset in the block in blockBits bits
+	blocks  [][]byte
+	size    int
 }
 
 const blockBits = 18
 
 // allPoints reads the rows of selectTileRows. It returns errHeavy if they need too much memory, or more time than ctx has.
-func (s *source) allPoints(ctx context.Context, conn *session, p *plan, st *statement, expected, limit int) (*points, error) {
+func (s *source) allPoints(ctx context.Context, conn *session, p *mapping, st *statement, expected, limit int) (*points, error) {
 	answer, err := conn.run(ctx, st)
 	if err != nil {
 		return nil, s.classify(ctx, err)
 	}
-	all := &points{plan: p}
+	all := &points{mapping: p}
 	all.onMap.Grow(min(expected+expected/16, limit/mvt.PointBytes))
 	for answer.NextRow() && all.size <= limit {
 		admission.PaceLong(ctx)
@@ -106,7 +106,7 @@ func (s *source) allPoints(ctx context.Context, conn *session, p *plan, st *stat
 }
 
 func (ps *points) add(row [][]byte) {
-	p := ps.plan
+	p := ps.mapping
 	x, y, ok := wkb.Point(row[1])
 	if !ok {
 		return // features show no geometry either
@@ -129,7 +129,7 @@ func (ps *points) add(row [][]byte) {
 }
 
 // rowHash returns the hash of a row of selectTileRows.
-func (p *plan) rowHash(row [][]byte) uint32 {
+func (p *mapping) rowHash(row [][]byte) uint32 {
 	if p.hasWholeIDs() {
 		return hashOf(integerOf(row[0]))
 	}
@@ -145,13 +145,13 @@ func (ps *points) Tile(t geo.Tile) (tile []byte, ok bool) {
 		return nil, false
 	}
 	var packed []byte
-	builder := mvt.NewBuilder(t, mvt.Source{Retain: func() (any, int) { return packed, 0 }, Describe: ps.plan.tileDescriber()})
+	builder := mvt.NewBuilder(t, mvt.Source{Retain: func() (any, int) { return packed, 0 }, Describe: ps.mapping.tileDescriber()})
 	chosen, count := ps.onMap.Choose(t)
 	builder.Expect(count)
 	for point, at := range chosen {
 		packed = ps.blocks[point.Value>>blockBits][point.Value&(1<<blockBits-1):]
 		id, _ := unpack(packed)
-		builder.AddPoints(ps.plan.tileKey(id), at)
+		builder.AddPoints(ps.mapping.tileKey(id), at)
 	}
 	tile, err := builder.Bytes(context.Background()) //nolint:forbidigo // the released interface has no context, and Limit bounds the work
 	return tile, err == nil

@@ -10,7 +10,7 @@ import (
 
 // key returns the name of the column from whose values pages continue: the id column if it has a unique index and no
 // nulls, or else "". Its order is that of the index, whatever its type.
-func (p *plan) key() string {
+func (p *mapping) key() string {
 	if p.id.notNull && slices.Contains(p.table.unique, p.id.name) {
 		return p.id.name
 	}
@@ -18,7 +18,7 @@ func (p *plan) key() string {
 }
 
 // idText returns an id as text, as paths and cursors contain it.
-func (p *plan) idText(raw []byte) string {
+func (p *mapping) idText(raw []byte) string {
 	if p.id.hasType("int2", "int4", "int8") {
 		return string(p.idForm.write(nil, raw))
 	}
@@ -27,7 +27,7 @@ func (p *plan) idText(raw []byte) string {
 
 // beside returns the condition that a row's id is less or greater than another one. The value is converted to the
 // column's type, so that the index finds the beginning of the page.
-func (p *plan) beside(sign, id string) func(*statement) {
+func (p *mapping) beside(sign, id string) func(*statement) {
 	return func(s *statement) {
 		s.add(p.quoted(p.id), sign)
 		s.bind(id, "::"+p.id.cast)
@@ -36,7 +36,7 @@ func (p *plan) beside(sign, id string) func(*statement) {
 
 // seek turns a cursor into limits of the page. For a page that ends at the cursor, it first finds the feature before the
 // page, so that the page itself can be read forwards.
-func (s *source) seek(ctx context.Context, conn *session, p *plan, q geo.Query, c *conditions) error {
+func (s *source) seek(ctx context.Context, conn *session, p *mapping, q geo.Query, c *conditions) error {
 	from := q.From
 	if from == nil || c.none || len(q.Sort) > 0 { // a sorted page finds its own bounds
 		return nil
@@ -69,7 +69,7 @@ func (s *source) seek(ctx context.Context, conn *session, p *plan, q geo.Query, 
 // refusesCursor reports whether the values of a query's cursor do not fit their columns, whose types may have changed.
 func (s *source) refusesCursor(ctx context.Context, layer *model.Layer, q geo.Query) bool {
 	err := s.withConnection(ctx, layer, func(conn *session, t *table) error {
-		p, err := t.planFor(layer)
+		p, err := t.mappingFor(layer)
 		if err != nil {
 			return err
 		}
@@ -113,7 +113,7 @@ func (s *source) first(ctx context.Context, conn *session, st *statement) ([]byt
 }
 
 // setCursors sets the cursors of the pages before and after this one.
-func (p *plan) setCursors(page *geo.Page, q geo.Query, first, last []byte, more bool) {
+func (p *mapping) setCursors(page *geo.Page, q geo.Query, first, last []byte, more bool) {
 	key := p.key()
 	switch {
 	case key == "":
@@ -131,7 +131,7 @@ const maxTieBreakers = 200
 
 // orderByID adds the sort keys that end each ORDER BY. If ids may repeat, the rest of the feature decides, so that
 // pages at different offsets agree on the order. direction is "" or " DESC".
-func (p *plan) orderByID(s *statement, direction string) {
+func (p *mapping) orderByID(s *statement, direction string) {
 	s.add(p.quoted(p.id), direction)
 	if p.key() != "" {
 		return

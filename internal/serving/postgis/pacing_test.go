@@ -38,7 +38,7 @@ func TestPacedConnectionKeepsTheEarlierHook(t *testing.T) {
 // I33: waiting for the database keeps no other request off the CPU.
 func TestStatementEndsItsRequestsTurn(t *testing.T) {
 	var stats admission.Stats
-	gate := admission.NewGate(2, 1, &stats)
+	gate := admission.NewCPUQueue(2, 1, &stats)
 	first, firstErr := gate.Enter(t.Context(), "cities")
 	second, secondErr := gate.Enter(t.Context(), "cities")
 	if err := errors.Join(firstErr, secondErr); err != nil {

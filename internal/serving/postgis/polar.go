@@ -20,7 +20,7 @@ func poleOf(srid int) float64 {
 // polarInDegrees returns SQL that converts a row's geometry from a polar CRS to WGS 84. A wide geometry gets more vertices,
 // because its edges bend. One that crosses the antimeridian may enclose the pole, so it is first cut to a disc that has a
 // thin slit along the antimeridian, and a hole of about 10 m around the pole.
-func (p *plan) polarInDegrees() string {
+func (p *mapping) polarInDegrees() string {
 	const (
 		disc = "%[1]sST_Transform(%[1]sST_Segmentize(%[1]sST_MakeEnvelope(-179.999999, %[4]v, 179.999999, %[5]v, 4326), 30), %[3]d)"
 		// An edge is divided into pieces of a 500th of the geometry's diagonal.

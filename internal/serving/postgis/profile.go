@@ -21,16 +21,16 @@ import (
 // isStored reports whether the server stores the rows itself, unlike those of a view or a foreign table.
 func (t *table) isStored() bool { return t.kind != "v" && t.kind != "f" }
 
-// backgroundPlan returns the plan of a layer. It needs no connection if the table was looked up recently.
-func (s *source) backgroundPlan(ctx context.Context, layer *model.Layer) (*plan, error) {
+// backgroundMapping returns the mapping of a layer. It needs no connection if the table was looked up recently.
+func (s *source) backgroundMapping(ctx context.Context, layer *model.Layer) (*mapping, error) {
 	if t := s.tables.known(layer.Table); t != nil {
-		return t.planFor(layer)
+		return t.mappingFor(layer)
 	}
-	return s.currentPlan(ctx, layer)
+	return s.currentMapping(ctx, layer)
 }
 
-// currentPlan returns the plan of a layer for the table as it is now.
-func (s *source) currentPlan(ctx context.Context, layer *model.Layer) (*plan, error) {
+// currentMapping returns the mapping of a layer for the table as it is now.
+func (s *source) currentMapping(ctx context.Context, layer *model.Layer) (*mapping, error) {
 	var t *table
 	err := s.inBackground(ctx, func(conn *session) error {
 		return s.readOnly(ctx, conn, func() (err error) {
@@ -44,13 +44,13 @@ func (s *source) currentPlan(ctx context.Context, layer *model.Layer) (*plan, er
 	if t == nil {
 		return nil, changed(layer, "it does not exist")
 	}
-	return t.planFor(layer)
+	return t.mappingFor(layer)
 }
 
 // Table implements registry.Profiler. It does not use the cache, because plans and findings decide by its result which
 // columns are public.
 func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table, error) {
-	p, err := s.currentPlan(ctx, layer)
+	p, err := s.currentMapping(ctx, layer)
 	if err != nil {
 		return registry.Table{}, err
 	}
@@ -67,7 +67,7 @@ func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table,
 }
 
 // indexKey returns the column or the expression that a spatial index needs, so that searches use it.
-func (p *plan) indexKey() string {
+func (p *mapping) indexKey() string {
 	name := quote(p.geometry.name)
 	if !p.geometry.hasType("geography") {
 		return name
@@ -77,7 +77,7 @@ func (p *plan) indexKey() string {
 
 // Profile implements registry.Profiler, with one pass over the table.
 func (s *source) Profile(ctx context.Context, layer *model.Layer, where *cql.Filter) (registry.Profile, error) {
-	p, err := s.backgroundPlan(ctx, layer)
+	p, err := s.backgroundMapping(ctx, layer)
 	if err != nil {
 		return registry.Profile{}, err
 	}
@@ -106,7 +106,7 @@ func (s *source) Profile(ctx context.Context, layer *model.Layer, where *cql.Fil
 
 // selectProfile reads the corners of the extent, and counts rows, geometries and the values of each property. The
 // server computes equal aggregates only once.
-func (p *plan) selectProfile(s *statement, c *conditions) {
+func (p *mapping) selectProfile(s *statement, c *conditions) {
 	s.add("SELECT ")
 	for _, corner := range []string{"ST_XMin", "ST_YMin", "ST_XMax", "ST_YMax"} {
 		s.add(p.function(corner), "(", p.function("ST_Extent"), "(", p.searched(), ")), ")
@@ -119,13 +119,13 @@ func (p *plan) selectProfile(s *statement, c *conditions) {
 	c.where(s)
 }
 
-func (p *plan) boxInDegrees(ctx context.Context, conn *session, box geo.BBox) *geo.BBox {
+func (p *mapping) boxInDegrees(ctx context.Context, conn *session, box geo.BBox) *geo.BBox {
 	return projection.Extent(box, func(points []orb.Point) bool { return p.inDegrees(ctx, conn, points) })
 }
 
 // Estimate implements registry.Profiler. A view has no statistics, and the planner only guesses its size.
 func (s *source) Estimate(ctx context.Context, layer *model.Layer) (registry.Profile, error) {
-	p, err := s.backgroundPlan(ctx, layer)
+	p, err := s.backgroundMapping(ctx, layer)
 	if err != nil {
 		return registry.Profile{}, err
 	}
@@ -160,7 +160,7 @@ func (s *source) Estimate(ctx context.Context, layer *model.Layer) (registry.Pro
 
 // HasRows implements registry.Profiler.
 func (s *source) HasRows(ctx context.Context, layer *model.Layer, where *cql.Filter) (bool, error) {
-	p, err := s.backgroundPlan(ctx, layer)
+	p, err := s.backgroundMapping(ctx, layer)
 	if err != nil {
 		return false, err
 	}
@@ -179,7 +179,7 @@ func (s *source) HasRows(ctx context.Context, layer *model.Layer, where *cql.Fil
 
 // CountViolations implements registry.Profiler.
 func (s *source) CountViolations(ctx context.Context, layer *model.Layer, rule registry.RowRule) (registry.RowCounts, error) {
-	p, err := s.backgroundPlan(ctx, layer)
+	p, err := s.backgroundMapping(ctx, layer)
 	if err != nil {
 		return registry.RowCounts{}, err
 	}
@@ -195,7 +195,7 @@ func (s *source) CountViolations(ctx context.Context, layer *model.Layer, rule r
 }
 
 // selectViolations counts all rows, and those that break a rule. c has the rule's condition.
-func (p *plan) selectViolations(s *statement, c *conditions, rule registry.RowRule) {
+func (p *mapping) selectViolations(s *statement, c *conditions, rule registry.RowRule) {
 	switch {
 	case rule.Every != nil:
 		s.add("SELECT count(*), count(*) - count(*) FILTER (")
@@ -219,7 +219,7 @@ func (p *plan) selectViolations(s *statement, c *conditions, rule registry.RowRu
 }
 
 // aggregate runs a statement that returns one row of numbers. A null becomes NaN. write gets the conditions of the filter.
-func (s *source) aggregate(ctx context.Context, conn *session, p *plan, where *cql.Filter, write func(*statement, *conditions)) ([]float64, error) {
+func (s *source) aggregate(ctx context.Context, conn *session, p *mapping, where *cql.Filter, write func(*statement, *conditions)) ([]float64, error) {
 	c := &conditions{}
 	if where != nil {
 		if where.HasAreas() {

@@ -27,7 +27,7 @@ type reading struct {
 
 // rows runs a statement and passes each row to take as a feature, until take returns false. The bytes are valid
 // only during the call. If GeoJSON cannot show a geometry, the feature has none, and it is recorded as damaged.
-func (s *source) rows(ctx context.Context, conn *session, layer *model.Layer, p *plan, st *statement, crs geo.CRS,
+func (s *source) rows(ctx context.Context, conn *session, layer *model.Layer, p *mapping, st *statement, crs geo.CRS,
 	take func(feature []byte) (bool, error),
 ) (reading, error) {
 	read := reading{counted: -1}
@@ -88,7 +88,7 @@ func (s *source) rows(ctx context.Context, conn *session, layer *model.Layer, p 
 }
 
 // noteEncoding remembers properties of a row that are not in UTF-8. Features show them with replaced characters.
-func (s *source) noteEncoding(layer *model.Layer, p *plan, row [][]byte) {
+func (s *source) noteEncoding(layer *model.Layer, p *mapping, row [][]byte) {
 	for i, shown := range p.properties {
 		if raw := row[i+2]; shown.column.isText() && !utf8.Valid(raw) {
 			s.altered.Note(s.config.Logger, layer, p.idText(row[0]), shown.column.name, "it is not in UTF-8 but in another encoding, such as a Windows code page")

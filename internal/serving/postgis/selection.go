@@ -19,7 +19,7 @@ import (
 
 // selected adds a filter. Its statement is only prepared if the filter consists of parameters of a request, because few
 // other filters occur twice.
-func (c *conditions) selected(p *plan, filter *cql.Filter, known columnStats, prefilter bool) {
+func (c *conditions) selected(p *mapping, filter *cql.Filter, known columnStats, prefilter bool) {
 	converted, _ := projection.Filter(filter, p.srid)
 	if worldWidth := geo.WorldWidth(converted.EPSG); worldWidth > 0 {
 		converted = converted.Around(worldWidth, known.wraps)
@@ -43,7 +43,7 @@ func isPlain(node cql.Node) bool {
 
 // foreignAreas returns the system into which rows are converted to compare them with a filter's areas, or false if they
 // are compared without conversion.
-func (p *plan) foreignAreas(filter *cql.Filter) (int, bool) {
+func (p *mapping) foreignAreas(filter *cql.Filter) (int, bool) {
 	if filter == nil {
 		return 0, false
 	}
@@ -55,7 +55,7 @@ func (p *plan) foreignAreas(filter *cql.Filter) (int, bool) {
 type selection struct {
 	*statement
 
-	plan      *plan
+	mapping   *mapping
 	epsg      int // system of the areas
 	prefilter bool
 }
@@ -85,12 +85,12 @@ func (s *selection) add(node cql.Node) {
 
 // during compares a time with an interval. A date stands for its whole day in UTC.
 func (s *selection) during(n *cql.During) {
-	column := s.plan.filtered(n.Property)
+	column := s.mapping.filtered(n.Property)
 	if column == nil || !column.isTime() {
 		s.statement.add("false")
 		return
 	}
-	name, cast := s.plan.quoted(column), "::"+column.typeName
+	name, cast := s.mapping.quoted(column), "::"+column.typeName
 	shown := column.shown(name)
 	s.statement.add(map[bool]string{false: "(" + name + " IS NULL OR NOT (" + shown + ") OR (true", true: "(" + shown + " AND NOT (true"}[n.Not])
 	if !n.From.IsZero() {
@@ -123,13 +123,13 @@ func (s *selection) join(nodes []cql.Node, operator, none string) {
 const byCodePoint = ` COLLATE pg_catalog."C"`
 
 func (s *selection) compare(n *cql.Comparison) {
-	column := s.plan.filtered(n.Property)
+	column := s.mapping.filtered(n.Property)
 	if column == nil {
 		s.statement.add("false")
 		return
 	}
 	operator := " " + string(n.Operator) + " "
-	name := s.plan.quoted(column)
+	name := s.mapping.quoted(column)
 	if text, isText := n.Value.(string); isText {
 		if column.hasType("bool") || column.isNumber() || strings.ContainsRune(text, 0) || !utf8.ValidString(text) { // PostgreSQL cannot store such a text there
 			s.statement.add("false")
@@ -138,7 +138,7 @@ func (s *selection) compare(n *cql.Comparison) {
 		if column.hasType("bpchar") {
 			text = strings.TrimRight(text, " ") // the column's values also lose trailing spaces when they become texts
 		}
-		if !s.plan.table.encoding.holds(text) {
+		if !s.mapping.table.encoding.holds(text) {
 			s.compareBytes(func() { s.text(column, n.Type) }, operator, text)
 			return
 		}
@@ -201,10 +201,10 @@ func floatOf(value any) (float64, bool) {
 // text adds a column as a text.
 func (s *selection) text(column *column, propertyType string) {
 	if propertyType == "uuid" {
-		s.statement.add("pg_catalog.lower(", s.plan.quoted(column), asText, byCodePoint, ")")
+		s.statement.add("pg_catalog.lower(", s.mapping.quoted(column), asText, byCodePoint, ")")
 		return
 	}
-	s.statement.add(s.plan.quoted(column), asText, byCodePoint)
+	s.statement.add(s.mapping.quoted(column), asText, byCodePoint)
 }
 
 // shown returns an SQL condition that is false for values that JSON cannot represent and that features therefore show as
@@ -221,12 +221,12 @@ func (c *column) shown(name string) string {
 }
 
 func (s *selection) compareFolded(n *cql.FoldedComparison) {
-	column := s.plan.filtered(n.Property)
+	column := s.mapping.filtered(n.Property)
 	if column == nil {
 		s.statement.add("false")
 		return
 	}
-	encoding := s.plan.table.encoding
+	encoding := s.mapping.table.encoding
 	from, to, replacements := encoding.translation(n.Translation())
 	folded := func() {
 		s.statement.add(strings.Repeat("pg_catalog.replace(", len(replacements)), "pg_catalog.translate(")
@@ -250,15 +250,15 @@ func (s *selection) compareFolded(n *cql.FoldedComparison) {
 }
 
 func (s *selection) match(n *cql.Match) {
-	column := s.plan.filtered(n.Property)
+	column := s.mapping.filtered(n.Property)
 	if column == nil {
 		s.statement.add("false")
 		return
 	}
-	encoding := s.plan.table.encoding
+	encoding := s.mapping.table.encoding
 	pattern, possible := n.Pattern.RegexpWithin(encoding.has)
 	if !possible {
-		s.statement.add("(", s.plan.quoted(column), " IS NOT NULL AND ", strconv.FormatBool(n.Not), ")")
+		s.statement.add("(", s.mapping.quoted(column), " IS NOT NULL AND ", strconv.FormatBool(n.Not), ")")
 		return
 	}
 	s.text(column, n.Type)
@@ -275,17 +275,17 @@ func (s *selection) match(n *cql.Match) {
 }
 
 func (s *selection) present(n *cql.Presence) {
-	column := s.plan.geometry
+	column := s.mapping.geometry
 	if n.Property != "" {
-		column = s.plan.filtered(n.Property)
+		column = s.mapping.filtered(n.Property)
 	}
 	if column == nil {
 		s.statement.add(strconv.FormatBool(!n.Not))
 		return
 	}
-	name := s.plan.quoted(column)
+	name := s.mapping.quoted(column)
 	shown := column.shown(name)
-	if s.plan.declared(column) == "string" { // every value can be shown as text
+	if s.mapping.declared(column) == "string" { // every value can be shown as text
 		shown = ""
 	}
 	switch {
@@ -301,7 +301,7 @@ func (s *selection) present(n *cql.Presence) {
 }
 
 // declared returns the property type with which features show a column, or would show it if it were listed.
-func (p *plan) declared(c *column) string {
+func (p *mapping) declared(c *column) string {
 	for i := range p.properties {
 		if p.properties[i].column == c {
 			return p.properties[i].declared
@@ -312,7 +312,7 @@ func (p *plan) declared(c *column) string {
 
 func (s *selection) meet(n *cql.Meeting) {
 	if n.Not {
-		s.statement.add("(", s.plan.quoted(s.plan.geometry), " IS NOT NULL AND NOT ")
+		s.statement.add("(", s.mapping.quoted(s.mapping.geometry), " IS NOT NULL AND NOT ")
 		defer s.statement.add(")")
 	}
 	box := n.Area.Bound()
@@ -320,29 +320,29 @@ func (s *selection) meet(n *cql.Meeting) {
 	_, isBox := n.Area.(orb.Bound)
 	s.statement.add("(")
 	defer s.statement.add(")")
-	if s.epsg == s.plan.srid {
+	if s.epsg == s.mapping.srid {
 		if isBox {
-			s.plan.meetsDirectly(s.statement, part)
+			s.mapping.meetsDirectly(s.statement, part)
 			return
 		}
-		if !s.plan.hasSimpleType() { // the conversion below hides the column from its index
-			s.plan.overlap(s.statement, []geo.BBox{part})
+		if !s.mapping.hasSimpleType() { // the conversion below hides the column from its index
+			s.mapping.overlap(s.statement, []geo.BBox{part})
 			s.statement.add(" AND ")
 		}
-		s.statement.add(s.plan.function("ST_Intersects"), "(", s.plan.simple(s.plan.searched()), ", ")
+		s.statement.add(s.mapping.function("ST_Intersects"), "(", s.mapping.simple(s.mapping.searched()), ", ")
 		s.area(n.Area)
 		s.statement.add(")")
 		return
 	}
-	if s.prefilter && !n.Not && s.epsg == geo.WGS84 && s.plan.canNarrow(part) {
-		s.plan.near(s.statement, part)
+	if s.prefilter && !n.Not && s.epsg == geo.WGS84 && s.mapping.canNarrow(part) {
+		s.mapping.near(s.statement, part)
 		s.statement.add(" AND ")
 	}
-	s.statement.add(s.plan.function("ST_Intersects"), "(")
-	s.plan.compared(s.statement, s.epsg)
+	s.statement.add(s.mapping.function("ST_Intersects"), "(")
+	s.mapping.compared(s.statement, s.epsg)
 	s.statement.add(", ")
 	if isBox {
-		s.bindBox(s.plan, part, s.epsg)
+		s.bindBox(s.mapping, part, s.epsg)
 	} else {
 		s.area(n.Area)
 	}
@@ -358,7 +358,7 @@ func (s *selection) area(area orb.Geometry) {
 	}
 	from := len(s.scratch)
 	s.scratch = append(s.scratch, encoded...)
-	s.statement.add(s.plan.function("ST_SetSRID"), "(")
-	s.bound(from, binaryFormat, s.plan.table.geometryCast)
+	s.statement.add(s.mapping.function("ST_SetSRID"), "(")
+	s.bound(from, binaryFormat, s.mapping.table.geometryCast)
 	s.statement.add(", ", strconv.Itoa(s.epsg), ")")
 }

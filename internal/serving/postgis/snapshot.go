@@ -107,7 +107,7 @@ func (r *snapshotRead) run(ctx context.Context) error {
 	if t == nil {
 		return changed(r.layer, "it does not exist")
 	}
-	p, err := t.planFor(r.layer)
+	p, err := t.mappingFor(r.layer)
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (r *snapshotRead) begin(ctx context.Context, t *table) error {
 }
 
 // selectAll returns the statement that declares a cursor over all rows of the download.
-func (r *snapshotRead) selectAll(ctx context.Context, p *plan, c *conditions) (*statement, error) {
+func (r *snapshotRead) selectAll(ctx context.Context, p *mapping, c *conditions) (*statement, error) {
 	q := r.query
 	st := newStatement()
 	st.without = c.without
@@ -215,7 +215,7 @@ func (s *sorting) addBetween(st *statement, after, before geo.SortKey) {
 }
 
 // fetchAll declares the cursor, and emits its rows. The statement timeout applies to each fetch.
-func (r *snapshotRead) fetchAll(ctx context.Context, p *plan, declare *statement) error {
+func (r *snapshotRead) fetchAll(ctx context.Context, p *mapping, declare *statement) error {
 	s := r.source
 	if _, err := s.first(ctx, r.conn, declare); err != nil {
 		return err

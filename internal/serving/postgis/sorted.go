@@ -22,7 +22,7 @@ type term struct {
 // terms returns the properties by which a query sorts, without the id that decides between equal values. Columns are
 // compared directly, so that an index on them can be used. Texts are compared by code point, for which an index needs
 // COLLATE "C".
-func (p *plan) terms(by []geo.Sort) []term {
+func (p *mapping) terms(by []geo.Sort) []term {
 	var terms []term
 	for _, one := range by {
 		column := p.column(one.Property)
@@ -62,8 +62,8 @@ type part struct {
 
 // sorting is how a query's rows are sorted.
 type sorting struct {
-	plan  *plan
-	terms []term
+	mapping *mapping
+	terms   []term
 }
 
 func (s *sorting) parts() []part {
@@ -105,7 +105,7 @@ func (p part) orderBy(s *statement, backwards bool) {
 	for _, t := range p.terms[1:] {
 		s.add(t.value(), direction(t.descending), []string{" NULLS LAST, ", " NULLS FIRST, "}[btoi(backwards)])
 	}
-	p.plan.orderByID(s, direction(false))
+	p.mapping.orderByID(s, direction(false))
 }
 
 func btoi(b bool) int {
@@ -125,7 +125,7 @@ func (p part) addSortKey(s *statement) {
 		}
 		s.add("(", t.value(), ")", asText, ", ")
 	}
-	s.add(p.plan.quoted(p.plan.id), asText, ")", asText)
+	s.add(p.mapping.quoted(p.mapping.id), asText, ")", asText)
 }
 
 // has reports whether a sort key is in the part.
@@ -171,8 +171,8 @@ func (p part) beside(s *statement, at geo.SortKey, before bool) {
 		s.bind(*at[i], t.cast)
 		s.add(" AND ")
 	}
-	s.add(p.plan.quoted(p.plan.id), sign(false))
-	s.bind(*at[len(p.terms)], "::"+p.plan.id.cast)
+	s.add(p.mapping.quoted(p.mapping.id), sign(false))
+	s.bind(*at[len(p.terms)], "::"+p.mapping.id.cast)
 	for range closing {
 		s.add(")")
 	}
@@ -211,7 +211,7 @@ func between(parts []part, after, before geo.SortKey) []part {
 }
 
 // sortedPage does the same as page for a query that sorts. The result has the sort keys of the first and the last feature.
-func (s *source) sortedPage(ctx context.Context, conn *session, layer *model.Layer, p *plan, q geo.Query, c *conditions,
+func (s *source) sortedPage(ctx context.Context, conn *session, layer *model.Layer, p *mapping, q geo.Query, c *conditions,
 	page *geo.Page, emit func([]byte) error,
 ) (read reading, more bool, err error) {
 	order := &sorting{p, p.terms(q.Sort)}
@@ -294,7 +294,7 @@ func (s *source) sortedBounds(
 	if q.From == nil {
 		return nil, nil, nil
 	}
-	key := order.plan.key()
+	key := order.mapping.key()
 	if key == "" || q.From.Key != q.Order(key) {
 		return nil, nil, geo.ErrCursor
 	}
@@ -317,7 +317,7 @@ func (s *source) sortKeyBefore(ctx context.Context, conn *session, parts []part,
 		st.without, st.fresh, st.results = c.without, true, []int16{binaryFormat}
 		st.add("SELECT ")
 		part.addSortKey(st)
-		part.plan.addFrom(st)
+		part.mapping.addFrom(st)
 		part.where(st, c, nil, end)
 		part.orderBy(st, true)
 		st.add(" LIMIT ")

@@ -174,7 +174,7 @@ func (s *source) Query(ctx context.Context, layer *model.Layer, q geo.Query, emi
 	for attempt := 0; ; attempt++ {
 		emitted := page.Returned
 		err := s.withConnection(ctx, layer, func(conn *session, t *table) error {
-			p, err := t.planFor(layer)
+			p, err := t.mappingFor(layer)
 			if err != nil {
 				return err
 			}
@@ -222,7 +222,7 @@ func (s *source) Query(ctx context.Context, layer *model.Layer, q geo.Query, emi
 	}
 }
 
-func (s *source) conditions(ctx context.Context, conn *session, layer *model.Layer, p *plan, q geo.Query, prefilter bool) (*conditions, error) {
+func (s *source) conditions(ctx context.Context, conn *session, layer *model.Layer, p *mapping, q geo.Query, prefilter bool) (*conditions, error) {
 	if err := s.tables.systemsOf(ctx, conn, p); err != nil {
 		return nil, s.classify(ctx, err)
 	}
@@ -248,7 +248,7 @@ func (s *source) conditions(ctx context.Context, conn *session, layer *model.Lay
 }
 
 // page runs a statement and emits its rows one by one. It continues after the rows that an earlier attempt has emitted.
-func (s *source) page(ctx context.Context, conn *session, layer *model.Layer, p *plan, q geo.Query, c *conditions,
+func (s *source) page(ctx context.Context, conn *session, layer *model.Layer, p *mapping, q geo.Query, c *conditions,
 	page *geo.Page, emit func([]byte) error,
 ) (read reading, more bool, err error) {
 	rest := q
@@ -289,7 +289,7 @@ func (s *source) Select(ctx context.Context, layer *model.Layer, id string, wher
 	var found []byte
 	for attempt := 0; ; attempt++ {
 		err := s.withConnection(ctx, layer, func(conn *session, t *table) error {
-			p, err := t.planFor(layer)
+			p, err := t.mappingFor(layer)
 			if err != nil {
 				return err
 			}
@@ -336,7 +336,7 @@ func (s *source) Select(ctx context.Context, layer *model.Layer, id string, wher
 func (s *source) Describe(ctx context.Context, layer *model.Layer) (*geo.Description, error) {
 	if t := s.tables.known(layer.Table); t != nil {
 		if large, recent := s.tables.knownWide(t); recent {
-			p, err := t.planFor(layer)
+			p, err := t.mappingFor(layer)
 			if err != nil {
 				return nil, err
 			}
@@ -345,7 +345,7 @@ func (s *source) Describe(ctx context.Context, layer *model.Layer) (*geo.Descrip
 	}
 	var description *geo.Description
 	err := s.withConnection(ctx, layer, func(conn *session, t *table) error {
-		p, err := t.planFor(layer)
+		p, err := t.mappingFor(layer)
 		if err != nil {
 			return err
 		}

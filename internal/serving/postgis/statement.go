@@ -12,7 +12,7 @@ import (
 )
 
 // statement is SQL text that is built step by step, with its bound values. Only three kinds of text get into it:
-// constants of this package, quoted names from the database's catalog, and numbers that are formatted here.
+// constants of this package, quoted names from the database's system catalog, and numbers that are formatted here.
 type statement struct {
 	sql []byte
 	// values are the bound values, in the format at the same index of formats. Their bytes are in scratch.
@@ -94,7 +94,7 @@ func (s *statement) bind(value any, cast string) {
 // bindBox adds a box as a geometry in the database's own format, so that the database does not build it again for each
 // row. A box without width or height becomes a line, and one without both a point, because a polygon without an area
 // would intersect nothing.
-func (s *statement) bindBox(p *plan, b geo.BBox, srid int) {
+func (s *statement) bindBox(p *mapping, b geo.BBox, srid int) {
 	const pointWithSRID, lineWithSRID, polygonWithSRID = 0x20000001, 0x20000002, 0x20000003
 	numbers, corners := []uint32{polygonWithSRID, uint32(srid), 1, 5},
 		[]float64{b.MinX, b.MinY, b.MinX, b.MaxY, b.MaxX, b.MaxY, b.MaxX, b.MinY, b.MinX, b.MinY}
@@ -116,20 +116,20 @@ func (s *statement) bindBox(p *plan, b geo.BBox, srid int) {
 	s.bound(from, binaryFormat, p.table.geometryCast)
 }
 
-// quote writes a name from the database's catalog as an identifier.
+// quote writes a name from the database's system catalog as an identifier.
 func quote(names ...string) string { return pgx.Identifier(names).Sanitize() }
 
 // rowName is the alias of the layer's table in statements. Every column is written with it, because a plain name in ORDER
 // BY would mean the output column, which is the id as text.
 const rowName = "t."
 
-func (p *plan) quoted(c *column) string { return c.quoted }
+func (p *mapping) quoted(c *column) string { return c.quoted }
 
 // function returns the name of a function of PostGIS with its schema.
-func (p *plan) function(name string) string { return p.table.functions + name }
+func (p *mapping) function(name string) string { return p.table.functions + name }
 
-// selectRows begins a statement that reads a layer's columns in the order that plan.append expects.
-func (p *plan) selectRows(crs geo.CRS, c *conditions) *statement {
+// selectRows begins a statement that reads a layer's columns in the order that mapping.append expects.
+func (p *mapping) selectRows(crs geo.CRS, c *conditions) *statement {
 	s := newStatement()
 	s.without = c.without
 	p.addColumns(s, crs)
@@ -138,7 +138,7 @@ func (p *plan) selectRows(crs geo.CRS, c *conditions) *statement {
 	return s
 }
 
-func (p *plan) addColumns(s *statement, crs geo.CRS) {
+func (p *mapping) addColumns(s *statement, crs geo.CRS) {
 	s.add("SELECT ", p.idForm.before, p.quoted(p.id), p.idForm.after, ", ")
 	if crs.EPSG() == p.srid && !p.isMixed() {
 		s.add(p.shape())
@@ -151,12 +151,12 @@ func (p *plan) addColumns(s *statement, crs geo.CRS) {
 	}
 }
 
-func (p *plan) addFrom(s *statement) { s.add(" FROM ", p.table.quoted, " AS t") }
+func (p *mapping) addFrom(s *statement) { s.add(" FROM ", p.table.quoted, " AS t") }
 
 // shape returns SQL for a row's geometry in the type that PostGIS's functions expect. In a geography, a line between two points
 // takes the shortest way, which can cross the antimeridian. After a cast to geometry, the same line would go around the whole
 // earth. If longitudes from 0 to 360 make the shape narrower, the SQL converts them to that range.
-func (p *plan) shape() string {
+func (p *mapping) shape() string {
 	if p.isUnset() {
 		return p.withSystem()
 	}
@@ -175,7 +175,7 @@ func (p *plan) shape() string {
 }
 
 // searched returns SQL for a row's geometry in the layer's system, as it is compared with areas.
-func (p *plan) searched() string {
+func (p *mapping) searched() string {
 	if !p.isMixed() {
 		return p.shape()
 	}
@@ -186,7 +186,7 @@ func (p *plan) searched() string {
 
 // boxed returns SQL for a row's geometry as the operators of boxes compare it. They ignore reference systems, and an index on the
 // column can only be used for the column itself.
-func (p *plan) boxed() string {
+func (p *mapping) boxed() string {
 	if p.isUnset() && !p.isMixed() {
 		return p.quoted(p.geometry)
 	}
@@ -194,7 +194,7 @@ func (p *plan) boxed() string {
 }
 
 // hasSimpleType reports whether the column's type rules out curves and solids.
-func (p *plan) hasSimpleType() bool {
+func (p *mapping) hasSimpleType() bool {
 	switch p.geometry.geometry {
 	case "Point", "LineString", "Polygon", "MultiPoint", "MultiLineString", "MultiPolygon":
 		return true
@@ -203,7 +203,7 @@ func (p *plan) hasSimpleType() bool {
 }
 
 // simple returns SQL that turns curves into lines and solids into polygons, which several functions of PostGIS need.
-func (p *plan) simple(shape string) string {
+func (p *mapping) simple(shape string) string {
 	if p.hasSimpleType() {
 		return shape
 	}
@@ -212,7 +212,7 @@ func (p *plan) simple(shape string) string {
 
 // onMap returns SQL for a geometry in which the parts beyond the antimeridian are cut off and moved to the other side of the
 // map.
-func (p *plan) onMap(shape string, srid int) string {
+func (p *mapping) onMap(shape string, srid int) string {
 	worldWidth := strconv.FormatFloat(geo.WorldWidth(srid), 'f', -1, 64)
 	half := strconv.FormatFloat(geo.WorldWidth(srid)/2, 'f', -1, 64)
 	shape = p.simple(shape)
@@ -223,11 +223,11 @@ func (p *plan) onMap(shape string, srid int) string {
 }
 
 // transformed adds a row's geometry in another reference system.
-func (p *plan) transformed(s *statement, srid int) { p.convertible(s, p.converted(srid)) }
+func (p *mapping) transformed(s *statement, srid int) { p.convertible(s, p.converted(srid)) }
 
 // converted returns SQL for a row's geometry in another reference system. A line or an area across the antimeridian stays in one
 // piece, as it does in the other sources.
-func (p *plan) converted(srid int) string {
+func (p *mapping) converted(srid int) string {
 	direct := p.function("ST_Transform") + "(" + p.shape() + ", " + strconv.Itoa(srid) + ")"
 	if !p.folds(srid) || p.isMixed() || p.wraps.Load() == 0 {
 		return direct
@@ -244,14 +244,14 @@ func (p *plan) converted(srid int) string {
 
 // folds reports whether ST_Transform would move parts of a geometry to the other side of the map, if it continues beyond the
 // antimeridian.
-func (p *plan) folds(srid int) bool {
+func (p *mapping) folds(srid int) bool {
 	return p.geometry.geometry != "Point" && p.srid != srid && geo.WorldWidth(srid) > 0
 }
 
 // unfolded returns SQL that converts a geometry between WGS 84 and Web Mercator. ST_Transform moves each position beyond the
 // antimeridian to the other side of the map, so that an area would go around the whole earth. Such a geometry is therefore moved
 // to Greenwich and back, by whole degrees: they are equally long everywhere in both systems.
-func (p *plan) unfolded(shape string, from, to int) string {
+func (p *mapping) unfolded(shape string, from, to int) string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
 	half, degree, there := number(geo.WorldWidth(from)/2), number(geo.WorldWidth(from)/360), number(geo.WorldWidth(to)/360)
 	west, east := p.function("ST_XMin")+"(g)", p.function("ST_XMax")+"(g)"
@@ -263,7 +263,7 @@ func (p *plan) unfolded(shape string, from, to int) string {
 }
 
 // compared adds a row's geometry in the system of an area with which it is compared.
-func (p *plan) compared(s *statement, srid int) {
+func (p *mapping) compared(s *statement, srid int) {
 	if srid == geo.WGS84 && (p.crossesElsewhere() || p.goesOn()) {
 		p.convertible(s, p.simple(p.inDegreesWhole()))
 		return
@@ -273,12 +273,12 @@ func (p *plan) compared(s *statement, srid int) {
 
 // goesOn reports whether the table's system is one such as New Zealand's, whose eastings go on beyond the antimeridian, and has
 // geometries there.
-func (p *plan) goesOn() bool {
+func (p *mapping) goesOn() bool {
 	return p.geometry.geometry != "Point" && geo.WorldWidth(p.srid) == 0 && p.wraps.Load() > 0
 }
 
 // inDegreesWhole returns SQL for a geometry in WGS 84 that stays in one piece at the antimeridian.
-func (p *plan) inDegreesWhole() string {
+func (p *mapping) inDegreesWhole() string {
 	if !p.goesOn() {
 		return p.unwrapped()
 	}
@@ -295,13 +295,13 @@ func (p *plan) inDegreesWhole() string {
 
 // crossesElsewhere reports whether geometries can cross the antimeridian of WGS 84 when they are converted from their own
 // degrees.
-func (p *plan) crossesElsewhere() bool {
+func (p *mapping) crossesElsewhere() bool {
 	return p.srid != geo.WGS84 && geo.IsInDegrees(p.srid) && p.wraps.Load() > 0
 }
 
 // unwrapped returns SQL for a geometry in WGS 84 that is as wide as before. ST_Transform moves the part beyond the
 // antimeridian to the other side, so that an area would go around the whole earth.
-func (p *plan) unwrapped() string {
+func (p *mapping) unwrapped() string {
 	shape := p.searched()
 	converted := p.function("ST_Transform") + "(" + shape + ", " + strconv.Itoa(geo.WGS84) + ")"
 	wide := func(shape string) string {
@@ -312,7 +312,7 @@ func (p *plan) unwrapped() string {
 
 // convertible adds SQL that converts a row's geometry. Those that are known not to be convertible become null, because they
 // would make the whole statement fail.
-func (p *plan) convertible(s *statement, converted string) {
+func (p *mapping) convertible(s *statement, converted string) {
 	if s.without == nil {
 		s.add(converted)
 		return
@@ -324,7 +324,7 @@ func (p *plan) convertible(s *statement, converted string) {
 
 // selectPage reads one row more than the page has, to find out whether another one follows. For a small table each row
 // also contains the number of matching rows, because counting takes less time than another round trip.
-func (p *plan) selectPage(q geo.Query, c *conditions) *statement {
+func (p *mapping) selectPage(q geo.Query, c *conditions) *statement {
 	s := newStatement()
 	s.without = c.without
 	p.addColumns(s, q.CRS)
@@ -352,7 +352,7 @@ func (p *plan) selectPage(q geo.Query, c *conditions) *statement {
 }
 
 // selectCount counts the rows that meet the conditions.
-func (p *plan) selectCount(c *conditions) *statement {
+func (p *mapping) selectCount(c *conditions) *statement {
 	s := newStatement()
 	s.without = c.without
 	s.add("SELECT count(*)")

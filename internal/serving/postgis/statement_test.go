@@ -20,10 +20,10 @@ const (
 	ownGIS = 900914
 )
 
-// mapPlan returns the plan for the table of cityPlan with another kind of geometries, in another system.
-func mapPlan(t *testing.T, kind string, srid int) *plan {
+// mapLayerMapping returns the mapping for the table of cityMapping with another kind of geometries, in another system.
+func mapLayerMapping(t *testing.T, kind string, srid int) *mapping {
 	t.Helper()
-	known := cityPlan(t).table
+	known := cityMapping(t).table
 	changed := &table{schema: known.schema, name: known.name, quoted: known.quoted, key: known.key, postgis: known.postgis, functions: known.functions,
 		operators: known.operators, geometryCast: known.geometryCast, unique: []string{"id"}, columns: slices.Clone(known.columns)}
 	for i := range changed.columns {
@@ -34,7 +34,7 @@ func mapPlan(t *testing.T, kind string, srid int) *plan {
 			c.geometry, c.srid = kind, srid
 		}
 	}
-	p, err := changed.planFor(&model.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: srid, Properties: []model.Property{
+	p, err := changed.mappingFor(&model.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: srid, Properties: []model.Property{
 		{Name: "name", Type: "string"}, {Name: "population", Type: "integer"}, {Name: "capital", Type: "boolean"}}})
 	if err != nil {
 		t.Fatal(err)
@@ -58,29 +58,29 @@ func TestHowAreasAreCompared(t *testing.T) {
 	for name, test := range map[string]struct {
 		kind  string
 		srid  int
-		add   func(*plan, *statement)
+		add   func(*mapping, *statement)
 		parts []string
 	}{
-		"points in a box":              {"Point", geo.WGS84, func(p *plan, s *statement) { p.meetsDirectly(s, town) }, []string{"&&)", "ST_X(", "!ST_Intersects"}},
-		"lines in a box":               {"LineString", geo.WGS84, func(p *plan, s *statement) { p.meetsDirectly(s, town) }, []string{"&&)", "ST_Intersects", "!ST_X("}},
-		"a large box of another datum": {"Point", etrs89, func(p *plan, s *statement) { p.near(s, land) }, []string{"&&)", "!ST_Segmentize"}},
-		"a small box in metres":        {"Point", utm32, func(p *plan, s *statement) { p.near(s, town) }, []string{"&&)", "ST_Segmentize"}},
+		"points in a box":              {"Point", geo.WGS84, func(p *mapping, s *statement) { p.meetsDirectly(s, town) }, []string{"&&)", "ST_X(", "!ST_Intersects"}},
+		"lines in a box":               {"LineString", geo.WGS84, func(p *mapping, s *statement) { p.meetsDirectly(s, town) }, []string{"&&)", "ST_Intersects", "!ST_X("}},
+		"a large box of another datum": {"Point", etrs89, func(p *mapping, s *statement) { p.near(s, land) }, []string{"&&)", "!ST_Segmentize"}},
+		"a small box in metres":        {"Point", utm32, func(p *mapping, s *statement) { p.near(s, town) }, []string{"&&)", "ST_Segmentize"}},
 		"an own line":                  {"Polygon", geo.WGS84, meets(orb.LineString{{7, 51}, {8, 52}}), []string{"ST_Intersects", "!ST_Transform", "!&&"}},
 		"an own box":                   {"Polygon", geo.WGS84, meets(orb.Bound{Min: orb.Point{7, 51}, Max: orb.Point{8, 52}}), []string{"&&)", "!ST_Transform"}},
 		"a line of another system":     {"Polygon", utm32, meets(orb.LineString{{7, 51}, {8, 52}}), []string{"ST_Transform", "ST_Intersects"}},
 	} {
-		p, s := mapPlan(t, test.kind, test.srid), newStatement()
+		p, s := mapLayerMapping(t, test.kind, test.srid), newStatement()
 		test.add(p, s)
 		has(t, name, s, test.parts...)
 	}
-	if _, err := mapPlan(t, "Point", ownGIS).boxCondition(geo.BBox{SRID: 2}, true); err == nil || !strings.Contains(err.Error(), "bbox in EPSG:2") {
+	if _, err := mapLayerMapping(t, "Point", ownGIS).boxCondition(geo.BBox{SRID: 2}, true); err == nil || !strings.Contains(err.Error(), "bbox in EPSG:2") {
 		t.Errorf("a box in an unknown system: %v", err)
 	}
 }
 
 // meets compares geometries with an area in WGS 84.
-func meets(area orb.Geometry) func(*plan, *statement) {
-	return func(p *plan, s *statement) { (&selection{s, p, geo.WGS84, false}).add(&cql.Meeting{Area: area}) }
+func meets(area orb.Geometry) func(*mapping, *statement) {
+	return func(p *mapping, s *statement) { (&selection{s, p, geo.WGS84, false}).add(&cql.Meeting{Area: area}) }
 }
 
 // Only from other degrees can a geometry be converted across the antimeridian of WGS 84.
@@ -90,7 +90,7 @@ func TestGeometriesThatCrossElsewhere(t *testing.T) {
 		wraps   int32
 		crosses bool
 	}{{etrs89, 1, true}, {etrs89, 0, false}, {geo.WGS84, 1, false}, {utm32, 0, false}} {
-		p, s := mapPlan(t, "Polygon", test.srid), newStatement()
+		p, s := mapLayerMapping(t, "Polygon", test.srid), newStatement()
 		p.wraps.Store(test.wraps)
 		if p.crossesElsewhere() != test.crosses {
 			t.Errorf("%+v: crosses elsewhere: %t", test, !test.crosses)
@@ -100,7 +100,7 @@ func TestGeometriesThatCrossElsewhere(t *testing.T) {
 	}
 	for kind, untyped := range map[string]map[int]bool{"geometry": {0: true, utm32: false}, "geography": {0: false, geo.WGS84: false}} {
 		for srid, want := range untyped {
-			if p := (&plan{geometry: &column{typeName: kind, srid: srid}}); p.isUntyped() != want {
+			if p := (&mapping{geometry: &column{typeName: kind, srid: srid}}); p.isUntyped() != want {
 				t.Errorf("a %s with SRID %d can have other systems: %t", kind, srid, !want)
 			}
 		}
@@ -117,7 +117,7 @@ func TestGeometriesThatAreFolded(t *testing.T) {
 		{"Polygon", geo.WGS84, geo.WebMercator, true}, {"Polygon", geo.WGS84, geo.WGS84, false}, {"Polygon", geo.WGS84, utm32, false},
 		{"Polygon", utm32, geo.WGS84, true}, {"Point", geo.WGS84, geo.WebMercator, false},
 	} {
-		if p := mapPlan(t, test.kind, test.from); p.folds(test.to) != test.folded {
+		if p := mapLayerMapping(t, test.kind, test.from); p.folds(test.to) != test.folded {
 			t.Errorf("%+v: folded: %t", test, !test.folded)
 		}
 	}
@@ -125,7 +125,7 @@ func TestGeometriesThatAreFolded(t *testing.T) {
 
 // Rows of several systems are compared in one piece, too. What is not known of a table counts as usual.
 func TestRowsOfSeveralSystems(t *testing.T) {
-	p, s := mapPlan(t, "Polygon", etrs89), newStatement()
+	p, s := mapLayerMapping(t, "Polygon", etrs89), newStatement()
 	for _, known := range []*systems{nil, {}, {mixed: true}, {unset: true}} {
 		p.systems.Store(known)
 		if mixed, unset := known != nil && known.mixed, known != nil && known.unset; p.isMixed() != mixed || p.isUnset() != unset {
@@ -140,7 +140,7 @@ func TestRowsOfSeveralSystems(t *testing.T) {
 
 // Texts are compared by code point, keys without capitals, and patterns in CASEI as regular expressions.
 func TestHowTextsAreCompared(t *testing.T) {
-	p := mapPlan(t, "Point", geo.WGS84)
+	p := mapLayerMapping(t, "Point", geo.WGS84)
 	folded, err := cql.ParseText("CASEI(name) LIKE 'a%'", cql.Schema{Properties: []model.Property{{Name: "name", Type: "string"}}})
 	if err != nil {
 		t.Fatal(err)
@@ -163,7 +163,7 @@ func TestHowTextsAreCompared(t *testing.T) {
 
 // Rows without a value come last, in a part of their own.
 func TestHowRowsAreSorted(t *testing.T) {
-	p := mapPlan(t, "Point", geo.WGS84)
+	p := mapLayerMapping(t, "Point", geo.WGS84)
 	if terms := p.terms([]geo.Sort{{Property: "gone"}}); len(terms) > 0 {
 		t.Errorf("by a column that is gone: %+v", terms)
 	}
@@ -193,25 +193,25 @@ func TestHowTilesSelectRows(t *testing.T) {
 	for name, test := range map[string]struct {
 		kind  string
 		srid  int
-		add   func(*plan, *statement)
+		add   func(*mapping, *statement)
 		parts []string
 	}{
-		"a town in metres":           {"Point", utm32, func(p *plan, s *statement) { p.overlaps(s, town, columnStats{}) }, []string{"ST_Segmentize"}},
-		"the world in metres":        {"Point", utm32, func(p *plan, s *statement) { p.overlaps(s, world, columnStats{}) }, []string{"IS NOT NULL", "!&&"}},
-		"the world in an own system": {"Point", ownGIS, func(p *plan, s *statement) { p.overlaps(s, world, columnStats{}) }, []string{"IS NOT NULL", "!&&"}},
-		"areas on the map":           {"Polygon", geo.WebMercator, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"!ST_Transform"}},
-		"areas in metres":            {"Polygon", utm32, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "!ST_ClipByBox2D"}},
-		"areas in degrees":           {"Polygon", geo.WGS84, func(p *plan, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "ST_ClipByBox2D"}},
-		"points without a choice":    {"Point", geo.WGS84, func(p *plan, s *statement) { p.among(nil, true)(s) }, []string{"false"}},
-		"points by their keys":       {"Point", geo.WGS84, func(p *plan, s *statement) { p.among([]mvt.Small{{Key: 7}}, true)(s) }, []string{`t."id" = ANY (`, "!unnest"}},
-		"points by their hashes":     {"Point", geo.WGS84, func(p *plan, s *statement) { p.among([]mvt.Small{{Hash: 7}}, false)(s) }, []string{"unnest"}},
+		"a town in metres":           {"Point", utm32, func(p *mapping, s *statement) { p.overlaps(s, town, columnStats{}) }, []string{"ST_Segmentize"}},
+		"the world in metres":        {"Point", utm32, func(p *mapping, s *statement) { p.overlaps(s, world, columnStats{}) }, []string{"IS NOT NULL", "!&&"}},
+		"the world in an own system": {"Point", ownGIS, func(p *mapping, s *statement) { p.overlaps(s, world, columnStats{}) }, []string{"IS NOT NULL", "!&&"}},
+		"areas on the map":           {"Polygon", geo.WebMercator, func(p *mapping, s *statement) { p.inMercator(s, false) }, []string{"!ST_Transform"}},
+		"areas in metres":            {"Polygon", utm32, func(p *mapping, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "!ST_ClipByBox2D"}},
+		"areas in degrees":           {"Polygon", geo.WGS84, func(p *mapping, s *statement) { p.inMercator(s, false) }, []string{"ST_Transform", "ST_ClipByBox2D"}},
+		"points without a choice":    {"Point", geo.WGS84, func(p *mapping, s *statement) { p.among(nil, true)(s) }, []string{"false"}},
+		"points by their keys":       {"Point", geo.WGS84, func(p *mapping, s *statement) { p.among([]mvt.Small{{Key: 7}}, true)(s) }, []string{`t."id" = ANY (`, "!unnest"}},
+		"points by their hashes":     {"Point", geo.WGS84, func(p *mapping, s *statement) { p.among([]mvt.Small{{Hash: 7}}, false)(s) }, []string{"unnest"}},
 	} {
-		p, s := mapPlan(t, test.kind, test.srid), newStatement()
+		p, s := mapLayerMapping(t, test.kind, test.srid), newStatement()
 		test.add(p, s)
 		has(t, name, s, test.parts...)
 	}
-	for name, spoil := range map[string]func(*plan){"": func(*plan) {}, "its ids are not unique": func(p *plan) { p.table.unique = nil }, "its ids are texts": func(p *plan) { p.id.typeName = "text" }} {
-		p := mapPlan(t, "Point", geo.WGS84)
+	for name, spoil := range map[string]func(*mapping){"": func(*mapping) {}, "its ids are not unique": func(p *mapping) { p.table.unique = nil }, "its ids are texts": func(p *mapping) { p.id.typeName = "text" }} {
+		p := mapLayerMapping(t, "Point", geo.WGS84)
 		spoil(p)
 		if p.hasKeys() != (name == "") {
 			t.Errorf("%q: rows are found by their keys: %t", name, p.hasKeys())

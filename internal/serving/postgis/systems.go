@@ -22,20 +22,20 @@ type systems struct {
 	until time.Time
 }
 
-func (p *plan) isUntyped() bool { return p.geometry.hasType("geometry") && p.geometry.srid == 0 }
+func (p *mapping) isUntyped() bool { return p.geometry.hasType("geometry") && p.geometry.srid == 0 }
 
-func (p *plan) isMixed() bool {
+func (p *mapping) isMixed() bool {
 	found := p.systems.Load()
 	return found != nil && found.mixed
 }
 
-func (p *plan) isUnset() bool {
+func (p *mapping) isUnset() bool {
 	found := p.systems.Load()
 	return found != nil && found.unset
 }
 
 // withSystem returns SQL for a row's geometry in which the layer's system replaces a missing one.
-func (p *plan) withSystem() string {
+func (p *mapping) withSystem() string {
 	shape := p.quoted(p.geometry)
 	set := p.function("ST_SetSRID") + "(" + shape + ", " + strconv.Itoa(p.srid) + ")"
 	if !p.isMixed() {
@@ -46,7 +46,7 @@ func (p *plan) withSystem() string {
 
 // systemsOf finds out which systems the rows of a layer have, and how far they are from the map. It looks again if that is unknown
 // or old.
-func (ts *tables) systemsOf(ctx context.Context, q rowQuerier, p *plan) error {
+func (ts *tables) systemsOf(ctx context.Context, q rowQuerier, p *mapping) error {
 	key, begun := p.factKey+" "+strconv.Itoa(p.srid), time.Now()
 	ts.mu.Lock()
 	known, found := ts.systems[key]
@@ -71,7 +71,7 @@ func (ts *tables) systemsOf(ctx context.Context, q rowQuerier, p *plan) error {
 	return nil
 }
 
-func (p *plan) lookForSystems(ctx context.Context, q rowQuerier) (systems, error) {
+func (p *mapping) lookForSystems(ctx context.Context, q rowQuerier) (systems, error) {
 	var s systems
 	var err error
 	s.wraps, err = p.detectWraps(ctx, q)
@@ -92,7 +92,7 @@ func (p *plan) lookForSystems(ctx context.Context, q rowQuerier) (systems, error
 }
 
 // detectWraps finds out how many world widths the table's geometries can be away from the map.
-func (p *plan) detectWraps(ctx context.Context, q rowQuerier) (int, error) {
+func (p *mapping) detectWraps(ctx context.Context, q rowQuerier) (int, error) {
 	worldWidth := geo.WorldWidth(p.srid)
 	switch {
 	case p.geometry.hasType("geography"):
@@ -116,7 +116,7 @@ func (p *plan) detectWraps(ctx context.Context, q rowQuerier) (int, error) {
 
 // goesBeyond reports whether a box in a projected system can hold something across the antimeridian. The box is nil if it is not
 // known.
-func (p *plan) goesBeyond(box *geo.BBox) bool {
+func (p *mapping) goesBeyond(box *geo.BBox) bool {
 	toDegrees, known := projection.Between(p.srid, geo.WGS84)
 	if box == nil || !known || p.pole != 0 {
 		return true

@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// table is a table or view as the database's own catalog describes it. It is immutable, except the cache of plans.
+// table is a table or view as the database's system catalog describes it. It is immutable, except the cache of mappings.
 type table struct {
 	schema, name string
 	kind         string // pg_class.relkind
@@ -36,7 +36,7 @@ type table struct {
 	functions    string   // prefix of the names of PostGIS's functions
 	operators    string   // prefix of PostGIS's operators, which a closing parenthesis must follow
 	geometryCast string   // the cast to PostGIS's type of geometries
-	plans        sync.Map // of *plan, by *model.Layer
+	mappings     sync.Map // of *mapping, by *model.Layer
 }
 
 // column is a column of the live table.
@@ -94,7 +94,7 @@ WHERE c.relname = $2::text AND c.relkind IN ('r', 'p', 'v', 'm', 'f')
 // the type in bits 2 to 7 and the SRID in bits 8 to 28.
 //
 // From PostgreSQL 18 on, attnotnull is also set for a constraint that is not validated. A geography is searched as a
-// geometry, so only an index on the expression of plan.shape helps.
+// geometry, so only an index on the expression of mapping.shape helps.
 const selectColumns = `
 WITH RECURSIVE types AS (
   SELECT a.attnum, a.atttypid AS oid, a.atttypmod AS typmod FROM pg_catalog.pg_attribute a

@@ -68,13 +68,13 @@ func (ts *tables) hasRead(layer *model.Layer, begun time.Time, rows int) {
 }
 
 // isHeavy reports whether reading all points of a layer took too much time or memory not long ago. setHeavy records that.
-func (ts *tables) isHeavy(p *plan) bool {
+func (ts *tables) isHeavy(p *mapping) bool {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	return time.Now().Before(ts.heavy[p.factKey])
 }
 
-func (ts *tables) setHeavy(p *plan) {
+func (ts *tables) setHeavy(p *mapping) {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	ts.heavy[p.factKey] = time.Now().Add(ts.refresh)

@@ -16,7 +16,7 @@ func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]by
 	var tile []byte
 	for attempt := 0; ; attempt++ {
 		err := s.withConnection(ctx, layer, func(conn *session, table *table) error {
-			p, err := table.planFor(layer)
+			p, err := table.mappingFor(layer)
 			if err != nil {
 				return err
 			}
@@ -31,7 +31,7 @@ func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]by
 				return s.classify(ctx, err)
 			}
 			if p.scansCoarsely(t, known) {
-				scan := coarseScan{source: s, conn: conn, plan: p, tile: t, conditions: c, stats: known}
+				scan := coarseScan{source: s, conn: conn, mapping: p, tile: t, conditions: c, stats: known}
 				tile, err = scan.draw(ctx)
 				return err
 			}
@@ -63,7 +63,7 @@ const poles = "85.06"
 
 // overlaps adds the condition that a row's box overlaps the tile with its buffer, if the tile can be converted to the table's
 // system.
-func (p *plan) overlaps(s *statement, t geo.Tile, known columnStats) {
+func (p *mapping) overlaps(s *statement, t geo.Tile, known columnStats) {
 	area, half := t.Box(mvt.Margin), geo.WorldWidth(geo.WebMercator)/2
 	area.MinX, area.MaxX = max(area.MinX, -half), min(area.MaxX, half) // what is beyond is drawn on the other side of the map
 	parts, converted := projection.Boxes(area, p.srid)
@@ -86,7 +86,7 @@ func (p *plan) overlaps(s *statement, t geo.Tile, known columnStats) {
 
 // image returns a box in the table's system that contains an area. It returns false if the area reaches too far from where
 // that system is used: positions there cannot be converted back.
-func (p *plan) image(area geo.BBox) ([]geo.BBox, bool) {
+func (p *mapping) image(area geo.BBox) ([]geo.BBox, bool) {
 	there, known := projection.Between(area.EPSG(), p.srid)
 	back, _ := projection.Between(p.srid, area.EPSG())
 	if !known {
@@ -106,7 +106,7 @@ func (p *plan) image(area geo.BBox) ([]geo.BBox, bool) {
 
 // drawn returns SQL for a row's geometry in the table's system, as it is on the map. beyond says that some geometries can be
 // beyond the antimeridian.
-func (p *plan) drawn(beyond bool) string {
+func (p *mapping) drawn(beyond bool) string {
 	shape := p.searched()
 	if p.crossesElsewhere() {
 		shape = p.unwrapped()
@@ -118,7 +118,7 @@ func (p *plan) drawn(beyond bool) string {
 }
 
 // inMercator adds a row's geometry in Web Mercator, without the parts near the poles, which cannot be converted.
-func (p *plan) inMercator(s *statement, beyond bool) {
+func (p *mapping) inMercator(s *statement, beyond bool) {
 	shape := p.drawn(beyond)
 	if p.srid == geo.WebMercator {
 		s.add(shape)

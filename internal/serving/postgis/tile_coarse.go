@@ -37,7 +37,7 @@ var errNotDeferrable = errors.New("the values cannot be read by their ids")
 type coarseScan struct {
 	source     *source
 	conn       *session
-	plan       *plan
+	mapping    *mapping
 	tile       geo.Tile
 	conditions *conditions // without the area of the tile
 	stats      columnStats
@@ -46,12 +46,12 @@ type coarseScan struct {
 	deferred  bool
 }
 
-func (p *plan) scansCoarsely(t geo.Tile, known columnStats) bool {
+func (p *mapping) scansCoarsely(t geo.Tile, known columnStats) bool {
 	return t.Matrix <= maxCoarseZoom && p.geometry.geometry != "Point" && !known.compact
 }
 
 // hasListableKey reports whether an index finds rows by an array of their ids.
-func (p *plan) hasListableKey() bool {
+func (p *mapping) hasListableKey() bool {
 	return p.key() != "" && (p.hasWholeIDs() || p.id.hasType("text", "varchar", "bpchar", "uuid", "numeric"))
 }
 
@@ -59,7 +59,7 @@ func (c *coarseScan) draw(ctx context.Context) ([]byte, error) {
 	if err := c.chooseConverter(ctx); err != nil {
 		return nil, err
 	}
-	c.deferred = c.plan.hasListableKey() && !c.plan.table.small
+	c.deferred = c.mapping.hasListableKey() && !c.mapping.table.small
 	var tile []byte
 	err := c.source.inTransaction(ctx, c.conn, func() error {
 		return c.source.readTile(ctx, c.conn, c.tile, func() (err error) {
@@ -86,11 +86,11 @@ func (c *coarseScan) readWithFallbacks(ctx context.Context) ([]byte, error) {
 
 // keepsCRS reports whether geometries arrive in the table's CRS. Otherwise the database converts them to Web Mercator.
 func (c *coarseScan) keepsCRS() bool {
-	return c.plan.srid == geo.WGS84 || c.plan.srid == geo.WebMercator || c.converter != nil
+	return c.mapping.srid == geo.WGS84 || c.mapping.srid == geo.WebMercator || c.converter != nil
 }
 
 func (c *coarseScan) read(ctx context.Context) ([]byte, error) {
-	p := c.plan
+	p := c.mapping
 	var row [][]byte
 	source := p.tileSource(&row)
 	source.Degrees = p.srid == geo.WGS84 || c.converter != nil
@@ -126,7 +126,7 @@ func (c *coarseScan) read(ctx context.Context) ([]byte, error) {
 }
 
 func (c *coarseScan) selectGeometries() *statement {
-	p := c.plan
+	p := c.mapping
 	s := p.beginTileRows(c.conditions)
 	s.fresh = true // a tile may need one row or all
 	s.add(p.function("ST_AsTWKB"), "(")
@@ -178,7 +178,7 @@ func (c *coarseScan) readValues(ctx context.Context, builder *mvt.Builder, value
 	if err != nil {
 		return err
 	}
-	p := c.plan
+	p := c.mapping
 	s := p.beginTileRows(c.conditions)
 	s.fresh = true
 	s.add("NULL")

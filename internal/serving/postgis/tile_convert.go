@@ -51,7 +51,7 @@ func newConverter(srid int, worldWidth float64, zoom int) *converter {
 // chooseConverter lets the node convert geometries if the database puts a sample at the same place in the tile. It may
 // have another definition of the CRS, or a grid for the datum shift.
 func (c *coarseScan) chooseConverter(ctx context.Context) error {
-	p := c.plan
+	p := c.mapping
 	if c.keepsCRS() || p.pole != 0 { // see polarInDegrees
 		return nil
 	}
@@ -88,7 +88,7 @@ func (c *coarseScan) chooseConverter(ctx context.Context) error {
 // samplePosition returns the centre of the tile in the table's CRS, moved into the table's extent if that is known.
 func (c *coarseScan) samplePosition() (x, y float64) {
 	area := c.tile.Box(0)
-	fromMercator, _ := projection.Between(geo.WebMercator, c.plan.srid)
+	fromMercator, _ := projection.Between(geo.WebMercator, c.mapping.srid)
 	x, y = fromMercator((area.MinX+area.MaxX)/2, (area.MinY+area.MaxY)/2)
 	extent := c.stats.extent
 	switch {

@@ -18,7 +18,7 @@ import (
 
 // selectTileRows reads rows, in WGS 84 if that is the table's system, and otherwise in Web Mercator. A process of the database
 // needs 20 ms for its first conversion. The hash of each row follows unless it can be computed from its id.
-func (p *plan) selectTileRows(t geo.Tile, c *conditions, known columnStats) *statement {
+func (p *mapping) selectTileRows(t geo.Tile, c *conditions, known columnStats) *statement {
 	s := p.beginTileRows(c)
 	if p.srid == geo.WGS84 {
 		s.add(p.drawn(known.beyond))
@@ -36,7 +36,7 @@ func (p *plan) selectTileRows(t geo.Tile, c *conditions, known columnStats) *sta
 }
 
 // beginTileRows returns a statement that ends before the geometry.
-func (p *plan) beginTileRows(c *conditions) *statement {
+func (p *mapping) beginTileRows(c *conditions) *statement {
 	s := newStatement()
 	s.without = c.without
 	s.fresh = c.fresh
@@ -46,7 +46,7 @@ func (p *plan) beginTileRows(c *conditions) *statement {
 }
 
 // addTileValues adds the properties, with NULL for those that the tile does not show.
-func (p *plan) addTileValues(s *statement, t geo.Tile) {
+func (p *mapping) addTileValues(s *statement, t geo.Tile) {
 	for _, one := range p.properties {
 		if one.isIn(t) {
 			s.add(", ", one.form.before, p.quoted(one.column), one.form.after)
@@ -59,7 +59,7 @@ func (p *plan) addTileValues(s *statement, t geo.Tile) {
 func (p property) isIn(t geo.Tile) bool { return t.Columns == nil || t.Columns[p.column.name] }
 
 // drawRows streams the rows of selectTileRows into a tile. ST_AsMVT would take longer, and cannot generalise.
-func (s *source) drawRows(ctx context.Context, conn *session, p *plan, t geo.Tile, st *statement) ([]byte, error) {
+func (s *source) drawRows(ctx context.Context, conn *session, p *mapping, t geo.Tile, st *statement) ([]byte, error) {
 	// Points are rounded as in the point cache, so that a tile is the same with and without it.
 	rounded := p.geometry.geometry == "Point" && (p.srid == geo.WGS84 || p.srid == geo.WebMercator) && t.Matrix <= mvt.FinestMatrix
 	var row [][]byte
@@ -109,7 +109,7 @@ func (s *source) eachRow(ctx context.Context, conn *session, st *statement, visi
 }
 
 // tileSource describes rows to a tile builder. current points to the row that is being added.
-func (p *plan) tileSource(current *[][]byte) mvt.Source {
+func (p *mapping) tileSource(current *[][]byte) mvt.Source {
 	var packed []byte
 	return mvt.Source{
 		Describe: p.tileDescriber(),
@@ -120,7 +120,7 @@ func (p *plan) tileSource(current *[][]byte) mvt.Source {
 	}
 }
 
-func (p *plan) roundedPoint(geometry []byte) (at orb.Point, onMap bool) {
+func (p *mapping) roundedPoint(geometry []byte) (at orb.Point, onMap bool) {
 	x, y, ok := wkb.Point(geometry)
 	if !ok {
 		return at, false
@@ -129,7 +129,7 @@ func (p *plan) roundedPoint(geometry []byte) (at orb.Point, onMap bool) {
 }
 
 // tileKey orders the features of a tile by their ids, or by hashes of those, whichever query plan found them.
-func (p *plan) tileKey(id []byte) uint64 {
+func (p *mapping) tileKey(id []byte) uint64 {
 	if p.hasWholeIDs() {
 		return uint64(integerOf(id))
 	}
@@ -152,7 +152,7 @@ func integerOf(raw []byte) int64 {
 }
 
 // appendPacked appends the id and the properties of a row, each after its length plus one. NULL is 0.
-func (p *plan) appendPacked(packed []byte, row [][]byte) []byte {
+func (p *mapping) appendPacked(packed []byte, row [][]byte) []byte {
 	for i, value := range row[:p.width()] {
 		switch {
 		case i == 1: // the geometry
@@ -176,7 +176,7 @@ func unpack(packed []byte) (value, rest []byte) {
 }
 
 // tileDescriber returns an mvt.Source.Describe for packed rows.
-func (p *plan) tileDescriber() func(*mvt.Tile, uint64, any) any {
+func (p *mapping) tileDescriber() func(*mvt.Tile, uint64, any) any {
 	var text []byte
 	return func(tile *mvt.Tile, _ uint64, record any) any {
 		packed, _ := record.([]byte)

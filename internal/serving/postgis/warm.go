@@ -92,7 +92,7 @@ func (s *source) warm(ctx context.Context, conn *session, layer *model.Layer) er
 	if err != nil || t == nil {
 		return err
 	}
-	p, err := t.planFor(layer)
+	p, err := t.mappingFor(layer)
 	if err != nil {
 		return nil //nolint:nilerr // the others may be right
 	}

@@ -96,7 +96,7 @@ func (t *table) lookForWide(ctx context.Context, q rowQuerier) ([]string, error)
 }
 
 // describe returns what a layer's features look like, given the columns with large numbers.
-func (p *plan) describe(large []string) *geo.Description {
+func (p *mapping) describe(large []string) *geo.Description {
 	description := &geo.Description{Key: p.key(), TextIDs: !p.id.hasType("int2", "int4", "int8")}
 	for _, shown := range p.properties {
 		name := shown.column.name

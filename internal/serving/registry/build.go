@@ -23,7 +23,7 @@ const (
 // BuildInput is the input of Build.
 type BuildInput struct {
 	Environment     string
-	Digest          string       // of the content
+	Digest          string       // of the version
 	ActivationLabel string       // free text for logs, such as the deployment's id
 	Model           *model.Model // as catalog.Parse returns it
 	Checks          Checks
@@ -33,7 +33,7 @@ type BuildInput struct {
 	// Active is the model with which OnlyChanged compares, if this registry lags and does not serve it yet.
 	Active *model.Model
 	// RollbackFrom is the active model if this build is for a rollback, and otherwise nil. In a rollback, an unreachable
-	// database is only a warning. It stays an error for a layer that works today, unless the rollback withdraws data from it.
+	// database is only a warning. It stays an error for a layer that works today, unless the rollback hides data from it.
 	RollbackFrom *model.Model
 	// Bound is Model with captures in place of its captured tables. It is nil if the layers read what Model says.
 	Bound *model.Model

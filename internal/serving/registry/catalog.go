@@ -7,8 +7,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// Catalog is the services that one content defines. It is immutable, and identified by the digest of the
-// content.
+// Catalog is the services that one version defines. It is immutable, and identified by the digest of the
+// version.
 type Catalog struct {
 	environment string
 	digest      string
@@ -29,7 +29,7 @@ type Catalog struct {
 // Environment returns the environment for which the catalog was built.
 func (c *Catalog) Environment() string { return c.environment }
 
-// Digest returns the digest of the content from which the catalog was built.
+// Digest returns the digest of the version from which the catalog was built.
 func (c *Catalog) Digest() string { return c.digest }
 
 // ActivationLabel returns the label with which the catalog was built.

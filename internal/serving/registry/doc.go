@@ -1,7 +1,7 @@
 // Package registry holds what this node serves: one immutable Catalog for each environment, and the drivers that read
 // its data sources.
 //
-// A Catalog is built from one content and counts its users. A request acquires the current catalog, reads everything
+// A Catalog is built from one version and counts its users. A request acquires the current catalog, reads everything
 // from it, and releases it, so that a replacement in between does not affect the request. When the last user of a
 // replaced catalog has released it, its data sources are closed, except those that another catalog uses.
 //

@@ -208,7 +208,7 @@ func TestTablesThatNoLongerFit(t *testing.T) {
 	} {
 		changed, layer := good, model.Layer{Table: "parcels", Properties: []model.Property{{Name: "use", Type: "string"}}}
 		spoil(&changed, &layer)
-		if _, err := changed.planFor(&layer); errors.Is(err, geo.ErrUnavailable) != (name != "") {
+		if _, err := changed.mappingFor(&layer); errors.Is(err, geo.ErrUnavailable) != (name != "") {
 			t.Errorf("%q: %v", name, err)
 		}
 	}

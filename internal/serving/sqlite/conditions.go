@@ -33,7 +33,7 @@ func (c *conditions) where() string {
 	return " WHERE " + strings.Join(c.sql, " AND ")
 }
 
-func (p *plan) conditions(ctx context.Context, q geo.Query) (*conditions, error) {
+func (p *mapping) conditions(ctx context.Context, q geo.Query) (*conditions, error) {
 	c := &conditions{}
 	if q.BBox != nil {
 		if err := c.inside(p, *q.BBox, p.wraps(ctx)); err != nil {
@@ -54,7 +54,7 @@ const treeSlack = 1e-37
 // geometry itself decides. A row without a geometry is in every box (/req/core/fc-bbox-response C). If the sides of the
 // box would be curved in the table's system, geometries are converted to the system of the box, and the R-tree is
 // searched for a slightly enlarged image of the box.
-func (c *conditions) inside(p *plan, box geo.BBox, wraps int) error {
+func (c *conditions) inside(p *mapping, box geo.BBox, wraps int) error {
 	parts, direct := projection.Boxes(box, p.table.srid)
 	parts = geo.Around(parts, wraps)
 	candidates := parts
@@ -80,7 +80,7 @@ func (c *conditions) inside(p *plan, box geo.BBox, wraps int) error {
 }
 
 // in adds the condition that a row's box in the R-tree is close to one of several boxes, or that something else is true.
-func (c *conditions) in(p *plan, boxes []geo.BBox, others ...string) {
+func (c *conditions) in(p *mapping, boxes []geo.BBox, others ...string) {
 	var found []string
 	var args []any
 	for _, b := range boxes {
@@ -142,7 +142,7 @@ func (t *table) meets(value any, bounds []orb.Bound, to *converter) bool {
 
 // identified adds a condition that is true for the row with the id in a request's path, and perhaps for a few others. An
 // index on the column can be used, whatever kind of value SQLite has stored.
-func (c *conditions) identified(p *plan, id string) {
+func (c *conditions) identified(p *mapping, id string) {
 	c.add(equalStored(stored.Quote(p.id.name)), id, id, id)
 }
 

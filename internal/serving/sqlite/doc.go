@@ -2,7 +2,7 @@
 //
 // A source is one path. It keeps the file there open as a read-only SQLite database, and looks every few seconds
 // whether the file has been replaced. A request holds the file that was current when it began. From the layer's table
-// it gets a plan: which columns it reads. From the plan and the request's conditions it builds a statement. Names in
+// it gets a mapping: which columns it reads. From the mapping and the request's conditions it builds a statement. Names in
 // it are quoted and come from the file, and values are bound. Conditions that SQLite cannot evaluate exactly are
 // checked for each row: the R-tree, if there is one, finds the candidates for a box, and the geometry itself decides.
 //

@@ -30,7 +30,7 @@ const passLimit = 5 * time.Second
 // reads the geometries, once for each state of the file.
 func (s *source) Extent(ctx context.Context, layer *model.Layer) (*geo.BBox, error) {
 	var extent *geo.BBox
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) error {
 		state := f.state()
 		f.mu.Lock()
 		known, found := f.bounds[p.table]

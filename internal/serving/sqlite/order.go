@@ -10,7 +10,7 @@ import (
 
 // key returns the name of the column from whose values pages continue: the id column if its values are unique and never
 // null, or else "".
-func (p *plan) key() string {
+func (p *mapping) key() string {
 	if p.id.unique && p.id.notNull {
 		return p.id.name
 	}
@@ -62,7 +62,7 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 	if from == nil {
 		return nil
 	}
-	if key := r.plan.key(); key == "" || from.Key != r.query.Order(key) {
+	if key := r.mapping.key(); key == "" || from.Key != r.query.Order(key) {
 		return geo.ErrCursor
 	}
 	at, err := r.parseSortKey(from.Value)
@@ -75,7 +75,7 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 	}
 	found := 0
 	before := ""
-	err = r.each(ctx, db, r.plan.selectRows(r.terms...)+r.where()+r.orderBy(true), r.args(), func(row []any) (bool, error) {
+	err = r.each(ctx, db, r.mapping.selectRows(r.terms...)+r.where()+r.orderBy(true), r.args(), func(row []any) (bool, error) {
 		if r.matches(row) {
 			found++
 			if found > r.query.Limit {
@@ -98,7 +98,7 @@ func (r *reader) seek(ctx context.Context, db *sql.DB) error {
 
 // setCursors sets the cursors of the pages before and after this one.
 func (r *reader) setCursors(page *geo.Page, more bool) {
-	if key := r.plan.key(); key != "" {
+	if key := r.mapping.key(); key != "" {
 		if r.query.From != nil && r.query.From.Before {
 			more = r.before
 		}

@@ -19,7 +19,7 @@ import (
 // Table implements registry.Profiler.
 func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table, error) {
 	described := registry.Table{Bytes: -1}
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) error {
 		t := p.table
 		described.Key = model.Property{Name: p.id.name, Type: p.id.shows}
 		for _, c := range t.columns {
@@ -40,7 +40,7 @@ func literal(text string) string { return "'" + strings.ReplaceAll(text, "'", "'
 // Profile implements registry.Profiler.
 func (s *source) Profile(ctx context.Context, layer *model.Layer, where *cql.Filter) (registry.Profile, error) {
 	profile := registry.Profile{NonNull: map[string]int{}}
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) error {
 		nonNull := make([]int, len(p.shown))
 		box := emptyBox(p.table.srid)
 		err := s.eachSelected(ctx, f.db, p, where, func(row []any) bool {
@@ -96,7 +96,7 @@ func (t *table) inDegrees(box geo.BBox) *geo.BBox {
 // Estimate implements registry.Profiler. SQLite has no statistics, but counts rows without decoding them.
 func (s *source) Estimate(ctx context.Context, layer *model.Layer) (registry.Profile, error) {
 	profile := registry.Profile{Estimated: true}
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) (err error) {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) (err error) {
 		profile.Rows, err = f.count(ctx, p.table, &conditions{})
 		if err == nil && p.table.tree.name != "" {
 			profile.Extent, err = f.extent(ctx, p.table)
@@ -109,7 +109,7 @@ func (s *source) Estimate(ctx context.Context, layer *model.Layer) (registry.Pro
 // HasRows implements registry.Profiler.
 func (s *source) HasRows(ctx context.Context, layer *model.Layer, where *cql.Filter) (bool, error) {
 	found := false
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) error {
 		return s.eachSelected(ctx, f.db, p, where, func([]any) bool {
 			found = true
 			return false
@@ -121,7 +121,7 @@ func (s *source) HasRows(ctx context.Context, layer *model.Layer, where *cql.Fil
 // CountViolations implements registry.Profiler.
 func (s *source) CountViolations(ctx context.Context, layer *model.Layer, rule registry.RowRule) (registry.RowCounts, error) {
 	var counts registry.RowCounts
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) error {
 		snapshot, err := f.db.BeginTx(ctx, nil)
 		if err != nil {
 			return s.failed(ctx, err)
@@ -145,7 +145,7 @@ func (s *source) CountViolations(ctx context.Context, layer *model.Layer, rule r
 }
 
 // selectRepeated counts the rows that share the values of some properties with another row.
-func (p *plan) selectRepeated(names []string) string {
+func (p *mapping) selectRepeated(names []string) string {
 	var keys []string
 	for _, name := range names {
 		i, _ := p.property(name) // the registry has checked the names
@@ -157,12 +157,12 @@ func (p *plan) selectRepeated(names []string) string {
 }
 
 // eachSelected passes the rows that a filter selects to take, in any order, until take returns false.
-func (s *source) eachSelected(ctx context.Context, db querier, p *plan, where *cql.Filter, take func(row []any) bool) error {
+func (s *source) eachSelected(ctx context.Context, db querier, p *mapping, where *cql.Filter, take func(row []any) bool) error {
 	c, err := p.conditions(ctx, geo.Query{Where: where})
 	if err != nil || c.none {
 		return err
 	}
-	r := reader{source: s, plan: p, conditions: c}
+	r := reader{source: s, mapping: p, conditions: c}
 	return r.each(ctx, db, p.selectRows()+c.where(), c.args, func(row []any) (bool, error) {
 		return !r.matches(row) || take(row), nil
 	})

@@ -17,7 +17,7 @@ const countAhead = 10_000
 
 // selectRows reads the id, the geometry, the properties, and then the values by which the rows are sorted. Each column is
 // written as an expression, so that the SQL driver returns the stored value and does not convert texts to times.
-func (p *plan) selectRows(terms ...term) string {
+func (p *mapping) selectRows(terms ...term) string {
 	columns := []string{"+" + stored.Quote(p.id.name), "+" + stored.Quote(p.table.geometry)}
 	for i := range p.properties {
 		columns = append(columns, p.properties[i].selected())
@@ -31,7 +31,7 @@ func (p *plan) selectRows(terms ...term) string {
 // Query passes a page of features to emit, in the order of their ids or of the properties that the query names.
 func (s *source) Query(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	var page geo.Page
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) (err error) {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) (err error) {
 		c, err := p.conditions(ctx, q)
 		if err != nil {
 			return err
@@ -40,7 +40,7 @@ func (s *source) Query(ctx context.Context, layer *model.Layer, q geo.Query, emi
 		if err != nil {
 			return err
 		}
-		r := reader{source: s, layer: layer, plan: p, query: q, terms: p.terms(q.Sort), conditions: c, options: o, emit: emit}
+		r := reader{source: s, layer: layer, mapping: p, query: q, terms: p.terms(q.Sort), conditions: c, options: o, emit: emit}
 		if err := r.seek(ctx, f.db); err != nil || c.none {
 			return err
 		}
@@ -58,7 +58,7 @@ func (s *source) Query(ctx context.Context, layer *model.Layer, q geo.Query, emi
 type reader struct {
 	source     *source
 	layer      *model.Layer
-	plan       *plan
+	mapping    *mapping
 	query      geo.Query
 	terms      []term // by which the query sorts
 	conditions *conditions
@@ -86,12 +86,12 @@ func (r *reader) args(more ...any) []any {
 func (r *reader) paged(ctx context.Context, f *file) (geo.Page, error) {
 	var page geo.Page
 	var err error
-	page.Matched, err = f.count(ctx, r.plan.table, r.conditions)
+	page.Matched, err = f.count(ctx, r.mapping.table, r.conditions)
 	if err != nil {
 		return page, r.source.failed(ctx, err)
 	}
 	more := false
-	statement := r.plan.selectRows(r.terms...) + r.where() + r.orderBy(false) + " LIMIT ? OFFSET ?"
+	statement := r.mapping.selectRows(r.terms...) + r.where() + r.orderBy(false) + " LIMIT ? OFFSET ?"
 	err = r.each(ctx, f.db, statement, r.args(r.query.Limit+1, r.query.Offset), func(row []any) (bool, error) {
 		more = page.Returned == r.query.Limit
 		if more {
@@ -110,7 +110,7 @@ func (r *reader) paged(ctx context.Context, f *file) (geo.Page, error) {
 // selected checks every candidate row itself. After the page it reads on for a while, to find out how many match.
 func (r *reader) selected(ctx context.Context, db *sql.DB) (geo.Page, error) {
 	var page geo.Page
-	statement := r.plan.selectRows(r.terms...) + r.where() + r.orderBy(false)
+	statement := r.mapping.selectRows(r.terms...) + r.where() + r.orderBy(false)
 	ahead := 0
 	unknown := r.query.From != nil // rows before the cursor are not read
 	err := r.each(ctx, db, statement, r.args(), func(row []any) (bool, error) {
@@ -151,7 +151,7 @@ func (r *reader) matches(row []any) bool {
 // write emits a row as a feature. If its geometry cannot be shown, the feature has none.
 func (r *reader) write(row []any) error {
 	var problem error
-	r.buffer, problem = r.plan.append(r.buffer[:0], row, r.options, r.note)
+	r.buffer, problem = r.mapping.append(r.buffer[:0], row, r.options, r.note)
 	if problem != nil {
 		r.source.damaged.Note(r.source.config.Logger, r.layer, idText(row[0]), problem.Error())
 	}
@@ -179,7 +179,7 @@ func (r *reader) each(ctx context.Context, db querier, statement string, args []
 		return r.source.failed(ctx, err)
 	}
 	defer func() { _ = rows.Close() }() // rows.Err returns the error
-	row := make([]any, len(r.plan.properties)+2+len(r.terms))
+	row := make([]any, len(r.mapping.properties)+2+len(r.terms))
 	into := make([]any, len(row))
 	for i := range row {
 		into[i] = &row[i]
@@ -208,7 +208,7 @@ func (s *source) Get(ctx context.Context, layer *model.Layer, id string, crs geo
 // decides.
 func (s *source) Select(ctx context.Context, layer *model.Layer, id string, where *cql.Filter, crs geo.CRS) ([]byte, error) {
 	var found []byte
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) error {
 		c, err := p.conditions(ctx, geo.Query{Where: where})
 		if err != nil {
 			return err
@@ -218,7 +218,7 @@ func (s *source) Select(ctx context.Context, layer *model.Layer, id string, wher
 		if err != nil {
 			return err
 		}
-		r := reader{source: s, layer: layer, plan: p, conditions: c, options: o, emit: func(feature []byte) error {
+		r := reader{source: s, layer: layer, mapping: p, conditions: c, options: o, emit: func(feature []byte) error {
 			found = append([]byte(nil), feature...)
 			return nil
 		}}

@@ -352,7 +352,7 @@ func TestCursorsOfSomethingElse(t *testing.T) {
 func TestErrorsOfRequests(t *testing.T) {
 	s := parcels(t).(*source)
 	ctx, cancel := context.WithCancel(t.Context())
-	r := reader{source: s, plan: &plan{}}
+	r := reader{source: s, mapping: &mapping{}}
 	err := r.each(ctx, s.current.Load().db, "SELECT fid, geom FROM parcels", nil, func([]any) (bool, error) {
 		cancel()
 		return false, nil

@@ -15,7 +15,7 @@ import (
 
 // selected adds a filter. SQL covers the parts that SQLite evaluates in the same way as the filter. If there are others,
 // SQL only excludes rows that cannot match, and the filter is evaluated for each remaining row.
-func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) error {
+func (c *conditions) selected(ctx context.Context, p *mapping, filter *cql.Filter) error {
 	converted, direct := projection.Filter(filter, p.table.srid)
 	bound, has := converted.Bound()
 	wraps := 0
@@ -48,7 +48,7 @@ func (c *conditions) selected(ctx context.Context, p *plan, filter *cql.Filter) 
 }
 
 // near adds the condition that a row's box in the R-tree is close to a box.
-func (c *conditions) near(p *plan, box geo.BBox, direct bool, wraps int) {
+func (c *conditions) near(p *mapping, box geo.BBox, direct bool, wraps int) {
 	parts := []geo.BBox{box}
 	if !direct {
 		parts = p.table.images(parts)
@@ -61,7 +61,7 @@ func (c *conditions) near(p *plan, box geo.BBox, direct bool, wraps int) {
 
 // express returns SQL that is true for all rows that match the node, or "" if it cannot exclude any. exact says that the
 // SQL is true for no other rows.
-func (p *plan) express(node cql.Node) (sql string, args []any, exact bool) {
+func (p *mapping) express(node cql.Node) (sql string, args []any, exact bool) {
 	switch n := node.(type) {
 	case cql.All:
 		return p.joined(n, " AND ")
@@ -91,7 +91,7 @@ func (p *plan) express(node cql.Node) (sql string, args []any, exact bool) {
 }
 
 // joined joins conditions in pairs, because SQLite limits the depth of an expression but not its length.
-func (p *plan) joined(nodes []cql.Node, operator string) (sql string, args []any, exact bool) {
+func (p *mapping) joined(nodes []cql.Node, operator string) (sql string, args []any, exact bool) {
 	switch len(nodes) {
 	case 0:
 		return "", nil, true
@@ -113,7 +113,7 @@ func (p *plan) joined(nodes []cql.Node, operator string) (sql string, args []any
 }
 
 // text returns SQL for a property's value if SQLite can compare it as text.
-func (p *plan) text(name, propertyType string) (string, bool) {
+func (p *mapping) text(name, propertyType string) (string, bool) {
 	i, known := p.property(name)
 	if !known || !p.properties[i].isText() || propertyType != p.properties[i].declared {
 		return "", false
@@ -122,7 +122,7 @@ func (p *plan) text(name, propertyType string) (string, bool) {
 }
 
 // comparison compares what features show for a column; see stored.Value.
-func (p *plan) comparison(n *cql.Comparison) (sql string, args []any, exact bool) {
+func (p *mapping) comparison(n *cql.Comparison) (sql string, args []any, exact bool) {
 	i, known := p.property(n.Property)
 	if !known {
 		return "", nil, false
@@ -152,24 +152,24 @@ func (p *plan) comparison(n *cql.Comparison) (sql string, args []any, exact bool
 
 // feature is a row for which a filter is evaluated.
 type feature struct {
-	plan  *plan
-	row   []any
-	to    *converter  // into the system of the filter's areas; nil if the table uses it already
-	ended func() bool // whether the request has ended; asked while areas are compared
+	mapping *mapping
+	row     []any
+	to      *converter  // into the system of the filter's areas; nil if the table uses it already
+	ended   func() bool // whether the request has ended; asked while areas are compared
 }
 
 // Value implements cql.Feature.
 func (f *feature) Value(name string) any {
-	i, known := f.plan.property(name)
+	i, known := f.mapping.property(name)
 	if !known {
 		return nil
 	}
-	return stored.Value(f.plan.properties[i].declared, f.row[i+2])
+	return stored.Value(f.mapping.properties[i].declared, f.row[i+2])
 }
 
 // HasGeometry implements cql.Feature. A geometry that cannot be read counts as missing, because features show none then.
 func (f *feature) HasGeometry() bool {
-	geometry, err := stored.GeometryIn(f.plan.table.srid, f.row[1])
+	geometry, err := stored.GeometryIn(f.mapping.table.srid, f.row[1])
 	if err != nil {
 		return false
 	}
@@ -179,7 +179,7 @@ func (f *feature) HasGeometry() bool {
 
 // Meets implements cql.Feature.
 func (f *feature) Meets(area orb.Geometry, box orb.Bound) bool {
-	geometry, err := stored.GeometryIn(f.plan.table.srid, f.row[1])
+	geometry, err := stored.GeometryIn(f.mapping.table.srid, f.row[1])
 	if err != nil || geometry.Empty {
 		return false
 	}

@@ -15,7 +15,7 @@ type term struct {
 
 // terms returns the expressions by which a query sorts, without the id that decides between equal values. If SQLite
 // compares a column as filters do, the expression is the column itself, so that an index on it can be used.
-func (p *plan) terms(by []geo.Sort) []term {
+func (p *mapping) terms(by []geo.Sort) []term {
 	var terms []term
 	for _, one := range by {
 		i, known := p.property(one.Property)
@@ -47,7 +47,7 @@ func (r *reader) orderBy(backwards bool) string {
 		}
 		b.WriteString([]string{" NULLS LAST, ", " NULLS FIRST, "}[btoi(backwards)])
 	}
-	b.WriteString(stored.Quote(r.plan.id.name))
+	b.WriteString(stored.Quote(r.mapping.id.name))
 	if backwards {
 		b.WriteString(" DESC")
 	}
@@ -110,7 +110,7 @@ func (c *conditions) beside(r *reader, sortKey []any, before bool) {
 	if before {
 		sign = " < ?"
 	}
-	condition, args := stored.Quote(r.plan.id.name)+sign, []any{id}
+	condition, args := stored.Quote(r.mapping.id.name)+sign, []any{id}
 	for i := len(r.terms) - 1; i >= 0; i-- { // from the last term to the first: either this term decides, or those after it
 		t, value := r.terms[i], sortKey[i]
 		if value == nil {

@@ -88,14 +88,14 @@ func (s *source) use(ctx context.Context, do func(*file) error) error {
 	}
 }
 
-// withPlan calls do with the file and the layer's plan.
-func (s *source) withPlan(ctx context.Context, layer *model.Layer, do func(*file, *plan) error) error {
+// withMapping calls do with the file and the layer's mapping.
+func (s *source) withMapping(ctx context.Context, layer *model.Layer, do func(*file, *mapping) error) error {
 	return s.use(ctx, func(f *file) error {
 		t, err := f.table(ctx, layer)
 		if err != nil {
 			return s.failed(ctx, err)
 		}
-		p, err := t.planFor(layer)
+		p, err := t.mappingFor(layer)
 		if err != nil {
 			return err
 		}
@@ -154,7 +154,7 @@ func (s *source) Check(ctx context.Context, layer *model.Layer) ([]geo.Finding, 
 const sampleRows = 1000
 
 func (s *source) readSome(ctx context.Context, f *file, t *table, layer *model.Layer) ([]geo.Finding, error) {
-	p, err := t.planFor(layer)
+	p, err := t.mappingFor(layer)
 	if err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *model.L
 	if err != nil {
 		return nil, nil //nolint:nilerr // the check has said it
 	}
-	r := reader{source: s, layer: layer, plan: p, conditions: &conditions{}, options: o, emit: func([]byte) error { return nil }}
+	r := reader{source: s, layer: layer, mapping: p, conditions: &conditions{}, options: o, emit: func([]byte) error { return nil }}
 	seen, degrees, example := 0, 0, ""
 	err = r.each(ctx, f.db, p.selectRows()+" LIMIT ?", []any{sampleRows}, func(row []any) (bool, error) {
 		if geometry, err := stored.GeometryIn(t.srid, row[1]); err == nil {
@@ -186,7 +186,7 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *model.L
 // Describe returns what a layer's features look like.
 func (s *source) Describe(ctx context.Context, layer *model.Layer) (*geo.Description, error) {
 	var description *geo.Description
-	err := s.withPlan(ctx, layer, func(_ *file, p *plan) error {
+	err := s.withMapping(ctx, layer, func(_ *file, p *mapping) error {
 		description = &geo.Description{Key: p.key(), TextIDs: p.id.shows != "integer"}
 		for _, read := range p.properties {
 			description.Filterable = append(description.Filterable, model.Property{Name: read.name, Type: read.declared})

@@ -21,7 +21,7 @@ import (
 // Tile makes a vector tile from the features in its area.
 func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]byte, error) {
 	var encoded []byte
-	err := s.withPlan(ctx, layer, func(f *file, p *plan) error {
+	err := s.withMapping(ctx, layer, func(f *file, p *mapping) error {
 		area := t.Box(mvt.Margin)
 		q := t.Query
 		q.BBox = nil
@@ -37,7 +37,7 @@ func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]by
 		selected := &conditions{sql: slices.Clone(c.sql), args: slices.Clone(c.args)}
 		c.within(p, area, wraps)
 		inMetres := orb.Bound{Min: orb.Point{area.MinX, area.MinY}, Max: orb.Point{area.MaxX, area.MaxY}}
-		r := reader{source: s, layer: layer, plan: p, conditions: c}
+		r := reader{source: s, layer: layer, mapping: p, conditions: c}
 		each := func(statement string, args []any, take func(row []any, shape orb.Geometry)) error {
 			return r.each(ctx, f.db, statement, args, func(row []any) (bool, error) {
 				if !r.matches(row) {
@@ -102,7 +102,7 @@ func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]by
 }
 
 // tileSource describes rows to a tile builder. current points to the row that is being added.
-func (p *plan) tileSource(current *[]any) mvt.Source {
+func (p *mapping) tileSource(current *[]any) mvt.Source {
 	const valueBytes = 32
 	return mvt.Source{
 		Retain: func() (record any, size int) {
@@ -141,7 +141,7 @@ func (c *conditions) withKeys(key string, large []int64, small []mvt.Small) {
 }
 
 // selectGeometries is selectRows without the values of properties.
-func (p *plan) selectGeometries() string {
+func (p *mapping) selectGeometries() string {
 	return "SELECT +" + stored.Quote(p.id.name) + ", +" + stored.Quote(p.table.geometry) + strings.Repeat(", NULL", len(p.properties)) + " FROM " + stored.Quote(p.table.name)
 }
 
@@ -167,7 +167,7 @@ func (t *table) shapeOf(value any) orb.Geometry {
 
 // within adds the condition that a row's box in the R-tree is close to a box. Without an
 // R-tree, it only excludes rows without a geometry.
-func (c *conditions) within(p *plan, box geo.BBox, wraps int) {
+func (c *conditions) within(p *mapping, box geo.BBox, wraps int) {
 	parts, direct := projection.Boxes(box, p.table.srid)
 	if !direct {
 		parts = p.table.images(box.Parts())
@@ -181,8 +181,8 @@ func (c *conditions) within(p *plan, box geo.BBox, wraps int) {
 }
 
 // tag adds the properties of a row to a tile, as features show them.
-func (p *plan) tag(tile *mvt.Tile, row []any) {
-	shown := feature{plan: p, row: row}
+func (p *mapping) tag(tile *mvt.Tile, row []any) {
+	shown := feature{mapping: p, row: row}
 	for _, property := range p.shown {
 		switch value := shown.Value(property.name).(type) {
 		case nil:

@@ -37,10 +37,10 @@ func Digest(connection string) string {
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(significant, ";"))))
 }
 
-// hidesPairs reports whether a string in psql's form has characters for which Digest would take a keyword for part of a password.
+// hidesPairs reports whether a string in psql's syntax has characters for which Digest would take a keyword for part of a password.
 func hidesPairs(connection string) bool {
 	pairs, form, _ := split(connection)
-	return form == psqlForm && len(pairs) > 1 && strings.ContainsAny(connection, ";\t\r\n\v\f")
+	return form == psqlSyntax && len(pairs) > 1 && strings.ContainsAny(connection, ";\t\r\n\v\f")
 }
 
 // DigestWithoutHosts is like Digest, but ignores hosts and ports, so it stays the same when a database moves.

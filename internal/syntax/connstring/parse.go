@@ -1,4 +1,4 @@
-// Package connstring reads PostgreSQL connection strings in three forms: URLs, Npgsql's keywords (Host=db;Database=gis)
+// Package connstring reads PostgreSQL connection strings in three syntaxes: URLs, Npgsql's keywords (Host=db;Database=gis)
 // and psql's (host=db dbname=gis). It neither expands placeholders nor connects.
 //
 // Its errors show nothing of a string except known keywords, because any other part may belong to a password.
@@ -15,37 +15,37 @@ import (
 	"strings"
 )
 
-// form is the syntax of a connection string.
-type form int
+// syntax is the syntax of a connection string.
+type syntax int
 
 const (
-	npgsqlForm form = iota
-	psqlForm
-	urlForm
+	npgsqlSyntax syntax = iota
+	psqlSyntax
+	urlSyntax
 )
 
 // pair is one keyword of a connection string and its value.
 type pair struct{ key, value string }
 
-// spaces are the characters that separate pairs in psql's form.
+// spaces are the characters that separate pairs in psql's syntax.
 const spaces = " \t\r\n\v\f"
 
-// split returns the pairs of a string. One that is valid in both keyword forms is read as Npgsql reads it.
-func split(text string) ([]pair, form, error) {
+// split returns the pairs of a string. One that is valid in both keyword syntaxes is read as Npgsql reads it.
+func split(text string) ([]pair, syntax, error) {
 	text = strings.TrimSpace(text)
 	if scheme, rest, _ := strings.Cut(text, "://"); isScheme(scheme) {
 		pairs, err := splitURL(rest)
-		return pairs, urlForm, err
+		return pairs, urlSyntax, err
 	}
 	pairs, err := splitNpgsql(text)
 	if err == nil && namesHost(pairs) {
-		return pairs, npgsqlForm, nil
+		return pairs, npgsqlSyntax, nil
 	}
 	if !startsLikePsql(text) {
-		return pairs, npgsqlForm, err
+		return pairs, npgsqlSyntax, err
 	}
 	pairs, err = splitPsql(text)
-	return pairs, psqlForm, err
+	return pairs, psqlSyntax, err
 }
 
 func namesHost(pairs []pair) bool {
@@ -90,7 +90,7 @@ func Parse(text string) (Connection, error) {
 	switch {
 	case !isHostList(hosts):
 		return Connection{}, errors.New("its host is no host name; separate keywords with ; and percent-encode an @ in a URL's password")
-	case hosts == "" && form != urlForm && c.Settings["service"] == "":
+	case hosts == "" && form != urlSyntax && c.Settings["service"] == "":
 		return Connection{}, errors.New("it names no Host")
 	}
 	if names, ports := splitHosts(hosts, c.Settings["port"]); ports != "" {
@@ -100,7 +100,7 @@ func Parse(text string) (Connection, error) {
 	return c, nil
 }
 
-func (c *Connection) add(p pair, form form) error {
+func (c *Connection) add(p pair, form syntax) error {
 	k := lookupIn(form, p.key)
 	switch {
 	case k.class == unknown:
@@ -122,7 +122,7 @@ func (c *Connection) add(p pair, form form) error {
 	return nil
 }
 
-// DSN returns the settings in psql's form, which pgx reads. It includes the password.
+// DSN returns the settings in psql's syntax, which pgx reads. It includes the password.
 func (c Connection) DSN() string {
 	escape := strings.NewReplacer(`\`, `\\`, `'`, `\'`)
 	var b strings.Builder

@@ -53,7 +53,7 @@ func TestEveryKeywordIsClassified(t *testing.T) {
 	}
 }
 
-func TestThreeFormsMeanTheSame(t *testing.T) {
+func TestThreeSyntaxesMeanTheSame(t *testing.T) {
 	want := map[string]string{
 		"host": "a,::1", "port": "5433,5434", "database": "my gis", "user": "u", "password": `p'; =\+`,
 		"sslmode": "require", "channel_binding": "require", "require_auth": "!md5,!none",

@@ -42,7 +42,7 @@ func Redact(text string) string {
 	switch {
 	case !changed:
 		return text
-	case form == psqlForm:
+	case form == psqlSyntax:
 		return strings.Join(parts, " ")
 	}
 	return strings.Join(parts, ";")

@@ -4,11 +4,11 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 func TestWhatMayFailAValidCommit(t *testing.T) {
-	e := roundWith(fault(plan.Pause, 29, 32, "node1"), fault(plan.Disk, 29, 32, "node1"))
+	e := roundWith(fault(schedule.Pause, 29, 32, "node1"), fault(schedule.Disk, 29, 32, "node1"))
 	e.Round.Broken = map[string]string{"broken": "staging"}
 	problems := []string{"node1: verification failed"}
 	for name, test := range map[string]struct {

@@ -14,13 +14,13 @@ func copies(v *Verdict, e *Evidence) {
 		}
 		copied := c.Copy
 		if len(copied.Editions) != 1 || copied.Editions[0] == "" {
-			v.fail("I31", "the %s that were copied until %s have the editions %q", copied.Form, c.Returned, copied.Editions)
+			v.fail("I31", "the %s that were copied until %s have the editions %q", copied.Method, c.Returned, copied.Editions)
 			continue
 		}
 		if copied.Received != copied.Announced {
-			v.fail("I31", "the %s that were copied until %s have %s instead of %s", copied.Form, c.Returned, copied.Received, copied.Announced)
+			v.fail("I31", "the %s that were copied until %s have %s instead of %s", copied.Method, c.Returned, copied.Received, copied.Announced)
 		}
-		of := key{copied.Form, copied.Editions[0]}
+		of := key{copied.Method, copied.Editions[0]}
 		if earlier, seen := checksums[of]; seen && earlier != copied.SHA256 {
 			v.fail("I31", "the %s of edition %s that were copied until %s differ from an earlier copy", of.form, of.edition, c.Returned)
 		}

@@ -4,7 +4,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 )
 
@@ -20,7 +20,7 @@ func dataFiles(v *Verdict, e *Evidence) {
 			switch {
 			case f.RemovedAtMs != 0 && err == nil:
 				v.fail("I30", "%s still has %s (%.8s), which was removed", name, f.Path, f.SHA256)
-			case f.Refs > 0 && (err != nil || bundle.Digest(content) != f.SHA256):
+			case f.Refs > 0 && (err != nil || versioncodec.Digest(content) != f.SHA256):
 				v.fail("I20", "%s has %d bytes that are not %s (%.8s): %v", name, len(content), f.Path, f.SHA256, err)
 			}
 		}

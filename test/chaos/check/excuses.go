@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 // aftermath is how long after its end a fault may still fail a deployment or a rollback.
@@ -38,17 +38,17 @@ func (e *Evidence) excusesRejection(f failure) bool {
 
 // causesOf returns the kinds of faults that may cause a failure with a reason code. A killed child and a throttled node
 // never may.
-func causesOf(code string) []plan.Kind {
+func causesOf(code string) []schedule.Kind {
 	switch code {
 	case "staging_timeout", "no_majority": // voters were silent, or their clocks jumped past the deadline
-		return []plan.Kind{
-			plan.Kill, plan.Leader, plan.Pause, plan.Restart, plan.Partition, plan.Loss, plan.Delay, plan.Disk, plan.Power,
-			plan.Firewall, plan.Clock, plan.Window, plan.Transfer, plan.Wipe, plan.Snapshot,
+		return []schedule.Kind{
+			schedule.Kill, schedule.Leader, schedule.Pause, schedule.Restart, schedule.Partition, schedule.Loss, schedule.Delay, schedule.Disk, schedule.Power,
+			schedule.Firewall, schedule.Clock, schedule.Window, schedule.Transfer, schedule.Wipe, schedule.Snapshot,
 		}
 	case "approval_timeout":
-		return []plan.Kind{plan.Clock}
+		return []schedule.Kind{schedule.Clock}
 	case fsm.ReasonNoRoom, "staging_rejected": // a voter could not store the version
-		return []plan.Kind{plan.Disk}
+		return []schedule.Kind{schedule.Disk}
 	default:
 		return nil
 	}
@@ -61,7 +61,7 @@ func (e *Evidence) votersNamedIn(message string) []string {
 }
 
 // hitBefore returns the voters that had a fault of one of the kinds when a Raft entry was written, or shortly before.
-func (e *Evidence) hitBefore(index uint64, kinds []plan.Kind) map[string]bool {
+func (e *Evidence) hitBefore(index uint64, kinds []schedule.Kind) map[string]bool {
 	earliest, latest := e.writtenBetween(index)
 	hit := map[string]bool{}
 	for _, fault := range e.Faults {

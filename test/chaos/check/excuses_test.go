@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 const (
@@ -14,8 +14,8 @@ const (
 )
 
 // fault lasts from one second to another.
-func fault(kind plan.Kind, from, to time.Duration, hit ...string) history.Applied {
-	return history.Applied{Fault: plan.Fault{Kind: kind}, Hit: hit, Done: true, From: from * time.Second, To: to * time.Second}
+func fault(kind schedule.Kind, from, to time.Duration, hit ...string) history.Applied {
+	return history.Applied{Fault: schedule.Fault{Kind: kind}, Hit: hit, Done: true, From: from * time.Second, To: to * time.Second}
 }
 
 // roundWith returns a round of three voters, in which failureIndex was written between the seconds 30 and 33.
@@ -36,7 +36,7 @@ func TestFaultsOfAMinorityExcuseOnlyItsRejections(t *testing.T) {
 	twoSilent := failure{"staging_timeout", node1Silent + ", node2", failureIndex}
 	noMajority := failure{"no_majority", "no majority of the voters staged it before the deadline", failureIndex}
 	rejection := failure{"staging_rejected", "node1: input/output error", failureIndex}
-	killed := func(ids ...string) history.Applied { return fault(plan.Kill, 29, 32, ids...) }
+	killed := func(ids ...string) history.Applied { return fault(schedule.Kill, 29, 32, ids...) }
 	missed := killed("node1", "node2")
 	missed.Done = false
 	for name, test := range map[string]struct {
@@ -53,14 +53,14 @@ func TestFaultsOfAMinorityExcuseOnlyItsRejections(t *testing.T) {
 		"no name, and a minority":       {noMajority, roundWith(killed("node1")), false},
 		"no name, and a majority":       {noMajority, roundWith(killed("node1", "node2")), true},
 		"a fault that missed":           {timeout, roundWith(missed), false},
-		"shortly before":                {timeout, roundWith(fault(plan.Pause, 25, 29, "node1", "node2")), true},
-		"long before":                   {timeout, roundWith(fault(plan.Pause, 10, 14, "node1", "node2")), false},
-		"afterwards":                    {timeout, roundWith(fault(plan.Pause, 34, 36, "node1", "node2")), false},
-		"throttled nodes":               {timeout, roundWith(fault(plan.Throttle, 25, 35, "node1", "node2")), false},
-		"a killed child":                {rejection, roundWith(fault(plan.Child, 30, 31, "node1")), false},
-		"a frozen node does not reject": {rejection, roundWith(fault(plan.Pause, 25, 35, "node1")), false},
-		"a broken disk":                 {rejection, roundWith(fault(plan.Disk, 29, 32, "node1")), true},
-		"another node's broken disk":    {rejection, roundWith(fault(plan.Disk, 29, 32, "node2")), false},
+		"shortly before":                {timeout, roundWith(fault(schedule.Pause, 25, 29, "node1", "node2")), true},
+		"long before":                   {timeout, roundWith(fault(schedule.Pause, 10, 14, "node1", "node2")), false},
+		"afterwards":                    {timeout, roundWith(fault(schedule.Pause, 34, 36, "node1", "node2")), false},
+		"throttled nodes":               {timeout, roundWith(fault(schedule.Throttle, 25, 35, "node1", "node2")), false},
+		"a killed child":                {rejection, roundWith(fault(schedule.Child, 30, 31, "node1")), false},
+		"a frozen node does not reject": {rejection, roundWith(fault(schedule.Pause, 25, 35, "node1")), false},
+		"a broken disk":                 {rejection, roundWith(fault(schedule.Disk, 29, 32, "node1")), true},
+		"another node's broken disk":    {rejection, roundWith(fault(schedule.Disk, 29, 32, "node2")), false},
 	} {
 		got := test.round.excuses(test.failure) || test.round.excusesRejection(test.failure)
 		if got != test.want {

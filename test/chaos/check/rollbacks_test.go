@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 func TestAcceptedRollbackCompletesOrIsExcused(t *testing.T) {
@@ -24,7 +24,7 @@ func TestAcceptedRollbackCompletesOrIsExcused(t *testing.T) {
 	invalidCommit := record("deployment.failed", "next", "validation_failed", "")
 	completed := &fsm.Outcome{OK: true}
 	failed := &fsm.Outcome{}
-	e := roundWith(fault(plan.Restart, 29, 32, "node1", "node2"), fault(plan.Disk, 29, 32, "node1"))
+	e := roundWith(fault(schedule.Restart, 29, 32, "node1", "node2"), fault(schedule.Disk, 29, 32, "node1"))
 	for name, test := range map[string]struct {
 		later             audit
 		outcome           *fsm.Outcome

@@ -44,7 +44,7 @@ func (w *worker) copyTable(ctx context.Context) error {
 }
 
 func (w *worker) copyPages(ctx context.Context) *history.Copy {
-	copied := &history.Copy{Form: "pages"}
+	copied := &history.Copy{Method: "pages"}
 	hash := sha256.New()
 	for next := tablePath + "/items?limit=250&page-version=latest"; next != ""; {
 		answer := w.askAnyNode(ctx, next, "")
@@ -83,7 +83,7 @@ func (w *worker) copyRanges(ctx context.Context) *history.Copy {
 	if _, err := fmt.Sscanf(first.Header.Get("Content-Range"), "bytes 0-0/%d", &size); err != nil {
 		return nil
 	}
-	copied := &history.Copy{Form: "ranges", Announced: first.Header.Get("ETag")}
+	copied := &history.Copy{Method: "ranges", Announced: first.Header.Get("ETag")}
 	hash := sha256.New()
 	for from := 0; from < size; from += rangeBytes {
 		answer := w.askAnyNode(ctx, first.Header.Get("Content-Location"), fmt.Sprintf("bytes=%d-%d", from, from+rangeBytes-1))

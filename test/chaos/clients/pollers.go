@@ -19,7 +19,7 @@ const (
 	pollWithin = time.Second
 )
 
-// Poll asks every node again and again which content it serves, for one environment after the other, until the
+// Poll asks every node again and again which version it serves, for one environment after the other, until the
 // context ends. Equal answers in a row become one line.
 func Poll(ctx context.Context, nodes []*harness.Node, environments []history.Environment, polls *history.Writer, begun time.Time) {
 	var all sync.WaitGroup

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 	"github.com/honua-io/honua-gitops/test/lib/faults"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
@@ -29,9 +29,9 @@ const (
 type Disks map[string]*faults.Disk
 
 // NeedDisks reports whether some of the faults are done to file systems.
-func NeedDisks(kinds []plan.Kind) bool {
+func NeedDisks(kinds []schedule.Kind) bool {
 	for _, kind := range kinds {
-		if kind == plan.Disk || kind == plan.Power || kind == plan.Transfer {
+		if kind == schedule.Disk || kind == schedule.Power || kind == schedule.Transfer {
 			return true
 		}
 	}

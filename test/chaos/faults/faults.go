@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 	"github.com/honua-io/honua-gitops/test/lib/cell"
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
@@ -84,7 +84,7 @@ func New(c Config) *Doer {
 
 // Run does the faults of a schedule, each at its time, and returns when the last one is undone. When the context
 // ends, what is under way is undone at once.
-func (d *Doer) Run(ctx context.Context, faults []plan.Fault) error {
+func (d *Doer) Run(ctx context.Context, faults []schedule.Fault) error {
 	var all sync.WaitGroup
 	for _, fault := range faults {
 		all.Go(func() {
@@ -119,59 +119,59 @@ func (d *Doer) failed(err error) {
 
 func (d *Doer) do(ctx context.Context, a *history.Applied) error {
 	switch a.Kind {
-	case plan.Kill:
+	case schedule.Kill:
 		return d.kill(ctx, a)
-	case plan.Leader:
+	case schedule.Leader:
 		return d.behead(ctx, a)
-	case plan.Pause:
+	case schedule.Pause:
 		return d.pause(ctx, a)
-	case plan.Restart:
+	case schedule.Restart:
 		return d.restart(ctx, a)
-	case plan.Partition, plan.Firewall, plan.Loss, plan.Delay:
+	case schedule.Partition, schedule.Firewall, schedule.Loss, schedule.Delay:
 		return d.disturb(ctx, a)
-	case plan.Window:
+	case schedule.Window:
 		return d.endInWindow(ctx, a, a.Variant)
-	case plan.Transfer:
+	case schedule.Transfer:
 		return d.endInWindow(ctx, a, transferWindow(a.Seed))
-	case plan.Power:
+	case schedule.Power:
 		return d.cut(ctx, a)
-	case plan.Disk:
+	case schedule.Disk:
 		return d.wear(ctx, a)
-	case plan.Clock:
+	case schedule.Clock:
 		return d.misset(ctx, a)
-	case plan.Git:
+	case schedule.Git:
 		return d.mislead(ctx, a)
-	case plan.Replica:
+	case schedule.Replica:
 		return d.churn(ctx, a)
-	case plan.Wipe:
+	case schedule.Wipe:
 		return d.wipe(ctx, a)
-	case plan.Voter:
+	case schedule.Voter:
 		return d.addVoter(ctx, a)
-	case plan.Erase:
+	case schedule.Erase:
 		return d.erase(ctx, a)
-	case plan.Snapshot:
+	case schedule.Snapshot:
 		return d.forceSnapshot(ctx, a)
-	case plan.Child:
+	case schedule.Child:
 		return d.killChild(ctx, a)
-	case plan.Throttle:
+	case schedule.Throttle:
 		return d.throttle(ctx, a)
-	case plan.Readers:
+	case schedule.Readers:
 		return d.readers(ctx, a)
-	case plan.Steady:
+	case schedule.Steady:
 		return d.steady(ctx, a)
-	case plan.Lag:
+	case schedule.Lag:
 		return d.lag(ctx, a)
-	case plan.Remove:
+	case schedule.Remove:
 		return d.remove(ctx, a)
-	case plan.SlowDisks:
+	case schedule.SlowDisks:
 		return d.slowDisks(ctx, a)
-	case plan.Degrade:
+	case schedule.Degrade:
 		return d.degrade(ctx, a)
-	case plan.BlockedLog, plan.ClosedLog, plan.HungDisk, plan.NoGit:
+	case schedule.BlockedLog, schedule.ClosedLog, schedule.HungDisk, schedule.NoGit:
 		return d.disableLeader(ctx, a)
-	case plan.Outage:
+	case schedule.Outage:
 		return d.outage(ctx, a)
-	case plan.Webhook:
+	case schedule.Webhook:
 		return d.storm(ctx, a)
 	default:
 		return fmt.Errorf("%s cannot be done here", a.Kind)
@@ -241,7 +241,7 @@ func (d *Doer) Supervise(ctx context.Context) error {
 			}
 			now := time.Since(d.Begun)
 			d.Applied.Write(history.Applied{
-				Fault: plan.Fault{Number: -1, Kind: Exit, Node: i}, Hit: []string{n.ID}, Done: true, From: now, To: now,
+				Fault: schedule.Fault{Number: -1, Kind: Exit, Node: i}, Hit: []string{n.ID}, Done: true, From: now, To: now,
 			})
 			errs = append(errs, harness.Protect(n.Start))
 			d.release(i)
@@ -251,7 +251,7 @@ func (d *Doer) Supervise(ctx context.Context) error {
 }
 
 // Exit is the kind under which a node is noted that ended by itself and was started again.
-const Exit plan.Kind = "exit"
+const Exit schedule.Kind = "exit"
 
 // take holds a node if it is down and no fault holds it.
 func (d *Doer) take(i int) bool {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
 	"github.com/honua-io/honua-gitops/test/lib/cell"
@@ -68,7 +68,7 @@ func (d *Doer) forceSnapshot(ctx context.Context, a *history.Applied) error {
 	bounded, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	// No node has this file, but each erases its log all the same.
-	if err := d.removeFile(bounded, bundle.Digest(fmt.Append(nil, a.Seed))); err != nil {
+	if err := d.removeFile(bounded, versioncodec.Digest(fmt.Append(nil, a.Seed))); err != nil {
 		a.Note = err.Error()
 	}
 	harness.Pause(ctx, compactionTime)

@@ -15,7 +15,7 @@ import (
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 	"github.com/honua-io/honua-gitops/test/lib/faults"
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
@@ -44,7 +44,7 @@ func (d *Doer) disableLeader(ctx context.Context, a *history.Applied) (err error
 	defer func() { err = errors.Join(err, undo()) }()
 
 	serving := d.Cluster.Nodes
-	if a.Kind == plan.HungDisk {
+	if a.Kind == schedule.HungDisk {
 		serving = d.Cluster.Others(leader)
 	}
 	bounded, cancel := context.WithTimeout(ctx, goesOnWithin)
@@ -53,7 +53,7 @@ func (d *Doer) disableLeader(ctx context.Context, a *history.Applied) (err error
 		return fmt.Errorf("I32: within %s: %w", goesOnWithin, err)
 	}
 	var unfit []*harness.Node
-	if a.Kind == plan.HungDisk || a.Kind == plan.NoGit {
+	if a.Kind == schedule.HungDisk || a.Kind == schedule.NoGit {
 		unfit = []*harness.Node{leader}
 	}
 	if err := d.awaitLastingTerm(ctx, unfit); err != nil {
@@ -62,21 +62,21 @@ func (d *Doer) disableLeader(ctx context.Context, a *history.Applied) (err error
 	if _, now := d.Leader(); now > term+maxElections {
 		return fmt.Errorf("I32: the leadership went back and forth, from term %d to %d", term, now)
 	}
-	if a.Kind != plan.HungDisk && !leader.Running() {
+	if a.Kind != schedule.HungDisk && !leader.Running() {
 		return fmt.Errorf("I32: %s has exited", leader.ID)
 	}
 	return nil
 }
 
-func (d *Doer) disable(n *harness.Node, kind plan.Kind) (undo func() error, err error) {
+func (d *Doer) disable(n *harness.Node, kind schedule.Kind) (undo func() error, err error) {
 	fault := faults.Fault{Calls: "write", Path: n.LogFile(), Effect: forEver}
 	switch kind {
-	case plan.NoGit:
+	case schedule.NoGit:
 		d.refuseGit(n)
 		return func() error { d.Git.Reset(); return nil }, nil
-	case plan.ClosedLog:
+	case schedule.ClosedLog:
 		fault.Effect = "error=EPIPE:signal=PIPE"
-	case plan.HungDisk:
+	case schedule.HungDisk:
 		fault.Calls = "write,pwrite64,ftruncate,fsync,fdatasync"
 		fault.MorePaths = filesOf(n)
 	}
@@ -86,7 +86,7 @@ func (d *Doer) disable(n *harness.Node, kind plan.Kind) (undo func() error, err 
 	}
 	return func() error {
 		err := injection.Stop()
-		if kind == plan.HungDisk { // the node may be about to exit anyway
+		if kind == schedule.HungDisk { // the node may be about to exit anyway
 			n.Kill()
 		}
 		if !n.Running() {

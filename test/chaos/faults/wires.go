@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 	"github.com/honua-io/honua-gitops/test/lib/cell"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 	"github.com/honua-io/honua-gitops/test/lib/relay"
@@ -72,7 +72,7 @@ func (d *Doer) disturb(ctx context.Context, a *history.Applied) error {
 		}
 	}
 	a.Hit, a.Done = []string{d.Cluster.Nodes[target].ID}, true
-	if a.Kind == plan.Delay {
+	if a.Kind == schedule.Delay {
 		delay := latency(a.Variant)
 		d.wires.hold(a.Number, map[int]relay.Latency{target: delay})
 		lasting(ctx, a)

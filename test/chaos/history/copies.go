@@ -6,8 +6,8 @@ const CopyTable Kind = "copy table"
 
 // Copy describes the data that a client received in a CopyTable call.
 type Copy struct {
-	// Form is "pages" or "ranges".
-	Form string `json:"form"`
+	// Method is "pages" or "ranges".
+	Method string `json:"form"`
 	// Editions are the distinct values of the Honua-Edition header in the responses. An edition is one state of the
 	// layer's features, so a correct download has exactly one.
 	Editions []string `json:"editions"`
@@ -16,6 +16,6 @@ type Copy struct {
 	Announced string `json:"announced"`
 	Received  string `json:"received"`
 	SHA256    string `json:"sha256"`
-	// Features is the number of features copied, if Form is "pages".
+	// Features is the number of features copied, if Method is "pages".
 	Features int `json:"features,omitempty"`
 }

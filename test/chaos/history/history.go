@@ -14,7 +14,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 // The files of a round, beside the nodes' folders.
@@ -124,7 +124,7 @@ type Poll struct {
 
 // Applied is a fault that was done.
 type Applied struct {
-	plan.Fault
+	schedule.Fault
 	// Hit are the nodes that it was done to; Done is false if there was no node
 	// to hit.
 	Hit  []string `json:"hit,omitempty"`

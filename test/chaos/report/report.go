@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/test/chaos/check"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 // Sum adds up rounds.
@@ -20,7 +20,7 @@ type Sum struct {
 	// Done counts faults by kind, Ways those by kind and variant.
 	Done, Ways map[string]int
 	// Tried counts faults by kind, including those that found nothing to hit.
-	Tried map[plan.Kind]int
+	Tried map[schedule.Kind]int
 	// LeaderKills counts leaders that were killed by any fault. A leader counts once, even if its process was killed
 	// several times in its term.
 	LeaderKills int
@@ -30,7 +30,7 @@ type Sum struct {
 func (s *Sum) Add(e *check.Evidence, v *check.Verdict) {
 	if s.Done == nil {
 		s.Done, s.Ways = map[string]int{}, map[string]int{}
-		s.Tried = map[plan.Kind]int{}
+		s.Tried = map[schedule.Kind]int{}
 	}
 	s.Seeds = append(s.Seeds, e.Round.Seed)
 	s.Rounds++
@@ -57,7 +57,7 @@ func (s *Sum) Add(e *check.Evidence, v *check.Verdict) {
 		s.Done[string(fault.Kind)] += max(1, len(fault.Hit))
 		s.Ways[string(fault.Kind)+" "+fault.Variant]++
 		switch fault.Kind {
-		case plan.Kill, plan.Leader, plan.Window, plan.Power, plan.Transfer:
+		case schedule.Kill, schedule.Leader, schedule.Window, schedule.Power, schedule.Transfer:
 			if fault.Term > 0 {
 				killed[fault.Term] = true
 			}
@@ -73,9 +73,9 @@ func (s *Sum) Line() string {
 	for i, seed := range s.Seeds {
 		seeds[i] = fmt.Sprint(seed)
 	}
-	fmt.Fprintf(&b, "seed=%s rounds=%d failed=%d kills=%d leader_kills=%d", strings.Join(seeds, ","), s.Rounds, s.Failed, s.Done[string(plan.Kill)], s.LeaderKills)
+	fmt.Fprintf(&b, "seed=%s rounds=%d failed=%d kills=%d leader_kills=%d", strings.Join(seeds, ","), s.Rounds, s.Failed, s.Done[string(schedule.Kill)], s.LeaderKills)
 	for _, kind := range slices.Sorted(maps.Keys(s.Done)) {
-		if kind != string(plan.Kill) {
+		if kind != string(schedule.Kill) {
 			fmt.Fprintf(&b, " %s=%d", kind, s.Done[kind])
 		}
 	}
@@ -103,8 +103,8 @@ func (s *Sum) Coverage() string {
 }
 
 // TooFew returns the kinds that were done less often than asked for. A leader counts once, whatever killed it.
-func (s *Sum) TooFew(least map[plan.Kind]int) (few []plan.Kind) {
-	for _, kind := range plan.Kinds() {
+func (s *Sum) TooFew(least map[schedule.Kind]int) (few []schedule.Kind) {
+	for _, kind := range schedule.Kinds() {
 		if s.done(kind) < least[kind] {
 			few = append(few, kind)
 		}
@@ -113,7 +113,7 @@ func (s *Sum) TooFew(least map[plan.Kind]int) (few []plan.Kind) {
 }
 
 // Shortfall says how often each kind of TooFew was done, and how often it was asked for.
-func (s *Sum) Shortfall(least map[plan.Kind]int) string {
+func (s *Sum) Shortfall(least map[schedule.Kind]int) string {
 	var few []string
 	for _, kind := range s.TooFew(least) {
 		few = append(few, fmt.Sprintf("%s %d of %d", kind, s.done(kind), least[kind]))
@@ -121,15 +121,15 @@ func (s *Sum) Shortfall(least map[plan.Kind]int) string {
 	return strings.Join(few, ", ")
 }
 
-func (s *Sum) done(kind plan.Kind) int {
-	if kind == plan.Leader {
+func (s *Sum) done(kind schedule.Kind) int {
+	if kind == schedule.Leader {
 		return s.LeaderKills
 	}
 	return s.Done[string(kind)]
 }
 
 // NeverHit returns those of the kinds that were tried and never hit anything.
-func (s *Sum) NeverHit(kinds ...plan.Kind) (missed []plan.Kind) {
+func (s *Sum) NeverHit(kinds ...schedule.Kind) (missed []schedule.Kind) {
 	for _, kind := range kinds {
 		if s.Tried[kind] > 0 && s.done(kind) == 0 {
 			missed = append(missed, kind)
@@ -139,9 +139,9 @@ func (s *Sum) NeverHit(kinds ...plan.Kind) (missed []plan.Kind) {
 }
 
 // Missing returns the kinds of faults, and the windows, that were asked for and never done.
-func (s *Sum) Missing(kinds []plan.Kind, windows []string) (missing []string) {
+func (s *Sum) Missing(kinds []schedule.Kind, windows []string) (missing []string) {
 	for _, kind := range kinds {
-		if kind == plan.Window {
+		if kind == schedule.Window {
 			for _, window := range windows {
 				if s.Ways[string(kind)+" "+window] == 0 {
 					missing = append(missing, "window "+window)

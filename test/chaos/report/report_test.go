@@ -15,12 +15,12 @@ import (
 	"github.com/honua-io/honua-gitops/reconciler/node"
 	"github.com/honua-io/honua-gitops/test/chaos/check"
 	"github.com/honua-io/honua-gitops/test/chaos/history"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 func evidence() *check.Evidence {
-	fault := func(kind plan.Kind, variant string, done bool, term uint64, hit ...string) history.Applied {
-		return history.Applied{Fault: plan.Fault{Kind: kind, Variant: variant}, Done: done, Term: term, Hit: hit, From: 2 * time.Second, To: 3 * time.Second}
+	fault := func(kind schedule.Kind, variant string, done bool, term uint64, hit ...string) history.Applied {
+		return history.Applied{Fault: schedule.Fault{Kind: kind, Variant: variant}, Done: done, Term: term, Hit: hit, From: 2 * time.Second, To: 3 * time.Second}
 	}
 	digest := strings.Repeat("a1", 32)
 	return &check.Evidence{
@@ -32,8 +32,8 @@ func evidence() *check.Evidence {
 		Polls: []history.Poll{{Node: "node1", Environment: "a & b", Digest: digest, To: time.Second, Count: 5}, {Node: "node1", Environment: "a & b", From: time.Second, To: 2 * time.Second}},
 		Calls: []history.Call{{Kind: history.Pause, Called: 1, Returned: time.Second, Outcome: history.Unknown, Error: "<cut>"}},
 		Faults: []history.Applied{
-			fault(plan.Kill, "one", true, 2, "node1"), fault(plan.Kill, "one", true, 0, "node2"), fault(plan.Window, "before-vote", true, 2, "node1"),
-			fault(plan.Power, "one", true, 3, "node2"), fault(plan.Pause, "", false, 0), fault(plan.Window, "after-vote", false, 0, "node1"),
+			fault(schedule.Kill, "one", true, 2, "node1"), fault(schedule.Kill, "one", true, 0, "node2"), fault(schedule.Window, "before-vote", true, 2, "node1"),
+			fault(schedule.Power, "one", true, 3, "node2"), fault(schedule.Pause, "", false, 0), fault(schedule.Window, "after-vote", false, 0, "node1"),
 		},
 	}
 }
@@ -50,15 +50,15 @@ func TestLineAndCoverage(t *testing.T) {
 			t.Errorf("%q is not in %q", part, s.Line())
 		}
 	}
-	missing := s.Missing([]plan.Kind{plan.Kill, plan.Pause, plan.Window}, []string{"before-vote", "after-vote"})
+	missing := s.Missing([]schedule.Kind{schedule.Kill, schedule.Pause, schedule.Window}, []string{"before-vote", "after-vote"})
 	if want := []string{"pause", "window after-vote"}; !slices.Equal(missing, want) {
 		t.Errorf("missing are %v, not %v", missing, want)
 	}
-	if want, missed := []plan.Kind{plan.Pause}, s.NeverHit(plan.Pause, plan.Window, plan.Child); !slices.Equal(missed, want) {
+	if want, missed := []schedule.Kind{schedule.Pause}, s.NeverHit(schedule.Pause, schedule.Window, schedule.Child); !slices.Equal(missed, want) {
 		t.Errorf("%v never hit, not %v", missed, want)
 	}
-	least := map[plan.Kind]int{plan.Kill: 4, plan.Leader: 4, plan.Window: 3, plan.Pause: 1}
-	if want, few := []plan.Kind{plan.Pause, plan.Window}, s.TooFew(least); !slices.Equal(few, want) {
+	least := map[schedule.Kind]int{schedule.Kill: 4, schedule.Leader: 4, schedule.Window: 3, schedule.Pause: 1}
+	if want, few := []schedule.Kind{schedule.Pause, schedule.Window}, s.TooFew(least); !slices.Equal(few, want) {
 		t.Errorf("too few are %v, not %v", few, want)
 	}
 	if want, few := "pause 0 of 1, window 2 of 3", s.Shortfall(least); few != want {

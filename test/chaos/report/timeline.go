@@ -105,7 +105,7 @@ func (d *drawing) faults(e *check.Evidence) {
 	}
 }
 
-// served draws which contents a node served, labelled with their activation indexes from its journal.
+// served draws which versions a node served, labelled with their activation indexes from its journal.
 func (d *drawing) served(e *check.Evidence, environment string, n *check.Node) {
 	y := d.row(environment + " at " + n.ID)
 	indexes := map[string]uint64{}

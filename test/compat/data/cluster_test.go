@@ -15,7 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
-// Clusters of the released build continue with the current one. They serve the same content, show all records as
+// Clusters of the released build continue with the current one. They serve the same version, show all records as
 // before, keep the identities of their nodes, and deploy the next commit.
 func TestClustersGoOn(t *testing.T) {
 	for _, name := range data.Clusters() {

@@ -38,7 +38,7 @@ const (
 	Gated = "gated"
 	// Tagged has one node of 0.4.0, with data files beside the log, a layer with a filter, and an environment that follows tags.
 	Tagged = "tagged"
-	// Checked has one node of 0.5.0, with checks, a .csvt file, a broken export that awaits approval, and a withdrawn commit.
+	// Checked has one node of 0.5.0, with checks, a .csvt file, a broken export that awaits approval, and a dropped commit.
 	Checked = "checked"
 	// Watched has one node of 0.6.0, with open findings about database rows, a retained policy, and applied settings.
 	Watched = "watched"

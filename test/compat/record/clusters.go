@@ -222,7 +222,7 @@ services:
       - { id: wells, title: Wells, datasource: wells, filter: "status = 'open'", properties: [{ name: name, type: string }] }
 `
 
-// checked starts a cluster of one node that uses the features of format 5: checks, a .csvt file, a withdrawn commit,
+// checked starts a cluster of one node that uses the features of format 5: checks, a .csvt file, a dropped commit,
 // and the signs of a broken export.
 func checked(t testing.TB) *harness.Cluster {
 	c := harness.Start(t, harness.Options{
@@ -251,11 +251,11 @@ func checked(t testing.TB) *harness.Cluster {
 	c.CLI("deployment", "rollback", "-e", production, "--approver", "operator", "--reason", "a wrong stop").Expect(t, 0)
 	await(t, c, production, export(5), pb.DeploymentState_DEPLOYMENT_STATE_FAILED)
 
-	withdrawn := export(102)
-	awaiting(t, c, withdrawn)
+	dropped := export(102)
+	awaiting(t, c, dropped)
 	c.Repo.Git("reset", "--hard", "HEAD~")
 	awaiting(t, c, export(20))
-	await(t, c, production, withdrawn, pb.DeploymentState_DEPLOYMENT_STATE_SUPERSEDED)
+	await(t, c, production, dropped, pb.DeploymentState_DEPLOYMENT_STATE_SUPERSEDED)
 	return c
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
@@ -50,7 +50,7 @@ func compact(t *testing.T, node *harness.Node, file string) {
 	t.Helper()
 	const erased = "removed data files erased"
 	before := strings.Count(node.Log(), erased)
-	node.CLI("data", "remove", bundle.Digest([]byte(node.ID+file)), "--reason", "test", "--async").Expect(t, 0)
+	node.CLI("data", "remove", versioncodec.Digest([]byte(node.ID+file)), "--reason", "test", "--async").Expect(t, 0)
 	harness.Eventually(t, harness.StartWithin, func() error {
 		if strings.Count(node.Log(), erased) == before {
 			return errors.New("the log is not compacted yet")

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/fsm/bundle"
+	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/reconciler/node"
 	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
@@ -54,7 +54,7 @@ func TestDataFilesTravelBetweenBuilds(t *testing.T) {
 		c.AwaitServed("development", commit(version))
 		follower := c.Others(leader)[0]
 		want := towns(version)
-		got, err := os.ReadFile(filepath.Join(follower.Dir, "cluster", node.DataFolder, bundle.Digest([]byte(want))))
+		got, err := os.ReadFile(filepath.Join(follower.Dir, "cluster", node.DataFolder, versioncodec.Digest([]byte(want))))
 		if err != nil || string(got) != want {
 			t.Errorf("%s: %s has %d of %d bytes: %v", version, follower.ID, len(got), len(want), err)
 		}

@@ -32,8 +32,8 @@ type Server struct {
 	backend *cgi.Handler
 	closing chan struct{}
 
-	// gate is held while a test makes several changes that requests must see together.
-	gate sync.RWMutex
+	// batch is held while a test makes several changes that requests must see together.
+	batch sync.RWMutex
 
 	mu         sync.Mutex
 	behaviours map[Phase]Behaviour
@@ -84,8 +84,8 @@ func NewOn(t testing.TB, root string, listener net.Listener) *Server {
 // Atomically makes several changes of behaviours and repositories at once. A request is answered
 // either as before all of them or as after all of them.
 func (s *Server) Atomically(change func()) {
-	s.gate.Lock()
-	defer s.gate.Unlock()
+	s.batch.Lock()
+	defer s.batch.Unlock()
 	change()
 }
 
@@ -131,12 +131,12 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	s.gate.RLock()
+	s.batch.RLock()
 	behaviour, allowed, version0 := s.admit(phase, r)
 	if behaviour == nil && allowed {
-		defer s.gate.RUnlock()
+		defer s.batch.RUnlock()
 	} else {
-		s.gate.RUnlock() // a behaviour may hang
+		s.batch.RUnlock() // a behaviour may hang
 	}
 	if !allowed {
 		w.Header().Set("WWW-Authenticate", `Basic realm="git"`)

@@ -395,7 +395,7 @@ func (c *Cluster) Environment(name string) (*pb.Environment, error) {
 	return answer.GetEnvironment(), err
 }
 
-// AwaitServed waits until every running node serves a commit's content of an environment, under one activation
+// AwaitServed waits until every running node serves a commit's version of an environment, under one activation
 // index, and returns the environment. It fails at once if the commit's deployment has failed.
 func (c *Cluster) AwaitServed(environment, commit string) *pb.Environment {
 	c.t.Helper()

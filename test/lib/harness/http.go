@@ -21,7 +21,7 @@ type Response struct {
 	Body   []byte
 }
 
-// Digest returns the digest of the content from which the answer was made.
+// Digest returns the digest of the version from which the answer was made.
 func (r Response) Digest() string { return r.Header.Get("Honua-Digest") }
 
 // Decode reads the body as JSON.

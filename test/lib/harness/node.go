@@ -278,7 +278,7 @@ func (n *Node) Ready(ctx context.Context) error {
 	return nil
 }
 
-// Serves checks over HTTP that the node serves the content with a digest for an
+// Serves checks over HTTP that the node serves the version with a digest for an
 // environment.
 func (n *Node) Serves(environment, digest string) error {
 	r, err := n.Get(n.t.Context(), "/environments/"+environment+"/ogc/collections")

@@ -131,7 +131,7 @@ func lastOf(journal []node.Entry, environment string) (last node.Entry) {
 	return last
 }
 
-// CheckServed checks that every served content of an environment had been activated (I6), and returns the number of
+// CheckServed checks that every served version of an environment had been activated (I6), and returns the number of
 // activations. The cluster has to remember all of them: see GitOps.HistoryLimit.
 func (c *Cluster) CheckServed(environment string, digests []string) (activations int) {
 	c.t.Helper()
@@ -152,7 +152,7 @@ func (c *Cluster) CheckServed(environment string, digests []string) (activations
 }
 
 // CheckDeployments waits until no deployment is under way. It checks that there is only one deployment for each
-// content of a commit (I12), and that every deployment is in a final state.
+// version of a commit (I12), and that every deployment is in a final state.
 func (c *Cluster) CheckDeployments(environment string) []*pb.Deployment {
 	c.t.Helper()
 	c.AwaitSettled(environment)

@@ -100,9 +100,9 @@ type featurePage struct {
 	} `json:"features"`
 }
 
-// 100 clients read while the catalog is swapped 200 times. No response fails, and each one has only the content that
+// 100 clients read while the catalog is swapped 200 times. No response fails, and each one has only the version that
 // its header names (I6). Each swap waits for two answers since the last one: the first may still have the older
-// content, the second has the new one.
+// version, the second has the new one.
 func TestSwapsUnderLoad(t *testing.T) {
 	const clients, swaps = 100, 200
 	d := newDatabase(t, postgres.ForTest(t), "swaps", `

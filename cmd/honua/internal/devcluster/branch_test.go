@@ -73,7 +73,7 @@ func TestReasonsOfANodeAreShownAsSentences(t *testing.T) {
 }
 
 func TestSuggestedCommandsNameAllNodes(t *testing.T) {
-	layout, err := Plan(Options{Nodes: 3, Dir: t.TempDir(), Environments: []string{"production"}, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}, nil)
+	layout, err := NewLayout(Options{Nodes: 3, Dir: t.TempDir(), Environments: []string{"production"}, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

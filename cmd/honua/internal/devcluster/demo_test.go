@@ -15,11 +15,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
-func planWith(t *testing.T, dir string, change func(*Options)) (Layout, error) {
+func layoutWith(t *testing.T, dir string, change func(*Options)) (Layout, error) {
 	t.Helper()
 	o := Options{Nodes: 1, Dir: dir, Environments: []string{"development"}, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}
 	change(&o)
-	return Plan(o, func(string) bool { return false })
+	return NewLayout(o, func(string) bool { return false })
 }
 
 func TestDemoNeedsItsOwnExample(t *testing.T) {
@@ -32,11 +32,11 @@ func TestDemoNeedsItsOwnExample(t *testing.T) {
 		"--postgis": func(o *Options) { o.Demo, o.PostGIS = true, true },
 		"--dir":     func(o *Options) { o.Demo, o.Dir = true, plain },
 	} {
-		if _, err := planWith(t, t.TempDir(), change); err == nil || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "--demo") {
+		if _, err := layoutWith(t, t.TempDir(), change); err == nil || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "--demo") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	layout, err := planWith(t, t.TempDir(), func(o *Options) { o.Demo, o.Environments = true, []string{"production"} })
+	layout, err := layoutWith(t, t.TempDir(), func(o *Options) { o.Demo, o.Environments = true, []string{"production"} })
 	if err != nil || !slices.Equal(layout.environments, []string{"production"}) {
 		t.Errorf("%q, %v", layout.environments, err)
 	}
@@ -68,7 +68,7 @@ func TestDemoIsTheDefaultOnlyForANewClusterWithoutChosenContent(t *testing.T) {
 		"--repo":               {func(o *Options) { o.Repo = repo }, false},
 		"plain honua dev":      {func(o *Options) { o.DemoByDefault = false }, false},
 	} {
-		layout, err := planWith(t, t.TempDir(), func(o *Options) {
+		layout, err := layoutWith(t, t.TempDir(), func(o *Options) {
 			o.Environments = nil
 			o.DemoByDefault = true
 			test.change(o)
@@ -104,7 +104,7 @@ func TestBaseMapReachesTheNodes(t *testing.T) {
 		"osm":                            {URL: "https://tile.openstreetmap.org/{z}/{x}/{y}.png", Attribution: "© OpenStreetMap contributors"},
 		"http://127.0.0.1:1/{z}/{x}/{y}": {URL: "http://127.0.0.1:1/{z}/{x}/{y}"},
 	} {
-		layout, err := planWith(t, t.TempDir(), func(o *Options) { o.BaseMap = value })
+		layout, err := layoutWith(t, t.TempDir(), func(o *Options) { o.BaseMap = value })
 		if err == nil {
 			err = layout.writeSettings()
 		}
@@ -117,7 +117,7 @@ func TestBaseMapReachesTheNodes(t *testing.T) {
 		}
 	}
 	for _, value := range []string{"OSM", "https://tiles.example.org/{z}/{x}", "tiles.example.org/{z}/{x}/{y}", "ftp://tiles.example.org/{z}/{x}/{y}"} {
-		if _, err := planWith(t, t.TempDir(), func(o *Options) { o.BaseMap = value }); err == nil {
+		if _, err := layoutWith(t, t.TempDir(), func(o *Options) { o.BaseMap = value }); err == nil {
 			t.Errorf("%q is accepted", value)
 		}
 	}
@@ -131,7 +131,7 @@ func TestDirectoryRemembersItsEnvironments(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		for i, run := range runs {
-			layout, err := planWith(t, dir, func(o *Options) {
+			layout, err := layoutWith(t, dir, func(o *Options) {
 				o.Demo = demo && i == 0
 				o.Environments = strings.Fields(run.flag)
 			})

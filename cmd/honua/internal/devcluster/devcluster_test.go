@@ -85,7 +85,7 @@ func freePorts(t *testing.T, o Options) Options {
 
 func startDev(t *testing.T, o Options, restart RestartPolicy) *devUnderTest {
 	t.Helper()
-	layout, err := Plan(o, func(string) bool { return true })
+	layout, err := NewLayout(o, func(string) bool { return true })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,7 +215,7 @@ func TestDevShowsWhyANodeDoesNotStart(t *testing.T) {
 
 func TestDevPortInUse(t *testing.T) {
 	o := freePorts(t, Options{Nodes: 3, Dir: filepath.Join(t.TempDir(), "new"), Environments: []string{"development"}})
-	layout, err := Plan(o, func(string) bool { return true })
+	layout, err := NewLayout(o, func(string) bool { return true })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -255,7 +255,7 @@ func TestDevPortInUse(t *testing.T) {
 
 func TestDevSettingsAreValid(t *testing.T) {
 	for _, count := range []int{1, 3, 9} {
-		layout, err := Plan(Options{Nodes: count, Dir: t.TempDir() + "/a b#c", Environments: []string{"staging"}, BaseHTTP: 5000, BasePort: 7700}, func(string) bool { return true })
+		layout, err := NewLayout(Options{Nodes: count, Dir: t.TempDir() + "/a b#c", Environments: []string{"staging"}, BaseHTTP: 5000, BasePort: 7700}, func(string) bool { return true })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -275,7 +275,7 @@ func TestDevSettingsAreValid(t *testing.T) {
 	}
 }
 
-func TestPlanDev(t *testing.T) {
+func TestLayoutFollowsFlagsAndEarlierRun(t *testing.T) {
 	made := t.TempDir()
 	if err := writeFileAtomically(filepath.Join(made, "dev.json"), record{Nodes: 5, BaseHTTP: 6000, BasePort: 8000, Scaffolded: commitA}); err != nil {
 		t.Fatal(err)
@@ -299,7 +299,7 @@ func TestPlanDev(t *testing.T) {
 		{"the same port twice", Options{Dir: t.TempDir(), Nodes: 3, BaseHTTP: 7700, BasePort: 7700}, "", 0, "", "both want"},
 	}
 	for _, test := range tests {
-		layout, err := Plan(test.o, func(flag string) bool { return flag == test.changed })
+		layout, err := NewLayout(test.o, func(flag string) bool { return flag == test.changed })
 		if test.says != "" {
 			if err == nil || !strings.Contains(err.Error(), test.says) {
 				t.Errorf("%s: %v", test.name, err)

@@ -11,7 +11,7 @@ import (
 )
 
 func TestSuggestedCommandsCanBePasted(t *testing.T) {
-	layout, err := Plan(Options{Nodes: 1, Dir: t.TempDir(), BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}, func(string) bool { return false })
+	layout, err := NewLayout(Options{Nodes: 1, Dir: t.TempDir(), BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}, func(string) bool { return false })
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,14 +32,14 @@ const (
 
 // unreadableFile is a file from which no features can be read after the change.
 type unreadableFile struct {
-	path string
-	form form
+	path      string
+	structure structure
 	// isDamaged means that the file is not valid in its format, for example because it is empty.
 	isDamaged bool
 }
 
-// form is the rough structure of a file, taken from its first bytes without importing it. Files of one kind have similar forms.
-type form struct {
+// structure is the rough structure of a file, taken from its first bytes without importing it. Files of one kind have similar structures.
+type structure struct {
 	// opening is the first character of a JSON file, '{' or '[', or 0 for other files.
 	opening byte
 	// names holds the JSON member names or the CSV column names, in lower case.
@@ -48,8 +48,8 @@ type form struct {
 
 var memberName = lazyregexp.New(`"([^"\\]{1,64})"\s*:`)
 
-// form returns the form of the file, even if the file is damaged. The form of a binary file has no names.
-func (s *staged) form() (f form) {
+// structure returns the structure of the file, even if the file is damaged. The structure of a binary file has no names.
+func (s *staged) structure() (f structure) {
 	const maxBytes = 32 << 10
 	var start []byte
 	_ = s.withMain(func(file reader.File) (err error) { // a file that cannot be opened has no names
@@ -76,7 +76,7 @@ func (s *staged) form() (f form) {
 
 // resembles reports whether two files have the same `opening`, and share at least half of their combined member or
 // column names. For example, {"name": …} does not resemble {"name": …, "lon": …, "lat": …}.
-func (f form) resembles(other form) bool {
+func (f structure) resembles(other structure) bool {
 	shared := 0
 	for name := range f.names {
 		if other.names[name] {
@@ -96,7 +96,7 @@ func (c *comparison) noteUnreadable() {
 	isOtherArchive := s.sourceType == "" && fileformat.Extension(c.name()) == ".zip"
 	isDamaged := !errors.Is(s.err, reader.ErrNoGeometry) && !isOtherArchive
 	pattern := patternOf(c.name())
-	c.unreadable[pattern] = append(c.unreadable[pattern], unreadableFile{path: c.file.Path, form: s.form(), isDamaged: isDamaged})
+	c.unreadable[pattern] = append(c.unreadable[pattern], unreadableFile{path: c.file.Path, structure: s.structure(), isDamaged: isDamaged})
 }
 
 // judgeUnreadable adds a broken-export warning to the report for each folder in which unreadable files resemble
@@ -104,7 +104,7 @@ func (c *comparison) noteUnreadable() {
 func (r *run) judgeUnreadable(ctx context.Context) {
 	for _, pattern := range slices.Sorted(maps.Keys(r.unreadable)) {
 		files := r.unreadable[pattern]
-		readable, total := r.readableForms(ctx, files)
+		readable, total := r.readableStructures(ctx, files)
 		var paths, names []string
 		for _, file := range files {
 			if file.isLike(readable, total) {
@@ -125,9 +125,9 @@ func (r *run) judgeUnreadable(ctx context.Context) {
 	}
 }
 
-// readableForms samples the other files in the folder of the unreadable files. It returns the form (rough structure) of
+// readableStructures samples the other files in the folder of the unreadable files. It returns the structure of
 // each sampled file that has features and may resemble an unreadable file. `total` is the size of the sample.
-func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (forms []form, total int) {
+func (r *run) readableStructures(ctx context.Context, unreadable []unreadableFile) (forms []structure, total int) {
 	isUnreadable := map[string]bool{}
 	for _, file := range unreadable {
 		isUnreadable[file.path] = true
@@ -135,10 +135,10 @@ func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (f
 	others := slices.DeleteFunc(r.filesBeside(unreadable[0].path), func(v version) bool { return isUnreadable[v.name()] })
 	for file := range r.sampleFiles(ctx, others, maxFilesCompared) {
 		total++
-		own := file.form()
+		own := file.structure()
 		// Import only similar files, because importing can be slow. Most files beside an unreadable package.json, for
 		// example, are not similar.
-		if !slices.ContainsFunc(unreadable, func(u unreadableFile) bool { return u.hasNoForm() || u.form.resembles(own) }) {
+		if !slices.ContainsFunc(unreadable, func(u unreadableFile) bool { return u.hasNoStructure() || u.structure.resembles(own) }) {
 			continue
 		}
 		s, release := r.readAlone(ctx, file)
@@ -150,18 +150,18 @@ func (r *run) readableForms(ctx context.Context, unreadable []unreadableFile) (f
 	return forms, total
 }
 
-func (u unreadableFile) hasNoForm() bool { return u.isDamaged && len(u.form.names) == 0 }
+func (u unreadableFile) hasNoStructure() bool { return u.isDamaged && len(u.structure.names) == 0 }
 
-// isLike reports whether u resembles enough readable files to be treated as broken map data. `readable` holds the forms
+// isLike reports whether u resembles enough readable files to be treated as broken map data. `readable` holds the structures
 // of the readable files in a sample of `total` files. If u has no recognizable structure, like an empty file or a web
 // page, there is nothing to compare. It is then treated as broken if most of the sample is readable.
-func (u unreadableFile) isLike(readable []form, total int) bool {
-	if u.hasNoForm() {
+func (u unreadableFile) isLike(readable []structure, total int) bool {
+	if u.hasNoStructure() {
 		return len(readable) >= minReadableFiles && 2*len(readable) > total
 	}
 	similar := 0
 	for _, other := range readable {
-		if u.form.resembles(other) {
+		if u.structure.resembles(other) {
 			similar++
 		}
 	}

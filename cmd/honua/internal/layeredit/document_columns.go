@@ -21,7 +21,7 @@ type columnReference struct {
 }
 
 // columnReferences lists the places to update when a column is renamed. It omits filters and check conditions, which are
-// CQL2 text. It also omits idColumn, which planUpdate renames separately.
+// CQL2 text. It also omits idColumn, which prepareUpdate renames separately.
 func columnReferences() []columnReference {
 	return []columnReference{
 		{path: []string{"properties", "*", "name"}},

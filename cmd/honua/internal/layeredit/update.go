@@ -43,7 +43,7 @@ func (e *Editor) Update(ctx context.Context, id string, given Settings, columns 
 		if !served {
 			continue
 		}
-		u, err := e.planUpdate(ctx, environment, layer, given, columns)
+		u, err := e.prepareUpdate(ctx, environment, layer, given, columns)
 		if err != nil {
 			return nil, fmt.Errorf("%s, in %s: %w", layer.Pos, environment, err)
 		}
@@ -94,7 +94,7 @@ type update struct {
 	found     inspection
 }
 
-func (e *Editor) planUpdate(ctx context.Context, environment string, layer model.Layer, given Settings, columns Columns) (*update, error) {
+func (e *Editor) prepareUpdate(ctx context.Context, environment string, layer model.Layer, given Settings, columns Columns) (*update, error) {
 	s, wanted, err := e.subjectOf(ctx, environment, layer, given)
 	if err != nil {
 		return nil, err

@@ -100,7 +100,7 @@ func risks(ctx context.Context, c *client.Client, d view.Deployment, consistency
 // more because the policy asked nobody. Otherwise it returns "".
 func Unreviewed(ctx context.Context, c *client.Client, e *pb.Environment) (string, error) {
 	active := e.GetCurrentDeployment()
-	if active.GetId() != e.GetActiveDeploymentId() { // a later one has failed or was withdrawn
+	if active.GetId() != e.GetActiveDeploymentId() { // a later one has failed or was dropped
 		answer, err := c.Deployments().GetDeployment(ctx, &pb.GetDeploymentRequest{Id: e.GetActiveDeploymentId()})
 		if err != nil {
 			return "", err

@@ -67,8 +67,8 @@ func activeDataBytes(state *fsm.State) (size int64) {
 		if env.Active == nil {
 			continue
 		}
-		if bundle := state.Bundle(env.Active.Digest); bundle != nil {
-			for _, hash := range bundle.Data {
+		if stored := state.Version(env.Active.Digest); stored != nil {
+			for _, hash := range stored.Data {
 				active[hash] = true
 			}
 		}

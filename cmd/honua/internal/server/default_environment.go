@@ -53,7 +53,7 @@ func (srv *Server) defaultOfEarlierRelease() string {
 	if err != nil {
 		srv.component("ogc").Warn("the settings of the last start cannot be read", "error", err)
 	}
-	forms, err := srv.releasedForms()
+	forms, err := srv.releasedSettings()
 	if err != nil {
 		srv.component("ogc").Warn("the settings cannot be compared with those of the last start", "error", err)
 	}

@@ -47,8 +47,8 @@ func (srv *Server) needsIndex(state *fsm.State, spec dataset.Spec) bool {
 }
 
 func (srv *Server) hasIndex(state *fsm.State, environment, digest string, spec dataset.Spec) bool {
-	bundle := state.Bundle(digest)
-	if bundle == nil || !slices.Contains(bundle.Data, spec.Files[0].SHA256) {
+	stored := state.Version(digest)
+	if stored == nil || !slices.Contains(stored.Data, spec.Files[0].SHA256) {
 		return false
 	}
 	version, err := srv.versions.Stored(state, environment, digest)

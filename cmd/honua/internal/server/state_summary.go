@@ -25,7 +25,7 @@ type stateSummary struct {
 	Tokens         int                  `json:"tokens"`
 	Frozen         bool                 `json:"frozen"`
 	Environments   []environmentSummary `json:"environments"`
-	Bundles        []bundleSummary      `json:"bundles"`
+	Versions       []versionSummary     `json:"bundles"`
 	Nodes          []nodeSummary        `json:"nodes"`
 }
 
@@ -47,7 +47,7 @@ type environmentSummary struct {
 	States         map[string]int `json:"states"`
 }
 
-type bundleSummary struct {
+type versionSummary struct {
 	Digest     string `json:"digest"`
 	RawBytes   int64  `json:"rawBytes"`
 	Compressed int    `json:"compressedBytes"`
@@ -73,7 +73,7 @@ func summarise(s *fsm.State) stateSummary {
 		Format: meta.Format, ClusterID: meta.ClusterID, ClusterName: meta.ClusterName, Epoch: meta.Epoch, Index: meta.Index, Term: meta.Term,
 		Hash: hex.EncodeToString(hash[:]), Now: instant(meta.Now), AuditFirst: s.FirstAudit(), AuditLast: meta.AuditSequence,
 		Deployments: deployments, Requests: requests, Frozen: meta.Freeze != nil,
-		Environments: []environmentSummary{}, Bundles: []bundleSummary{}, Nodes: []nodeSummary{},
+		Environments: []environmentSummary{}, Versions: []versionSummary{}, Nodes: []nodeSummary{},
 	}
 	if meta.Settings != nil {
 		summary.SettingsDigest = meta.Settings.FileDigest
@@ -84,8 +84,8 @@ func summarise(s *fsm.State) stateSummary {
 	for e := range s.Environments() {
 		summary.Environments = append(summary.Environments, summariseEnvironment(s, e))
 	}
-	for b := range s.Bundles() {
-		summary.Bundles = append(summary.Bundles, bundleSummary{Digest: b.Digest, RawBytes: b.RawSize, Compressed: len(b.Compressed), Refs: b.Refs})
+	for b := range s.Versions() {
+		summary.Versions = append(summary.Versions, versionSummary{Digest: b.Digest, RawBytes: b.RawSize, Compressed: len(b.Compressed), Refs: b.Refs})
 	}
 	for n := range s.Nodes() {
 		summary.Nodes = append(summary.Nodes, nodeSummary{

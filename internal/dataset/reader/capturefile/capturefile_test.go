@@ -191,18 +191,18 @@ func TestDigestDependsOnlyOnTheRows(t *testing.T) {
 }
 
 func TestDefinitionChangesOnlyInWhatBothReadsRecorded(t *testing.T) {
-	full := capturefile.Definition{SQL: "sql", Catalog: "catalog", Effects: "effects"}
+	full := capturefile.Definition{SQL: "sql", SystemCatalog: "catalog", Effects: "effects"}
 	for name, test := range map[string]struct {
 		earlier, later capturefile.Definition
 		want           bool
 	}{
 		"after 0.7.0":           {later: full},
 		"after 0.8.0":           {earlier: capturefile.Definition{SQL: "sql"}, later: full},
-		"created again":         {earlier: full, later: capturefile.Definition{SQL: "sql", Catalog: "other", Effects: "effects"}},
-		"locked":                {earlier: full, later: capturefile.Definition{Catalog: "catalog", Effects: "effects"}},
-		"locked, and different": {earlier: full, later: capturefile.Definition{Catalog: "other", Effects: "effects"}, want: true},
+		"created again":         {earlier: full, later: capturefile.Definition{SQL: "sql", SystemCatalog: "other", Effects: "effects"}},
+		"locked":                {earlier: full, later: capturefile.Definition{SystemCatalog: "catalog", Effects: "effects"}},
+		"locked, and different": {earlier: full, later: capturefile.Definition{SystemCatalog: "other", Effects: "effects"}, want: true},
 		"other SQL":             {earlier: capturefile.Definition{SQL: "other"}, later: full, want: true},
-		"other effects":         {earlier: full, later: capturefile.Definition{SQL: "sql", Catalog: "catalog", Effects: "other"}, want: true},
+		"other effects":         {earlier: full, later: capturefile.Definition{SQL: "sql", SystemCatalog: "catalog", Effects: "other"}, want: true},
 	} {
 		if got := test.earlier.Changed(test.later); got != test.want {
 			t.Errorf("%s: got %t", name, got)

@@ -21,10 +21,10 @@ type Definition struct {
 	// SQL is a hash of the SQL text of the views and policies, as returned by functions such as pg_get_viewdef. It is
 	// empty if getting that text would have meant waiting for a lock, or if release 0.7.0 took the capture.
 	SQL string `json:"definition,omitempty"`
-	// Catalog is a hash of the views and policies as the system catalog stores them. Unlike the field SQL, it can be
-	// computed without a lock, but it changes whenever a view is recreated, even with the same text. Catalog and Effects
+	// SystemCatalog is a hash of the views and policies as the system catalog stores them. Unlike the field SQL, it can be
+	// computed without a lock, but it changes whenever a view is recreated, even with the same text. SystemCatalog and Effects
 	// are empty in captures taken before the cluster finished its upgrade to 0.9.0 (format.DefinitionEffects).
-	Catalog string `json:"catalog,omitempty"`
+	SystemCatalog string `json:"catalog,omitempty"`
 	// Effects is a hash of how row-level security applies to the roles involved: the role that reads the table, and each
 	// role that owns one of the views. For each role, the hash covers either that the role bypasses row-level security,
 	// or which policies apply to the role.
@@ -40,7 +40,7 @@ func (d Definition) Changed(later Definition) bool {
 	case d.SQL != "" && later.SQL != "":
 		return d.SQL != later.SQL
 	}
-	return d.Catalog != "" && d.Catalog != later.Catalog
+	return d.SystemCatalog != "" && d.SystemCatalog != later.SystemCatalog
 }
 
 // ForeignKeys lists the relations behind a table or view (see Source.BaseTables), and the tables that their foreign keys

@@ -20,7 +20,7 @@ type Request struct {
 	Key string
 	// Optional are further columns, which are left out if the table lacks them.
 	Optional []string
-	// IDProperties also stores each id column as a property, so that a later filter can withdraw a feature without a new read.
+	// IDProperties also stores each id column as a property, so that a later filter can hide a feature without a new read.
 	IDProperties bool
 	// SkipUnconvertible stores no geometry for the rows that cannot be converted to WGS 84. Finding them takes more reads.
 	SkipUnconvertible bool
@@ -28,7 +28,7 @@ type Request struct {
 	OmitStorageGeometry bool
 	// MaxIndexBytes is as in NewWriter.
 	MaxIndexBytes int64
-	// Known is the Definition from an earlier read of the table. If Known.Catalog still matches the database, the views
+	// Known is the Definition from an earlier read of the table. If Known.SystemCatalog still matches the database, the views
 	// and policies are unchanged, so the driver reuses Known.SQL. That avoids the locks that are needed to read their SQL
 	// text.
 	Known Definition

@@ -64,8 +64,8 @@ func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *readin
 	return r, r.begin(agreed)
 }
 
-// unreadableForms is the advice for a file whose structure cannot be read with any options.
-const unreadableForms = "a record has to be an object with its coordinates or a geometry, in a list that is not inside another list"
+// unreadableStructure is the advice for a file whose structure cannot be read with any options.
+const unreadableStructure = "a record has to be an object with its coordinates or a geometry, in a list that is not inside another list"
 
 func chooseList(found found, wanted string) (list, error) {
 	paths := pathsOf(found.lists)
@@ -80,7 +80,7 @@ func chooseList(found found, wanted string) (list, error) {
 	case wanted != "":
 		return list{}, fmt.Errorf("there are no records at %q; set records (--records) to the path of a list or an object of objects", wanted)
 	}
-	advice := unreadableForms
+	advice := unreadableStructure
 	if found.optionsMayHelp {
 		advice = locationOptions + ", and records (--records)"
 	}

@@ -152,7 +152,7 @@ func (w *outlineWalker) leaveOut(path string, value []byte) {
 		w.remainder.AddToFile(path, value)
 		return
 	}
-	advice := unreadableForms
+	advice := unreadableStructure
 	if newSample(rawjson.Elements(value), w.options).mayHavePositions() {
 		advice = "set --records, and --x and --y or --wkt"
 	}

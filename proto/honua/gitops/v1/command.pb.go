@@ -2879,7 +2879,7 @@ type PollFinding struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	Commit      string                 `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
-	// The content of the commit; empty if it was not read.
+	// The version of the commit; empty if it was not read.
 	Digest string `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
 	// Why the commit could not be read; empty if it was.
 	ErrorCode     string `protobuf:"bytes,4,opt,name=error_code,json=errorCode,proto3" json:"error_code,omitempty"`
@@ -2965,7 +2965,7 @@ type StoreData struct {
 	Offset int64 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
 	// 240 KiB of the file, the last part less; compressed.
 	Data []byte `protobuf:"bytes,5,opt,name=data,proto3" json:"data,omitempty"`
-	// The other data files of the same content. They are not dropped to make room.
+	// The other data files of the same version. They are not dropped to make room.
 	Together      []string `protobuf:"bytes,6,rep,name=together,proto3" json:"together,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3048,7 +3048,7 @@ type RemoveData struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Sha256 string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	Reason string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The digests of contents that have the whole file, because no data source of theirs names its path.
+	// The digests of versions that have the whole file, because no data source of theirs names its path.
 	Contents      []string `protobuf:"bytes,3,rep,name=contents,proto3" json:"contents,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3105,16 +3105,16 @@ func (x *RemoveData) GetContents() []string {
 	return nil
 }
 
-// UploadChunk is a part of a bundle on its way into the state.
+// UploadChunk is a part of a version on its way into the state.
 type UploadChunk struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	UploadId string                 `protobuf:"bytes,1,opt,name=upload_id,json=uploadId,proto3" json:"upload_id,omitempty"`
 	Digest   string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
 	Sequence uint32                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	Total    uint32                 `protobuf:"varint,4,opt,name=total,proto3" json:"total,omitempty"`
-	// Bytes of the whole bundle before compression.
+	// Bytes of the whole version before compression.
 	RawSize int64 `protobuf:"varint,5,opt,name=raw_size,json=rawSize,proto3" json:"raw_size,omitempty"`
-	// At most 256 KiB of the compressed bundle.
+	// At most 256 KiB of the compressed version.
 	Data          []byte `protobuf:"bytes,6,opt,name=data,proto3" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3285,10 +3285,10 @@ type CreateDeployment struct {
 	// The branch was rewritten; the commits that it lost.
 	Rewritten     bool     `protobuf:"varint,17,opt,name=rewritten,proto3" json:"rewritten,omitempty"`
 	RewrittenAway []string `protobuf:"bytes,18,rep,name=rewritten_away,json=rewrittenAway,proto3" json:"rewritten_away,omitempty"`
-	// The checks failed: the record begins as Failed and has no content.
+	// The checks failed: the record begins as Failed and has no version.
 	Problems   []string `protobuf:"bytes,19,rep,name=problems,proto3" json:"problems,omitempty"`
 	ReasonCode string   `protobuf:"bytes,20,opt,name=reason_code,json=reasonCode,proto3" json:"reason_code,omitempty"`
-	// The policy inside the content, which is in force once it is active.
+	// The policy inside the version, which is in force once it is active.
 	NextPolicy  *PolicyValue `protobuf:"bytes,21,opt,name=next_policy,json=nextPolicy,proto3" json:"next_policy,omitempty"`
 	InitiatedBy string       `protobuf:"bytes,22,opt,name=initiated_by,json=initiatedBy,proto3" json:"initiated_by,omitempty"`
 	EstimatedMs int64        `protobuf:"varint,23,opt,name=estimated_ms,json=estimatedMs,proto3" json:"estimated_ms,omitempty"`
@@ -3866,7 +3866,7 @@ func (x *LineageValue) GetRewrittenAway() []string {
 	return nil
 }
 
-// StoreManifest stores a part of the list of what a bundle consists of.
+// StoreManifest stores a part of the list of what a version consists of.
 type StoreManifest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -4582,9 +4582,9 @@ type Activate struct {
 	// i/8 stands for entry i of the environment's RestrictionsRecord.
 	// From format 6 on, a rollback can lift those that it replaces in `restrictions`.
 	Lifted []byte `protobuf:"bytes,5,opt,name=lifted,proto3" json:"lifted,omitempty"`
-	// From format 5 on: restrictions that come into effect beside those of the bundle.
+	// From format 5 on: restrictions that come into effect beside those of the version.
 	Restrictions []string `protobuf:"bytes,6,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
-	// From format 5 on: every layer of the bundle.
+	// From format 5 on: every layer of the version.
 	Layers []*LayerValue `protobuf:"bytes,7,rep,name=layers,proto3" json:"layers,omitempty"`
 	// From format 7 on: every captured table of the version.
 	Captures []*CaptureUse `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
@@ -4592,11 +4592,11 @@ type Activate struct {
 	ChangeLimits []string `protobuf:"bytes,31,rep,name=change_limits,json=changeLimits,proto3" json:"change_limits,omitempty"`
 	// From format 6 on: required for a manual rollback whose target has another policy than the one in effect (I24).
 	PolicyComparison *PolicyComparison `protobuf:"bytes,8,opt,name=policy_comparison,json=policyComparison,proto3" json:"policy_comparison,omitempty"`
-	// From format 6 on: the withdrawn rows and columns that an automatic rollback makes visible again, in words.
+	// From format 6 on: the hidden rows and columns that an automatic rollback makes visible again, in words.
 	Reexposed string `protobuf:"bytes,9,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
-	// From format 12 on: the forms of layers that a rollback withdraws. Only the leader interprets them.
+	// From format 12 on: the digests of layers that a rollback withdraws. Only the leader interprets them.
 	Withdrawn []uint64 `protobuf:"fixed64,32,rep,packed,name=withdrawn,proto3" json:"withdrawn,omitempty"`
-	// From format 12 on: the withdrawn forms that the bundle has.
+	// From format 12 on: the rolled-back digests that the version has.
 	ServedAgain []uint64 `protobuf:"fixed64,33,rep,packed,name=served_again,json=servedAgain,proto3" json:"served_again,omitempty"`
 	// From format 12 on: the waiting deployments that have the files of a rollback's target in another dialect.
 	SameFiles     []string `protobuf:"bytes,34,rep,name=same_files,json=sameFiles,proto3" json:"same_files,omitempty"`
@@ -5012,7 +5012,7 @@ func (x *PolicyComparison) GetStricter() *PolicyValue {
 type LayerValue struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Fingerprint uint64                 `protobuf:"fixed64,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
-	// The layer's fingerprint in the active bundle, if that is another one and
+	// The layer's fingerprint in the active version, if that is another one and
 	// readers cannot tell the two apart.
 	Equivalent    uint64 `protobuf:"fixed64,2,opt,name=equivalent,proto3" json:"equivalent,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -7564,7 +7564,7 @@ type ReserveData struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Empty for a backup.
 	Environment string `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	// The digest of the bundle or of the snapshot that will refer to the files.
+	// The digest of the version or of the snapshot that will refer to the files.
 	Digest string `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
 	Commit string `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
 	// How many files came before these, and how many there are. A total of 0 ends the reservation.

@@ -213,7 +213,7 @@ type DataFile struct {
 	Size   int64                  `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
 	// Where a commit had the file when it was stored.
 	Path string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
-	// The number of contents that refer to it.
+	// The number of versions that refer to it.
 	Contents uint32 `protobuf:"varint,4,opt,name=contents,proto3" json:"contents,omitempty"`
 	// Set if the file was removed.
 	RemovedBy   string `protobuf:"bytes,5,opt,name=removed_by,json=removedBy,proto3" json:"removed_by,omitempty"`

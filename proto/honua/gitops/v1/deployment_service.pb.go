@@ -444,7 +444,7 @@ type PlanDeploymentRequest struct {
 	Consistency Consistency            `protobuf:"varint,3,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
 	// Say also how the files differ, line by line, which values change, and what is replaced.
 	IncludeFiles bool `protobuf:"varint,4,opt,name=include_files,json=includeFiles,proto3" json:"include_files,omitempty"`
-	// Compare with the content of this deployment instead of what was active when the plan was made. Both belong to one
+	// Compare with the version of this deployment instead of what was active when the plan was made. Both belong to one
 	// environment. The answer has the files and values.
 	Against string `protobuf:"bytes,5,opt,name=against,proto3" json:"against,omitempty"`
 	// Say instead what changes if the environment gets the configuration that this other environment has at the same
@@ -551,7 +551,7 @@ type PlanDeploymentResponse struct {
 	AppliedIndex uint64                 `protobuf:"varint,3,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// Sorted by path; empty unless asked for.
 	Files []*FileDifference `protobuf:"bytes,4,rep,name=files,proto3" json:"files,omitempty"`
-	// What the files are compared with; absent if nothing was active, or if its content is not kept any more.
+	// What the files are compared with; absent if nothing was active, or if its version is not kept any more.
 	Replaces *Activation `protobuf:"bytes,5,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	// The values that change; empty unless asked for.
 	Values []*ChangedValue `protobuf:"bytes,6,rep,name=values,proto3" json:"values,omitempty"`

@@ -54,7 +54,7 @@ type DeploymentServiceClient interface {
 	CancelDeployment(ctx context.Context, in *CancelDeploymentRequest, opts ...grpc.CallOption) (*CancelDeploymentResponse, error)
 	// RetryDeployment begins a failed or rolled back deployment again and lifts its hold.
 	RetryDeployment(ctx context.Context, in *RetryDeploymentRequest, opts ...grpc.CallOption) (*RetryDeploymentResponse, error)
-	// RollbackDeployment activates an earlier completed content of an environment again.
+	// RollbackDeployment activates an earlier completed version of an environment again.
 	RollbackDeployment(ctx context.Context, in *RollbackDeploymentRequest, opts ...grpc.CallOption) (*RollbackDeploymentResponse, error)
 	// OpenDataSource lets the previews of a deployment that waits open a data source which nothing uses yet. Its password
 	// then goes to the server that the commit names. Needs somebody who may approve the deployment.
@@ -201,7 +201,7 @@ type DeploymentServiceServer interface {
 	CancelDeployment(context.Context, *CancelDeploymentRequest) (*CancelDeploymentResponse, error)
 	// RetryDeployment begins a failed or rolled back deployment again and lifts its hold.
 	RetryDeployment(context.Context, *RetryDeploymentRequest) (*RetryDeploymentResponse, error)
-	// RollbackDeployment activates an earlier completed content of an environment again.
+	// RollbackDeployment activates an earlier completed version of an environment again.
 	RollbackDeployment(context.Context, *RollbackDeploymentRequest) (*RollbackDeploymentResponse, error)
 	// OpenDataSource lets the previews of a deployment that waits open a data source which nothing uses yet. Its password
 	// then goes to the server that the commit names. Needs somebody who may approve the deployment.

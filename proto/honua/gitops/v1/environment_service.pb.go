@@ -337,10 +337,10 @@ func (x *GetEnvironmentResponse) GetDigestRolledBack() bool {
 	return false
 }
 
-// Configuration is what the files of the active content come to together.
+// Configuration is what the files of the active version come to together.
 type Configuration struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The content that it was read from.
+	// The version that it was read from.
 	Digest string `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
 	// Sorted by name.
 	Settings      []*ConfigurationSetting    `protobuf:"bytes,2,rep,name=settings,proto3" json:"settings,omitempty"`

@@ -42,7 +42,7 @@ type EnvironmentServiceClient interface {
 	ListActivations(ctx context.Context, in *ListActivationsRequest, opts ...grpc.CallOption) (*ListActivationsResponse, error)
 	// SyncEnvironment asks the leader to poll now.
 	SyncEnvironment(ctx context.Context, in *SyncEnvironmentRequest, opts ...grpc.CallOption) (*SyncEnvironmentResponse, error)
-	// PauseEnvironment keeps new content from being applied.
+	// PauseEnvironment keeps new versions from being applied.
 	PauseEnvironment(ctx context.Context, in *PauseEnvironmentRequest, opts ...grpc.CallOption) (*PauseEnvironmentResponse, error)
 	// ResumeEnvironment ends a pause.
 	ResumeEnvironment(ctx context.Context, in *ResumeEnvironmentRequest, opts ...grpc.CallOption) (*ResumeEnvironmentResponse, error)
@@ -175,7 +175,7 @@ type EnvironmentServiceServer interface {
 	ListActivations(context.Context, *ListActivationsRequest) (*ListActivationsResponse, error)
 	// SyncEnvironment asks the leader to poll now.
 	SyncEnvironment(context.Context, *SyncEnvironmentRequest) (*SyncEnvironmentResponse, error)
-	// PauseEnvironment keeps new content from being applied.
+	// PauseEnvironment keeps new versions from being applied.
 	PauseEnvironment(context.Context, *PauseEnvironmentRequest) (*PauseEnvironmentResponse, error)
 	// ResumeEnvironment ends a pause.
 	ResumeEnvironment(context.Context, *ResumeEnvironmentRequest) (*ResumeEnvironmentResponse, error)

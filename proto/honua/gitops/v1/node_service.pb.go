@@ -1616,7 +1616,7 @@ type StageResponse struct {
 	Incarnation string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Accepted    bool                   `protobuf:"varint,3,opt,name=accepted,proto3" json:"accepted,omitempty"`
 	Problems    []string               `protobuf:"bytes,4,rep,name=problems,proto3" json:"problems,omitempty"`
-	// Services in the content, for the log and the plan's duration.
+	// Services in the version, for the log and the plan's duration.
 	Services   uint32 `protobuf:"varint,5,opt,name=services,proto3" json:"services,omitempty"`
 	DurationMs uint64 `protobuf:"varint,6,opt,name=duration_ms,json=durationMs,proto3" json:"duration_ms,omitempty"`
 	// The node has no room for the data files, and leaves the decision to the others.

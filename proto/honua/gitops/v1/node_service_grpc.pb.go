@@ -462,7 +462,7 @@ const (
 //
 // NodeService is what the leader half asks of the node half.
 type NodeServiceClient interface {
-	// Stage parses, checks and builds a content, and says whether it can be
+	// Stage parses, checks and builds a version, and says whether it can be
 	// served. Idempotent: the same question gets the same answer.
 	Stage(ctx context.Context, in *StageRequest, opts ...grpc.CallOption) (*StageResponse, error)
 	// Verify probes what an activation serves.
@@ -528,7 +528,7 @@ func (c *nodeServiceClient) InspectDrift(ctx context.Context, in *InspectDriftRe
 //
 // NodeService is what the leader half asks of the node half.
 type NodeServiceServer interface {
-	// Stage parses, checks and builds a content, and says whether it can be
+	// Stage parses, checks and builds a version, and says whether it can be
 	// served. Idempotent: the same question gets the same answer.
 	Stage(context.Context, *StageRequest) (*StageResponse, error)
 	// Verify probes what an activation serves.

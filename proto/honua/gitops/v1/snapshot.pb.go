@@ -407,7 +407,7 @@ func (RecordedRisk) EnumDescriptor() ([]byte, []int) {
 	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{4}
 }
 
-// RecordedKind is why a content is served.
+// RecordedKind is why a version is served.
 type RecordedKind int32
 
 const (
@@ -2137,7 +2137,7 @@ func (x *EnvironmentRecord) GetWithdrawals() []*WithdrawalRecord {
 	return nil
 }
 
-// WithdrawalRecord has the forms of layers that one rollback withdrew, and that were not served since. From format 12 on.
+// WithdrawalRecord has the digests of layers that one rollback withdrew, and that were not served since. From format 12 on.
 type WithdrawalRecord struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
@@ -5077,9 +5077,9 @@ type BundleRecord struct {
 	Term       uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
 	StoredAt   uint64                 `protobuf:"varint,5,opt,name=stored_at,json=storedAt,proto3" json:"stored_at,omitempty"`
 	Refs       uint32                 `protobuf:"varint,6,opt,name=refs,proto3" json:"refs,omitempty"`
-	// The SHA-256 of each data file to which the content refers.
+	// The SHA-256 of each data file to which the version refers.
 	Data []string `protobuf:"bytes,7,rep,name=data,proto3" json:"data,omitempty"`
-	// What the content serves only privately.
+	// What the version serves only privately.
 	Restrictions  []string `protobuf:"bytes,8,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5190,7 +5190,7 @@ type DataFileRecord struct {
 	Reason      string `protobuf:"bytes,12,opt,name=reason,proto3" json:"reason,omitempty"`
 	// Entries of the log up to this index may have the removed file.
 	RemovedIndex uint64 `protobuf:"varint,13,opt,name=removed_index,json=removedIndex,proto3" json:"removed_index,omitempty"`
-	// The digests of removed contents that had the whole file.
+	// The digests of removed versions that had the whole file.
 	Contents []string `protobuf:"bytes,14,rep,name=contents,proto3" json:"contents,omitempty"`
 	// The bytes are on the disks of the nodes, and not in parts.
 	Detached     bool              `protobuf:"varint,15,opt,name=detached,proto3" json:"detached,omitempty"`
@@ -5366,8 +5366,8 @@ func (x *DataFileRecord) GetRemovedRows() string {
 	return ""
 }
 
-// BundleKey is what the state hash covers of a bundle: its digest stands for
-// the content.
+// BundleKey is what the state hash covers of a version: its digest stands for
+// the version.
 type BundleKey struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Digest         string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -8196,7 +8196,7 @@ func (x *RestrictionsRecord) GetEntries() []string {
 	return nil
 }
 
-// LayerTimesRecord says when each layer of an environment's active bundle last changed.
+// LayerTimesRecord says when each layer of an environment's active version last changed.
 type LayerTimesRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`

@@ -709,7 +709,7 @@ type Deployment struct {
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
 	Commit      string                 `protobuf:"bytes,3,opt,name=commit,proto3" json:"commit,omitempty"`
-	// SHA-256 of the bundle, lower-case hexadecimal.
+	// SHA-256 of the version, lower-case hexadecimal.
 	Digest      string                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
 	Branch      string                 `protobuf:"bytes,5,opt,name=branch,proto3" json:"branch,omitempty"`
 	Author      string                 `protobuf:"bytes,6,opt,name=author,proto3" json:"author,omitempty"`
@@ -750,7 +750,7 @@ type Deployment struct {
 	PreviousCommit string `protobuf:"bytes,33,opt,name=previous_commit,json=previousCommit,proto3" json:"previous_commit,omitempty"`
 	// The commits that the rewritten branch lost, the newest first: id and first line of the message.
 	RewrittenAway []string `protobuf:"bytes,34,rep,name=rewritten_away,json=rewrittenAway,proto3" json:"rewritten_away,omitempty"`
-	// Another program's record; it has no content and cannot be rolled back to.
+	// Another program's record; it has no version and cannot be rolled back to.
 	Imported bool `protobuf:"varint,35,opt,name=imported,proto3" json:"imported,omitempty"`
 	// Why the deployment is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan, ancestry_unknown,
 	// gate (another environment has to serve the commit first) or gate_closed (that environment needs manual action).
@@ -1709,7 +1709,7 @@ type Environment struct {
 	Branch         string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
 	DeployedCommit string                 `protobuf:"bytes,3,opt,name=deployed_commit,json=deployedCommit,proto3" json:"deployed_commit,omitempty"`
 	LatestCommit   string                 `protobuf:"bytes,4,opt,name=latest_commit,json=latestCommit,proto3" json:"latest_commit,omitempty"`
-	// The newest commit known to have exactly the deployed content.
+	// The newest commit known to have exactly the deployed version.
 	SyncedCommit               string                 `protobuf:"bytes,5,opt,name=synced_commit,json=syncedCommit,proto3" json:"synced_commit,omitempty"`
 	ActiveDigest               string                 `protobuf:"bytes,6,opt,name=active_digest,json=activeDigest,proto3" json:"active_digest,omitempty"`
 	ActivationIndex            uint64                 `protobuf:"varint,7,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
@@ -1734,7 +1734,7 @@ type Environment struct {
 	Operation *Operation `protobuf:"bytes,23,opt,name=operation,proto3" json:"operation,omitempty"`
 	// How the operation before ended.
 	LastOutcome *Outcome `protobuf:"bytes,24,opt,name=last_outcome,json=lastOutcome,proto3" json:"last_outcome,omitempty"`
-	// The content of the latest commit, as far as it is known. A hold of this digest keeps it from being deployed.
+	// The version of the latest commit, as far as it is known. A hold of this digest keeps it from being deployed.
 	LatestDigest string `protobuf:"bytes,25,opt,name=latest_digest,json=latestDigest,proto3" json:"latest_digest,omitempty"`
 	// The deployments that have not begun, the oldest first. Those that are Pending begin by themselves.
 	Waiting []*Deployment `protobuf:"bytes,26,rep,name=waiting,proto3" json:"waiting,omitempty"`
@@ -1751,7 +1751,7 @@ type Environment struct {
 	Planning *Planning `protobuf:"bytes,40,opt,name=planning,proto3" json:"planning,omitempty"`
 	// The policy that decides about the next deployment.
 	Policy *EffectivePolicy `protobuf:"bytes,41,opt,name=policy,proto3" json:"policy,omitempty"`
-	// The withdrawn rows and columns that an automatic rollback made visible again, in words. The next activation clears it.
+	// The hidden rows and columns that an automatic rollback made visible again, in words. The next activation clears it.
 	Reexposed string `protobuf:"bytes,42,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	// What the available voters cannot serve of the active version, by cause.
 	Faults []*ServingFault `protobuf:"bytes,50,rep,name=faults,proto3" json:"faults,omitempty"`
@@ -2240,7 +2240,7 @@ func (x *Planning) GetNewerHead() string {
 	return ""
 }
 
-// Operation is one content on its way onto the nodes.
+// Operation is one version on its way onto the nodes.
 type Operation struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2248,7 +2248,7 @@ type Operation struct {
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The deployment that is deployed, or rolled away from.
 	DeploymentId string `protobuf:"bytes,3,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	// The deployment whose content is activated.
+	// The deployment whose version is activated.
 	TargetId string          `protobuf:"bytes,4,opt,name=target_id,json=targetId,proto3" json:"target_id,omitempty"`
 	Phase    DeploymentPhase `protobuf:"varint,5,opt,name=phase,proto3,enum=honua.gitops.v1.DeploymentPhase" json:"phase,omitempty"`
 	// A rollback that the policy wants approved first.
@@ -2479,7 +2479,7 @@ type ServedBy struct {
 	Available       bool                   `protobuf:"varint,4,opt,name=available,proto3" json:"available,omitempty"`
 	Message         string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
 	Environment     string                 `protobuf:"bytes,6,opt,name=environment,proto3" json:"environment,omitempty"`
-	// The commit whose content it is; empty if that is not known any more.
+	// The commit whose version it is; empty if that is not known any more.
 	Commit        string `protobuf:"bytes,7,opt,name=commit,proto3" json:"commit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

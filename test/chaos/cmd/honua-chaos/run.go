@@ -18,8 +18,8 @@ import (
 	"github.com/honua-io/honua-gitops/test/chaos/check"
 	"github.com/honua-io/honua-gitops/test/chaos/defects"
 	"github.com/honua-io/honua-gitops/test/chaos/faults"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
 	"github.com/honua-io/honua-gitops/test/chaos/report"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 	"github.com/honua-io/honua-gitops/test/lib/cell"
 )
 
@@ -37,8 +37,8 @@ type settings struct {
 	length, round time.Duration
 	seed          uint64
 	nodes         int
-	kinds         []plan.Kind
-	least         map[plan.Kind]int
+	kinds         []schedule.Kind
+	least         map[schedule.Kind]int
 	dir           string
 	program       string
 	planted       string
@@ -51,7 +51,7 @@ func parse(args []string) (s settings, err error) {
 	round := flags.Duration("round", 90*time.Second, "how long faults are done in one round, at most")
 	flags.Uint64Var(&s.seed, "seed", 0, "of the first round; those after it count up; 0 takes a random one")
 	flags.IntVar(&s.nodes, "nodes", 3, "how many nodes, 3 or 5")
-	list := flags.String("faults", "all", "what to do: all, or some of "+plan.Join(plan.Kinds()))
+	list := flags.String("faults", "all", "what to do: all, or some of "+schedule.Join(schedule.Kinds()))
 	least := flags.String("least", "", "go on with rounds until these were done, such as leader=120,pause=20; at most for three times as long")
 	flags.StringVar(&s.dir, "dir", filepath.Join("dist", "chaos"), "where the folders of rounds are made")
 	flags.StringVar(&s.program, "honua", "", "test this binary instead of building one")
@@ -61,11 +61,11 @@ func parse(args []string) (s settings, err error) {
 		return s, err
 	}
 	s.length, s.round = time.Duration(*minutes*float64(time.Minute)), *round
-	s.kinds, err = plan.ParseKinds(*list)
+	s.kinds, err = schedule.ParseKinds(*list)
 	if err != nil {
 		return s, err
 	}
-	s.least, err = plan.ParseCounts(*least)
+	s.least, err = schedule.ParseCounts(*least)
 	if err != nil {
 		return s, fmt.Errorf("--least: %w", err)
 	}
@@ -120,7 +120,7 @@ func runRounds(ctx context.Context, args []string) error {
 	if few := sum.Shortfall(s.least); few != "" {
 		errs = append(errs, fmt.Errorf("done less often than asked for: %s", few))
 	}
-	for _, kind := range sum.NeverHit(plan.Child, plan.Throttle) {
+	for _, kind := range sum.NeverHit(schedule.Child, schedule.Throttle) {
 		errs = append(errs, fmt.Errorf("none of %d faults of the kind %s hit a process", sum.Tried[kind], kind))
 	}
 	if s.lacksRollbacks(&sum) {
@@ -153,7 +153,7 @@ const maxTimes = 3
 // next returns the length of the next round and the kinds of its faults. A length of 0 ends the run. spent is the total
 // length of the rounds so far. After the requested time, rounds only make the kinds of faults that are still missing, because
 // a random schedule of all kinds could leave them out again.
-func (s *settings) next(spent time.Duration, sum *report.Sum) (time.Duration, []plan.Kind) {
+func (s *settings) next(spent time.Duration, sum *report.Sum) (time.Duration, []schedule.Kind) {
 	if spent < s.length {
 		return min(s.round, s.length-spent), s.kinds
 	}
@@ -263,7 +263,7 @@ func leave(c chaos.Config, verdict *check.Verdict) error {
 # Runs the same schedule again. When each step hits what differs from run to run, so that it may take a few times.
 cd "$(git rev-parse --show-toplevel)" &&
 exec go run ./test/chaos/cmd/honua-chaos run --seed %d --nodes %d --faults %s --minutes %g --round %s --planted '%s'
-`, c.Seed, c.Nodes, plan.Join(c.Kinds), c.Length.Minutes(), c.Length, c.Planted)
+`, c.Seed, c.Nodes, schedule.Join(c.Kinds), c.Length.Minutes(), c.Length, c.Planted)
 	return errors.Join(
 		os.WriteFile(filepath.Join(c.Dir, "findings.json"), append(content, '\n'), 0o644),
 		os.WriteFile(filepath.Join(c.Dir, "replay.sh"), []byte(replay), 0o755),

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/test/chaos/check"
-	"github.com/honua-io/honua-gitops/test/chaos/plan"
 	"github.com/honua-io/honua-gitops/test/chaos/report"
+	"github.com/honua-io/honua-gitops/test/chaos/schedule"
 )
 
 // Rounds fill the time that was asked for. While too few faults were done there are more rounds, for at most three
@@ -29,7 +29,7 @@ func TestRounds(t *testing.T) {
 	} {
 		s := settings{length: test.length, round: test.round}
 		if test.missing {
-			s.least = map[plan.Kind]int{plan.Pause: 1}
+			s.least = map[schedule.Kind]int{schedule.Pause: 1}
 		}
 		var sum report.Sum
 		var spent time.Duration
@@ -53,8 +53,8 @@ func TestRounds(t *testing.T) {
 // that are still missing.
 func TestShortRunsDoWhatIsAskedFor(t *testing.T) {
 	s := settings{
-		length: 23 * time.Second, round: 90 * time.Second, kinds: []plan.Kind{plan.Partition, plan.Pause, plan.Power},
-		least: map[plan.Kind]int{plan.Partition: 2, plan.Pause: 2, plan.Power: 5},
+		length: 23 * time.Second, round: 90 * time.Second, kinds: []schedule.Kind{schedule.Partition, schedule.Pause, schedule.Power},
+		least: map[schedule.Kind]int{schedule.Partition: 2, schedule.Pause: 2, schedule.Power: 5},
 	}
 	more := 0
 	for seed := range uint64(5000) {
@@ -64,7 +64,7 @@ func TestShortRunsDoWhatIsAskedFor(t *testing.T) {
 			if length == 0 {
 				break
 			}
-			for _, fault := range plan.Make(plan.Config{Seed: 1000*seed + uint64(spent), Length: length, Nodes: 3, Kinds: kinds}) {
+			for _, fault := range schedule.Make(schedule.Config{Seed: 1000*seed + uint64(spent), Length: length, Nodes: 3, Kinds: kinds}) {
 				sum.Done[string(fault.Kind)]++
 			}
 			spent += length

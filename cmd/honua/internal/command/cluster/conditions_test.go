@@ -138,7 +138,7 @@ func (c *conditionCluster) deploy(word string, third *leader.Answer) fsm.Deploym
 	c.Lead(&pb.Payload{Command: &pb.Payload_BeginStaging{BeginStaging: begin}})
 	answers := map[leader.Question]leader.Answer{}
 	for range 10 {
-		decided := leader.Plan(leader.Inputs{State: c.State(), Now: c.State().Now(), ClockTrusted: true, Voters: c.voters, Answers: answers})
+		decided := leader.Decide(leader.Inputs{State: c.State(), Now: c.State().Now(), ClockTrusted: true, Voters: c.voters, Answers: answers})
 		for _, q := range decided.Questions {
 			if q.Node != "n3" {
 				answers[q] = leader.Answer{Incarnation: "i1", Accepted: true}

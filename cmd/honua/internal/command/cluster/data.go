@@ -36,7 +36,7 @@ type dataFileView struct {
 	SHA256   string `json:"sha256"`
 	Size     int64  `json:"size"`
 	Path     string `json:"path"`
-	Contents uint32 `json:"contents"`
+	Versions uint32 `json:"contents"`
 	// Commit is the oldest of the kept versions with the file.
 	Commit       string   `json:"commit,omitempty"`
 	CommittedAt  string   `json:"committedAt,omitempty"`
@@ -97,7 +97,7 @@ func printDataFiles(w io.Writer, files []dataFileView) error {
 		if f.RemovedAt != "" {
 			path += " (removed by " + f.RemovedBy + ": " + f.Reason + ")"
 		}
-		t.Row(f.SHA256, bytesize.Format(f.Size), fmt.Sprint(f.Contents), terminal.Sanitize(path), view.Short(f.Commit), f.CommittedAt,
+		t.Row(f.SHA256, bytesize.Format(f.Size), fmt.Sprint(f.Versions), terminal.Sanitize(path), view.Short(f.Commit), f.CommittedAt,
 			terminal.Sanitize(strings.Join(f.Environments, ",")), fmt.Sprint(len(f.Nodes)))
 	}
 	return t.Flush()
@@ -115,7 +115,7 @@ func newDataView(answer *pb.ListDataFilesResponse) dataView {
 	list := dataView{MaxBytes: answer.GetMaxBytes(), Bytes: answer.GetBytes(), Files: []dataFileView{}, Remains: remainsOf(answer)}
 	for _, f := range answer.GetFiles() {
 		shown := dataFileView{
-			SHA256: f.GetSha256(), Size: f.GetSize(), Path: f.GetPath(), Contents: f.GetContents(), RemovedBy: f.GetRemovedBy(), Reason: f.GetReason(),
+			SHA256: f.GetSha256(), Size: f.GetSize(), Path: f.GetPath(), Versions: f.GetContents(), RemovedBy: f.GetRemovedBy(), Reason: f.GetReason(),
 			Commit: f.GetCommit(), Environments: append([]string{}, f.GetEnvironments()...), Nodes: append([]string{}, f.GetNodes()...),
 		}
 		if f.GetCommittedAtMs() != 0 {

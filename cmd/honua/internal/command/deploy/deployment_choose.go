@@ -82,8 +82,8 @@ func waitingDeployment(ctx context.Context, s *cli.Session, c deploymentChoice, 
 	e := answer.GetEnvironment()
 	waiting := e.GetWaiting()
 	op := e.GetOperation()
-	namesContent := c.commit != "" || c.plan != "" // which is to be published, and not rolled back
-	if op.GetAwaitingApproval() && !namesContent {
+	namesVersion := c.commit != "" || c.plan != "" // which is to be published, and not rolled back
+	if op.GetAwaitingApproval() && !namesVersion {
 		rolledBack, err := getDeployment(ctx, s, op.GetDeploymentId(), read.Consistency())
 		if err != nil {
 			return nil, nil, err

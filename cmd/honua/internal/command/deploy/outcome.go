@@ -23,7 +23,7 @@ const (
 	syncWaiting
 	// syncFailed means that the newest commit cannot be served.
 	syncFailed
-	// syncHeld means that the content of the newest commit is held.
+	// syncHeld means that the version of the newest commit is held.
 	syncHeld
 	// syncUnread means that the repository cannot be read.
 	syncUnread
@@ -118,7 +118,7 @@ func lastMessage(d *pb.Deployment) string {
 	return ": " + history[len(history)-1].GetMessage()
 }
 
-// holdOf returns the hold that applies to a commit, or nil. Another commit with the same content may have caused it.
+// holdOf returns the hold that applies to a commit, or nil. Another commit with the same version may have caused it.
 func holdOf(e *pb.Environment, commit string) *pb.Hold {
 	for _, hold := range e.GetHolds() {
 		same := commit == e.GetLatestCommit() && hold.GetDigest() == e.GetLatestDigest() && hold.GetDigest() != ""
@@ -129,12 +129,12 @@ func holdOf(e *pb.Environment, commit string) *pb.Hold {
 	return nil
 }
 
-// inFlight reports whether a content is being deployed to an environment.
+// inFlight reports whether a version is being deployed to an environment.
 func inFlight(e *pb.Environment) bool {
 	return e.GetOperation() != nil || e.GetCurrentDeployment().GetState() == pb.DeploymentState_DEPLOYMENT_STATE_APPLYING
 }
 
-// holds reports whether an environment has the content of a commit. prefix is the beginning of the commit's id.
+// holds reports whether an environment has the version of a commit. prefix is the beginning of the commit's id.
 func holds(e *pb.Environment, prefix string) bool {
 	prefix = strings.ToLower(prefix)
 	return strings.HasPrefix(e.GetDeployedCommit(), prefix) || strings.HasPrefix(e.GetSyncedCommit(), prefix)

@@ -41,7 +41,7 @@ func (q *quiet) stop() {
 	}
 }
 
-// nothingMoves reports whether an environment deploys nothing although the poll has ended, and has holds. The content
+// nothingMoves reports whether an environment deploys nothing although the poll has ended, and has holds. The version
 // of the newest commit may then be held because of another commit.
 func nothingMoves(e *pb.Environment, polled bool) bool {
 	state := e.GetCurrentDeployment().GetState()

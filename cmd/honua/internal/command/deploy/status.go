@@ -274,7 +274,7 @@ func unidentified(d view.Deployment) []string {
 	return lines
 }
 
-// serves lists what a node serves, as "environment@commit" if the commit of its content is known.
+// serves lists what a node serves, as "environment@commit" if the commit of its version is known.
 func serves(server view.Server, environments []view.Environment) string {
 	byEnvironment := map[string]string{}
 	for _, e := range environments {

@@ -46,7 +46,7 @@ sample data, a folder for each node, and nodes.json, which lists the running pro
 				return err
 			}
 			o.Environments = environments
-			layout, err := devcluster.Plan(o, cmd.Flags().Changed)
+			layout, err := devcluster.NewLayout(o, cmd.Flags().Changed)
 			if err != nil {
 				return err
 			}

@@ -1,0 +1,220 @@
+package fsm
+
+import (
+	"cmp"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// passageByLayers is passage from format 4 on.
+func (r rules) passageByLayers(own, other *Environment, d *Deployment, now int64) Passage {
+	e := d.Evidence
+	switch {
+	case e == nil:
+		return Passage{}
+	case len(e.Rejected) > 0:
+		return Passage{Lost: true}
+	case e.Since == 0:
+		return Passage{Lost: r.lost(other, d)}
+	}
+	p := Passage{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced}
+	since := other.healthyDespite(e.outage(), now)
+	if since == 0 {
+		return p
+	}
+	if now-r.observed >= healthDebounce {
+		since = now
+	}
+	since = max(since, e.Since)
+	p.Opens, p.Healthy = since+d.Gate().HealthyFor, max(0, now-since)
+	// The evidence is not final during a verification or a rollback, nor before the leader has checked a new head.
+	op := other.Operation
+	settled := op == nil || (op.Kind == Deploy && op.Phase != Verifying)
+	final := other.TrialIndex == other.Base().Activation && settled && d.Head == own.KnownHead()
+	over := now >= p.Opens && other.AilingSince == 0 && e.FaultSince == 0 && final
+	p.Open, p.Asks = over && !p.Replaced, over && p.Replaced
+	return p
+}
+
+// noteUnobserved restarts the time at all gates if no leader has written anything for as long as an outage lasts.
+func (c *change) noteUnobserved() {
+	if c.meta.Format < format.LayerGates || c.now()-c.base.meta.Now < healthDebounce {
+		return
+	}
+	for known := range c.environments.all("") {
+		if known.HealthySince != 0 {
+			env := *known
+			env.HealthySince = c.now()
+			c.environments.put(&env)
+		}
+	}
+}
+
+// observeGates advances the replicated clock, and reviews the gates whose time may be over.
+func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
+	if c.now() < command.GetDueMs() {
+		return Result{}, refuse(ClassAborted, "not_due", "the replicated clock has not reached that time")
+	}
+	for env := range c.environments.all("") {
+		for d := range c.waiting(env) {
+			if c.rules().passage(d, c.now()).Asks {
+				c.reviewLater(env.Name)
+			}
+		}
+	}
+	c.resumeApprovalTimeouts()
+	return Result{}, nil
+}
+
+// Gates yields the environments that have a gate, with that of the policy in effect or those of their first deployments.
+func (s *State) Gates() iter.Seq2[*Environment, *Gate] { return tablesOf(s).gates(s.meta.Settings) }
+
+func (t *tables) gates(settings *Settings) iter.Seq2[*Environment, *Gate] {
+	return func(yield func(*Environment, *Gate) bool) {
+		for i := 0; settings != nil && i < len(settings.Environments); i++ {
+			env, policy := t.environments.get(settings.Environments[i].Name), settings.Environments[i].Policy
+			if env.Active != nil && env.Active.Policy != nil {
+				policy = env.Active.Policy
+			}
+			if policy != nil && policy.After != nil {
+				if !yield(env, policy.After) {
+					return
+				}
+				continue
+			}
+			for d := range waiting(t.deployments.get, env) {
+				if gate := d.Gate(); gate != nil && !yield(env, gate) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// reviewLater notes that the gates before and behind an environment need a review when the command is done.
+func (c *change) reviewLater(environment string) {
+	if c.meta.Format < format.LayerGates || c.manifests.len() == 0 {
+		return
+	}
+	if c.unreviewed == nil {
+		c.unreviewed = map[string]bool{}
+	}
+	c.unreviewed[environment] = true
+}
+
+func (c *change) reviewAllLater() {
+	for env := range c.environments.all("") {
+		c.reviewLater(env.Name)
+	}
+}
+
+// reviewGates brings trials and evidence up to date at the end of a command, so that no state has any that are behind.
+func (c *change) reviewGates() error {
+	if len(c.unreviewed) == 0 {
+		return nil
+	}
+	changed := maps.Clone(c.unreviewed)
+	followers := map[string][]string{}
+	for env, gate := range c.gates(c.meta.Settings) {
+		if changed[env.Name] || changed[gate.Environment] {
+			followers[gate.Environment] = append(followers[gate.Environment], env.Name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(followers)) {
+		if other := c.environments.get(name); other != nil && (changed[name] || other.TrialIndex != other.Base().Activation) {
+			c.updateTrials(other)
+		}
+		reader := &trialReader{c: c, environment: name, used: map[periodKey]bool{}}
+		for _, follower := range followers[name] {
+			if err := c.reviewGate(*c.environments.get(follower), reader); err != nil {
+				return err
+			}
+		}
+		if changed[name] { // else not all followers were reviewed
+			c.trimTrials(name, reader.used)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(changed)) {
+		c.dropManifests(c.environments.get(name))
+	}
+	return nil
+}
+
+// reviewGate updates the evidence of the deployments of an environment that wait for the reader's environment.
+func (c *change) reviewGate(env Environment, reader *trialReader) error {
+	for known := range c.waiting(&env) {
+		if gate := known.Gate(); gate == nil || gate.Environment != reader.environment {
+			continue
+		}
+		d := *known
+		if d.Commit == env.KnownHead() {
+			d.Head = d.Commit
+		}
+		crossed := c.cross(&d)
+		d.Evidence = reader.evidence(&env, &d)
+		if err := c.reviewReplacement(&env, &d); err != nil {
+			return err
+		}
+		if !crossed && d.AfterReplaced == known.AfterReplaced && d.Head == known.Head && d.Evidence.equal(known.Evidence) {
+			continue
+		}
+		updated := env
+		c.deployments.put(&d)
+		c.touch(&updated)
+	}
+	return nil
+}
+
+// reviewReplacement requests an approval when a deployment's time at the gate is over and the other environment has
+// replaced one of its changes. It ends the request if that environment returns to them.
+func (c *change) reviewReplacement(env *Environment, d *Deployment) error {
+	switch {
+	case c.rules().passage(d, c.now()).Asks:
+		d.AfterReplaced = true
+		return c.resetApprovals(env, d, d.Gate().Environment+" replaced "+strings.Join(d.Evidence.ReplacedNames(), ", ")+" before the time was over")
+	case d.AfterReplaced && d.Evidence != nil && len(d.Evidence.Replaced) == 0:
+		d.AfterReplaced = false
+		return c.clearReason(env, d, ReasonAfterReplaced)
+	}
+	return nil
+}
+
+// ReplacedNames returns the names of the components in Replaced.
+func (e *Evidence) ReplacedNames() (names []string) {
+	for _, r := range e.Replaced {
+		names = append(names, r.Name)
+	}
+	return names
+}
+
+// supersedeAtGate leaves three deployments at a gate: the newest, the oldest that can still pass unaided, and the
+// newest approved one. If none is approved, that place goes to the oldest that will need an approval because it was
+// replaced: on a branch that replaces everything in time, no approval would be requested otherwise.
+func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
+	var unaided, approved, replaced string
+	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
+		p := c.rules().passage(d, c.now())
+		corrected := c.newCorrection(d) != nil // this command will drop its approvals
+		needsNewApproval := corrected || (d.State != Pending && (d.AfterReplaced || d.Corrected != ""))
+		switch {
+		case p.Lost || p.Unfit:
+		case p.Replaced || needsNewApproval:
+			replaced = firstNonEmpty(replaced, d.ID)
+		default:
+			unaided = firstNonEmpty(unaided, d.ID)
+		}
+		if !corrected && d.State == Pending && (d.Required > 0 || d.Overridden) {
+			approved = d.ID
+		}
+	}
+	return c.supersedeWhere(env, by, func(d *Deployment) bool {
+		return d.Ordinal < by.Ordinal && d.ID != unaided && d.ID != firstNonEmpty(approved, replaced)
+	})
+}
+
+func byOrdinal(a, b *Deployment) int { return cmp.Compare(a.Ordinal, b.Ordinal) }

@@ -1,0 +1,101 @@
+package leader
+
+import (
+	"bytes"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/parser"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// addRollbackVerdicts adds to the activation of a rollback what the state machine cannot work out itself.
+func addRollbackVerdicts(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
+	target := state.Deployment(op.TargetID)
+	if op.Kind != fsm.Rollback || target == nil {
+		return
+	}
+	if op.Automatic {
+		m.Reexposed = truncate(planning.ListNames(reexposed(versions, state, env, op)), maxErrorText)
+		return
+	}
+	after := planning.PolicyAfterRollback(state, target)
+	m.PolicyComparison = &pb.PolicyComparison{
+		CurrentDigest: fsm.PolicyInForce(state, env.Name).Digest(),
+		TargetDigest:  state.VersionPolicy(target).Digest(),
+		Restore:       after.Restore,
+	}
+	if after.Stricter != nil {
+		m.PolicyComparison.Stricter, _ = after.Stricter.Value() // if it fails, the current policy stays
+	}
+}
+
+// addRolledBackLayers adds to an activation the digests of layers that it withdraws or serves again. For a rollback, it also names
+// the waiting deployments that have the target's files.
+func addRolledBackLayers(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
+	m.ServedAgain = versions.ServedAgain(state, env, op.Digest)
+	if op.Kind != fsm.Rollback {
+		return
+	}
+	m.Withdrawn = versions.RolledBackDigests(state, env.Name, activeDigest(env), op.Digest)
+	for _, id := range env.Waiting {
+		if haveSameFiles(state, op.Digest, state.Deployment(id).Digest) {
+			m.SameFiles = append(m.SameFiles, id)
+		}
+	}
+	if proto.Size(m) > maxActivationBytes { // nothing may stop a rollback
+		m.ServedAgain = nil
+		m.Withdrawn = nil
+	}
+}
+
+// haveSameFiles reports whether a waiting version differs from a rollback's target in nothing but its dialect, as a revert
+// does after an upgrade.
+func haveSameFiles(state *fsm.State, target, waiting string) bool {
+	var both []planning.StoredVersion
+	for _, digest := range []string{target, waiting} {
+		stored := state.Version(digest)
+		if stored == nil {
+			return false
+		}
+		unpacked, err := planning.UnpackVersion(stored.Compressed, stored.RawSize)
+		if err != nil {
+			return false
+		}
+		both = append(both, unpacked)
+	}
+	a, b := both[0], both[1]
+	sameFile := func(x, y parser.File) bool { return x.Path == y.Path && bytes.Equal(x.Content, y.Content) }
+	obeysAccess := a.Dialect >= dialects.PrivateLayers // earlier dialects publish what the files hide
+	return obeysAccess && slices.EqualFunc(a.Files, b.Files, sameFile) && slices.Equal(a.Data, b.Data) && bytes.Equal(a.Policy, b.Policy)
+}
+
+// reexposed describes the layers in which a rollback shows rows or columns that the active version hid, whether by
+// its configuration or by its data files.
+func reexposed(versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) []string {
+	active, activeErr := versions.Stored(state, env.Name, activeDigest(env))
+	target, targetErr := versions.Stored(state, env.Name, op.Digest)
+	if activeErr != nil || targetErr != nil {
+		return []string{"any layer (the versions cannot be compared)"}
+	}
+	before := active.Model.Restricted(state.Restrictions(env.Name))
+	after := target.Model.Restricted(versions.RestrictionsAfterRollback(state, env, op.Digest))
+	layers := plans.Reexposed(before, after)
+
+	plan, _ := plans.Decode(state.Deployment(op.DeploymentID).Plan) // without it, only the configuration counts
+	for _, change := range plan.Modified {
+		if change.Data.LosesRows() {
+			layers = append(layers, change.ID+" (rows)")
+		}
+		if change.Data.LosesColumns() {
+			layers = append(layers, change.ID+" (columns)")
+		}
+	}
+	slices.Sort(layers)
+	return slices.Compact(layers)
+}
