@@ -133,6 +133,18 @@ func checkSchema[T any](t *testing.T, c codec[T], schema proto.Message) {
 	}
 }
 
+// schemaName returns the name of a record's field in the schema, in lower case and without underscores. A released
+// schema keeps its names, so some differ.
+func schemaName(field string) string {
+	released := map[string]string{
+		"rolledBack": "withdrawals", "Digests": "forms", "visibleDigest": "form", "HasVersion": "hascontent", "Versions": "contents",
+	}
+	if name, differs := released[field]; differs {
+		return name
+	}
+	return strings.ToLower(field)
+}
+
 // plainRecord and plainMessage convert a record and its message to the same
 // value.
 func plainRecord(v reflect.Value) any {
@@ -142,7 +154,7 @@ func plainRecord(v reflect.Value) any {
 	case reflect.Struct:
 		fields := map[string]any{}
 		for i := range v.NumField() {
-			fields[strings.ToLower(v.Type().Field(i).Name)] = plainRecord(v.Field(i))
+			fields[schemaName(v.Type().Field(i).Name)] = plainRecord(v.Field(i))
 		}
 		return fields
 	case reflect.Slice, reflect.Array:
