@@ -31,22 +31,24 @@ func (c Summary) clauses(wide bool) []string {
 		return slices.Concat([]string{c.sizes()}, c.Columns.Clauses(), c.signClauses())
 	}
 	edited, rewritten := c.changedColumns()
-	list := []string{c.counts(), c.revealedClause(), c.editedClause(edited, wide), c.rewrittenClause(rewritten, wide), c.idClause()}
+	counts := c.Counts(c.geometryCounts(), "rounded")
+	list := []string{counts, c.revealedClause(), c.editedClause(edited, wide), c.rewrittenClause(rewritten, wide), c.idClause()}
 	list = slices.DeleteFunc(list, func(clause string) bool { return clause == "" })
 	return slices.Concat(list, c.Columns.Clauses(), c.signClauses())
 }
 
-func (c Summary) counts() string {
+// Counts returns a text such as "2 added, 1 moved (110 m), of 1,855", or "". The caller words the changes of geometries,
+// and what follows the number of rounded features, because a comparison of files knows more about them than a plan.
+func (c Summary) Counts(geometries []string, rounded string) string {
 	changed := c.Changed
 	if c.Columns != nil { // plans of earlier releases have neither columns nor Edited
 		changed = c.Edited - c.Added - c.Removed - c.Moved
 	}
 	parts := appendCount(nil, c.Added, "added", "added")
 	parts = appendCount(parts, c.Removed, "removed", "removed")
-	parts = appendCount(parts, c.LostGeometry, "loses its geometry", "lose their geometry")
-	parts = append(parts, c.moves()...)
+	parts = append(parts, geometries...)
 	parts = appendCount(parts, changed, "changed", "changed")
-	parts = appendCount(parts, c.Rounded, "rounded", "rounded")
+	parts = appendCount(parts, c.Rounded, rounded, rounded)
 	if len(parts) > 0 && c.Before != nil && *c.Before > 0 {
 		parts = append(parts, "of "+quantity.Number(*c.Before))
 	}
@@ -60,29 +62,28 @@ func appendCount(list []string, count int, singular, plural string) []string {
 	return append(list, quantity.Count(count, singular, plural))
 }
 
-// moves counts the features that are shifted, and those that are reshaped. The distances are those between the centres of
-// both kinds. An outline can grow around its centre, so a short distance says nothing about a reshape.
-func (c Summary) moves() []string {
+// geometryCounts counts the features that lose their geometry, are shifted, or are reshaped. The distances are those
+// between centres. An outline can grow around its centre, so a short distance says nothing about a reshape.
+func (c Summary) geometryCounts() []string {
 	const notableMetres = 10
 	shifted := c.Moved - c.LostGeometry - c.Reshaped
-	moved := "moved" + c.distances()
-	reshaped := "reshaped"
-	if c.Reshaped > 0 {
-		moved = "moved"
-		if c.LargestMove >= notableMetres {
-			reshaped += " (centres move up to " + quantity.Distance(c.LargestMove) + ")"
-		}
+	moved, reshaped := "moved", "reshaped"
+	if c.Reshaped == 0 && c.LargestMove != 0 {
+		moved += Distances(shifted, c.MedianMove, c.LargestMove)
 	}
-	return appendCount(appendCount(nil, shifted, moved, moved), c.Reshaped, reshaped, reshaped)
+	if c.LargestMove >= notableMetres {
+		reshaped += " (centres move up to " + quantity.Distance(c.LargestMove) + ")"
+	}
+	parts := appendCount(nil, c.LostGeometry, "loses its geometry", "lose their geometry")
+	parts = appendCount(parts, shifted, moved, moved)
+	return appendCount(parts, c.Reshaped, reshaped, reshaped)
 }
 
-// distances says in parentheses how far the moved features move, if that is known.
-func (c Summary) distances() string {
-	median, largest := quantity.Distance(c.MedianMove), quantity.Distance(c.LargestMove)
+// Distances says how far a number of features move, such as " (median 2 m, up to 110 m)".
+func Distances(count int, medianMetres, largestMetres float64) string {
+	median, largest := quantity.Distance(medianMetres), quantity.Distance(largestMetres)
 	switch {
-	case c.LargestMove == 0:
-		return ""
-	case c.Moved-c.LostGeometry == 1:
+	case count == 1:
 		return " (" + median + ")"
 	case median == largest:
 		return " (median " + median + ")"

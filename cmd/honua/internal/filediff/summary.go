@@ -126,11 +126,7 @@ func (f *File) listFeatures(review *compare.Review) {
 func (f *File) summarize() {
 	const maxNames = 10
 	change := f.change
-	counts := countsClause(change, f.sizes)
-	if counts != "" && *change.Before > 0 && f.folder == nil { // a folder's total is unknown, as it includes unchanged files
-		counts += ", of " + quantity.Number(*change.Before)
-	}
-	clauses := []string{counts, columnClauses(change)}
+	clauses := []string{f.countsClause(), columnClauses(change)}
 	if change.Renumbered > 0 {
 		clauses = append(clauses, quantity.Count(change.Renumbered, "feature id changes", "feature ids change"))
 	}
@@ -164,44 +160,35 @@ func (f *File) summarize() {
 
 const noFeatureChanges = "no feature changes"
 
-// countsClause returns a text such as "2 added, 1 moved (110 m)", or "".
-func countsClause(change datachange.Summary, sizes geometrySizes) string {
-	var parts []string
-	add := func(count int, singular, plural, detail string) {
-		if count > 0 {
-			parts = append(parts, quantity.Count(count, singular, plural)+detail)
+// countsClause returns the counts of a plan's summary, with the finer kinds of geometry changes.
+func (f *File) countsClause() string {
+	change := f.change
+	if f.folder != nil { // a folder's total is unknown, as it includes unchanged files
+		change.Before = nil
+	}
+	change.Rounded += change.Moved // less all that have another geometry, which leaves those with rounded properties
+	var geometries []string
+	for kind, words := range geometryKinds {
+		if sizes := f.sizes[kind]; len(sizes) > 0 {
+			change.Rounded -= len(sizes)
+			count := quantity.Count(len(sizes), words.singular, words.plural)
+			geometries = append(geometries, count+describeSizes(pairing.GeometryKind(kind), sizes))
 		}
 	}
-	add(change.Added, "added", "added", "")
-	add(change.Removed, "removed", "removed", "")
-	roundedNumbers := change.Moved + change.Rounded // less all that have another geometry
-	for kind, words := range geometryKinds {
-		roundedNumbers -= len(sizes[kind])
-		add(len(sizes[kind]), words.singular, words.plural, describeSizes(pairing.GeometryKind(kind), sizes[kind]))
-	}
-	add(change.Edited-change.Added-change.Removed-change.Moved, "changed", "changed", "")
-	add(roundedNumbers, "rounded", "rounded", " (last digits of numbers)")
-	return strings.Join(parts, ", ")
+	return change.Counts(geometries, "rounded (last digits of numbers)")
 }
 
 // describeSizes says in parentheses how large the changes of a kind are, if they have a size. It sorts them.
 func describeSizes(kind pairing.GeometryKind, sizes []float64) string {
-	if len(sizes) == 0 {
-		return ""
-	}
 	slices.Sort(sizes)
-	median, largest := quantity.Distance(sizes[(len(sizes)-1)/2]), quantity.Distance(sizes[len(sizes)-1])
-	switch {
-	case kind == pairing.HeightChange:
-		return " (by up to " + formatHeight(sizes[len(sizes)-1]) + ")"
-	case kind != pairing.Shift && kind != pairing.Reshape:
-		return ""
-	case len(sizes) == 1:
-		return " (" + median + ")"
-	case median == largest:
-		return " (median " + median + ")"
+	median, largest := sizes[(len(sizes)-1)/2], sizes[len(sizes)-1]
+	switch kind {
+	case pairing.HeightChange:
+		return " (by up to " + formatHeight(largest) + ")"
+	case pairing.Shift, pairing.Reshape:
+		return datachange.Distances(len(sizes), median, largest)
 	}
-	return " (median " + median + ", up to " + largest + ")"
+	return ""
 }
 
 // formatHeight writes no unit, because files do not say which they use.
