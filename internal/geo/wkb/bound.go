@@ -9,8 +9,7 @@ import (
 // Bound returns the box around a geometry, or false if that is empty or malformed. Unlike Decode, it allocates nothing unless
 // there are curves.
 func Bound(geometry []byte) (orb.Bound, bool) {
-	far := math.Inf(1)
-	b := bounder{reader: reader{rest: geometry}, box: orb.Bound{Min: orb.Point{far, far}, Max: orb.Point{-far, -far}}}
+	b := bounder{reader: reader{rest: geometry}, box: EmptyBound()}
 	b.geometry(0)
 	if b.curved {
 		lines, err := linear(geometry)
@@ -20,6 +19,19 @@ func Bound(geometry []byte) (orb.Bound, bool) {
 		return Bound(lines)
 	}
 	return b.box, b.err == nil && len(b.rest) == 0 && !b.box.IsEmpty()
+}
+
+// EmptyBound returns the box of an empty geometry. Min is +Inf and Max is -Inf, so its Union with a box is that box.
+func EmptyBound() orb.Bound {
+	return orb.Bound{Min: orb.Point{math.Inf(1), math.Inf(1)}, Max: orb.Point{math.Inf(-1), math.Inf(-1)}}
+}
+
+// Union returns the box around a and b. Unlike with orb.Bound.Union, either may be EmptyBound.
+func Union(a, b orb.Bound) orb.Bound {
+	return orb.Bound{
+		Min: orb.Point{min(a.Min[0], b.Min[0]), min(a.Min[1], b.Min[1])},
+		Max: orb.Point{max(a.Max[0], b.Max[0]), max(a.Max[1], b.Max[1])},
+	}
 }
 
 // bounder reads well-known binary, and extends a box by each position.
@@ -60,8 +72,7 @@ func (b *bounder) positions(h header, count int) {
 	for range count {
 		x, y, _ := b.position(h)
 		if !math.IsNaN(x) && !math.IsNaN(y) { // as in an empty point
-			b.box.Min = orb.Point{min(b.box.Min[0], x), min(b.box.Min[1], y)}
-			b.box.Max = orb.Point{max(b.box.Max[0], x), max(b.box.Max[1], y)}
+			b.box = Union(b.box, orb.Point{x, y}.Bound())
 		}
 	}
 }

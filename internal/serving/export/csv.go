@@ -81,12 +81,12 @@ func (c *CSV) Add(_ context.Context, text []byte) error {
 		c.line = append(appendValue(c.line, value), ',')
 	}
 	if c.points {
-		x, y := shape.position()
+		x, y := pointCoordinates(shape)
 		c.line = append(append(c.line, x...), ',')
 		c.line = append(append(c.line, y...), ',')
 	}
-	if len(shape.kind) > 0 {
-		c.line = append(shape.appendWKT(append(c.line, '"')), '"')
+	if len(shape.Type) > 0 {
+		c.line = append(appendWKT(append(c.line, '"'), shape), '"')
 	}
 	return c.end()
 }

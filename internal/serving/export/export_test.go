@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -26,7 +27,7 @@ func TestWKT(t *testing.T) {
 		`{"type":"LineString","coordinates":[]}`:                                                                                              "LINESTRING EMPTY",
 		`{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,2]},{"type":"LineString","coordinates":[[1,2],[3,4]]}]}`: "GEOMETRYCOLLECTION (POINT (1 2),LINESTRING (1 2,3 4))",
 	} {
-		if got := string(geometryOf([]byte(text)).appendWKT(nil)); got != want {
+		if got := string(appendWKT(nil, wkb.ObjectOf([]byte(text)))); got != want {
 			t.Errorf("%s: %s", text, got)
 		}
 	}

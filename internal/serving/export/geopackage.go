@@ -23,6 +23,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -76,7 +77,7 @@ type GeoPackage struct {
 
 	// These buffers are reused for each feature.
 	row    *row
-	shape  *shape
+	shape  *wkb.Shape
 	buffer []byte
 	values []any
 }
@@ -109,7 +110,7 @@ func NewGeoPackage(ctx context.Context, path string, layer Layer, limit int64) (
 	}
 	db.SetMaxOpenConns(1)
 	g := &GeoPackage{
-		layer: layer, db: db, key: -1, srid: layer.epsg(), taken: columnNames{}, bound: nowhere(),
+		layer: layer, db: db, key: -1, srid: layer.epsg(), taken: columnNames{}, bound: wkb.EmptyBound(),
 		row: newRow(layer), shape: newShape(layer), values: make([]any, 0, len(layer.Properties)+ownColumns),
 	}
 	if err := g.begin(ctx); err != nil {
@@ -358,23 +359,23 @@ func columnValue(propertyType string, value []byte) any {
 
 // blob encodes a geometry as clause 2.1.3 of the GeoPackage standard specifies. It returns nil for a null geometry.
 // Points and empty geometries are encoded without an envelope.
-func (g *GeoPackage) blob(geometry geometry) (any, error) {
-	if len(geometry.kind) == 0 {
+func (g *GeoPackage) blob(geometry wkb.Object) (any, error) {
+	if len(geometry.Type) == 0 {
 		return nil, nil
 	}
 	shape := g.shape
-	if err := shape.read(geometry); err != nil {
+	if err := shape.Read(geometry); err != nil {
 		return nil, err
 	}
-	if misfit := g.observeType(typeNames[shape.kind]); misfit != nil {
+	if misfit := g.observeType(shape.Type); misfit != nil {
 		return nil, misfit
 	}
 	flags := byte(flagLittleEndian)
-	bound := shape.bound
+	bound := shape.Bound
 	switch {
 	case bound.IsEmpty():
 		flags |= flagEmpty
-	case shape.kind != wkbPoint:
+	case shape.Type != "Point":
 		flags |= flagEnvelope
 	}
 	out := binary.LittleEndian.AppendUint32(append(g.buffer[:0], 'G', 'P', 0, flags), uint32(int32(g.srid)))
@@ -383,10 +384,10 @@ func (g *GeoPackage) blob(geometry geometry) (any, error) {
 			out = binary.LittleEndian.AppendUint64(out, math.Float64bits(v))
 		}
 	}
-	g.bound = extended(g.bound, bound)
-	g.high = g.high || shape.high
-	g.flat = g.flat || !shape.high
-	g.buffer = append(out, shape.wkb...)
+	g.bound = wkb.Union(g.bound, bound)
+	g.high = g.high || shape.HasZ
+	g.flat = g.flat || !shape.HasZ
+	g.buffer = append(out, shape.WKB...)
 	return g.buffer, nil
 }
 
@@ -447,4 +448,17 @@ func (g *GeoPackage) failed(err error) error {
 func hasCode(err error, code int) bool {
 	var refusal *sqlite.Error
 	return errors.As(err, &refusal) && refusal.Code()&0xff == code
+}
+
+// commonType returns the narrowest type of a column that holds geometries of two types. Single geometries can be promoted
+// to their multi type.
+func commonType(a, b string) string {
+	single := strings.TrimPrefix(a, "Multi")
+	switch {
+	case a == b:
+		return a
+	case single == strings.TrimPrefix(b, "Multi"):
+		return "Multi" + single
+	}
+	return "Geometry"
 }

@@ -47,12 +47,12 @@ type Parquet struct {
 	groupRows, groupBytes int
 
 	bound  orb.Bound
-	narrow envelope.Builder // empty unless the layer has NarrowExtent
-	types  map[uint32]bool  // the codes of the geometry types in the file
+	narrow envelope.Builder  // empty unless the layer has NarrowExtent
+	types  map[uint32]string // the geometry types in the file, by their code in WKB
 
 	// These buffers are reused for each feature.
 	row    *row
-	shape  *shape
+	shape  *wkb.Shape
 	values []parquet.Row
 }
 
@@ -62,7 +62,7 @@ func NewParquet(out io.Writer, layer Layer) *Parquet {
 		layer.Key = layer.IDs
 	}
 	p := &Parquet{
-		layer: layer, bound: nowhere(), types: map[uint32]bool{},
+		layer: layer, bound: wkb.EmptyBound(), types: map[uint32]string{},
 		row: newRow(layer), shape: newShape(layer), values: make([]parquet.Row, 1),
 	}
 	schema := parquet.NewSchema("schema", p.columns())
@@ -223,26 +223,27 @@ func (p *Parquet) addID() error {
 // addGeometry adds the geometry and its bounding box. The specification requires a box for every geometry, so an empty
 // geometry gets one from +Inf to -Inf. Unlike NaN, that affects neither min(xmin) nor max(xmax).
 func (p *Parquet) addGeometry() error {
-	if len(p.row.geometry.kind) == 0 {
+	if len(p.row.geometry.Type) == 0 {
 		for range 1 + len(boxFields) {
 			p.addValue(parquet.NullValue())
 		}
 		return nil
 	}
 	shape := p.shape
-	if err := shape.read(p.row.geometry); err != nil {
+	if err := shape.Read(p.row.geometry); err != nil {
 		return err
 	}
-	p.addValue(parquet.ByteArrayValue(shape.wkb))
-	for _, side := range sidesOf(shape.bound) {
+	p.addValue(parquet.ByteArrayValue(shape.WKB))
+	for _, side := range sidesOf(shape.Bound) {
 		p.addValue(parquet.DoubleValue(side))
 	}
 	p.extend(shape)
-	code := shape.kind
-	if shape.high {
-		code += withHeights
+	if code := shape.Code(); p.types[code] == "" {
+		p.types[code] = shape.Type
+		if shape.HasZ {
+			p.types[code] += " Z"
+		}
 	}
-	p.types[code] = true
 	return nil
 }
 
@@ -295,11 +296,7 @@ func (p *Parquet) gdalColumns() map[string]gdalColumn {
 func (p *Parquet) metadata() map[string]any {
 	types := []string{}
 	for _, code := range slices.Sorted(maps.Keys(p.types)) {
-		name := typeNames[code%withHeights]
-		if code > withHeights {
-			name += " Z"
-		}
-		types = append(types, name)
+		types = append(types, p.types[code])
 	}
 	covering := map[string][]string{}
 	for _, name := range boxFields {
@@ -313,15 +310,15 @@ func (p *Parquet) metadata() map[string]any {
 }
 
 // extend adds a geometry to the file's extent.
-func (p *Parquet) extend(s *shape) {
-	p.bound = extended(p.bound, s.bound)
+func (p *Parquet) extend(s *wkb.Shape) {
+	p.bound = wkb.Union(p.bound, s.Bound)
 	switch {
 	case !p.layer.NarrowExtent || p.narrow.IsWide():
-	case envelope.IsWide(s.bound):
-		geometry, _ := wkb.Decode(s.wkb) // it has just been encoded
+	case envelope.IsWide(s.Bound):
+		geometry, _ := wkb.Decode(s.WKB) // it has just been encoded
 		p.narrow.AddGeometry(geometry)
 	default:
-		p.narrow.AddBox(s.bound)
+		p.narrow.AddBox(s.Bound)
 	}
 }
 

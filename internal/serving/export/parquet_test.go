@@ -12,7 +12,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/parquet-go/parquet-go"
 
-	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -174,36 +173,5 @@ func TestParquetCarriesTheLayersTexts(t *testing.T) {
 		if got, _ := file.Lookup(key); got != want {
 			t.Errorf("%s is %s", key, got)
 		}
-	}
-}
-
-func TestShapeEqualsTheGeneralConversion(t *testing.T) {
-	for _, text := range []string{
-		`{"type":"Point","coordinates":[1.50,-2e-7]}`, `{"type":"Point","coordinates":[1,2,3,4]}`, `{"type":"Point","coordinates":[]}`,
-		`{"coordinates":[[1,2,3],[3,4]],"type":"LineString"}`, `{"type":"LineString","coordinates":[]}`,
-		`{"type":"Polygon","coordinates":[[[0,0],[9,0],[9,9],[0,0]],[[1,1],[2,1],[2,2],[1,1]]]}`,
-		`{"type":"MultiPoint","coordinates":[[1,2],[3,4]]}`, `{"type":"MultiLineString","coordinates":[[[1,2],[3,4]],[]]}`,
-		`{"type":"MultiPolygon","coordinates":[[[[0,0],[9,0],[9,9],[0,0]]],[[[0,0],[1,0],[1,1],[0,0]]]]}`,
-		`{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,2]},{"type":"GeometryCollection","geometries":[]}]}`,
-		`{"type":"Circle","coordinates":[1,2]}`, `{"type":"Point","coordinates":["1",2]}`, `{"type":"Polygon","coordinates":[[1,2]]}`,
-	} {
-		want, wantErr := wkb.FromGeoJSON([]byte(text))
-		got := newShape(Layer{})
-		err := got.read(geometryOf([]byte(text)))
-		if (err != nil) != (wantErr != nil) || (err == nil && !bytes.Equal(got.wkb, want)) {
-			t.Errorf("%s: %x, %v; want %x, %v", text, got.wkb, err, want, wantErr)
-		}
-	}
-}
-
-// ISO 13249-3 requires a collection and all its parts to have the same dimensions.
-func TestShapeWithHeightsHasThemInAllParts(t *testing.T) {
-	got := newShape(Layer{})
-	if err := got.read(geometryOf([]byte(`{"type":"MultiPoint","coordinates":[[0,0],[0,0,2]]}`))); err != nil {
-		t.Fatal(err)
-	}
-	const origin = "01e9030000" + "00000000000000000000000000000000"
-	if want := "01ec03000002000000" + origin + "010000000000f87f" + origin + "0000000000000040"; fmt.Sprintf("%x", got.wkb) != want {
-		t.Errorf("%x", got.wkb)
 	}
 }

@@ -5,9 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
 var errNoFeature = errors.New("a source handed out what is no feature")
@@ -16,7 +18,7 @@ var errNoFeature = errors.New("a source handed out what is no feature")
 // slices are valid until the next call of row.read.
 type row struct {
 	id       []byte
-	geometry geometry
+	geometry wkb.Object
 	// `values` has one element for each of layer.Properties. An element is nil if the feature lacks that property.
 	values [][]byte
 
@@ -33,6 +35,11 @@ func newRow(layer Layer) *row {
 	return r
 }
 
+// newShape returns the buffer for the geometries of a layer.
+func newShape(layer Layer) *wkb.Shape {
+	return &wkb.Shape{Multi: strings.HasPrefix(strings.ToUpper(layer.GeometryType), "MULTI")}
+}
+
 // read parses a GeoJSON Feature object into r.
 func (r *row) read(text []byte) error {
 	if !r.layer.Compact {
@@ -46,14 +53,14 @@ func (r *row) read(text []byte) error {
 		return errNoFeature
 	}
 	r.id = nil
-	r.geometry = geometry{}
+	r.geometry = wkb.Object{}
 	clear(r.values)
 	for name, value := range rawjson.Members(text) {
 		switch string(name) {
 		case "id":
 			r.id = value
 		case "geometry":
-			r.geometry = geometryOf(value)
+			r.geometry = wkb.ObjectOf(value)
 		case "properties":
 			r.readProperties(value)
 		}

@@ -5,31 +5,15 @@ import (
 	"unicode"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
-// geometry has the members of a GeoJSON geometry object, as slices of its compact text.
-type geometry struct{ kind, coordinates, geometries []byte }
-
-func geometryOf(object []byte) (g geometry) {
-	for name, value := range rawjson.Members(object) {
-		switch string(name) {
-		case "type":
-			g.kind = rawjson.Plain(value)
-		case "coordinates":
-			g.coordinates = value
-		case "geometries":
-			g.geometries = value
-		}
-	}
-	return g
-}
-
-// position returns the first two coordinates of a point, and nothing for other geometries.
-func (g geometry) position() (x, y []byte) {
-	if string(g.kind) != "Point" {
+// pointCoordinates returns the first two coordinates of a point, and nothing for other geometries.
+func pointCoordinates(g wkb.Object) (x, y []byte) {
+	if string(g.Type) != "Point" {
 		return nil, nil
 	}
-	for number := range rawjson.Elements(g.coordinates) {
+	for number := range rawjson.Elements(g.Coordinates) {
 		if x != nil {
 			return x, number
 		}
@@ -38,9 +22,9 @@ func (g geometry) position() (x, y []byte) {
 	return x, nil
 }
 
-// depth returns the number of arrays around a position.
-func (g geometry) depth() int {
-	switch string(g.kind) {
+// positionDepth returns the number of arrays around a position.
+func positionDepth(g wkb.Object) int {
+	switch string(g.Type) {
 	case "Point":
 		return 0
 	case "Polygon", "MultiLineString":
@@ -52,29 +36,29 @@ func (g geometry) depth() int {
 }
 
 // appendWKT writes well-known text (OGC 06-103r4) without changing the numbers.
-func (g geometry) appendWKT(out []byte) []byte {
-	for _, letter := range g.kind {
+func appendWKT(out []byte, g wkb.Object) []byte {
+	for _, letter := range g.Type {
 		out = append(out, byte(unicode.ToUpper(rune(letter))))
 	}
-	if string(g.kind) == "GeometryCollection" {
+	if string(g.Type) == "GeometryCollection" {
 		separator, end := " (", " EMPTY"
-		for part := range rawjson.Elements(g.geometries) {
-			out = geometryOf(part).appendWKT(append(out, separator...))
+		for part := range rawjson.Elements(g.Geometries) {
+			out = appendWKT(append(out, separator...), wkb.ObjectOf(part))
 			separator, end = ",", ")"
 		}
 		return append(out, end...)
 	}
-	if !bytes.ContainsAny(g.coordinates, "0123456789") {
+	if !bytes.ContainsAny(g.Coordinates, "0123456789") {
 		return append(out, " EMPTY"...)
 	}
-	position, _, _ := bytes.Cut(bytes.TrimLeft(g.coordinates, "["), []byte("]"))
+	position, _, _ := bytes.Cut(bytes.TrimLeft(g.Coordinates, "["), []byte("]"))
 	if bytes.Count(position, []byte(",")) > 1 {
 		out = append(out, " Z"...)
 	}
 	out = append(out, ' ')
-	level, positions := 0, g.depth()
-	bare := string(g.kind) != "Point" && string(g.kind) != "MultiPoint" // only in these types each position has its own parentheses
-	for _, c := range g.coordinates {
+	level, positions := 0, positionDepth(g)
+	bare := string(g.Type) != "Point" && string(g.Type) != "MultiPoint" // only in these types each position has its own parentheses
+	for _, c := range g.Coordinates {
 		switch c {
 		case '[':
 			if level < positions || !bare {
