@@ -40,6 +40,14 @@ type Limits struct {
 	Timeout time.Duration
 	// Lease is the time after which a request loses its slot if others are waiting. The default is for ever.
 	Lease time.Duration
+
+	// ResourceTotal, if set, is how many slots one resource may have, and makes resources count before clients: a free slot
+	// goes to the resource that has the fewest. Between equal resources, the node's own work comes first.
+	ResourceTotal int
+	// Open, if set, returns how many slots are cheap to use, such as the open connections of a pool. A resource that has
+	// a slot gets one beyond those only after requests have waited for OpenAfter, and one more after each further OpenAfter.
+	Open      func() int
+	OpenAfter time.Duration
 }
 
 // Limiter admits a bounded number of requests. A free slot goes to the client that has the fewest, and there to the resource
@@ -54,11 +62,15 @@ type Limiter struct {
 	queued  int
 	// expiring means that a timer will call expireLeases.
 	expiring bool
+	// blocked has the resources that get only one slot. See SetBlocked.
+	blocked map[string]bool
+	// nextOpening is when a slot beyond Limits.Open may be used. It is zero unless requests wait for that.
+	nextOpening time.Time
 }
 
 // NewLimiter returns a limiter without requests.
 func NewLimiter(limits Limits) *Limiter {
-	return &Limiter{limits: limits, created: time.Now(), queue: newQueue()}
+	return &Limiter{limits: limits, created: time.Now(), queue: newQueue(limits.ResourceTotal > 0), blocked: map[string]bool{}}
 }
 
 // Acquire waits for a slot for the client of ctx. It fails with ErrBusy or the error of ctx. After a success, call release;
@@ -93,7 +105,7 @@ func (l *Limiter) await(ctx context.Context, t *ticket) error {
 	defer Queued(ctx)()
 	select {
 	case <-t.admitted:
-		return nil
+		return t.err
 	case <-time.After(l.limits.Timeout):
 		return ErrBusy
 	case <-ctx.Done():
@@ -111,7 +123,7 @@ func (l *Limiter) enqueue(key flowKey) *ticket {
 	l.expireLeases()
 	f := l.queue.flowOf(key)
 	t := &ticket{limiter: l, flow: f}
-	if l.eligible(f) { // no waiting request is eligible, or it would have the slot
+	if l.limits.Open == nil && l.eligible(f) { // no waiting request is eligible, or it would have the slot
 		l.start(t)
 		return t
 	}
@@ -124,10 +136,19 @@ func (l *Limiter) enqueue(key flowKey) *ticket {
 	l.queue.push(t)
 	l.queued++
 	l.scheduleExpiry()
+	if l.limits.Open != nil { // eligible requests may be waiting for an opening, so this one competes with them
+		l.dispatch()
+	}
 	return t
 }
 
 func (l *Limiter) eligible(f *flow) bool {
+	if l.limits.ResourceTotal > 0 && f.resource.running >= l.limits.ResourceTotal {
+		return false
+	}
+	if f.resource.running > 0 && l.blocked[f.key.resource] {
+		return false
+	}
 	free := l.limits.Total - len(l.running)
 	if f.resource.running > 0 || f.key.busy {
 		free -= l.limits.Reserved
@@ -149,6 +170,7 @@ func (l *Limiter) leave(t *ticket) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.remove(t)
+	l.dispatch()
 }
 
 func (l *Limiter) remove(t *ticket) {
@@ -163,15 +185,78 @@ func (l *Limiter) remove(t *ticket) {
 		t.flow.addRunning(-1)
 	}
 	l.queue.forgetIfIdle(t.flow)
+}
+
+// dispatch gives the free slots to waiting requests.
+func (l *Limiter) dispatch() {
 	for len(l.running) < l.limits.Total {
-		next := l.queue.pop(l.eligible)
-		if next == nil {
+		f := l.queue.next(l.eligible)
+		if f == nil {
+			l.nextOpening = time.Time{}
 			return
 		}
+		needsOpening := l.limits.Open != nil && f.resource.running > 0 && len(l.running) >= l.limits.Open()
+		if needsOpening && !l.mayOpen() {
+			return
+		}
+		t := l.queue.pop(f)
 		l.queued--
-		l.start(next)
-		close(next.admitted)
+		l.start(t)
+		close(t.admitted)
 	}
+}
+
+// mayOpen reports whether requests have waited for Limits.OpenAfter. If not, dispatch runs again once they have.
+func (l *Limiter) mayOpen() bool {
+	now := time.Now()
+	if now.Before(l.nextOpening) {
+		return false
+	}
+	waited := !l.nextOpening.IsZero()
+	l.nextOpening = now.Add(l.limits.OpenAfter)
+	time.AfterFunc(l.limits.OpenAfter, func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.dispatch()
+	})
+	return waited
+}
+
+// SetBlocked fails the requests that wait for a resource with err, and limits the resource to one slot, so that one
+// request at a time finds out whether it is still blocked. A nil err lifts that limit. Call it before releasing a slot.
+func (l *Limiter) SetBlocked(resource string, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if err == nil {
+		delete(l.blocked, resource)
+		return
+	}
+	l.blocked[resource] = true
+	for r := l.queue.resources[resource]; r != nil && r.waiting.Len() > 0; {
+		t := r.waiting.Front().Value.(*flow).first()
+		t.err = err
+		l.remove(t)
+		close(t.admitted)
+	}
+}
+
+// Waiting returns how many requests wait in total, and whether any of them waits for the given resource.
+func (l *Limiter) Waiting(resource string) (total int, forResource bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r := l.queue.resources[resource]
+	return l.queued, r != nil && r.waiting.Len() > 0
+}
+
+// Held returns the number of slots of each resource that has any.
+func (l *Limiter) Held() map[string]int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	held := map[string]int{}
+	for _, t := range l.running {
+		held[t.flow.key.resource]++
+	}
+	return held
 }
 
 // expireLeases reclaims slots whose leases have expired, until an unreserved slot is free.
@@ -189,6 +274,7 @@ func (l *Limiter) expireLeases() {
 			return
 		}
 		l.remove(l.running[i])
+		l.dispatch()
 	}
 }
 

@@ -45,8 +45,9 @@ type ticket struct {
 	flow    *flow
 	// place is its element in flow.waiting, or nil if it does not wait.
 	place *list.Element
-	// admitted is closed when it gets a slot. It is nil if the ticket never had to wait.
+	// admitted is closed when it gets a slot, or fails with err. It is nil if the ticket never had to wait.
 	admitted chan struct{}
+	err      error
 	// expires is the end of its lease, on the clock of Limiter.now. It is 0 until the request begins to use its slot.
 	expires atomic.Int64
 	// left means that it neither waits nor has a slot any more.
@@ -61,10 +62,12 @@ type queue struct {
 	flows     map[flowKey]*flow
 	// waiting has the resources with waiting requests, in the order of their turns.
 	waiting list.List
+	// byResource selects the order that Limits.ResourceTotal describes, for which next has to look at every waiting client.
+	byResource bool
 }
 
-func newQueue() *queue {
-	return &queue{clients: map[string]*party{}, resources: map[string]*resource{}, flows: map[flowKey]*flow{}}
+func newQueue(byResource bool) *queue {
+	return &queue{byResource: byResource, clients: map[string]*party{}, resources: map[string]*resource{}, flows: map[flowKey]*flow{}}
 }
 
 // flowOf returns a flow, and creates it if necessary.
@@ -129,37 +132,46 @@ func (q *queue) remove(t *ticket) {
 	}
 }
 
-// pop removes and returns the next ticket of an eligible flow, or nil.
-func (q *queue) pop(eligible func(*flow) bool) *ticket {
+// next returns the eligible flow whose turn it is, or nil.
+func (q *queue) next(eligible func(*flow) bool) *flow {
 	var best *flow
 	for r := q.waiting.Front(); r != nil; r = r.Next() {
 		for e := r.Value.(*resource).waiting.Front(); e != nil; e = e.Next() {
 			f := e.Value.(*flow)
-			if eligible(f) && (best == nil || f.precedes(best)) {
+			if eligible(f) && (best == nil || q.precedes(f, best)) {
 				best = f
 			}
-			if f.client.running == 0 && !f.key.busy { // no later client of this resource can do better
+			if f.client.running == 0 && !f.key.busy && !q.byResource { // no later client of this resource can do better
 				break
 			}
 		}
 	}
-	if best == nil {
-		return nil
-	}
-	best.resource.waiting.MoveToBack(best.place)
-	q.waiting.MoveToBack(best.resource.place)
-	t := best.waiting.Front().Value.(*ticket)
+	return best
+}
+
+// pop removes and returns the first ticket of a flow, and ends the turn of the flow and its resource.
+func (q *queue) pop(f *flow) *ticket {
+	f.resource.waiting.MoveToBack(f.place)
+	q.waiting.MoveToBack(f.resource.place)
+	t := f.first()
 	q.remove(t)
 	return t
 }
 
-// precedes prefers the client that has fewer slots, and then the resource that has fewer.
-func (f *flow) precedes(other *flow) bool {
-	if f.client.running != other.client.running {
+// precedes prefers the client that has fewer slots, and then the resource that has fewer. With byResource, it prefers the
+// resource that has fewer, and then the node's own work.
+func (q *queue) precedes(f, other *flow) bool {
+	if !q.byResource && f.client.running != other.client.running {
 		return f.client.running < other.client.running
 	}
-	return f.resource.running < other.resource.running
+	if f.resource.running != other.resource.running {
+		return f.resource.running < other.resource.running
+	}
+	return q.byResource && f.key.client == "" && other.key.client != ""
 }
+
+// first returns the ticket that has waited longest.
+func (f *flow) first() *ticket { return f.waiting.Front().Value.(*ticket) }
 
 // addRunning changes the number of slots that a flow has.
 func (f *flow) addRunning(delta int) {

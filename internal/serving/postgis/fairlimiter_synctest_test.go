@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,10 +18,40 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
+// testLimiter lets a test return any connection of a table, whichever goroutine has taken it.
+type testLimiter struct {
+	*fairLimiter
+
+	mu    sync.Mutex
+	taken map[string][]func(error)
+}
+
+func newTestLimiter(total int, open func() int) *testLimiter {
+	return &testLimiter{fairLimiter: newFairLimiter(total, open), taken: map[string][]func(error){}}
+}
+
+func (l *testLimiter) take(ctx context.Context, table string) error {
+	done, err := l.fairLimiter.take(ctx, table)
+	if err != nil {
+		return err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.taken[table] = append(l.taken[table], done)
+	return nil
+}
+
+func (l *testLimiter) done(table string, err error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.taken[table][0](err)
+	l.taken[table] = l.taken[table][1:]
+}
+
 // A slow table leaves connections to the others, and its own requests all get their turn.
 func TestBusyTableLeavesConnections(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		limiter := newFairLimiter(10, func() int { return 10 })
+		limiter := newTestLimiter(10, func() int { return 10 })
 		served := make(chan time.Duration, 25)
 		begun := time.Now()
 		for range 25 {
@@ -47,8 +78,8 @@ func TestBusyTableLeavesConnections(t *testing.T) {
 		if took := time.Since(begun); took != 20*time.Second { // in rounds of eight
 			t.Errorf("25 requests took %v", took)
 		}
-		if limiter.taken != 0 || len(limiter.held) != 0 || len(limiter.waiting) != 0 {
-			t.Errorf("something is left: %+v", limiter)
+		if waiting, _ := limiter.slots.Waiting("busy"); waiting != 0 || len(limiter.slots.Held()) != 0 {
+			t.Errorf("%d requests wait, and tables hold %v", waiting, limiter.slots.Held())
 		}
 	})
 }
@@ -56,7 +87,7 @@ func TestBusyTableLeavesConnections(t *testing.T) {
 // Requests for a locked table fail together, and then one at a time tries it.
 func TestLockedTableIsTriedByOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		limiter, locked := newFairLimiter(4, func() int { return 4 }), &pgconn.PgError{Code: codeLocked}
+		limiter, locked := newTestLimiter(4, func() int { return 4 }), &pgconn.PgError{Code: codeLocked}
 		results := make(chan error, 10)
 		for range 10 {
 			go func() {
@@ -98,13 +129,17 @@ func TestLockedTableIsTriedByOne(t *testing.T) {
 // a table that has none.
 func TestConnectionsAreOpenedSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		peak := 0 // connections that were in use at the same time, and are now open
-		limiter := newFairLimiter(10, func() int { return peak })
+		var peak atomic.Int64 // connections that were in use at the same time, and are now open
+		limiter := newTestLimiter(10, func() int { return int(peak.Load()) })
 		used := func() int {
 			limiter.mu.Lock()
 			defer limiter.mu.Unlock()
-			peak = max(peak, limiter.taken)
-			return peak
+			taken := 0
+			for _, count := range limiter.slots.Held() {
+				taken += count
+			}
+			peak.Store(max(peak.Load(), int64(taken)))
+			return int(peak.Load())
 		}
 		ask := func(table string, count int, takes time.Duration) time.Duration {
 			begun := time.Now()
@@ -133,8 +168,8 @@ func TestConnectionsAreOpenedSlowly(t *testing.T) {
 		}
 		time.Sleep(5 * openAfter)
 		synctest.Wait()
-		if used() != limiter.limit {
-			t.Errorf("a slow table has %d connections, not %d", used(), limiter.limit)
+		if used() != 8 {
+			t.Errorf("a slow table has %d connections, not 8", used())
 		}
 		wait.Done(t, slow.Wait)
 	})
@@ -142,7 +177,7 @@ func TestConnectionsAreOpenedSlowly(t *testing.T) {
 
 func TestClientsTakeTurns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		limiter := newFairLimiter(1, func() int { return 1 })
+		limiter := newTestLimiter(1, func() int { return 1 })
 		admitted := make(chan rune)
 		ask := func(clients string) {
 			for _, client := range clients {
@@ -172,7 +207,7 @@ func TestClientsTakeTurns(t *testing.T) {
 
 func TestTwoBusyTablesLeaveAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		limiter := newFairLimiter(10, func() int { return 10 })
+		limiter := newTestLimiter(10, func() int { return 10 })
 		for i := range 20 {
 			go func() { _ = limiter.take(t.Context(), fmt.Sprint("busy", i%2)) }()
 		}
@@ -184,9 +219,9 @@ func TestTwoBusyTablesLeaveAConnection(t *testing.T) {
 }
 
 // fillQueue starts a reader of "cities" for each place in the queue, and for each connection that the table may have.
-func fillQueue(t *testing.T, limiter *fairLimiter) {
+func fillQueue(t *testing.T, limiter *testLimiter, connections int) {
 	t.Helper()
-	for i := range limiter.limit + maxWaiting {
+	for i := range connections + maxWaiting {
 		go func() { _ = limiter.take(admission.WithClient(t.Context(), fmt.Sprint("reader", i)), "cities") }()
 	}
 	synctest.Wait()
@@ -194,8 +229,8 @@ func fillQueue(t *testing.T, limiter *fairLimiter) {
 
 func TestFullQueueRefusesOnlyReadersOfTheBusyTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		limiter := newFairLimiter(10, func() int { return 10 })
-		fillQueue(t, limiter)
+		limiter := newTestLimiter(10, func() int { return 10 })
+		fillQueue(t, limiter, 8)
 		late := admission.WithClient(t.Context(), "late")
 		begun := time.Now()
 		err := limiter.take(late, "cities")
@@ -211,8 +246,8 @@ func TestFullQueueRefusesOnlyReadersOfTheBusyTable(t *testing.T) {
 // I33: without a spare connection, the node's own work gets the next ones that become free.
 func TestOwnWorkPassesAFullQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		limiter := newFairLimiter(1, func() int { return 1 })
-		fillQueue(t, limiter)
+		limiter := newTestLimiter(1, func() int { return 1 })
+		fillQueue(t, limiter, 1)
 		var own sync.WaitGroup
 		for _, queue := range []string{backgroundQueue, backgroundQueue, captureQueue} {
 			own.Go(func() {
@@ -226,5 +261,25 @@ func TestOwnWorkPassesAFullQueue(t *testing.T) {
 		synctest.Wait()
 		limiter.done("cities", nil)
 		wait.Done(t, own.Wait)
+	})
+}
+
+// A free connection goes to the table that has the fewest, even if its reader has more than the others.
+func TestTablesCountBeforeClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limiter := newTestLimiter(8, func() int { return 8 })
+		start := func(client string, tables ...string) {
+			for _, table := range tables {
+				go func() { _ = limiter.take(admission.WithClient(t.Context(), client), table) }()
+				synctest.Wait()
+			}
+		}
+		start("greedy", "cities", "cities", "cities", "roads", "roads", "roads", "towns")
+		start("modest", "cities")
+		start("greedy", "towns")
+		limiter.done("roads", nil)
+		if held := limiter.slots.Held(); held["towns"] != 2 || held["cities"] != 3 {
+			t.Errorf("tables hold %v", held)
+		}
 	})
 }

@@ -48,10 +48,11 @@ func newSource(config Config, pool *pgxpool.Pool, where string) *source {
 
 // borrow waits until it is the turn of a request for a table, and runs do with a connection.
 func (s *source) borrow(ctx context.Context, table string, do func(*session) error) (err error) {
-	if err := s.limiter.take(ctx, table); err != nil {
+	done, err := s.limiter.take(ctx, table)
+	if err != nil {
 		return err
 	}
-	defer func() { s.limiter.done(table, err) }()
+	defer func() { done(err) }()
 	conn, err := s.acquire(ctx)
 	if err != nil {
 		return err
