@@ -34,6 +34,19 @@
 // Errors carry a code ([Code]) and a kind ([KindOf]) that says what the caller should do: try again later, record the
 // commit as bad, or alert an operator.
 //
+// # Why go-git alone is not enough
+//
+// go-git supplies the types of objects, scans and encodes packs, and creates and opens a user's own repository. Fetching,
+// and indexing and reading packs, are done here, for these reasons:
+//
+//   - go-git needs memory for each whole object, and has no limit. A pack of a megabyte can unpack to a gigabyte, and
+//     data files are legitimately that large. Here objects are streamed, within fixed limits.
+//   - It has no partial clones, so every fetch would download the data files of all environments, in all their versions.
+//   - It lacks version 2 of the protocol, so every poll would list all refs of the repository instead of one.
+//   - It can mistake damage for deletion (I17): a garbled list of refs reads as an empty repository, and its iterator
+//     over files ends without an error at a missing subtree.
+//   - It runs the git binary for file:// URLs, and a node does not require one.
+//
 // # The life of a mirror
 //
 // A node clones the repository when it first becomes the leader, and prunes old versions of large files from its clone.
