@@ -72,18 +72,17 @@ func TestConfigValidate(t *testing.T) {
 }
 
 func TestBackoff(t *testing.T) {
-	b := Backoff{Interval: 30 * time.Second}
 	for errs, want := range map[int]time.Duration{
 		0: 30 * time.Second, 1: time.Minute, 2: 2 * time.Minute, 3: 4 * time.Minute, 4: MaxBackoff, 5: MaxBackoff, 1 << 20: MaxBackoff,
 	} {
 		for random, factor := range map[float64]float64{0: 0.9, 0.5: 1, 0.999999: 1.1} {
-			got := b.Next(errs, random)
+			got := PollDelay(30*time.Second, errs, random)
 			if off := got - time.Duration(float64(want)*factor); off.Abs() > time.Millisecond {
-				t.Errorf("Next(%d, %v) = %v", errs, random, got)
+				t.Errorf("PollDelay(%d, %v) = %v", errs, random, got)
 			}
 		}
 	}
-	if got := (Backoff{Interval: time.Hour}).Next(3, 0.5); got != time.Hour {
+	if got := PollDelay(time.Hour, 3, 0.5); got != time.Hour {
 		t.Errorf("an interval over the maximum: %v", got)
 	}
 }

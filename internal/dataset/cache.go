@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
@@ -234,7 +235,7 @@ func (c *Cache) publish(ctx context.Context, key string, e *entry, x *index.Inde
 	case err == nil:
 		c.indexColumnsOnDemand(key, e.spec, x)
 	case isShortage(err):
-		e.retryAt = time.Now().Add(backoff(e.shortages))
+		e.retryAt = time.Now().Add(clock.Backoff(minBackoff, maxBackoff, e.shortages))
 	case !errors.Is(err, ErrInvalid): // the next attempt may succeed
 		delete(c.entries, key)
 	}

@@ -23,9 +23,6 @@ const (
 // isShortage reports whether an import failed because this machine lacks memory or disk space.
 func isShortage(err error) bool { return errors.Is(err, ErrKilled) || errors.Is(err, ErrNoRoom) }
 
-// backoff doubles with each earlier failure.
-func backoff(failures int) time.Duration { return min(minBackoff<<min(failures, 10), maxBackoff) }
-
 // start completes an entry. An import that needs the scheduler belongs to the cache, so that it can outlive its first
 // caller. Everything else takes a moment, and is done before start returns.
 func (c *Cache) start(ctx context.Context, key string, e *entry, first request) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
@@ -163,7 +164,7 @@ func (table *tracked) ended(started, now time.Time, settling *settling, err erro
 	table.settling = settling
 	switch {
 	case err != nil:
-		table.retryAt = now.Add(min(firstRetry<<min(table.failures, 8), maxRetry))
+		table.retryAt = now.Add(clock.Backoff(firstRetry, maxRetry, table.failures))
 		table.failures++
 	case settling != nil:
 		table.retryAt = now.Add(settleTime)

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
+
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/health/leaderchange"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -53,11 +55,11 @@ func (p *poller) searchSuccessor(ctx context.Context) {
 	}
 	ctx, p.stopSearch = context.WithCancel(ctx)
 	p.workers.Go(func() {
-		for pause := firstGitBackoff; clock.Sleep(ctx, pause); {
+		pauses := backoff.ExponentialBackOff{InitialInterval: firstGitBackoff, Multiplier: 2, MaxInterval: gitsync.MaxBackoff}
+		for clock.Sleep(ctx, pauses.NextBackOff()) {
 			if p.handOverForGit(ctx, *p.fault.Load()) {
-				pause = 2 * firstGitBackoff
-			} else {
-				pause = min(2*pause, gitsync.MaxBackoff)
+				pauses.InitialInterval = 2 * firstGitBackoff
+				pauses.Reset()
 			}
 		}
 	})
@@ -126,8 +128,8 @@ func (l *controlLoop) votersWithGit(ctx context.Context, voters []string, reques
 // recheck schedules new attempts for a follower that has failed to read the repository. Only the leader polls Git, so the
 // follower would otherwise never notice that its access has been repaired.
 type recheck struct {
-	due     time.Time
-	backoff time.Duration
+	due      time.Time
+	attempts int
 }
 
 // recheckGit has a follower retry the branches that it failed to read, if the next retry is due.
@@ -145,7 +147,7 @@ func (l *controlLoop) recheckGit(ctx context.Context, id string, status *pb.GetN
 	if time.Now().Before(r.due) || l.gitRetryAfter().Active() {
 		return
 	}
-	r.backoff = min(max(2*r.backoff, 2*firstGitBackoff), maxRecheckBackoff)
-	r.due = time.Now().Add(r.backoff)
+	r.due = time.Now().Add(clock.Backoff(2*firstGitBackoff, maxRecheckBackoff, r.attempts))
+	r.attempts++
 	l.workers.Go(func() { l.votersWithGit(ctx, []string{id}, &pb.CheckRepositoryRequest{}) })
 }

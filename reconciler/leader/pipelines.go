@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // Executor performs I/O and background work for Pipelines. The poller implements it with goroutines, and the simulator with
@@ -267,7 +268,7 @@ func (p *Pipelines) backOff(line *pipeline, c *Candidate) {
 		return
 	}
 	interval := max(time.Duration(p.watcher.settings.PollInterval)*time.Millisecond, time.Second)
-	line.skip = min(1<<min(line.failures, 16), int(gitsync.MaxBackoff/interval)) - 1
+	line.skip = int(clock.Backoff(interval, gitsync.MaxBackoff, line.failures)/interval) - 1
 	line.failures++
 }
 

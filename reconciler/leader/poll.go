@@ -99,7 +99,6 @@ func (p *poller) run(ctx context.Context) {
 	defer p.close()
 	interval := time.Duration(p.watcher.settings.PollInterval) * time.Millisecond
 	p.Logger.InfoContext(ctx, sprintf(msgStarted, p.watcher.branch, int(interval.Seconds())))
-	backoff := gitsync.Backoff{Interval: interval}
 	for requested := false; ctx.Err() == nil; {
 		state := p.Store.State()
 		poll := p.watcher.Begin(state)
@@ -113,7 +112,7 @@ func (p *poller) run(ctx context.Context) {
 			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		}
 		p.recordPollResult(ctx, poll, err)
-		pause := backoff.Next(p.watcher.Failures(poll), p.Random())
+		pause := gitsync.PollDelay(interval, p.watcher.Failures(poll), p.Random())
 		next := p.Now().Add(pause)
 		poll.NextPoll = p.ClusterTime().Add(pause).UnixMilli()
 		pinned := p.pipelines.Pinned()

@@ -13,7 +13,7 @@ import (
 type poller struct {
 	t         *tenure
 	branch    string
-	backoff   gitsync.Backoff
+	interval  time.Duration
 	watcher   *leader.BranchWatcher
 	pipelines *leader.Pipelines
 	// ctx ends the background work when the poller stops.
@@ -46,7 +46,7 @@ func (t *tenure) follow() {
 	for _, branch := range t.branches {
 		p := &poller{
 			t: t, branch: branch, watcher: leader.NewBranchWatcher(settings, branch, t.n.half.Data().Blobs()),
-			backoff: gitsync.Backoff{Interval: time.Duration(settings.PollInterval) * time.Millisecond},
+			interval: time.Duration(settings.PollInterval) * time.Millisecond,
 		}
 		p.ctx, p.cancel = context.WithCancel(t.n.w.ctx)
 		p.pipelines, p.large = leader.NewPipelines(p.watcher, p), map[string]bool{}
@@ -141,7 +141,7 @@ func (p *poller) finish(poll leader.Poll, found []*leader.Candidate) {
 		return
 	}
 	w := p.t.n.w
-	wait := p.backoff.Next(p.watcher.Failures(poll), w.random.Float64()).Milliseconds()
+	wait := gitsync.PollDelay(p.interval, p.watcher.Failures(poll), w.random.Float64()).Milliseconds()
 	if w.fastBranch() {
 		wait = min(wait, 700)
 	}

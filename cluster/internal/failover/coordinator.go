@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/cenkalti/backoff/v7"
+
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
@@ -176,7 +178,8 @@ func (c *Coordinator) attempt(ctx context.Context, loss Loss) {
 func (c *Coordinator) detect(ctx context.Context, leader Leader) bool {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.Timeout)
 	defer cancel()
-	for pause := firstProbeBackoff; !c.detector.connected(leader.Process); pause *= 2 {
+	pauses := backoff.ExponentialBackOff{InitialInterval: firstProbeBackoff, Multiplier: 2, MaxInterval: c.cfg.Timeout}
+	for !c.detector.connected(leader.Process) {
 		switch c.cfg.Group.Probe(ctx, leader) {
 		case Alive:
 			return false
@@ -184,7 +187,7 @@ func (c *Coordinator) detect(ctx context.Context, leader Leader) bool {
 			return c.detector.declareLost(leader)
 		case Unknown:
 		}
-		if !clock.Sleep(ctx, pause) || !c.follows(leader) {
+		if !clock.Sleep(ctx, pauses.NextBackOff()) || !c.follows(leader) {
 			return false
 		}
 	}
