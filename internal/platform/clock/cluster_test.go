@@ -23,7 +23,14 @@ func TestClusterClock(t *testing.T) {
 		"a fast machine is not set":    {machine: day, setAgo: never, now: day, earliest: -time.Hour, latest: day},
 		"a slow machine is not set":    {machine: -day, setAgo: never, now: -time.Hour, earliest: -time.Hour, latest: -time.Hour},
 		"the leader's time is too old": {sent: -day, setAgo: time.Minute, earliest: -time.Hour},
-		"the leader's time is behind":  {sent: -day, now: -day, earliest: -day},
+		"a slow machine loses the leader": {
+			machine: -day, setAgo: time.Minute, now: -time.Hour, earliest: -time.Hour, latest: -time.Hour,
+		},
+		"a machine that is a little slow loses the leader": {
+			machine: -time.Minute, setAgo: time.Minute, now: -time.Minute, earliest: -time.Hour, latest: -time.Minute,
+		},
+		"a fast machine loses the leader": {machine: day, setAgo: time.Minute, now: day, earliest: -time.Hour, latest: day},
+		"the leader's time is behind":     {sent: -day, now: -day, earliest: -day},
 	} {
 		machine := noon.Add(test.machine - test.setAgo)
 		c := NewCluster(func() time.Time { return machine }, noon.Add(-time.Hour).UnixMilli)
