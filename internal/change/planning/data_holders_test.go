@@ -11,19 +11,32 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-func TestLostAndUnreplicatedFilesFollowHoldersAndDisks(t *testing.T) {
+// newCluster returns the store of a cluster in the newest format, with one environment.
+func newCluster(t *testing.T, environment string) *fsm.Store {
+	t.Helper()
 	store := fsm.NewStore(fsm.New())
-	apply := func(payload *pb.Payload) *fsm.State {
-		data, err := fsm.Encode(fsm.Header{Term: 1, ProposedAt: 1}, payload)
-		if err != nil {
-			t.Fatal(err)
-		}
-		result, err := store.Apply(fsm.Entry{Index: store.State().Index() + 1, Term: 1, Data: data})
-		if err := errors.Join(err, result.Err()); err != nil {
-			t.Fatal(err)
-		}
-		return store.State()
+	settings := &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: environment, Branch: "main", Policy: &pb.PolicyValue{}}}}
+	applyTo(t, store, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
+	applyTo(t, store, &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
+	return store
+}
+
+func applyTo(t *testing.T, store *fsm.Store, payload *pb.Payload) *fsm.State {
+	t.Helper()
+	data, err := fsm.Encode(fsm.Header{Term: 1, ProposedAt: 1}, payload)
+	if err != nil {
+		t.Fatal(err)
 	}
+	result, err := store.Apply(fsm.Entry{Index: store.State().Index() + 1, Term: 1, Data: data})
+	if err := errors.Join(err, result.Err()); err != nil {
+		t.Fatal(err)
+	}
+	return store.State()
+}
+
+func TestLostAndUnreplicatedFilesFollowHoldersAndDisks(t *testing.T) {
+	store := newCluster(t, "prod")
+	apply := func(payload *pb.Payload) *fsm.State { return applyTo(t, store, payload) }
 	register := func(disk string) *fsm.State {
 		return apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "a", Incarnation: disk}}})
 	}
@@ -38,9 +51,6 @@ func TestLostAndUnreplicatedFilesFollowHoldersAndDisks(t *testing.T) {
 		t.Fatal(err)
 	}
 	chunk := &pb.UploadChunk{UploadId: "u", Digest: versioncodec.Digest(encoded), Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}
-	settings := &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{}}}}
-	apply(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
-	apply(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
 	register("first")
 	apply(fsm.ReserveData("prod", "digest", "commit", []versioncodec.Reference{rivers, roads})[0])
 

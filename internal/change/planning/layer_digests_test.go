@@ -14,6 +14,14 @@ import (
 // "a:1:Roads:private". DATA is one digit, which is repeated to form the hash of the layer's data file.
 func withLayers(t *testing.T, text string, others ...parser.File) Version {
 	t.Helper()
+	v, err := NewVersions(nil).Parse("production", storedWithLayers(text, others...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func storedWithLayers(text string, others ...parser.File) StoredVersion {
 	b := StoredVersion{Dialect: model.NewestDialect}
 	var layers, sources []string
 	for layer := range strings.FieldsSeq(text) {
@@ -28,11 +36,7 @@ func withLayers(t *testing.T, text string, others ...parser.File) Version {
 		{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources":[` + strings.Join(sources, ",") + `]}`)},
 		{Path: parser.MetadataPath("production"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
 	})
-	v, err := NewVersions(nil).Parse("production", b)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return v
+	return b
 }
 
 // I35
