@@ -25,6 +25,7 @@ func eventful(t testing.TB) *lab {
 	l.ok(l.lead(&pb.RecordFault{Branch: "main", Code: "garbage_answer"}))
 	l.poll("staging", "c4", "c4")
 	l.ok(l.submit("ann", importOf(oldRecord("production-20231114-010000", fsm.Completed))))
+	l.submit("ann", &pb.PauseCommand{Environment: newEmoji + "\u202e", Reason: "there is no such environment"})
 	return l
 }
 

@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // Deployments, rollbacks and captures all count their approvers with the functions of this file.
 
@@ -15,8 +12,8 @@ func enoughApprovals(approvals []Approval, required uint32) bool {
 	return uint32(len(approvals)) >= required
 }
 
-func approvedBy(approvals []Approval, identity string) bool {
-	return slices.ContainsFunc(approvals, func(a Approval) bool { return strings.EqualFold(a.Approver, identity) })
+func (c *change) approvedByCaller(approvals []Approval) bool {
+	return slices.ContainsFunc(approvals, func(a Approval) bool { return c.isCaller(a.Approver) })
 }
 
 // withApproval returns the approvals with the caller's appended. It copies them, because earlier states share the list.
@@ -34,7 +31,7 @@ func (c *change) checkIdentity() error {
 
 // checkOverrideReason refuses an override that does not say why the approvals are skipped.
 func checkOverrideReason(reason string) error {
-	if strings.TrimSpace(reason) == "" {
+	if trimSpace(reason) == "" {
 		return refuse(ClassInvalid, "no_reason", "an override needs a reason")
 	}
 	return nil

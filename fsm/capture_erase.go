@@ -86,7 +86,7 @@ func (c *change) eraseCaptures(command *pb.EraseCapturesCommand) (Result, error)
 	if err != nil {
 		return Result{}, err
 	}
-	reason := strings.TrimSpace(command.GetReason())
+	reason := trimSpace(command.GetReason())
 	switch {
 	case reason == "":
 		return Result{}, refuse(ClassInvalid, "no_reason", "an erasure needs a reason")

@@ -3,7 +3,6 @@ package fsm
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -15,7 +14,7 @@ func (c *change) rollbackCapture(command *pb.RollbackCaptureCommand) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
-	reason := strings.TrimSpace(command.GetReason())
+	reason := trimSpace(command.GetReason())
 	known := c.capturedTables.get(join(env.Name, command.GetTable()))
 	from := command.GetFromId()
 	switch {

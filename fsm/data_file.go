@@ -11,7 +11,6 @@ import (
 	"io"
 	"iter"
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
@@ -319,7 +318,7 @@ func (c *change) referToData(raw []byte) ([]string, error) {
 // else the next poll would bring it back. The deployments that had the file can no longer be rollback targets. A
 // repetition makes every node clean its disk once more.
 func (c *change) removeData(command *pb.RemoveData) (Result, error) {
-	reason := strings.TrimSpace(command.GetReason())
+	reason := trimSpace(command.GetReason())
 	if reason == "" {
 		return Result{}, refuse(ClassInvalid, "no_reason", "the removal of a data file needs a reason")
 	}

@@ -45,7 +45,7 @@ func (c *change) importHistory(command *pb.ImportHistory) (Result, error) {
 		}
 	}
 	imported := c.addImported(env, command)
-	c.audit("environment.import", env.Name, env.Name, "", "source="+strconv.Quote(command.GetSource())+
+	c.audit("environment.import", env.Name, env.Name, "", "source="+c.text().quote(command.GetSource())+
 		" sha256="+command.GetSourceDigest()+" deployed_commit="+command.GetDeployedCommit()+
 		" records="+strconv.Itoa(imported))
 	c.retain(env)

@@ -25,7 +25,7 @@ func (e *Environment) Base() Base {
 // PlanID identifies what an approver sees: the plan, and the reasons why it needs an approval.
 func (d *Deployment) PlanID() string {
 	sum := sha256.New()
-	fmt.Fprintf(sum, "%q %q %q ", d.ID, d.Digest, d.ApprovalReasons)
+	fmt.Fprintf(sum, "%+q %+q %+q ", d.ID, d.Digest, d.ApprovalReasons)
 	if d.Base != nil {
 		fmt.Fprintf(sum, "%d ", d.Base.Activation)
 	}
@@ -51,7 +51,7 @@ func (r rules) planReplaced(d *Deployment, planID string) error {
 	case planID == "":
 	case r.planStale(d):
 		return refuse(ClassPrecondition, "changed", "another version became active, and deployment %s is being planned again: look again", d.ID)
-	case !strings.EqualFold(planID, d.PlanID()):
+	case !pinnedEqualFold(planID, d.PlanID()):
 		return refuse(ClassPrecondition, "changed", "the plan of deployment %s is %s, not %s: look again", d.ID, d.PlanID(), planID)
 	}
 	return nil

@@ -1,10 +1,6 @@
 package fsm
 
-import (
-	"strings"
-
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-)
+import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 
 // cancel fails a deployment that is not active yet.
 func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
@@ -12,7 +8,7 @@ func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	reason := strings.TrimSpace(command.GetReason())
+	reason := trimSpace(command.GetReason())
 	op := env.Operation
 	switch {
 	case reason == "":
@@ -65,7 +61,7 @@ func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryComma
 	switch {
 	case d.State != Failed && d.State != RolledBack:
 		return refuse(ClassPrecondition, "wrong_state", "deployment %s is %s: only what failed or was rolled back can be retried", d.ID, d.State)
-	case command.GetOverride() && strings.TrimSpace(command.GetReason()) == "":
+	case command.GetOverride() && trimSpace(command.GetReason()) == "":
 		return refuse(ClassInvalid, "no_reason", "an override needs a reason")
 	case d.Imported:
 		return refuse(ClassPrecondition, "no_content", "deployment %s was imported, without its content: commit what it had", d.ID)
@@ -86,7 +82,7 @@ func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryComma
 	d.Error, d.ReasonCode, d.Problems = "", "", nil
 	d.RolledBackTo, d.Rewritten = "", false
 	message := "retried by " + c.actor()
-	if reason := strings.TrimSpace(command.GetReason()); reason != "" {
+	if reason := trimSpace(command.GetReason()); reason != "" {
 		message += ": " + reason
 	}
 	if d.Overridden {

@@ -32,6 +32,7 @@
 //   - settings: the shared settings, and retired environments.
 //   - snapshot: reading and writing snapshots and backups.
 //   - state: the State, its tables and its enumerations.
+//   - text: quoting and letter case, without Go's Unicode tables.
 //
 // # Concurrency
 //

@@ -17,7 +17,7 @@ func appendBounded[T any](list []T, entry T) []T {
 
 // HasFeed reports whether a layer is one of the feeds.
 func (g *Gate) HasFeed(layer string) bool {
-	return slices.ContainsFunc(strings.Fields(g.Feeds), func(feed string) bool { return strings.EqualFold(feed, layer) })
+	return slices.ContainsFunc(strings.FieldsFunc(g.Feeds, isSpace), func(feed string) bool { return pinnedEqualFold(feed, layer) })
 }
 
 func (e *Evidence) equal(o *Evidence) bool {

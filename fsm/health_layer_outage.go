@@ -184,8 +184,8 @@ func (e *Environment) keepOutages(before *Environment) {
 func (e *Environment) outagesByComponent() map[string]LayerOutage {
 	merged := map[string]LayerOutage{}
 	for _, o := range e.LayerOutages {
-		layer := strings.ToLower(o.Layer)
-		for _, name := range []string{layer, AccessPrefix + layer, SourcePrefix + strings.ToLower(o.Source), SettingsComponent} {
+		layer := pinnedLower(o.Layer)
+		for _, name := range []string{layer, AccessPrefix + layer, SourcePrefix + pinnedLower(o.Source), SettingsComponent} {
 			merged[name] = merged[name].merge(o)
 		}
 	}

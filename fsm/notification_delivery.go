@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"slices"
-	"strings"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -387,7 +386,7 @@ func (c *change) changeDelivery(command *pb.ChangeDelivery) (Result, error) {
 	}
 	c.deliveries.put(&d)
 	c.forgetEvents()
-	c.audit(action, "", n.Name, strings.TrimSpace(command.GetReason()), "")
+	c.audit(action, "", n.Name, trimSpace(command.GetReason()), "")
 	return Result{Value: count}, nil
 }
 

@@ -167,7 +167,7 @@ func (c *change) eventID(sequence uint64) string {
 // emitDeployment emits an event about a deployment.
 func (c *change) emitDeployment(d *Deployment, e Event) {
 	e.Environment, e.DeploymentID, e.Commit, e.Author, e.Risk = d.Environment, d.ID, d.Commit, d.Author, d.Risk
-	e.Summary, _, _ = strings.Cut(strings.TrimSpace(d.Message), "\n")
+	e.Summary, _, _ = strings.Cut(trimSpace(d.Message), "\n")
 	c.emit(e)
 }
 
@@ -201,7 +201,7 @@ func (c *change) nameEarlier(d *Deployment, e *Event) {
 			continue // it is about to request another approval
 		}
 		if earlier.State == Pending && earlier.Ordinal < d.Ordinal && (earlier.Required > 0 || earlier.Overridden) {
-			summary, _, _ := strings.Cut(strings.TrimSpace(earlier.Message), "\n")
+			summary, _, _ := strings.Cut(trimSpace(earlier.Message), "\n")
 			e.EarlierID, e.EarlierSummary, e.EarlierBegins = earlier.ID, shorten(short(earlier.Commit)+" "+summary), c.earlierBegins
 			return
 		}

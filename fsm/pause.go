@@ -9,7 +9,7 @@ import (
 
 // pause blocks new deployments in an environment, or in all of them. Polling continues, so that people see what waits.
 func (c *change) pause(command *pb.PauseCommand) (Result, error) {
-	reason := strings.TrimSpace(command.GetReason())
+	reason := trimSpace(command.GetReason())
 	if reason == "" {
 		return Result{}, refuse(ClassInvalid, "no_reason", "a pause needs a reason")
 	}

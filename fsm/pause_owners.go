@@ -3,7 +3,6 @@ package fsm
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
 )
@@ -92,7 +91,7 @@ func (c *change) rememberPause(scope pauseScope, ended endedPause) {
 		return
 	}
 	list := c.recent(*scope.ended)
-	if i := slices.IndexFunc(list, func(p endedPause) bool { return strings.EqualFold(p.Actor, ended.Actor) }); i >= 0 {
+	if i := slices.IndexFunc(list, func(p endedPause) bool { return c.text().equalFold(p.Actor, ended.Actor) }); i >= 0 {
 		list[i].At = max(list[i].At, ended.At)
 	} else {
 		list = append(list, ended)
@@ -113,7 +112,7 @@ func (c *change) recent(ended *endedPauses) []endedPause {
 func (c *change) keepPauses(restored, before pauseScope) {
 	pauses := slices.DeleteFunc((*before.inEffect).list(), func(p ownPause) bool { return p.Reason == StartPausedReason })
 	for _, saved := range (*restored.inEffect).list() {
-		i := slices.IndexFunc(pauses, func(p ownPause) bool { return strings.EqualFold(p.Actor, saved.Actor) })
+		i := slices.IndexFunc(pauses, func(p ownPause) bool { return c.text().equalFold(p.Actor, saved.Actor) })
 		switch {
 		case saved.Reason == StartPausedReason && len(pauses) > 0: // a person's pause replaces it
 		case i < 0:
@@ -128,7 +127,7 @@ func (c *change) keepPauses(restored, before pauseScope) {
 	}
 }
 
-func (c *change) isCaller(actor string) bool { return strings.EqualFold(actor, c.actor()) }
+func (c *change) isCaller(actor string) bool { return c.text().equalFold(actor, c.actor()) }
 func (c *change) isOwn(p ownPause) bool      { return c.isCaller(p.Actor) }
 func (c *change) hasExpired(p ownPause) bool { return p.Until != 0 && p.Until <= c.now() }
 

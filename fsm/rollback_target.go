@@ -107,7 +107,7 @@ func NotActiveYet(env *Environment, current *Deployment, target string) *Refusal
 	if target != "" || env.Active == nil || current == nil {
 		return nil
 	}
-	serves := fmt.Sprintf("environment %q still serves %s", env.Name, env.Active.DeploymentID)
+	serves := fmt.Sprintf("environment %+q still serves %s", env.Name, env.Active.DeploymentID)
 	further := "to go back further, name a deployment with --to: honua environment history " + env.Name
 	op := env.Operation
 	switch {
@@ -130,7 +130,7 @@ func (c *change) withTargetAdvice(env *Environment, refusal *Refusal) error {
 	if op := env.Operation; op != nil {
 		message = fmt.Sprintf("deployment %[1]s is not active yet: to stop it, run honua deployment cancel %[1]s --reason WHY", op.DeploymentID)
 	}
-	message += fmt.Sprintf("; environment %q still serves %s", env.Name, env.Active.DeploymentID)
+	message += fmt.Sprintf("; environment %+q still serves %s", env.Name, env.Active.DeploymentID)
 	if target := c.previousVersion(env); target != nil {
 		message += fmt.Sprintf(": to undo that, run honua deployment rollback -e %s --to %s --reason WHY", env.Name, target.ID)
 	}

@@ -131,5 +131,5 @@ func (f snapshotFormats) migrate(format uint32, kind pb.SnapshotKind, body []byt
 
 // kindName returns the name of a kind for people.
 func kindName(kind pb.SnapshotKind) string {
-	return strings.ToLower(strings.TrimPrefix(kind.String(), "SNAPSHOT_KIND_"))
+	return pinnedLower(strings.TrimPrefix(kind.String(), "SNAPSHOT_KIND_"))
 }

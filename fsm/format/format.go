@@ -150,5 +150,6 @@ const (
 
 // Format 13, since 0.13.0.
 const (
-	NewReadings = 13 // a deployment needs approval if a newer dialect changes what readers get
+	NewReadings   = 13 // a deployment needs approval if a newer dialect changes what readers get
+	PinnedUnicode = 13 // results do not depend on the Unicode tables of the Go release (I11)
 )
