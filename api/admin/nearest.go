@@ -1,12 +1,11 @@
 package admin
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // maxSuggestions is the maximum number of names that an error suggests.
@@ -15,38 +14,19 @@ const maxSuggestions = 3
 // maxCandidates is the maximum number of names that are compared.
 const maxCandidates = 5000
 
-// nearest returns the known names that are similar to a name, the best first:
-// those that begin with it, and then those that differ in a few letters.
-// Equally good ones keep their order.
+// nearest returns the known names that a name may stand for: those that begin with it, and then similar ones.
 func nearest(name string, known iter.Seq[string]) []string {
-	type candidate struct {
-		name     string
-		distance int
-	}
-	limit := 1 + max(2, len(name)/3)
-	name = strings.ToLower(name)
-	var found []candidate
-	n := 0
-	for k := range known {
-		n++
-		if n > maxCandidates {
+	var completions, others []string
+	for candidate := range known {
+		if len(completions)+len(others) == maxCandidates {
 			break
 		}
-		distance := limit
-		if len(name) <= maxName {
-			distance = levenshtein.Distance(name, strings.ToLower(k), limit)
-		}
-		if name != "" && strings.HasPrefix(strings.ToLower(k), name) {
-			distance = 0
-		}
-		if distance < limit {
-			found = append(found, candidate{k, distance})
+		if name != "" && strings.HasPrefix(strings.ToLower(candidate), strings.ToLower(name)) {
+			completions = append(completions, candidate)
+		} else {
+			others = append(others, candidate)
 		}
 	}
-	slices.SortStableFunc(found, func(a, b candidate) int { return cmp.Compare(a.distance, b.distance) })
-	var names []string
-	for _, f := range found[:min(len(found), maxSuggestions)] {
-		names = append(names, f.name)
-	}
-	return names
+	names := slices.Concat(completions, spelling.Similar(name, others))
+	return names[:min(len(names), maxSuggestions)]
 }

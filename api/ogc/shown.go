@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // shownParameter is the parameter with the properties that features are to have. ldproxy and pg_featureserv call it the same.
@@ -34,7 +34,7 @@ func shown(p params, layer *model.Layer, q *geo.Query) (map[string]bool, error) 
 			if byValue(q, shownParameter, text, layer) {
 				return nil, nil
 			}
-			return nil, fmt.Errorf("%w: %s names %q, which is none of the collection's properties%s", errParameter, shownParameter, name, levenshtein.Suggest(name, names))
+			return nil, fmt.Errorf("%w: %s names %q, which is none of the collection's properties%s", errParameter, shownParameter, name, spelling.Suggest(name, names))
 		}
 		columns[name] = true
 	}

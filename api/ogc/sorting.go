@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 const (
@@ -45,7 +45,7 @@ func parseSort(text string, layer *model.Layer) ([]geo.Sort, error) {
 				names = append(names, p.Name)
 			}
 			return nil, fmt.Errorf("%w: %s names %q, which is not one of the collection's sortables%s", errParameter, sortParameter, key.Property,
-				levenshtein.Suggest(key.Property, names))
+				spelling.Suggest(key.Property, names))
 		}
 		if slices.ContainsFunc(keys, func(k geo.Sort) bool { return k.Property == key.Property }) {
 			return nil, badParameter(sortParameter, "different properties")

@@ -138,12 +138,3 @@ func TestInsecureAllowsPlainTextOffLoopback(t *testing.T) {
 		t.Errorf("advertises %q although every interface is listened on", c.Cluster.AdvertiseHost)
 	}
 }
-
-func TestNearest(t *testing.T) {
-	candidates := []string{"Branch", "Environment", "PollIntervalSeconds"}
-	for name, want := range map[string]string{"brnch": "Branch", "Envronment": "Environment", "PollInterval": "", "x": "", "PollIntervalSecond": "PollIntervalSeconds"} {
-		if got := nearest(name, candidates); got != want {
-			t.Errorf("nearest(%q) = %q, want %q", name, got, want)
-		}
-	}
-}

@@ -3,6 +3,8 @@ package config
 import (
 	"fmt"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // table describes the keys of one section, and reads them in the same pass.
@@ -221,14 +223,15 @@ func (t *table) refuseUnknown() {
 		if containsFold(t.known, name) {
 			continue
 		}
-		near, value := nearest(name, t.known), t.node.child(name).value
+		similar := spelling.Similar(name, t.known)
+		value := t.node.child(name).value
 		switch {
-		case !t.strict && near != "":
+		case !t.strict && len(similar) > 0:
 			t.pass.warnings = append(t.pass.warnings,
-				Problem{Source: value.source, Key: t.key(name), Message: "unknown key; it has no effect; did you mean " + t.key(near) + "?"})
+				Problem{Source: value.source, Key: t.key(name), Message: "unknown key; it has no effect; did you mean " + t.key(similar[0]) + "?"})
 		case !t.strict:
-		case near != "":
-			t.problem(value, name, "unknown key; did you mean %s?", t.key(near))
+		case len(similar) > 0:
+			t.problem(value, name, "unknown key; did you mean %s?", t.key(similar[0]))
 		default:
 			t.problem(value, name, "unknown key; the keys here are %s", strings.Join(t.known, ", "))
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model/changelimit"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // DefaultLimits returns the change limits of a captured layer that does not set changeLimits.
@@ -53,7 +53,7 @@ func (l *Layer) UnknownLimitColumns(published []Property, idColumn string) (mess
 // UnknownLimitColumn returns the error message for a change limit on a column that the layer does not publish. `name`
 // is that column, and `known` lists the published columns. If one of them has a similar name, the message suggests it.
 func UnknownLimitColumn(name string, known []string) string {
-	return "the layer publishes no column " + excerpt.Quote(name) + levenshtein.Suggest(name, known)
+	return "the layer publishes no column " + excerpt.Quote(name) + spelling.Suggest(name, known)
 }
 
 // LimitEntries returns the model's own change limits, as an activation records them. m may be nil.

@@ -4,10 +4,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/agnivade/levenshtein"
+
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 )
 
 func accessValues() []string { return []string{model.AccessPublic, model.AccessPrivate} }
@@ -181,7 +182,15 @@ func isMisspelling(name, word string) bool {
 	if len(word) >= 10 {
 		slips = 3
 	}
+	if len(name) > len(word)+slips {
+		return false
+	}
 	letters := func(text string) []byte { return slices.Sorted(slices.Values([]byte(text))) }
 	anagram := len(name) == len(word) && slices.Equal(letters(name), letters(word))
-	return anagram || levenshtein.Distance(name, word, slips+1) <= slips
+	// Stored versions were accepted by the distance in bytes, so each byte of the name counts as a character.
+	var bytewise []rune
+	for _, b := range []byte(name) {
+		bytewise = append(bytewise, rune(b))
+	}
+	return anagram || levenshtein.ComputeDistance(string(bytewise), word) <= slips
 }

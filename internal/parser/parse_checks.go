@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // maxChecks limits the checks of one layer, each of which reads all rows.
@@ -104,7 +104,7 @@ func (p *parser) check(v value, live bool) model.Check {
 
 // refuseUnknown reports an unknown key as an error: ignoring it would weaken a check.
 func (v value) refuseUnknown(known []string) {
-	v.failAt(v.doc.nodes[v.key()].start, model.CodeInvalid, "unknown key (known: %s)%s", strings.Join(known, ", "), levenshtein.Suggest(v.name(), known))
+	v.failAt(v.doc.nodes[v.key()].start, model.CodeInvalid, "unknown key (known: %s)%s", strings.Join(known, ", "), spelling.Suggest(v.name(), known))
 }
 
 func condition(v value) string {

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // layer reads a layer. hidden means that it is not served.
@@ -172,7 +172,7 @@ func (p *parser) reference(v value) string {
 	case !p.complete: // it may be in the file that could not be read
 	case present, len(p.ownIncludes)+len(p.commonIncludes) > 0, p.metadata.lenient() && p.metadata.has("datasources"):
 		if !p.problems.full(model.Error) {
-			v.fail(model.CodeDangling, "there is no data source %q%s", id, levenshtein.Suggest(id, p.sourceIDs()))
+			v.fail(model.CodeDangling, "there is no data source %q%s", id, spelling.Suggest(id, p.sourceIDs()))
 		}
 	case !p.missing:
 		p.missing = true
@@ -238,7 +238,7 @@ func (p *parser) word(v value, what string, words []string) string {
 	text := v.text()
 	word := model.Spelled(text, words)
 	if word == "" {
-		v.fail(model.CodeUnknownValue, "unknown %s %s (known: %s)%s", what, excerpt.Quote(text), strings.Join(words, ", "), levenshtein.Suggest(text, words))
+		v.fail(model.CodeUnknownValue, "unknown %s %s (known: %s)%s", what, excerpt.Quote(text), strings.Join(words, ", "), spelling.Suggest(text, words))
 	}
 	return word
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // openMetadata reads metadata.json as a document: from dialects.Lenient on it may also hold data sources and server settings,
@@ -179,7 +179,7 @@ func (p *parser) topLayer(v value) {
 		if known := p.parts[model.Fold(id.text())]; known != nil {
 			of = known
 		} else {
-			id.fail(model.CodeDangling, "there is no service %s%s", excerpt.Quote(id.text()), levenshtein.Suggest(id.text(), p.serviceIDs()))
+			id.fail(model.CodeDangling, "there is no service %s%s", excerpt.Quote(id.text()), spelling.Suggest(id.text(), p.serviceIDs()))
 		}
 	}
 	layer, hidden := p.layer(v, of)

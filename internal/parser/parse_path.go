@@ -14,7 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 const (
@@ -241,5 +241,5 @@ func (p *parser) suggestFile(name string) string {
 		}
 	}
 	slices.Sort(known)
-	return levenshtein.Suggest(name, known)
+	return spelling.Suggest(name, known)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // columnRules say how a list of properties is read.
@@ -134,7 +134,7 @@ func (p *parser) propertyType(v value, field bool) string {
 	}
 	if known == "" {
 		types := model.PropertyTypes()
-		v.fail(model.CodeUnknownValue, "unknown property type %s (known: %s)%s", excerpt.Quote(text), strings.Join(types, ", "), levenshtein.Suggest(text, types))
+		v.fail(model.CodeUnknownValue, "unknown property type %s (known: %s)%s", excerpt.Quote(text), strings.Join(types, ", "), spelling.Suggest(text, types))
 	}
 	return known
 }

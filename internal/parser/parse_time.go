@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // TemporalColumnKey is Honua.Server's name for time.column, in the object storage.
@@ -65,7 +65,7 @@ func timeColumnProblem(name string, listed []model.Property) string {
 	case len(listed) == 0:
 		return ""
 	case at < 0: // requests with datetime would reveal its values (I19)
-		return "the layer does not publish the column " + excerpt.Quote(name) + "; add it to properties" + levenshtein.Suggest(name, model.PropertyNames(listed))
+		return "the layer does not publish the column " + excerpt.Quote(name) + "; add it to properties" + spelling.Suggest(name, model.PropertyNames(listed))
 	case !datasetinfo.IsTimeType(listed[at].Type):
 		return "the column " + excerpt.Quote(name) + " has the type " + listed[at].Type + "; it must be date or datetime"
 	}

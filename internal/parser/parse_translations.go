@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // maxLanguages limits the translations of one object.
@@ -79,7 +79,7 @@ func (p *parser) columnTexts(v value, published []model.Property) (texts []datas
 	for written, member := range v.members() {
 		name := string(written)
 		if len(names) > 0 && !slices.Contains(names, name) {
-			member.warn(model.CodeNoEffect, "has no effect: the layer publishes no column %s%s", excerpt.Quote(name), levenshtein.Suggest(name, names))
+			member.warn(model.CodeNoEffect, "has no effect: the layer publishes no column %s%s", excerpt.Quote(name), spelling.Suggest(name, names))
 			continue
 		}
 		if member.expectKind(kindObject) {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // StateFile has the deployments of a file {environment}.json, for an import. A node may have written the file, or it is
@@ -198,7 +198,7 @@ func stateOf(v value) string {
 	state := model.Spelled(text, deploymentStates())
 	if state == "" && v.kind() == kindString {
 		v.fail(model.CodeUnknownValue, "unknown state %s (known: %s)%s",
-			excerpt.Quote(text), strings.Join(deploymentStates(), ", "), levenshtein.Suggest(text, deploymentStates()))
+			excerpt.Quote(text), strings.Join(deploymentStates(), ", "), spelling.Suggest(text, deploymentStates()))
 	}
 	return state
 }

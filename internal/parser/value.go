@@ -10,7 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // value is a node with its path, so that a problem can name the place and the path. With a fifth field, the
@@ -223,7 +223,7 @@ func (v value) keep(extra map[string]json.RawMessage, known []string) map[string
 	if !v.refuseIfHiding(known) && !v.doc.problems.full(model.Warning) {
 		v.doc.problems.add(model.Problem{
 			Position: v.doc.position(v.doc.nodes[v.key()].start), Field: v.path(), Severity: model.Warning, Code: model.CodeUnknownProperty,
-			Message: "unknown property, kept as it is" + levenshtein.Suggest(v.name(), known),
+			Message: "unknown property, kept as it is" + spelling.Suggest(v.name(), known),
 		})
 	}
 	return v.store(extra)

@@ -13,7 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/duration"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // field is a value of a policy file with the way to it.
@@ -68,7 +68,7 @@ func (f field) mapping(known map[string]func(field), required ...string) {
 		switch {
 		case !found:
 			names := slices.Sorted(maps.Keys(known))
-			f.child(key.Value, key).fail(model.CodeUnknownProperty, "unknown key%s", cmp.Or(instead(camel), levenshtein.Suggest(key.Value, names)))
+			f.child(key.Value, key).fail(model.CodeUnknownProperty, "unknown key%s", cmp.Or(instead(camel), spelling.Suggest(key.Value, names)))
 		case given[camel]:
 			f.child(key.Value, key).fail(model.CodeDuplicateKey, "the key is given twice")
 		default:
@@ -137,7 +137,7 @@ func (f field) word(words ...string) (string, bool) {
 			return word, true
 		}
 	}
-	f.fail(model.CodeUnknownValue, "must be one of %s%s", strings.Join(words, ", "), levenshtein.Suggest(text, words))
+	f.fail(model.CodeUnknownValue, "must be one of %s%s", strings.Join(words, ", "), spelling.Suggest(text, words))
 	return "", false
 }
 

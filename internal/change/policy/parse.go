@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 	"github.com/honua-io/honua-gitops/internal/syntax/yamlerror"
 )
 
@@ -84,7 +84,7 @@ func (d *Document) Unknown(known []string) []model.Problem {
 }
 
 func nearest(name string, known []string) string {
-	if hint := levenshtein.Suggest(name, known); hint != "" || len(known) == 0 {
+	if hint := spelling.Suggest(name, known); hint != "" || len(known) == 0 {
 		return hint
 	}
 	return " (there are " + strings.Join(known[:min(len(known), 10)], ", ") + ")"

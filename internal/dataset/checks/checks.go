@@ -13,8 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // cancelInterval is the number of rows after which a scan looks at its context.
@@ -112,7 +112,7 @@ func evaluate(ctx context.Context, x *index.Index, layer *model.Layer, check mod
 		return every(ctx, x, layer, check.Every)
 	}
 	if i := slices.IndexFunc(check.Unique, unknown); i >= 0 {
-		return failedRows{}, fmt.Errorf("there is no column %q%s", check.Unique[i], levenshtein.Suggest(check.Unique[i], known))
+		return failedRows{}, fmt.Errorf("there is no column %q%s", check.Unique[i], spelling.Suggest(check.Unique[i], known))
 	}
 	return unique(ctx, x, check.Unique)
 }

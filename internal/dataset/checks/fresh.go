@@ -9,7 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // FreshCondition returns the condition in CQL2 text that a row is recent enough at a given time. A date stands for its whole
@@ -21,7 +21,7 @@ func FreshCondition(fresh *model.Freshness, columns []model.Property, now time.T
 		for _, column := range columns {
 			names = append(names, column.Name)
 		}
-		return "", fmt.Errorf("there is no column %q%s", fresh.Column, levenshtein.Suggest(fresh.Column, names))
+		return "", fmt.Errorf("there is no column %q%s", fresh.Column, spelling.Suggest(fresh.Column, names))
 	}
 	name := `"` + strings.ReplaceAll(fresh.Column, `"`, `""`) + `"`
 	oldest := now.Add(-fresh.Within).UTC()

@@ -17,7 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // lockRetry is the pause before a locked table is checked again.
@@ -137,7 +137,7 @@ func suggestTable(wanted string, names []string) string {
 	if !strings.Contains(wanted, ".") {
 		wanted = "public." + wanted
 	}
-	return levenshtein.Suggest(wanted, names)
+	return spelling.Suggest(wanted, names)
 }
 
 // check compares the layer with the table's columns, as the database's system catalog describes them.
@@ -190,7 +190,7 @@ func (t *table) missing(name, table string) string {
 	if slices.Contains(t.denied, name) {
 		return fmt.Sprintf("the user may not read column %q; expected GRANT SELECT (%s) ON %s", name, quote(name), t.quoted)
 	}
-	return fmt.Sprintf("found no column %q in %q%s", name, table, levenshtein.Suggest(name, t.columnNames()))
+	return fmt.Sprintf("found no column %q in %q%s", name, table, spelling.Suggest(name, t.columnNames()))
 }
 
 func (t *table) checkGeometry(layer *model.Layer) []geo.Finding {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // Defaults and limits of connections.
@@ -79,7 +79,7 @@ func parseConnection(text string) (connectionConfig, error) {
 
 // suggestKey suggests a keyword if one is very similar. Other text is not shown, because it may be half a password.
 func suggestKey(key string) string {
-	return levenshtein.Suggest(key, []string{
+	return spelling.Suggest(key, []string{
 		"Host", "Port", "Database", "Username", "Password", "SSL Mode", "Root Certificate", "Maximum Pool Size",
 		"Minimum Pool Size", "Timeout", "Command Timeout", "Application Name", "Search Path", "Target Session Attributes",
 	})

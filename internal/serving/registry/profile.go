@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // Profiler is a Source that can summarise the rows of its tables. Its methods only read, do not wait for locks, and ignore
@@ -185,7 +185,7 @@ func (r *Rows) Evaluate(ctx context.Context, check model.Check) (RowCounts, erro
 	rule := RowRule{Unique: check.Unique}
 	for _, name := range check.Unique {
 		if !hasProperty(whole.Properties, name) {
-			return RowCounts{}, fmt.Errorf("there is no column %q%s", name, levenshtein.Suggest(name, names))
+			return RowCounts{}, fmt.Errorf("there is no column %q%s", name, spelling.Suggest(name, names))
 		}
 	}
 	if check.Every != "" {

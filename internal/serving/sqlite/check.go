@@ -8,14 +8,14 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // check compares a layer with the file's description of the table.
 func (t *table) check(layer *model.Layer) []geo.Finding {
 	if t.name == "" || len(t.columns) == 0 {
 		return []geo.Finding{{Field: "table", Code: geo.CodeTable, Message: fmt.Sprintf(
-			"found no table %q with features in the file%s", layer.Table, levenshtein.Suggest(layer.Table, t.others))}}
+			"found no table %q with features in the file%s", layer.Table, spelling.Suggest(layer.Table, t.others))}}
 	}
 	findings := t.checkGeometry(layer)
 	findings = append(findings, t.checkID(layer)...)
@@ -52,7 +52,7 @@ func (t *table) checkGeometry(layer *model.Layer) []geo.Finding {
 	if !strings.EqualFold(t.geometry, layer.GeometryColumn) {
 		return []geo.Finding{{Field: "geometryColumn", Code: geo.CodeGeometry, Message: fmt.Sprintf(
 			"the file's column of geometries in %q is %q; expected %q%s", t.name, t.geometry, layer.GeometryColumn,
-			levenshtein.Suggest(layer.GeometryColumn, t.columnNames()))}}
+			spelling.Suggest(layer.GeometryColumn, t.columnNames()))}}
 	}
 	var findings []geo.Finding
 	if t.kind != "" && !strings.EqualFold(t.kind, "GEOMETRY") && !geo.FitsType(wkb.LinearType(t.kind), layer.GeometryType) {
@@ -76,7 +76,7 @@ func (t *table) checkGeometry(layer *model.Layer) []geo.Finding {
 
 // suggestGeometry suggests a column with a similar name, or else one that programs use for geometries.
 func (t *table) suggestGeometry(wanted string) string {
-	if similar := levenshtein.Suggest(wanted, t.columnNames()); similar != "" {
+	if similar := spelling.Suggest(wanted, t.columnNames()); similar != "" {
 		return similar
 	}
 	for _, c := range t.columns {
@@ -94,7 +94,7 @@ func (t *table) checkID(layer *model.Layer) []geo.Finding {
 	case layer.IDColumn == "" && c == nil:
 		finding.Message = fmt.Sprintf("found no integer primary key in %q; expected one, or idColumn to name a unique column", t.name)
 	case c == nil:
-		finding.Message = fmt.Sprintf("found no column %q in %q%s", layer.IDColumn, t.name, levenshtein.Suggest(layer.IDColumn, t.columnNames()))
+		finding.Message = fmt.Sprintf("found no column %q in %q%s", layer.IDColumn, t.name, spelling.Suggest(layer.IDColumn, t.columnNames()))
 	case c.shows == "":
 		finding.Message = fmt.Sprintf("found column %q of type %s; expected an integer or a text", c.name, c.declared)
 	case !c.unique:
@@ -113,7 +113,7 @@ func (t *table) checkProperty(index int, p model.Property) []geo.Finding {
 	c := t.column(p.Name)
 	if c == nil {
 		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].name", index), Code: geo.CodeProperty,
-			Message: fmt.Sprintf("found no column %q%s", p.Name, levenshtein.Suggest(p.Name, t.columnNames()))}}
+			Message: fmt.Sprintf("found no column %q%s", p.Name, spelling.Suggest(p.Name, t.columnNames()))}}
 	}
 	if !c.holds(p.Type) {
 		return []geo.Finding{{Field: fmt.Sprintf("properties[%d].type", index), Code: geo.CodeProperty,

@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
-	"github.com/honua-io/honua-gitops/internal/syntax/levenshtein"
+	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
 
 // inspection is what the data of a layer say.
@@ -154,7 +154,7 @@ func (i *inspection) column(name string) (model.Property, error) {
 	if at := slices.Index(all, name); at >= 0 {
 		return i.Columns[at], nil
 	}
-	return model.Property{}, fmt.Errorf("--column: there is no column %q%s", name, levenshtein.Suggest(name, all))
+	return model.Property{}, fmt.Errorf("--column: there is no column %q%s", name, spelling.Suggest(name, all))
 }
 
 // listable returns the columns that one list can have: JSON also allows empty names, and names that differ only in case.
