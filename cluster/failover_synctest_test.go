@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	"github.com/google/uuid"
 )
 
 // While a majority is alive, commands commit within 3 s (I14). Callers with a later deadline do not notice that the
@@ -105,7 +105,7 @@ func TestHealedFollowerKeepsTheLeader(t *testing.T) {
 				away, other := l.followers()[0], l.followers()[1]
 				l.net.Isolate(away.ip, leader.ip, other.ip)
 				for range cut / (50 * time.Millisecond) {
-					leader.mustPropose(uuid.NewV4())
+					leader.mustPropose(uuid.NewString())
 					time.Sleep(50 * time.Millisecond)
 				}
 				l.net.Heal()

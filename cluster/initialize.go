@@ -6,9 +6,10 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/google/uuid"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/format"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -41,7 +42,7 @@ func (n *Node) initialise(ctx context.Context, term Term) error {
 			settings, digest = n.cfg.InitialSettings()
 		}
 		err := n.proposeInTerm(ctx, term.Number, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
-			ClusterId: cmp.Or(n.identity.Lineage().ClusterID, uuid.NewV4()), ClusterName: n.cfg.ClusterName, Settings: settings, SettingsDigest: digest,
+			ClusterId: cmp.Or(n.identity.Lineage().ClusterID, uuid.NewString()), ClusterName: n.cfg.ClusterName, Settings: settings, SettingsDigest: digest,
 		}}})
 		if err != nil {
 			return fmt.Errorf("initialising the cluster: %w", err)

@@ -7,9 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/network/requestid"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
@@ -138,7 +139,7 @@ func (r *lossRun) removeVoter() func() {
 }
 
 func newRequest() requestid.Request {
-	return requestid.Request{ID: uuid.NewV4(), IssuedAt: time.Now().UnixMilli()}
+	return requestid.Request{ID: uuid.NewString(), IssuedAt: time.Now().UnixMilli()}
 }
 
 func (r *lossRun) remove(m *machine, request requestid.Request) (await func()) {

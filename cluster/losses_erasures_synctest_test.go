@@ -12,9 +12,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -78,7 +79,7 @@ func (r *lossRun) removeSecret() (await func() uint64) {
 			r.must(os.WriteFile(filepath.Join(m.cfg.DataDirectory, copyFile), r.secret, 0o600))
 		}
 	}
-	command := poll(uuid.NewV4())
+	command := poll(uuid.NewString())
 	command.Payload = &pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: versioncodec.Digest(r.secret), Reason: "personal data"}}}
 	var index uint64
 	removed := r.insistently("an erasure", func(ctx context.Context, n *Node) error {

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	"github.com/honua-io/honua-gitops/test/lib/memnet"
 )
 
@@ -118,7 +118,7 @@ func TestAddressesFollowIdentities(t *testing.T) {
 				}
 				for range ms { // the cluster also works with other leaders
 					leader := l.awaitLeader()
-					leader.mustPropose(uuid.NewV4())
+					leader.mustPropose(uuid.NewString())
 					if err := leader.node.Transfer(l.t.Context(), nil, ""); err != nil {
 						l.t.Error(err)
 					}

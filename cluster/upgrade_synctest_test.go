@@ -8,10 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/format"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -64,7 +65,7 @@ func TestLaterCommandsNeverSplitTheCluster(t *testing.T) {
 				payload *pb.Payload
 			}{{fsm.FormatVersion, unknown}, {fsm.FormatVersion + 1, pause}} {
 				data, err := fsm.Encode(fsm.Header{
-					Format: c.format, RequestID: uuid.NewV4(), IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli(),
+					Format: c.format, RequestID: uuid.NewString(), IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli(),
 				}, c.payload)
 				if err != nil {
 					l.t.Fatal(err)

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuidv7"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -97,7 +97,7 @@ func fillAudit(n *oneNode) {
 		denials[i] = &pb.DenialValue{Identity: "eve", Method: "m", Reason: "r", Count: 1}
 	}
 	for n.Store().State().FirstAudit() < 10 {
-		n.Apply(fsm.Header{RequestID: uuid.NewV7(epoch), IssuedAt: epoch.UnixMilli()},
+		n.Apply(fsm.Header{RequestID: uuidv7.New(epoch), IssuedAt: epoch.UnixMilli()},
 			&pb.Payload{Command: &pb.Payload_RecordDenials{RecordDenials: &pb.RecordDenials{NodeId: "n1", Denials: denials}}})
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuidv7"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -111,7 +111,7 @@ func TestRollback(t *testing.T) {
 // Calls with the same request id are executed once and get the same response (I3).
 func TestARequestIDIsExecutedOnce(t *testing.T) {
 	a := serve(t)
-	id := uuid.NewV7(epoch)
+	id := uuidv7.New(epoch)
 	var generations []uint64
 	for range 3 {
 		response, err := a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{RequestId: id, Environment: "production", Actor: "grace"})
@@ -125,7 +125,7 @@ func TestARequestIDIsExecutedOnce(t *testing.T) {
 	}
 	_, err := a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{RequestId: id, Environment: "development", Actor: "grace"})
 	wantCode(t, err, codes.InvalidArgument, "REQUEST_ID_REUSED")
-	_, err = a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{RequestId: uuid.NewV7(epoch.AddDate(0, 0, -2)), Environment: "production"})
+	_, err = a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{RequestId: uuidv7.New(epoch.AddDate(0, 0, -2)), Environment: "production"})
 	wantCode(t, err, codes.InvalidArgument, "REQUEST_TOO_OLD")
 }
 
@@ -139,7 +139,7 @@ func TestTheServerGeneratesARequestID(t *testing.T) {
 	if len(made) != 1 {
 		t.Fatalf("header %v", header)
 	}
-	if at, ok := uuid.UnixMilli(made[0]); !ok || at != epoch.UnixMilli() {
+	if at, ok := uuidv7.UnixMilli(made[0]); !ok || at != epoch.UnixMilli() {
 		t.Errorf("%s was issued at %d", made[0], at)
 	}
 	header = nil

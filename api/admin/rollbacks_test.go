@@ -7,7 +7,7 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuidv7"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -21,7 +21,7 @@ func TestRollbackUndoesOnlyTheExpectedDeployment(t *testing.T) {
 			RequestId: id, Environment: "development", ExpectedActiveId: bad, Reason: "incident",
 		})
 	}
-	id := uuid.NewV7(epoch)
+	id := uuidv7.New(epoch)
 	started := must(undo(id))(t)
 	_, err := undo("")
 	wantCode(t, err, codes.Aborted, "BUSY")

@@ -18,7 +18,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/blobstore"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	"github.com/honua-io/honua-gitops/internal/syntax/uuidv7"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -153,7 +153,7 @@ func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Le
 // replicate reserves files that this node has, and returns the voters once a majority of them has the files.
 func (s *clusters) replicate(ctx context.Context, digest string, files []versioncodec.Reference) ([]string, error) {
 	for _, payload := range fsm.ReserveData("", digest, "", files) {
-		if _, _, err := s.execute(ctx, change{requestID: uuid.NewV7(s.ClusterTime()), payload: payload}); err != nil {
+		if _, _, err := s.execute(ctx, change{requestID: uuidv7.New(s.ClusterTime()), payload: payload}); err != nil {
 			return nil, err
 		}
 	}
@@ -193,7 +193,7 @@ func (s *clusters) releaseBackup(ctx context.Context, digest string) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
-	if _, _, err := s.execute(ctx, change{requestID: uuid.NewV7(s.ClusterTime()), payload: fsm.ReserveData("", digest, "", nil)[0]}); err != nil {
+	if _, _, err := s.execute(ctx, change{requestID: uuidv7.New(s.ClusterTime()), payload: fsm.ReserveData("", digest, "", nil)[0]}); err != nil {
 		s.Logger.Warn("the data files of a backup that was not restored stay until the leader changes", "error", err)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 // errParameter is returned for a parameter with an invalid value; the text names the parameter and says what it must
@@ -205,7 +204,7 @@ func filterValue(propertyType, text string) (value any, must string) {
 		_, err := time.Parse(time.TimeOnly, text)
 		value, valid, must = text, err == nil, "a time like 12:00:00"
 	case "uuid":
-		value, valid, must = strings.ToLower(text), uuid.Valid(text), "a UUID"
+		value, valid, must = strings.ToLower(text), geo.IsUUID(text), "a UUID"
 	default:
 		value = text
 	}

@@ -8,10 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 // Mark is a file in a data directory that makes the next start archive its log and snapshots. The node then joins as a
@@ -87,7 +88,7 @@ func Archive(directory string) (archive string, err error) {
 		if _, err := os.Stat(filepath.Join(directory, storage.LogFile)); errors.Is(err, fs.ErrNotExist) {
 			return "", nil // it was moved before a crash
 		}
-		d = Directory{Incarnation: uuid.NewV4(), Started: true}
+		d = Directory{Incarnation: uuid.NewString(), Started: true}
 		if err := write(path, d); err != nil {
 			return "", err
 		}

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/google/uuid"
+
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
 )
 
 const directoryFile = "incarnation"
@@ -57,7 +58,7 @@ func Open(directory string, hasState bool) (*Identity, error) {
 	}
 	i := &Identity{directory: newFile(path, d)}
 	if !found || (!hasState && d.Started) {
-		err := i.Update(func(d *Directory) { *d = Directory{Incarnation: uuid.NewV4(), Started: hasState} })
+		err := i.Update(func(d *Directory) { *d = Directory{Incarnation: uuid.NewString(), Started: hasState} })
 		if err != nil {
 			return nil, err
 		}

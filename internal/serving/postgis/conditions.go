@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/honua-io/honua-gitops/internal/syntax/uuid"
+	"github.com/honua-io/honua-gitops/internal/geo"
 )
 
 // conditions are the conditions for a row, joined by AND.
@@ -113,7 +113,7 @@ func textComparison(column *column, v string) (left, cast string, bound any, ok 
 	case column.hasType("bpchar"):
 		return "", "::bpchar", v, true
 	case column.hasType("uuid"):
-		return "", "::text::uuid", v, uuid.Valid(v)
+		return "", "::text::uuid", v, geo.IsUUID(v)
 	case column.hasType("date"):
 		day, err := time.Parse(time.DateOnly, v)
 		return "", "::date", day, err == nil
@@ -152,7 +152,7 @@ func (c *conditions) id(p *mapping, id string) {
 		return
 	}
 	if p.id.hasType("uuid") {
-		c.none = !uuid.Valid(id)
+		c.none = !geo.IsUUID(id)
 		c.add(func(s *statement) {
 			s.add(p.quoted(p.id), " = ")
 			s.bind(id, "::text::uuid")

@@ -35,7 +35,7 @@ func ofReplication() []Defect {
 		{
 			// Nodes of the timeline before a recovery are treated as nodes of the recovered cluster.
 			Name: "forget a recovery", Breaks: []string{"I3"}, Losses: true,
-			Edits: []Edit{{"cluster/internal/identity/lineage.go", "l.Recovery++\n\t\tl.RecoveryID = uuid.NewV4()", "l.Start++"}},
+			Edits: []Edit{{"cluster/internal/identity/lineage.go", "l.Recovery++\n\t\tl.RecoveryID = uuid.NewString()", "l.Start++"}},
 		},
 		{
 			// A slow disk then also installs one snapshot again and again.

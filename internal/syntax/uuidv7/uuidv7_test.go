@@ -1,4 +1,4 @@
-package uuid
+package uuidv7
 
 import (
 	"regexp"
@@ -10,7 +10,7 @@ func TestVersion7HasItsTime(t *testing.T) {
 	epoch := time.Date(2026, 1, 2, 3, 4, 5, 6e6, time.UTC)
 	seen := map[string]bool{}
 	for range 100 {
-		id := NewV7(epoch)
+		id := New(epoch)
 		at, ok := UnixMilli(id)
 		if !ok || at != epoch.UnixMilli() || seen[id] {
 			t.Fatalf("%s: %d, %v", id, at, ok)
@@ -45,7 +45,7 @@ func TestMisplacedHyphensHaveNoTime(t *testing.T) {
 }
 
 func TestOnlyVersion7HasATime(t *testing.T) {
-	for _, id := range []string{"0192d4e0-0000-4000-8000-000000000000", "0192d4e0-0000-7000-c000-000000000000"} {
+	for _, id := range []string{"0192d4e0-0000-4000-8000-000000000000", "0192d4e0-0000-7000-c000-000000000000", "0192d4e0000070008000000000000000"} {
 		if at, ok := UnixMilli(id); ok {
 			t.Errorf("%s was issued at %v", id, at)
 		}
@@ -53,28 +53,10 @@ func TestOnlyVersion7HasATime(t *testing.T) {
 }
 
 func TestGeneratedIDsHaveTheirVersionAndVariant(t *testing.T) {
+	pattern := regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$`)
 	for range 100 {
-		for version, id := range map[string]string{"4": NewV4(), "7": NewV7(time.Now())} {
-			form := regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-` + version + `[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$`)
-			if !form.MatchString(id) {
-				t.Fatalf("%s is not a UUID of version %s", id, version)
-			}
-		}
-	}
-}
-
-func TestValid(t *testing.T) {
-	for text, want := range map[string]bool{
-		"017f22e2-79b0-7cc3-98c4-dc0c0c07398f":   true,
-		"017F22E2-79B0-7CC3-98C4-DC0C0C07398F":   true,
-		"00000000-0000-0000-0000-000000000000":   true,
-		"":                                       false,
-		"017f22e279b07cc398c4dc0c0c07398f":       false,
-		"017f22e2-79b0-7cc3-98c4-dc0c0c07398g":   false,
-		"017f22e2-79b0-7cc3-98c4-dc0c0c07398f00": false,
-	} {
-		if got := Valid(text); got != want {
-			t.Errorf("Valid(%q) = %t", text, got)
+		if id := New(time.Now()); !pattern.MatchString(id) {
+			t.Fatalf("%s is not a UUID of version 7", id)
 		}
 	}
 }
