@@ -8,8 +8,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/gofrs/flock"
+
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
-	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 )
 
 // downloadPrefix names the folders in a mirror that receive the contents of files. A download holds the lock of its own
@@ -37,15 +38,15 @@ func (f fetcher) fetchBlobs(ctx context.Context, store *objects, path string, na
 
 func (f fetcher) download(ctx context.Context, store *objects, path string, names []string) error {
 	var folder string
-	var unlock func()
+	var lock *flock.Flock
 	err := f.dir.locked(ctx, func() (err error) {
-		folder, unlock, err = newDownload(path)
+		folder, lock, err = newDownload(path)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	defer unlock()
+	defer func() { _ = lock.Unlock() }()
 	defer os.RemoveAll(folder) //nolint:errcheck // sweepDownloads tries again
 	if err := f.receive(ctx, folder, protocol.Want{Blobs: names}); err != nil {
 		return err
@@ -57,18 +58,19 @@ func (f fetcher) download(ctx context.Context, store *objects, path string, name
 }
 
 // newDownload creates and locks a folder for a download. The caller holds the mirror's lock.
-func newDownload(mirror string) (folder string, unlock func(), err error) {
+func newDownload(mirror string) (folder string, lock *flock.Flock, err error) {
 	folder, err = os.MkdirTemp(mirror, downloadPrefix+"*")
 	if err == nil {
 		err = os.MkdirAll(filepath.Join(folder, "objects", "pack"), 0o700)
 	}
 	if err == nil {
-		unlock, err = filelock.TryLock(filepath.Join(folder, lockFile))
+		lock = flock.New(filepath.Join(folder, lockFile))
+		err = lock.Lock() // the folder is new, so this does not wait
 	}
 	if err != nil {
 		return "", nil, fmt.Errorf("%w: %w", ErrStorage, err)
 	}
-	return folder, unlock, nil
+	return folder, lock, nil
 }
 
 // movePacks moves the packs of a download into the mirror. Indexes come last: a pack without one is not looked at.
@@ -93,15 +95,13 @@ func movePacks(download, mirror string) error {
 func sweepDownloads(mirror string) (active bool) {
 	folders, _ := filepath.Glob(filepath.Join(mirror, downloadPrefix+"*"))
 	for _, folder := range folders {
-		unlock, err := filelock.TryLock(filepath.Join(folder, lockFile))
-		if errors.Is(err, filelock.ErrLocked) {
+		lock := flock.New(filepath.Join(folder, lockFile))
+		if locked, err := lock.TryLock(); err == nil && !locked {
 			active = true
 			continue
 		}
 		_ = os.RemoveAll(folder) // the next read tries again
-		if err == nil {
-			unlock()
-		}
+		_ = lock.Unlock()
 	}
 	return active
 }

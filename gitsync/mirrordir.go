@@ -1,6 +1,7 @@
 package gitsync
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +11,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
-	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 )
 
 const (
@@ -56,11 +58,15 @@ func openMirrorDir(dir, identity string) (*mirrorDir, error) {
 
 // locked calls change while it holds the lock of the directory. It waits while another process has the lock.
 func (h *mirrorDir) locked(ctx context.Context, change func() error) error {
-	unlock, err := takeLock(ctx, filepath.Join(h.dir, lockFile))
-	if err != nil {
-		return err
+	lock := flock.New(filepath.Join(h.dir, lockFile))
+	held, err := lock.TryLock() // a free lock is taken even after ctx is done
+	if err == nil && !held {
+		_, err = lock.TryLockContext(ctx, lockBackoff)
 	}
-	defer unlock()
+	if err != nil {
+		return cmp.Or(ctx.Err(), fmt.Errorf("%w: %w", ErrStorage, err))
+	}
+	defer func() { _ = lock.Unlock() }()
 	return change()
 }
 
@@ -79,23 +85,6 @@ func isOurs(dir string) (bool, error) {
 		}
 	}
 	return len(entries) == 0, nil
-}
-
-func takeLock(ctx context.Context, path string) (unlock func(), err error) {
-	for {
-		unlock, err := filelock.TryLock(path)
-		if err == nil {
-			return unlock, nil
-		}
-		if !errors.Is(err, filelock.ErrLocked) {
-			return nil, fmt.Errorf("%w: %w", ErrStorage, err)
-		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(lockBackoff):
-		}
-	}
 }
 
 // current returns the mirror in use. ok is false if there is none, or if its identity is another one.

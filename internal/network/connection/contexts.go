@@ -17,10 +17,11 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/gofrs/flock"
+
 	"github.com/honua-io/honua-gitops/internal/network/login"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
-	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 )
 
 // EnvContextsFile names the file of the contexts, instead of honua/contexts.json in the user's folder for settings.
@@ -135,11 +136,11 @@ func (s Store) Update(change func(*Contexts) error) error {
 	if err := os.MkdirAll(filepath.Dir(s.path), 0o700); err != nil {
 		return err
 	}
-	unlock, err := filelock.Lock(s.path + ".lock")
-	if err != nil {
-		return err
+	lock := flock.New(s.path + ".lock")
+	if err := lock.Lock(); err != nil {
+		return fmt.Errorf("lock %s: %w", s.path, err)
 	}
-	defer unlock()
+	defer func() { _ = lock.Unlock() }()
 	all, err := s.Load()
 	if err != nil {
 		return err

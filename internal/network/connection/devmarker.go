@@ -2,7 +2,7 @@ package connection
 
 import (
 	"context"
-	"errors"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -10,15 +10,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/platform/clock"
-	"github.com/honua-io/honua-gitops/internal/platform/filelock"
+	"github.com/gofrs/flock"
 )
 
 // A running `honua dev` holds a lock on a marker file next to the contexts. The lock dies with its process, so a
 // marker that is left behind means nothing.
 const (
-	markerAttempts = 50
-	markerPause    = 10 * time.Millisecond
+	markerTimeout = 500 * time.Millisecond
+	markerPause   = 10 * time.Millisecond
 )
 
 func (s Store) markerFolder() string { return filepath.Join(filepath.Dir(s.path), "honua-dev") }
@@ -35,12 +34,13 @@ func (s Store) MarkDevCluster(ctx context.Context, addresses []string) (unmark f
 	if err := os.WriteFile(path, []byte(strings.Join(addresses, ",")), 0o600); err != nil {
 		return nil, err
 	}
-	for attempt := 1; ; attempt++ { // DevClusters holds the lock for a moment
-		unmark, err = filelock.TryLock(path + ".lock")
-		if !errors.Is(err, filelock.ErrLocked) || attempt == markerAttempts || !clock.Sleep(ctx, markerPause) {
-			return unmark, err
-		}
+	ctx, cancel := context.WithTimeout(ctx, markerTimeout) // DevClusters holds the lock for a moment
+	defer cancel()
+	lock := flock.New(path + ".lock")
+	if _, err := lock.TryLockContext(ctx, markerPause); err != nil {
+		return nil, fmt.Errorf("lock %s: %w", lock.Path(), err)
 	}
+	return func() { _ = lock.Unlock() }, nil
 }
 
 // DevClusters returns the gRPC addresses of the nodes of this user's running development clusters.
@@ -51,11 +51,10 @@ func (s Store) DevClusters() (addresses []string) {
 		if !isLock {
 			continue
 		}
-		unlock, err := filelock.TryLock(path + ".lock")
-		if err == nil {
-			unlock()
-		}
-		if errors.Is(err, filelock.ErrLocked) {
+		lock := flock.New(path + ".lock")
+		locked, err := lock.TryLock()
+		_ = lock.Unlock()
+		if err == nil && !locked {
 			content, _ := os.ReadFile(path) // without its addresses, the cluster still counts as running
 			addresses = append(addresses, strings.Split(string(content), ",")...)
 		}

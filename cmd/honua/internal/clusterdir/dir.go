@@ -13,10 +13,11 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
-	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 )
 
 const (
@@ -31,9 +32,9 @@ type Dir struct {
 	// Nodes is empty if the directory has only certificates.
 	Nodes []nodearchive.Node
 
-	path   string
-	unlock func()
-	state  state
+	path  string
+	lock  *flock.Flock
+	state state
 }
 
 // Open locks a directory against other commands. The caller calls Close.
@@ -42,10 +43,9 @@ func Open(path string) (*Dir, error) {
 	if _, err := os.Stat(d.file(nodearchive.CA)); err != nil {
 		return nil, fmt.Errorf("%w\nPass the directory that honua cluster init or honua tls ca created as --dir", err)
 	}
-	var err error
-	d.unlock, err = filelock.Lock(d.file(".lock"))
-	if err != nil {
-		return nil, err
+	d.lock = flock.New(d.file(".lock"))
+	if err := d.lock.Lock(); err != nil {
+		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}
 	if err := errors.Join(d.loadNodes(), d.loadState()); err != nil {
 		d.Close()
@@ -58,7 +58,7 @@ func Open(path string) (*Dir, error) {
 func (d *Dir) Path() string { return d.path }
 
 // Close releases the lock.
-func (d *Dir) Close() { d.unlock() }
+func (d *Dir) Close() { _ = d.lock.Unlock() }
 
 // ArchivePath returns the path of a node's install archive.
 func ArchivePath(dir, node string) string { return filepath.Join(dir, node+".tar.gz") }

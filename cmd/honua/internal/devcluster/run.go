@@ -11,10 +11,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
-	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -68,14 +69,15 @@ func (c *Cluster) Run(ctx context.Context) error {
 	if err := hideFromGit(c.layout.dir); err != nil {
 		return fmt.Errorf("make the directory: %w", err)
 	}
-	unlock, err := filelock.TryLock(filepath.Join(c.layout.dir, lockFile))
-	if errors.Is(err, filelock.ErrLocked) {
+	lock := flock.New(filepath.Join(c.layout.dir, lockFile))
+	locked, err := lock.TryLock()
+	if err != nil {
+		return fmt.Errorf("lock %s: %w", c.layout.dir, err)
+	}
+	if !locked {
 		return fmt.Errorf("another 'honua dev' is running in %s: stop it, or name another --dir (and --base-http and --base-port)", c.layout.dir)
 	}
-	if err != nil {
-		return err
-	}
-	defer unlock()
+	defer func() { _ = lock.Unlock() }()
 	if err := c.layout.checkPorts(ctx); err != nil {
 		return err
 	}

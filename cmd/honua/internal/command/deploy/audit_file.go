@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"runtime"
+
+	"github.com/gofrs/flock"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/auditlog"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
-	"github.com/honua-io/honua-gitops/internal/platform/filelock"
 	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -26,9 +28,18 @@ func appendAudit(ctx context.Context, s *cli.Session, path string, consistency p
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	if err := filelock.TryLockFile(file); err != nil {
-		return fmt.Errorf("%s: another export is writing to it: %w", path, err)
+	lock := flock.New(path)
+	if runtime.GOOS == "windows" { // there, a lock on the file itself would block this process's writes too
+		lock = flock.New(path + ".lock")
 	}
+	locked, err := lock.TryLock()
+	if err != nil {
+		return fmt.Errorf("lock %s: %w", path, err)
+	}
+	if !locked {
+		return fmt.Errorf("%s: another export is writing to it", path)
+	}
+	defer func() { _ = lock.Unlock() }()
 	info, err := file.Stat()
 	if err != nil {
 		return err
