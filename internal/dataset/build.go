@@ -13,7 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
-	"github.com/honua-io/honua-gitops/internal/platform/mmap"
+	"github.com/honua-io/honua-gitops/internal/platform/hugepage"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
 
@@ -144,7 +144,7 @@ func (c *Cache) buildOnDisk(ctx context.Context, key string, m *meter) (*index.I
 		return nil, m.noRoom(err)
 	}
 	defer func() { _ = os.Remove(file.Name()) }() // it has been renamed, or else Prune tries again
-	buffered := mmap.NewWriter(file)
+	buffered := hugepage.NewWriter(file)
 	err = c.build(ctx, m, func(part []byte) error {
 		if err := c.checkReserve(0); err != nil {
 			return err

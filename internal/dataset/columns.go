@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
-	"github.com/honua-io/honua-gitops/internal/platform/mmap"
+	"github.com/honua-io/honua-gitops/internal/platform/hugepage"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
 
@@ -241,7 +241,7 @@ func (c *Cache) writeColumn(ctx context.Context, b *columnBuild, size int64) err
 		return err
 	}
 	defer func() { _ = os.Remove(file.Name()) }() // it has been renamed, or else Prune tries again
-	buffered := mmap.NewWriter(file)
+	buffered := hugepage.NewWriter(file)
 	err = b.index.Guard(func() error { return b.index.WriteColumn(ctx, b.column, buffered) })
 	if err := cmp.Or(err, buffered.Flush(), file.Close()); err != nil {
 		return err

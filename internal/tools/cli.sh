@@ -5,4 +5,4 @@ cd "$(dirname "$0")/../.."
 exec go "$@" \
   ./cmd/honua ./cmd/honua/internal/cli ./cmd/honua/internal/command/... \
   ./cmd/honua/internal/filediff ./cmd/honua/internal/layeredit ./internal/view ./internal/buildinfo ./internal/scaffold \
-  ./internal/network/connection ./internal/network/login ./internal/platform/mmap
+  ./internal/network/connection ./internal/network/login ./internal/platform/hugepage

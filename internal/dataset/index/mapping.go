@@ -1,12 +1,13 @@
 package index
 
 import (
+	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"sync/atomic"
 
-	"github.com/honua-io/honua-gitops/internal/platform/mmap"
+	"github.com/edsrzf/mmap-go"
 )
 
 // mapping is the content of an immutable file, which stays in memory as long as it has users.
@@ -34,9 +35,9 @@ func openMapping(path string, verify func(from io.ReaderAt, size int64) error) (
 	if err := verify(file, info.Size()); err != nil {
 		return nil, err
 	}
-	content, err := mmap.Map(file, int(info.Size()))
+	content, err := mmap.MapRegion(file, int(info.Size()), mmap.RDONLY, 0, 0)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("mapping %s: %w", path, err)
 	}
 	m := newMapping(content)
 	m.path, m.file = path, info
@@ -65,7 +66,8 @@ func (m *mapping) Shared() bool { return m.users.Load() > 1 }
 func (m *mapping) release() bool {
 	last := m.users.Add(-1) == 0
 	if last && m.file != nil {
-		_ = mmap.Unmap(m.content) // it fails only for memory that is not mapped
+		content := mmap.MMap(m.content) // a copy: Unmap clears its receiver, which Size may still read
+		_ = content.Unmap()             // it fails only for memory that is not mapped
 	}
 	if last && m.handle != nil {
 		_ = m.handle.Close() // it was only read
@@ -102,7 +104,7 @@ func (m *mapping) stat() (fs.FileInfo, error) {
 		return os.Stat(m.path)
 	}
 	info, err := m.handle.Stat()
-	if err == nil && mmap.Unlinked(info) {
+	if err == nil && unlinked(info) {
 		return nil, fs.ErrNotExist
 	}
 	return info, err

@@ -1,4 +1,5 @@
-package mmap
+// Package hugepage writes files so that Linux can map them into memory in huge pages.
+package hugepage
 
 import (
 	"io"
