@@ -55,7 +55,7 @@ func (c *Cluster) startDemo(ctx context.Context) error {
 		return err
 	}
 	l.record.DemoStarted = true
-	if err := writeFileAtomically(l.recordFile(), l.record); err != nil {
+	if err := writeJSON(l.recordFile(), l.record); err != nil {
 		return err
 	}
 	if edited {

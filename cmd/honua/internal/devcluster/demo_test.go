@@ -24,7 +24,7 @@ func layoutWith(t *testing.T, dir string, change func(*Options)) (Layout, error)
 
 func TestDemoNeedsItsOwnExample(t *testing.T) {
 	plain := t.TempDir()
-	if err := writeFileAtomically(filepath.Join(plain, "dev.json"), record{Nodes: 1, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}); err != nil {
+	if err := writeJSON(filepath.Join(plain, "dev.json"), record{Nodes: 1, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}); err != nil {
 		t.Fatal(err)
 	}
 	for name, change := range map[string]func(*Options){
@@ -46,7 +46,7 @@ func TestDemoIsTheDefaultOnlyForANewClusterWithoutChosenContent(t *testing.T) {
 	leaveFile := func(name string) func(*Options) {
 		return func(o *Options) {
 			earlier := record{Nodes: 1, BaseHTTP: DefaultBaseHTTP, BasePort: DefaultBasePort}
-			if err := writeFileAtomically(filepath.Join(o.Dir, name), earlier); err != nil {
+			if err := writeJSON(filepath.Join(o.Dir, name), earlier); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -277,7 +277,7 @@ func TestDevSettingsAreValid(t *testing.T) {
 
 func TestLayoutFollowsFlagsAndEarlierRun(t *testing.T) {
 	made := t.TempDir()
-	if err := writeFileAtomically(filepath.Join(made, "dev.json"), record{Nodes: 5, BaseHTTP: 6000, BasePort: 8000, Scaffolded: commitA}); err != nil {
+	if err := writeJSON(filepath.Join(made, "dev.json"), record{Nodes: 5, BaseHTTP: 6000, BasePort: 8000, Scaffolded: commitA}); err != nil {
 		t.Fatal(err)
 	}
 	tests := []struct {

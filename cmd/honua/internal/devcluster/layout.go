@@ -11,6 +11,7 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
 )
 
@@ -135,24 +136,11 @@ func readRecord(path string) (known record, found bool, err error) {
 	return known, true, nil
 }
 
-// writeFileAtomically replaces a file in one step, so that readers see either the old content or the new one.
-func writeFileAtomically(path string, value any) error {
+// writeJSON replaces a file in one step, so that readers see either the old content or the new one.
+func writeJSON(path string, value any) error {
 	content, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
 		return fmt.Errorf("encode %s: %w", path, err)
 	}
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	_, err = file.Write(append(content, '\n'))
-	err = errors.Join(err, file.Chmod(0o644), file.Close())
-	if err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(file.Name())
-		return fmt.Errorf("write %s: %w", path, err)
-	}
-	return nil
+	return durable.WriteFile(path, append(content, '\n'))
 }

@@ -103,7 +103,7 @@ func (r *roster) snapshot() nodesView {
 }
 
 func (r *roster) save() {
-	if err := writeFileAtomically(r.layout.nodesFile(), r.snapshot()); err != nil {
+	if err := writeJSON(r.layout.nodesFile(), r.snapshot()); err != nil {
 		r.say("%v", err)
 	}
 }

@@ -122,7 +122,7 @@ func (c *Cluster) prepare() error {
 		return err
 	}
 	l.record.Scaffolded = l.scaffolded
-	return writeFileAtomically(l.recordFile(), l.record)
+	return writeJSON(l.recordFile(), l.record)
 }
 
 // checkCommitted fails if the branch has no commit, and says which environments it lacks, because the nodes would wait

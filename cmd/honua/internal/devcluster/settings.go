@@ -62,7 +62,7 @@ func (l Layout) writeSettings() error {
 		if err := os.MkdirAll(node.dir, 0o700); err != nil {
 			return fmt.Errorf("make the node's directory: %w", err)
 		}
-		if err := writeFileAtomically(node.configFile(), l.settings(node)); err != nil {
+		if err := writeJSON(node.configFile(), l.settings(node)); err != nil {
 			return err
 		}
 	}
