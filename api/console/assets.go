@@ -6,54 +6,18 @@ import (
 	"embed"
 	"encoding/hex"
 	"html"
-	"io/fs"
 	"net/http"
 	"path"
 	"strings"
-	"sync"
+	"time"
 
-	"github.com/klauspost/compress/gzip"
+	"github.com/klauspost/compress/gzhttp"
 
 	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
 
 //go:embed static
 var static embed.FS
-
-// asset is one file of the pages, ready to be sent.
-type asset struct {
-	body, zipped []byte
-	kind, etag   string
-}
-
-// assets returns the files by name. They are read and compressed once, at the first request.
-var assets = sync.OnceValue(func() map[string]asset {
-	all := map[string]asset{}
-	err := fs.WalkDir(static, "static", func(name string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		body, err := static.ReadFile(name)
-		if err != nil {
-			return err
-		}
-		all[strings.TrimPrefix(name, "static/")] = newAsset(name, body)
-		return nil
-	})
-	if err != nil {
-		panic(err) // not reached: the files are embedded in the program
-	}
-	return all
-})
-
-func newAsset(name string, body []byte) asset {
-	sum := sha256.Sum256(body)
-	var zipped bytes.Buffer
-	zipper := gzip.NewWriter(&zipped)
-	_, _ = zipper.Write(body) // writing to memory cannot fail
-	_ = zipper.Close()
-	return asset{body: body, zipped: zipped.Bytes(), kind: mediaType(name), etag: `"` + hex.EncodeToString(sum[:8]) + `"`}
-}
 
 // mediaType returns the media type of a file. It does not use package mime, whose result depends on the machine.
 func mediaType(name string) string {
@@ -75,45 +39,40 @@ func mediaType(name string) string {
 // Assets serves the scripts and styles of the pages. Browsers ask for them each time, and get them again only if a new
 // version of the program has changed them.
 func Assets() http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		file, found := assets()[strings.TrimPrefix(r.URL.Path, "/")]
-		if !found {
+	return compressed(func(w http.ResponseWriter, r *http.Request) {
+		name := strings.TrimPrefix(r.URL.Path, "/")
+		body, err := static.ReadFile("static/" + name)
+		if err != nil {
 			http.NotFound(w, r)
 			return
 		}
 		w.Header().Set("Cache-Control", "no-cache")
-		file.send(w, r)
+		serveAsset(w, r, name, body)
 	})
 }
 
-func (a asset) send(w http.ResponseWriter, r *http.Request) {
-	header := w.Header()
-	header.Set("Content-Type", a.kind)
-	header.Set("X-Content-Type-Options", "nosniff")
-	header.Set("Vary", "Accept-Encoding")
-	header.Set("Etag", a.etag)
-	if r.Header.Get("If-None-Match") == a.etag {
-		w.WriteHeader(http.StatusNotModified)
-		return
-	}
-	body := a.body
-	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
-		header.Set("Content-Encoding", "gzip")
-		body = a.zipped
-	}
-	_, _ = w.Write(body) // fails only if the browser has closed the connection
+// compressed uses gzip for files of any size, because the console has many small scripts.
+func compressed(handler http.HandlerFunc) http.Handler {
+	wrap, _ := gzhttp.NewWrapper(gzhttp.MinSize(0), gzhttp.EnableZstd(false)) // the options are valid
+	return wrap(handler)
 }
 
 // page answers every URL of the console with the same HTML page, whose script shows the right content. Its links begin
 // with the path that a proxy adds.
-func (h *Handler) page(w http.ResponseWriter, r *http.Request) {
-	file := assets()["index.html"]
-	if prefix := origin.Of(r).Path; prefix != "" {
-		body := file.body
-		for _, path := range []string{"/ui/", "/ogc"} {
-			body = bytes.ReplaceAll(body, []byte(`="`+path), []byte(`="`+html.EscapeString(prefix)+path))
-		}
-		file = newAsset("index.html", body)
+func page(w http.ResponseWriter, r *http.Request) {
+	body, _ := static.ReadFile("static/index.html") // it is embedded
+	prefix := html.EscapeString(origin.Of(r).Path)
+	for _, path := range []string{"/ui/", "/ogc"} {
+		body = bytes.ReplaceAll(body, []byte(`="`+path), []byte(`="`+prefix+path))
 	}
-	file.send(w, r)
+	serveAsset(w, r, "index.html", body)
+}
+
+func serveAsset(w http.ResponseWriter, r *http.Request, name string, body []byte) {
+	sum := sha256.Sum256(body)
+	header := w.Header()
+	header.Set("Content-Type", mediaType(name))
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Etag", `"`+hex.EncodeToString(sum[:8])+`"`)
+	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(body))
 }

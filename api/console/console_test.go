@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -412,7 +413,7 @@ func TestPagesAndTheirPolicy(t *testing.T) {
 			t.Errorf("%s: policy %q", path, policy)
 		}
 	}
-	for name := range assets() {
+	for _, name := range assetNames(t) {
 		status, _, header := s.ask("GET", "/ui/static/"+name, "")
 		if again, _, _ := s.ask("GET", "/ui/static/"+name, "", "If-None-Match", header.Get("Etag")); status != http.StatusOK || again != http.StatusNotModified {
 			t.Errorf("%s: %d, then %d", name, status, again)
@@ -629,19 +630,54 @@ func TestSignInAtTheIssuer(t *testing.T) {
 	}
 }
 
+func assetNames(t *testing.T) (names []string) {
+	t.Helper()
+	err := fs.WalkDir(static, "static", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() {
+			names = append(names, strings.TrimPrefix(name, "static/"))
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return names
+}
+
+func getAsset(t *testing.T, name, acceptEncoding, ifNoneMatch string) *httptest.ResponseRecorder {
+	t.Helper()
+	request := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/"+name, nil)
+	request.Header.Set("Accept-Encoding", acceptEncoding)
+	request.Header.Set("If-None-Match", ifNoneMatch)
+	response := httptest.NewRecorder()
+	Assets().ServeHTTP(response, request)
+	return response
+}
+
 // A page needs little before it shows something, and the background of its maps is small.
 func TestAssetsAreSmall(t *testing.T) {
 	scripts := 0
-	for name, file := range assets() {
+	for _, name := range assetNames(t) {
 		if strings.HasSuffix(name, ".js") {
-			scripts += len(file.zipped)
+			scripts += getAsset(t, name, "gzip", "").Body.Len()
 		}
 	}
-	if land := assets()["land.json"]; len(land.zipped) == 0 || len(land.zipped) > 80<<10 || land.kind != "application/json" {
-		t.Errorf("the outline of land has %d bytes of the type %s", len(land.zipped), land.kind)
+	land := getAsset(t, "land.json", "gzip", "")
+	if kind := land.Header().Get("Content-Type"); land.Body.Len() > 80<<10 || kind != "application/json" {
+		t.Errorf("the outline of land has %d bytes of the type %s", land.Body.Len(), kind)
 	}
 	if scripts > 132<<10 {
 		t.Errorf("the scripts have %d bytes", scripts)
+	}
+}
+
+func TestAssetsHonourRefusedEncodingsAndWeakETags(t *testing.T) {
+	first := getAsset(t, "map.js", "gzip;q=0", "")
+	if encoding := first.Header().Get("Content-Encoding"); first.Code != http.StatusOK || encoding != "" {
+		t.Errorf("got status %d with the encoding %q", first.Code, encoding)
+	}
+	if again := getAsset(t, "map.js", "gzip", "W/"+first.Header().Get("Etag")); again.Code != http.StatusNotModified {
+		t.Errorf("got status %d for a weak ETag", again.Code)
 	}
 }
 

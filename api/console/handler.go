@@ -37,7 +37,7 @@ func New(config Config) (*Handler, error) {
 		h.hosts[strings.ToLower(name)] = true
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /ui/", h.page)
+	mux.Handle("GET /ui/", compressed(page))
 	mux.Handle("GET /ui/static/", http.StripPrefix("/ui/static/", Assets()))
 	mux.HandleFunc("POST /ui/api/{service}/{method}", h.call)
 	mux.HandleFunc("GET /ui/api/{service}/{method}", refuseGet)
