@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -112,9 +113,9 @@ func age(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case d >= 2*day:
-		return quantity.Count(int(d/day), "day", "days")
+		return english.Plural(int(d/day), "day", "days")
 	case d >= 2*time.Hour:
-		return quantity.Count(int(d/time.Hour), "hour", "hours")
+		return english.Plural(int(d/time.Hour), "hour", "hours")
 	}
-	return quantity.Count(int(max(d, 0)/time.Minute), "minute", "minutes")
+	return english.Plural(int(max(d, 0)/time.Minute), "minute", "minutes")
 }

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -62,7 +64,7 @@ func waitsOfTables(state *fsm.State, d *fsm.Deployment, missing func() []*captur
 		}
 	}
 	if more > 0 {
-		message := fmt.Sprintf("%s: honua capture list -e %s", quantity.Count(more, "more table", "more tables"), d.Environment)
+		message := fmt.Sprintf("%s: honua capture list -e %s", english.Plural(more, "more table", "more tables"), d.Environment)
 		waits = append(waits, wait{code: waitCapture, message: message})
 	}
 	return waits

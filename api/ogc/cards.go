@@ -4,9 +4,10 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize/english"
 
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
@@ -55,7 +56,7 @@ func (x *exchange) collectCards(ctx context.Context, layers ...*registry.Layer) 
 			Period: periodText(intervalsOf(layer)),
 		}
 		if summary.Count >= 0 {
-			c.Count = countText(summary.Count, "feature")
+			c.Count = english.Plural(summary.Count, "feature", "")
 		}
 		if box := boxOf(layer); box != nil {
 			half := len(box) / 2
@@ -107,14 +108,6 @@ func geometryLabel(geometryType string) string {
 		return "Polygons"
 	}
 	return "Any geometry"
-}
-
-// countText returns a count with its noun, such as "1,855 features".
-func countText(count int, noun string) string {
-	if count != 1 {
-		noun += "s"
-	}
-	return groupDigits(strconv.Itoa(count)) + " " + noun
 }
 
 // Longitudes returns the west and east of the box for people.

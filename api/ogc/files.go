@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/internal/serving/edition/filecache"
@@ -128,7 +130,7 @@ func (x *exchange) requestedFile(layer *registry.Layer) (chosen *downloadFormat,
 			return offer, true
 		}
 	}
-	x.problem(http.StatusNotFound, "The files of this collection are "+enumerate(editionFileNames(id), "and")+".")
+	x.problem(http.StatusNotFound, "The files of this collection are "+english.WordSeries(editionFileNames(id), "and")+".")
 	return nil, false
 }
 

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/serving/export"
 )
@@ -102,10 +101,4 @@ func (f *downloadFormat) enclosure(href string) link {
 // latestVersion returns the link from an error about an earlier file to the current one.
 func (f *downloadFormat) latestVersion(href string) link {
 	return link{Href: href, Rel: "latest-version", Type: f.mediaType, Title: "Current file"}
-}
-
-// enumerate joins two or more words, as in "a, b and c".
-func enumerate(words []string, conjunction string) string {
-	last := len(words) - 1
-	return strings.Join(words[:last], ", ") + " " + conjunction + " " + words[last]
 }

@@ -7,9 +7,6 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"github.com/honua-io/honua-gitops/api/ogc/internal/prose"
-	"github.com/honua-io/honua-gitops/internal/network/origin"
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"html/template"
 	"maps"
 	"net/http"
@@ -22,10 +19,14 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/honua-io/honua-gitops/api/ogc/internal/prose"
 	"github.com/honua-io/honua-gitops/api/ogc/internal/spool"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/internal/network/origin"
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // Pages configures the HTML pages for browsers: they show the same documents that programs get, with a map.
@@ -646,8 +647,8 @@ func propertyText(feature map[string]any, name string) string {
 // groupDigits writes a count with commas between groups of three digits.
 func groupDigits(value any) string {
 	text := cellText(value)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
+	if count, err := strconv.Atoi(text); err == nil {
+		return quantity.Number(count)
 	}
 	return text
 }

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -231,7 +233,7 @@ func filePaths() object {
 	}
 	name := object{
 		"name": "fileName", "in": "path", "required": true, "schema": object{"type": "string"},
-		"description": "The id of the collection, followed by " + enumerate(editionFileNames(""), "or") + ".",
+		"description": "The id of the collection, followed by " + english.WordSeries(editionFileNames(""), "or") + ".",
 	}
 	checksum := object{
 		"name": "sha256", "in": "path", "required": true, "schema": object{"type": "string", "pattern": "^([0-9a-f]{64}|(key|exact)-[0-9a-f]+)$"},

@@ -1,6 +1,8 @@
 package ogc
 
 import (
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
@@ -53,7 +55,7 @@ func apiParameters(settings model.OgcSettings, layers []*registry.Layer) object 
 		"format": query("f", "Format of the response; the header Accept decides otherwise.", object{
 			"type": "string", "enum": []string{"geojson", "json"}}),
 		"itemsFormat": query("f", "Format of the response; the header Accept decides otherwise. "+
-			enumerate(downloadNames(), "and")+" are downloads of all selected features, or of as many as limit says.",
+			english.WordSeries(downloadNames(), "and")+" are downloads of all selected features, or of as many as limit says.",
 			object{"type": "string", "enum": append([]string{"geojson", "json"}, downloadNames()...)}),
 	}
 }

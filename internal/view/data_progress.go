@@ -3,7 +3,7 @@ package view
 import (
 	"fmt"
 
-	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -29,5 +29,5 @@ func (p *DataProgress) String() string {
 	if p.Step == "import" {
 		verb = "imports"
 	}
-	return fmt.Sprintf("%s data: %s of %s", verb, bytesize.Format(p.DoneBytes), bytesize.Format(p.TotalBytes))
+	return fmt.Sprintf("%s data: %s of %s", verb, quantity.Bytes(p.DoneBytes), quantity.Bytes(p.TotalBytes))
 }

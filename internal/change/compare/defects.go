@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -68,7 +70,7 @@ func newDefects(old, next *view, pairs *pairing.Result) []pairing.Evidence {
 		if is.count <= was.count || was.habitual {
 			continue
 		}
-		message := quantity.Count(is.count, is.singular, is.plural)
+		message := english.Plural(is.count, is.singular, is.plural)
 		if was.count > 0 {
 			message += ", up from " + quantity.Number(was.count)
 		}

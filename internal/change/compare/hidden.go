@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
@@ -72,7 +74,7 @@ func hiddenRowsSign(ctx context.Context, old, next *view, r revelation) []pairin
 	for _, column := range next.excludingColumns(ctx) {
 		if rows := unseenValues(old, next, column); len(rows) > 0 {
 			found = append(found, fmt.Sprintf("%s a new value in %s, which the filter does not exclude",
-				quantity.Count(len(rows), "visible row has", "visible rows have"), column))
+				english.Plural(len(rows), "visible row has", "visible rows have"), column))
 			r.rows = append(r.rows, rows...)
 			break
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -45,7 +47,7 @@ func lostGeometries(old, next *view, change datachange.Summary) []string {
 	if 2*lost <= total {
 		return nil
 	}
-	return []string{fmt.Sprintf("the geometry is lost in %s of %s", quantity.Number(lost), quantity.Count(total, "feature", "features"))}
+	return []string{fmt.Sprintf("the geometry is lost in %s of %s", quantity.Number(lost), english.Plural(total, "feature", "features"))}
 }
 
 func (v *view) geometryCount() (count int) {
@@ -79,5 +81,5 @@ func lostColumns(old, next *view, change datachange.Summary) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("the file loses %s of %s: %s",
-		quantity.Number(len(removed)), quantity.Count(total, "column", "columns"), quantity.List(removed, namedColumns))}
+		quantity.Number(len(removed)), english.Plural(total, "column", "columns"), quantity.List(removed, namedColumns))}
 }

@@ -5,9 +5,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // announceReassignedIDs warns of the features that get other ids because their layer enters or leaves
@@ -27,7 +28,7 @@ func (r Request) announceReassignedIDs(plan *plans.Plan, changes []plans.LayerDa
 }
 
 func reassignedIDs(count int) string {
-	return quantity.Count(count, "feature id changes", "feature ids change")
+	return english.Plural(count, "feature id changes", "feature ids change")
 }
 
 // compareCapturedIDs compares the served captures of the layers that gain VisibleIDs with themselves, because a

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -73,13 +75,13 @@ func JudgeTable(layer *model.Layer, check, rows, violations int) (Failure, bool)
 
 func countFailure(layer *model.Layer, check, rows int, data string) Failure {
 	c := layer.Checks[check]
-	summary := fmt.Sprintf("the check %s fails with %s", c.Name(), quantity.Count(rows, "row", "rows"))
+	summary := fmt.Sprintf("the check %s fails with %s", c.Name(), english.Plural(rows, "row", "rows"))
 	return newFailure(layer, check, summary, fmt.Sprintf(" in %s; expected %s", data, c.Count))
 }
 
 func rowFailure(layer *model.Layer, check, rows, failed int, details string) Failure {
 	summary := fmt.Sprintf("the check %s fails in %s of %s",
-		layer.Checks[check].Name(), quantity.Number(failed), quantity.Count(rows, "row", "rows"))
+		layer.Checks[check].Name(), quantity.Number(failed), english.Plural(rows, "row", "rows"))
 	return newFailure(layer, check, summary, details)
 }
 

@@ -6,12 +6,11 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"github.com/honua-io/honua-gitops/internal/model"
-
+	"github.com/dustin/go-humanize/english"
 	"golang.org/x/text/encoding/charmap"
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // garbledText finds values that are newly encoded twice, or that have lost letters. The tally has those of the pairs.
@@ -41,7 +40,7 @@ func (r *Result) garbledText(t *tally) Evidence {
 	if total == 0 {
 		return Evidence{}
 	}
-	message := fmt.Sprintf("%s garbled by a wrong encoding, in %s", quantity.Count(total, "value is", "values are"), listColumns(names))
+	message := fmt.Sprintf("%s garbled by a wrong encoding, in %s", english.Plural(total, "value is", "values are"), listColumns(names))
 	return Evidence{Code: model.SignGarbledText, Message: message, Rows: m.rowsWhere(m.isGarbled)}
 }
 

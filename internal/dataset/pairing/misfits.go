@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -76,11 +78,11 @@ func (m *matcher) formClauses(surveys []formSurvey, broken, tooLarge []int) (cla
 	for column, c := range m.columns {
 		if count := broken[column]; count > 0 {
 			clauses = append(clauses, fmt.Sprintf("%s unlike the %s in %s",
-				quantity.Count(count, "new value is", "new values are"), surveys[column].usual.kind.plural(), c.Name))
+				english.Plural(count, "new value is", "new values are"), surveys[column].usual.kind.plural(), c.Name))
 		}
 		if count := tooLarge[column]; count > 0 {
 			clauses = append(clauses, fmt.Sprintf("%s at least %d times the largest in %s",
-				quantity.Count(count, "new number is", "new numbers are"), rangeFactor, c.Name))
+				english.Plural(count, "new number is", "new numbers are"), rangeFactor, c.Name))
 		}
 	}
 	return clauses

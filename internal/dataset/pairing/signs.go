@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -67,12 +69,12 @@ func (m *matcher) changedRows(affected func(i int32, column int, is []byte) bool
 
 func listColumns(names []string) string {
 	if more := len(names) - maxNamedColumns; more > 0 {
-		return fmt.Sprintf("%s and %s", strings.Join(names[:maxNamedColumns], ", "), quantity.Count(more, "more column", "more columns"))
+		return fmt.Sprintf("%s and %s", strings.Join(names[:maxNamedColumns], ", "), english.Plural(more, "more column", "more columns"))
 	}
 	return strings.Join(names, ", ")
 }
 
 // outOf formats "186 of 1,855 features".
 func outOf(count, total int) string {
-	return quantity.Number(count) + " of " + quantity.Count(total, "feature", "features")
+	return quantity.Number(count) + " of " + english.Plural(total, "feature", "features")
 }

@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"iter"
 	"math/bits"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
 // Skip returns the index after the value that begins at i.
@@ -165,13 +167,10 @@ func Member(object []byte, name string) []byte {
 // Shorten quotes a value of the file in a message.
 func Shorten(value []byte) string {
 	const limit = 40
-	switch {
-	case len(value) == 0:
+	if len(value) == 0 {
 		return "missing"
-	case len(value) > limit:
-		return string(bytes.ToValidUTF8(value[:limit], nil)) + "…"
 	}
-	return string(value)
+	return excerpt.Bytes(string(value), limit)
 }
 
 // AppendDistinct adds an object in which each member stands once, with its last value. It returns the name of a member

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -79,10 +81,7 @@ func enumerate(names []string, plural string) string {
 	if more := len(names) - limit; more > 1 {
 		names = append(names[:limit:limit], fmt.Sprintf("%d more %s", more, plural))
 	}
-	if last := len(names) - 1; last > 0 {
-		return strings.Join(names[:last], ", ") + " and " + names[last]
-	}
-	return strings.Join(names, "")
+	return english.WordSeries(names, "and")
 }
 
 func appendUnique(list []string, name string) []string {

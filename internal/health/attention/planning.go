@@ -5,7 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
-	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -29,9 +29,9 @@ func DescribePlanning(p *pb.Planning) string {
 	done, total := p.GetDoneBytes(), p.GetTotalBytes()
 	switch {
 	case total > 0:
-		text = fmt.Sprintf("%s: %s of %s", text, bytesize.Format(done), bytesize.Format(total))
+		text = fmt.Sprintf("%s: %s of %s", text, quantity.Bytes(done), quantity.Bytes(total))
 	case done > 0:
-		text = fmt.Sprintf("%s: %s so far", text, bytesize.Format(done))
+		text = fmt.Sprintf("%s: %s so far", text, quantity.Bytes(done))
 	}
 	if head := p.GetNewerHead(); head != "" {
 		text += "; the newer commit " + short(head) + " is next"

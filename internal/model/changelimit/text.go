@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -71,7 +73,7 @@ func braces(members []string) string {
 // layer.
 func (l Limits) Consequence(features int) string {
 	removable := min(features, l.Of(Removed).allowed(features, allowanceFor(features)))
-	share := quantity.Number(removable) + " of " + quantity.Count(features, "feature", "features")
+	share := quantity.Number(removable) + " of " + english.Plural(features, "feature", "features")
 	if l.Bounds != nil {
 		return fmt.Sprintf("Without review, one load could then replace %s with others anywhere in the box, and leave as few as %s.", share, quantity.Number(l.Bounds.Min))
 	}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -31,7 +33,7 @@ func (u Usage) Exceeded() bool { return u.Count > u.allowed }
 // String describes the change and the limit.
 func (u Usage) String() string {
 	count := quantity.Number(u.Count)
-	features := quantity.Count(u.Features, "feature", "features")
+	features := english.Plural(u.Features, "feature", "features")
 	var text string
 	switch {
 	case u.Measure == BelowMin:

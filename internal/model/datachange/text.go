@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -59,7 +61,7 @@ func appendCount(list []string, count int, singular, plural string) []string {
 	if count <= 0 {
 		return list
 	}
-	return append(list, quantity.Count(count, singular, plural))
+	return append(list, english.Plural(count, singular, plural))
 }
 
 // geometryCounts counts the features that lose their geometry, are shifted, or are reshaped. The distances are those
@@ -95,7 +97,7 @@ func (c Summary) revealedClause() string {
 	if c.Revealed == 0 {
 		return ""
 	}
-	return quantity.Count(c.Revealed, "hidden row becomes visible", "hidden rows become visible")
+	return english.Plural(c.Revealed, "hidden row becomes visible", "hidden rows become visible")
 }
 
 // changedColumns returns the columns whose values change, the most frequent first.
@@ -145,7 +147,7 @@ func mainOf(columns []string) string {
 	if len(columns) <= mainColumns {
 		return strings.Join(columns, ", ")
 	}
-	return fmt.Sprintf("%s (%s)", strings.Join(columns[:mainColumns], ", "), quantity.Count(len(columns)-mainColumns, "more column", "more columns"))
+	return fmt.Sprintf("%s (%s)", strings.Join(columns[:mainColumns], ", "), english.Plural(len(columns)-mainColumns, "more column", "more columns"))
 }
 
 func (c Summary) withCounts(columns []string) string {
@@ -160,7 +162,7 @@ func (c Summary) idClause() string {
 	if c.Renumbered == 0 {
 		return ""
 	}
-	text := quantity.Count(c.Renumbered, "feature id changes, so links to this feature break", "feature ids change, so links to these features break")
+	text := english.Plural(c.Renumbered, "feature id changes, so links to this feature break", "feature ids change, so links to these features break")
 	switch {
 	case c.StableIDColumn == "":
 		return text
@@ -168,7 +170,7 @@ func (c Summary) idClause() string {
 		return fmt.Sprintf("%s (%s is stable: set idColumn: %[2]s)", text, c.StableIDColumn)
 	}
 	return fmt.Sprintf("%s (%s is stable: fix its %s, and set idColumn: %[2]s)", text, c.StableIDColumn,
-		quantity.Count(c.StableIDGaps, "missing or repeated value", "missing or repeated values"))
+		english.Plural(c.StableIDGaps, "missing or repeated value", "missing or repeated values"))
 }
 
 // signClauses names the signs that the layer expects, and says if a rollback undoes any. The others are among the plan's

@@ -4,6 +4,7 @@ package excerpt
 import (
 	"strconv"
 	"strings"
+	"unicode/utf8"
 )
 
 const ellipsis = "…"
@@ -26,6 +27,14 @@ func Runes(text string, limit int) string {
 		count++
 	}
 	return text
+}
+
+// Fit is like Runes, but the ellipsis counts towards the limit, which must be positive.
+func Fit(text string, limit int) string {
+	if utf8.RuneCountInString(text) <= limit {
+		return text
+	}
+	return Runes(text, limit-1)
 }
 
 // MaxQuoted is the maximum number of bytes that a message quotes from a file.

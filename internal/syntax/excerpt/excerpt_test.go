@@ -38,3 +38,11 @@ func TestQuoteCutsLongTextsBetweenCharacters(t *testing.T) {
 		}
 	}
 }
+
+func TestFitCountsTheEllipsis(t *testing.T) {
+	for text, want := range map[string]string{"": "", "Köln": "Köln", "Zürich": "Zür…"} {
+		if got := Fit(text, 4); got != want {
+			t.Errorf("Fit(%q) = %q, want %q", text, got, want)
+		}
+	}
+}

@@ -8,16 +8,13 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 // Clip cuts a text to one line of at most length characters.
 func Clip(text string, length int) string {
-	runes := []rune(strings.Join(strings.Fields(terminal.Sanitize(text)), " "))
-	if len(runes) <= length {
-		return string(runes)
-	}
-	return string(runes[:length-1]) + "…"
+	return excerpt.Fit(strings.Join(strings.Fields(terminal.Sanitize(text)), " "), length)
 }
 
 // Clip is like the function Clip, but does not shorten texts in a wide table.
@@ -58,12 +55,4 @@ func PrintField(w io.Writer, name, value string) {
 	if value != "" {
 		fmt.Fprintf(w, "%-14s %s\n", name+":", terminal.Sanitize(value))
 	}
-}
-
-// Count formats a count with a noun whose plural ends in s, such as "2 layers".
-func Count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

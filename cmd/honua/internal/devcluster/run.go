@@ -11,13 +11,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/gofrs/flock"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/newrepo"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // Config configures a development cluster.
@@ -193,7 +193,7 @@ func (c *Cluster) supervise(ctx context.Context) error {
 	c.welcome(running, status.GetLeaderId(), time.Since(began))
 	all.Go(func() { c.announceLeaders(running, status.GetTerm()) })
 	<-running.Done()
-	c.say("stopping %s", quantity.Count(len(c.layout.nodes), "node", "nodes"))
+	c.say("stopping %s", english.Plural(len(c.layout.nodes), "node", "nodes"))
 	if cause := context.Cause(running); ctx.Err() == nil && !errors.Is(cause, context.Canceled) {
 		return cause
 	}

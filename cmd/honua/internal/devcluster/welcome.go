@@ -13,8 +13,9 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/network/connection"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
@@ -54,7 +55,7 @@ func (c *Cluster) welcome(ctx context.Context, leader string, took time.Duration
 	}
 	text.WriteString(c.demoInvitation(ctx))
 	text.WriteString(c.captureInvitation(ctx))
-	nodesServe := quantity.Count(len(c.layout.nodes), "node serves", "nodes serve")
+	nodesServe := english.Plural(len(c.layout.nodes), "node serves", "nodes serve")
 	fmt.Fprintf(&text, "ready: %s %s after %s; Ctrl-C stops the cluster\n", nodesServe, c.served(ctx), seconds(took))
 	c.saying.Lock()
 	defer c.saying.Unlock()

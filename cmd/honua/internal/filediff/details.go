@@ -7,8 +7,11 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -41,7 +44,7 @@ func (f *File) details(wide bool) (lines []detail) {
 		lines = append(lines, detail{feature.label, feature.Name, feature.details(wide)})
 	}
 	for i := range lines {
-		lines[i].name = string(clip([]rune(lines[i].name)))
+		lines[i].name = excerpt.Fit(lines[i].name, maxCharacters)
 	}
 	return lines
 }
@@ -50,7 +53,7 @@ func andMore(count int, singular, plural string) string {
 	if count <= 0 {
 		return ""
 	}
-	return ", and " + quantity.Count(count, singular, plural)
+	return ", and " + english.Plural(count, singular, plural)
 }
 
 // details returns the move and the values in one line.
@@ -130,15 +133,15 @@ func valueText(value []byte, wide bool) string {
 	if wide {
 		return readable(value)
 	}
-	return string(clip([]rune(readable(value))))
+	return excerpt.Fit(readable(value), maxCharacters)
 }
 
 func changeText(before, after []byte, wide bool) string {
-	was, is := []rune(readable(before)), []rune(readable(after))
+	was, is := readable(before), readable(after)
 	if !wide {
-		was, is = excerpts(was, is)
+		was, is = excerpts([]rune(was), []rune(is))
 	}
-	return string(was) + " -> " + string(is)
+	return was + " -> " + is
 }
 
 // readable formats a JSON value for display. It decodes each string and quotes it again, so that an escape such as \u00e9
@@ -158,7 +161,7 @@ func readable(value []byte) string {
 }
 
 // excerpts shortens two values to the part in which they begin to differ.
-func excerpts(before, after []rune) (_, _ []rune) {
+func excerpts(before, after []rune) (_, _ string) {
 	common := 0
 	for common < min(len(before), len(after)) && before[common] == after[common] {
 		common++
@@ -167,12 +170,5 @@ func excerpts(before, after []rune) (_, _ []rune) {
 		before = append([]rune("…"), before[skipped:]...)
 		after = append([]rune("…"), after[skipped:]...)
 	}
-	return clip(before), clip(after)
-}
-
-func clip(text []rune) []rune {
-	if len(text) <= maxCharacters {
-		return text
-	}
-	return append(text[:maxCharacters-1], '…')
+	return excerpt.Fit(string(before), maxCharacters), excerpt.Fit(string(after), maxCharacters)
 }

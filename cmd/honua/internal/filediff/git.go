@@ -8,9 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // clone is a folder of a Git repository, usually its root. It is read with the user's git, which knows their ignore rules
@@ -152,7 +153,7 @@ func ResolveRange(ctx context.Context, dir, from, to string) (Range, error) {
 	count, _ := clone(dir).line(ctx, "rev-list", "--count", last+".."+first) // plans also work without git
 	if behind, _ := strconv.Atoi(count); behind > 0 {
 		r.Warning = fmt.Sprintf("%s is %s behind %s, whose newer changes appear reversed. To see only those of %[1]s, use --from %[3]s...",
-			end, quantity.Count(behind, "commit", "commits"), start)
+			end, english.Plural(behind, "commit", "commits"), start)
 	}
 	return r, nil
 }

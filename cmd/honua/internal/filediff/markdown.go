@@ -6,6 +6,8 @@ import (
 	"io"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
@@ -37,7 +39,7 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	}
 	for i, block := range blocks {
 		if out.Len()+len(block) > maxMarkdownBytes {
-			fmt.Fprintf(&out, "\n… and %s\n", quantity.Count(len(blocks)-i, "more file", "more files"))
+			fmt.Fprintf(&out, "\n… and %s\n", english.Plural(len(blocks)-i, "more file", "more files"))
 			break
 		}
 		out.WriteString(block)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -219,7 +221,7 @@ func (r *Report) unexamined() string {
 		parts = append(parts, quantity.List(append(names, unrelated...), maxNames))
 	}
 	if sidecars > 0 {
-		parts = append(parts, quantity.Count(sidecars, "sidecar file", "sidecar files"))
+		parts = append(parts, english.Plural(sidecars, "sidecar file", "sidecar files"))
 	}
 	return strings.Join(parts, "; ")
 }

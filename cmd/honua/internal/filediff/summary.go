@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -93,7 +95,7 @@ func (c *comparison) describeAlone() {
 	f.Data = &datachange.Summary{After: f.Data.After, Signs: f.Data.Signs, Reason: "the old version cannot be read"}
 	f.Summary = "not compared, because the old version cannot be read"
 	if c.after.index != nil {
-		f.Summary += "; the new one has " + quantity.Count(*f.Data.After, "feature", "features")
+		f.Summary += "; the new one has " + english.Plural(*f.Data.After, "feature", "features")
 	}
 }
 
@@ -128,10 +130,10 @@ func (f *File) summarize() {
 	change := f.change
 	clauses := []string{f.countsClause(), columnClauses(change)}
 	if change.Renumbered > 0 {
-		clauses = append(clauses, quantity.Count(change.Renumbered, "feature id changes", "feature ids change"))
+		clauses = append(clauses, english.Plural(change.Renumbered, "feature id changes", "feature ids change"))
 	}
 	if added := change.Columns.Added; len(added) > 0 {
-		clauses = append(clauses, "adds "+quantity.Count(len(added), "column", "columns")+": "+quantity.List(added, maxNames))
+		clauses = append(clauses, "adds "+english.Plural(len(added), "column", "columns")+": "+quantity.List(added, maxNames))
 	}
 	clauses = slices.DeleteFunc(clauses, func(clause string) bool { return clause == "" })
 	switch {
@@ -143,7 +145,7 @@ func (f *File) summarize() {
 	}
 	if f.RowNumbers > 0 {
 		place := cmp.Or(quantity.List(f.counters, maxNames), "the ids")
-		clauses = append(clauses, quantity.Count(f.RowNumbers, "row number changes", "row numbers change")+" in "+place)
+		clauses = append(clauses, english.Plural(f.RowNumbers, "row number changes", "row numbers change")+" in "+place)
 	}
 	if f.CRS != nil {
 		clauses = append(clauses, fmt.Sprintf("the CRS changes from %s to %s", f.CRS.Before, f.CRS.After))
@@ -171,7 +173,7 @@ func (f *File) countsClause() string {
 	for kind, words := range geometryKinds {
 		if sizes := f.sizes[kind]; len(sizes) > 0 {
 			change.Rounded -= len(sizes)
-			count := quantity.Count(len(sizes), words.singular, words.plural)
+			count := english.Plural(len(sizes), words.singular, words.plural)
 			geometries = append(geometries, count+describeSizes(pairing.GeometryKind(kind), sizes))
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
@@ -116,7 +118,7 @@ func (r *run) judgeUnreadable(ctx context.Context) {
 			continue
 		}
 		const maxNames = 3
-		summary := quantity.Count(len(paths), "file cannot be read", "files cannot be read")
+		summary := english.Plural(len(paths), "file cannot be read", "files cannot be read")
 		sign := datachange.Sign{
 			Code: model.SignNewDefects, Status: datachange.SignRaised, Rows: quantity.List(names, maxNames),
 			Message: fmt.Sprintf("%s, although similar files in this folder can", summary),

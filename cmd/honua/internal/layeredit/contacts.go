@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/profile"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // contactWarnings names the published columns that contain email addresses or phone numbers.
@@ -42,7 +43,7 @@ func (e *Editor) contactWarnings(ctx context.Context, source model.DataSource, f
 		warn("a phone number", summary.Phones)
 	}
 	if readErr != nil { // a slow view can still be published
-		rows := quantity.Count(int(profiles[0].Summary().Rows), "row", "rows")
+		rows := english.Plural(int(profiles[0].Summary().Rows), "row", "rows")
 		warnings = append(warnings, fmt.Sprintf(
 			"not all rows were searched for email addresses and phone numbers; the search stopped after %s: %v", rows, readErr))
 	}
@@ -55,7 +56,7 @@ func contactWarning(column, kind string, matches profile.Matches, isID bool) str
 		remedy = "choose another id column, and remove this one from the layer's properties"
 	}
 	return fmt.Sprintf("%q is published, and seems to contain %s in %s, such as %q; if that is confidential, %s; otherwise list %q in its expectedChanges",
-		column, kind, quantity.Count(int(matches.Count), "row", "rows"), matches.Examples[0], remedy, model.ContactEntry(column))
+		column, kind, english.Plural(int(matches.Count), "row", "rows"), matches.Examples[0], remedy, model.ContactEntry(column))
 }
 
 // searchedColumns returns the columns that readers get, also as ids, and that can hold contact details.

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/columnname"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
@@ -127,7 +128,7 @@ func (i *inspection) warnOfNumberedIDs() {
 		advice = fmt.Sprintf("%q looks stable: run %s", better.name, command(shell.QuoteIfNeeded(better.name)))
 	} else if name := i.rowNumbers.almostKey; name != "" {
 		advice = fmt.Sprintf("%q looks stable: fix its %s, and run %s", name,
-			quantity.Count(i.rowNumbers.gaps, "missing or repeated value", "missing or repeated values"), command(shell.QuoteIfNeeded(name)))
+			english.Plural(i.rowNumbers.gaps, "missing or repeated value", "missing or repeated values"), command(shell.QuoteIfNeeded(name)))
 	}
 	i.Findings = append(i.Findings, geo.Finding{
 		Field: "idColumn", Warning: true,

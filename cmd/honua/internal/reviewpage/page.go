@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/dustin/go-humanize/english"
 	"google.golang.org/protobuf/encoding/protojson"
 
 	"github.com/honua-io/honua-gitops/api/console"
@@ -77,7 +78,7 @@ func (p *Page) EndSection(name string, plan plans.Plan) (err error) {
 	message.Migrations = nil
 	message.Breaking = nil
 	if omitted := truncate(&message.Added) + truncate(&message.Modified) + truncate(&message.Removed); omitted > 0 {
-		s.Notes = append(s.Notes, "The list leaves out "+quantity.Count(omitted, "change", "changes")+"; -o json has all.")
+		s.Notes = append(s.Notes, "The list leaves out "+english.Plural(omitted, "change", "changes")+"; -o json has all.")
 	}
 	for _, list := range []*[]string{&message.Warnings, &message.ExistingWarnings} {
 		*list = quantity.Truncate(*list, maxLines)

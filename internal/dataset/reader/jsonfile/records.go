@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
@@ -15,7 +17,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
-	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
 // errNotJSON says that a file of records has a syntax error.
@@ -172,7 +173,7 @@ func (r *recordReader) finish() error {
 
 func (r *recordReader) warn(code string, count int, singular, plural, problem string) {
 	if count > 0 {
-		r.sink.Warn(reader.Warning{Code: code, Count: count, Message: quantity.Count(count, singular, plural) + " " + problem})
+		r.sink.Warn(reader.Warning{Code: code, Count: count, Message: english.Plural(count, singular, plural) + " " + problem})
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -245,7 +246,7 @@ func printLayers(w io.Writer, answer layersView, updated bool) error {
 	var out strings.Builder
 	row := func(label string, values ...string) { printRow(&out, label, values...) }
 	for i, layer := range answer.Layers {
-		verb, features := "Added", cli.Count(layer.Features, "feature")
+		verb, features := "Added", english.Plural(layer.Features, "feature", "")
 		if updated && len(layer.Changes) > 0 {
 			verb = "Updated"
 		} else if updated {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
@@ -173,9 +174,9 @@ func (job validator) describe(p validation.Problem) string {
 }
 
 func printSummary(w io.Writer, v validation.Result) {
-	fmt.Fprintf(w, "%s is valid: %s, %s\n", v.Environment, cli.Count(v.Services, "service"), cli.Count(v.Layers, "layer"))
+	fmt.Fprintf(w, "%s is valid: %s, %s\n", v.Environment, english.Plural(v.Services, "service", ""), english.Plural(v.Layers, "layer", ""))
 	if v.Unchecked > 0 {
 		fmt.Fprintf(w, "The data of %s are not in the repository and were not checked: --data FOLDER compares tables and columns, and names layers that get slower from page to page.\n",
-			cli.Count(v.Unchecked, "layer"))
+			english.Plural(v.Unchecked, "layer", ""))
 	}
 }

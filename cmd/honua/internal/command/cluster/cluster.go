@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
@@ -68,7 +69,7 @@ func newClusterStatusCommand(s *cli.Session) *cobra.Command {
 					return err
 				}
 				if tolerance := status.FailureTolerance; tolerance != nil {
-					fmt.Fprintf(w, "\nFailure tolerance: %s\n", cli.Count(int(*tolerance), "voter"))
+					fmt.Fprintf(w, "\nFailure tolerance: %s\n", english.Plural(int(*tolerance), "voter", ""))
 				}
 				entries := view.NewAttentionEntries(answer.GetAttention().GetEntries())
 				cli.PrintLines(w, "", "! ", cli.AttentionLines(entries, false))

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
@@ -20,7 +21,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
-	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -149,7 +150,7 @@ func printLaterSnapshot(s *cli.Session, path string) error {
 	}
 	return s.Print(snapshotView{File: path, Size: info.Size(), Records: map[string]uint64{}}, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s is intact: %s, in a later format: inspect and restore it with the cluster's version of honua\n",
-			path, bytesize.Format(info.Size()))
+			path, quantity.Bytes(info.Size()))
 		return err
 	})
 }
@@ -198,7 +199,7 @@ func inspectSnapshot(s *cli.Session, path string) error {
 	}
 	warnOfMissingData(s, shown)
 	return s.Print(shown, func(w io.Writer) error {
-		fmt.Fprintf(w, "%s is intact: %s, format %d\n", path, bytesize.Format(shown.Size), shown.StateFormat)
+		fmt.Fprintf(w, "%s is intact: %s, format %d\n", path, quantity.Bytes(shown.Size), shown.StateFormat)
 		cli.PrintField(w, "Cluster", shown.ClusterName+" "+shown.ClusterID)
 		cli.PrintField(w, "Time", shown.Time)
 		cli.PrintField(w, "Epoch", cli.Number(shown.Epoch))
@@ -213,7 +214,7 @@ func inspectSnapshot(s *cli.Session, path string) error {
 
 func warnOfMissingData(s *cli.Session, shown snapshotView) {
 	if len(shown.MissingData) > 0 {
-		fmt.Fprintf(s.Err, "warning: %s lacks %s, which a restore cannot bring back:\n", shown.File, cli.Count(len(shown.MissingData), "data file"))
+		fmt.Fprintf(s.Err, "warning: %s lacks %s, which a restore cannot bring back:\n", shown.File, english.Plural(len(shown.MissingData), "data file", ""))
 	}
 	for _, file := range shown.MissingData {
 		fmt.Fprintln(s.Err, " ", terminal.Sanitize(file))

@@ -12,7 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
-	"github.com/honua-io/honua-gitops/internal/syntax/bytesize"
+	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -72,7 +72,7 @@ func newDataListCommand(s *cli.Session) *cobra.Command {
 				if err := printDataFiles(w, list.Files); err != nil {
 					return err
 				}
-				used := bytesize.Format(list.Bytes) + " of " + bytesize.Format(list.MaxBytes)
+				used := quantity.Bytes(list.Bytes) + " of " + quantity.Bytes(list.MaxBytes)
 				if _, err := fmt.Fprintf(w, "%s in use (GitOps.Limits.MaxDataBytes)\n", used); err != nil {
 					return err
 				}
@@ -97,7 +97,7 @@ func printDataFiles(w io.Writer, files []dataFileView) error {
 		if f.RemovedAt != "" {
 			path += " (removed by " + f.RemovedBy + ": " + f.Reason + ")"
 		}
-		t.Row(f.SHA256, bytesize.Format(f.Size), fmt.Sprint(f.Versions), terminal.Sanitize(path), view.Short(f.Commit), f.CommittedAt,
+		t.Row(f.SHA256, quantity.Bytes(f.Size), fmt.Sprint(f.Versions), terminal.Sanitize(path), view.Short(f.Commit), f.CommittedAt,
 			terminal.Sanitize(strings.Join(f.Environments, ",")), fmt.Sprint(len(f.Nodes)))
 	}
 	return t.Flush()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/api/client"
@@ -139,7 +140,7 @@ func printDrift(s *cli.Session, d driftView, exitCode bool) error {
 		if !d.Drift {
 			fmt.Fprintf(w, "%s: no drift, every node serves %s\n", d.Environment, view.Short(d.DeployedCommit))
 		} else {
-			fmt.Fprintf(w, "%s: %s\n", d.Environment, cli.Count(len(d.Findings), "difference"))
+			fmt.Fprintf(w, "%s: %s\n", d.Environment, english.Plural(len(d.Findings), "difference", ""))
 		}
 		for _, finding := range d.Findings {
 			fmt.Fprintf(w, "  - %s\n", terminal.Sanitize(finding))
@@ -160,12 +161,12 @@ func printRows(w io.Writer, rows *view.RowReport) {
 	if rows == nil {
 		return
 	}
-	fmt.Fprintf(w, "Database rows: %s", cli.Count(len(rows.Findings), "finding"))
+	fmt.Fprintf(w, "Database rows: %s", english.Plural(len(rows.Findings), "finding", ""))
 	if rows.CheckedAt != nil {
 		fmt.Fprintf(w, " as of %s", rows.CheckedAt.UTC().Format("2006-01-02 15:04:05Z"))
 	}
 	if len(rows.Unread) > 0 {
-		fmt.Fprintf(w, "; %s not read yet", cli.Count(len(rows.Unread), "layer"))
+		fmt.Fprintf(w, "; %s not read yet", english.Plural(len(rows.Unread), "layer", ""))
 	}
 	fmt.Fprintln(w)
 	for _, finding := range rows.Findings {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
@@ -159,7 +160,7 @@ func printImported(w io.Writer, v importedView) error {
 	for _, p := range v.Warnings {
 		fmt.Fprintln(w, terminal.Sanitize(model.Problem{Position: model.Position{File: p.File, Line: p.Line, Column: p.Column}, Field: p.Field, Message: p.Message}.Error())+" (warning)")
 	}
-	fmt.Fprintf(w, "%s: %d of %s imported", v.Environment, v.Imported, cli.Count(v.Records, "record"))
+	fmt.Fprintf(w, "%s: %d of %s imported", v.Environment, v.Imported, english.Plural(v.Records, "record", ""))
 	if left := v.Records - int(v.Imported); left > 0 {
 		fmt.Fprintf(w, "; %d known already, or beyond the history limit", left)
 	}

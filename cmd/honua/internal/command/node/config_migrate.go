@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
@@ -187,11 +189,11 @@ func (m *migration) history(dir string, c *config.Config) {
 			continue
 		}
 		m.add(isInformation, file, "honua environment import "+file+".kept-1",
-			"%s of %s; the node keeps the file under another name and begins a view of its own", cli.Count(len(found.Deployments), "deployment"), found.Environment)
+			"%s of %s; the node keeps the file under another name and begins a view of its own", english.Plural(len(found.Deployments), "deployment", ""), found.Environment)
 	}
 	if approvals, ok := within(dir, c.GitOps.ApprovalDirectory); ok {
 		if waiting, err := filepath.Glob(filepath.Join(approvals, "*.json")); err == nil && len(waiting) > 0 {
-			m.add(isInformation, approvals, "", "%s stay where they are and have no effect: deployments that wait need new approvals", cli.Count(len(waiting), "approval"))
+			m.add(isInformation, approvals, "", "%s stay where they are and have no effect: deployments that wait need new approvals", english.Plural(len(waiting), "approval", ""))
 		}
 	}
 }
@@ -228,7 +230,7 @@ func (m *migration) repository(ctx context.Context, dir string, c *config.Config
 		if found.Valid {
 			m.access(c, e.Name, version.Parse().Model)
 			m.add(isInformation, clone, firstStep(e.Name, version.Reading.Policy, c.GitOps.PolicyFor(e.Name)),
-				"environment %s is valid: %s, %s", e.Name, cli.Count(found.Services, "service"), cli.Count(found.Layers, "layer"))
+				"environment %s is valid: %s, %s", e.Name, english.Plural(found.Services, "service", ""), english.Plural(found.Layers, "layer", ""))
 		}
 	}
 }
