@@ -69,3 +69,17 @@ func TestCapturedLayerKeepsTheDigestedFieldsOfItsDialect(t *testing.T) {
 		}
 	}
 }
+
+func TestDurationsInDaysNeedTheirDialect(t *testing.T) {
+	for name, parse := range map[string]func(model.Dialect) Parsed{
+		"capture": func(d model.Dialect) Parsed { return ParseIn(d, "production", capturedFiles(`{"every": "2d"}`)) },
+		"fresh":   func(d model.Dialect) Parsed { return stopsWith(d, "csv", "checks: [{fresh: {within: 2d}}]") },
+	} {
+		if parsed := parse(model.NewestDialect); parsed.Model == nil || parsed.Dialect != dialects.DayUnit {
+			t.Errorf("%s: dialect %d: %v", name, parsed.Dialect, parsed.Problems)
+		}
+		if parse(dialects.DayUnit-1).Model != nil {
+			t.Errorf("%s: an earlier dialect accepts days", name)
+		}
+	}
+}

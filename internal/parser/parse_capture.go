@@ -5,7 +5,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
-	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 )
 
 // minCaptureInterval is the shortest interval of scheduled captures.
@@ -45,8 +44,8 @@ func captureInterval(v value) time.Duration {
 	if !v.expectKind(kindString) {
 		return 0
 	}
-	every, err := duration.Parse(v.text())
-	if err != nil || every < minCaptureInterval {
+	every, ok := v.duration()
+	if !ok || every < minCaptureInterval {
 		v.fail(model.CodeOutOfRange, `must be a duration of at least one minute, such as "15m" or "1h"`)
 	}
 	return every

@@ -8,7 +8,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
-	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
@@ -194,8 +193,8 @@ func (p *parser) freshness(v value, live bool) *model.Freshness {
 }
 
 func ageLimit(v value) time.Duration {
-	limit, err := duration.Parse(v.text())
-	if v.kind() == kindString && (err != nil || limit < time.Second) {
+	limit, ok := v.duration()
+	if v.kind() == kindString && (!ok || limit < time.Second) {
 		v.fail(model.CodeInvalid, "must be a duration of at least a second, such as 90m or 36h")
 	}
 	return limit

@@ -7,8 +7,11 @@ import (
 	"iter"
 	"math"
 	"strconv"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/syntax/duration"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/spelling"
 )
@@ -279,4 +282,16 @@ func (v value) path() string {
 	default:
 		return join(v.parent.path(), string(v.doc.text(v.key())))
 	}
+}
+
+// duration reads the value as a duration, and reports whether it is one in the document's dialect.
+func (v value) duration() (time.Duration, bool) {
+	if duration.HasDayUnit(v.text()) {
+		if v.doc.problems.dialect < dialects.DayUnit {
+			return 0, false
+		}
+		v.needDialect(dialects.DayUnit, "a duration in days")
+	}
+	d, err := duration.Parse(v.text())
+	return d, err == nil
 }

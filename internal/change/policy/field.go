@@ -156,6 +156,10 @@ func (f field) span(limit time.Duration, limitText string) (time.Duration, bool)
 		f.fail(model.CodeOutOfRange, "must be from 1 second to %s", limitText)
 		return 0, false
 	}
+	if duration.HasDayUnit(text) {
+		at := model.Position{File: f.reader.file, Line: f.node.Line, Column: f.node.Column}
+		f.reader.dayUnit = &model.Problem{Position: at, Field: f.path, Message: "a duration in days"}
+	}
 	return d, true
 }
 

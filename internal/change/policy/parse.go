@@ -23,6 +23,8 @@ const maxFile = 1 << 20
 // Document is a policy file, with an entry for each environment that it names.
 type Document struct {
 	Environments map[string]Override
+	// DayUnit is the place of a duration such as 3d, which needs dialects.DayUnit, or nil if there is none.
+	DayUnit *model.Problem
 	// positions has the position of each environment's name.
 	positions map[string]model.Position
 }
@@ -50,6 +52,7 @@ func Parse(file string, content []byte) (*Document, []model.Problem) {
 	if len(r.problems) > 0 {
 		return nil, r.problems
 	}
+	doc.DayUnit = r.dayUnit
 	return doc, nil
 }
 
@@ -106,6 +109,7 @@ func (d *Document) For(environment string) *Override {
 type reader struct {
 	file     string
 	problems []model.Problem
+	dayUnit  *model.Problem
 }
 
 // root returns the only document of the content.

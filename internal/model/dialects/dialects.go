@@ -100,3 +100,8 @@ const (
 	PhoneLists    = 12 // a slash separates two phone numbers, and mobile numbers may have twelve or thirteen digits
 	JSONPairOrder = 12 // x and y can name the two coordinates in one JSON string
 )
+
+// Dialect 13, since 0.13.0.
+const (
+	DayUnit = 13 // a duration can have days, as in 90d
+)

@@ -1,5 +1,5 @@
-// Package duration reads and writes durations in configuration files: .NET's "HH:MM:SS" and "D.HH:MM:SS", and Go's
-// "1h30m".
+// Package duration reads and writes durations: .NET's "HH:MM:SS" and "D.HH:MM:SS", and Go's "1h30m", which may begin
+// with days, as in "1d12h".
 package duration
 
 import (
@@ -9,18 +9,24 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// errInvalid is wrapped by every error of Parse.
-var errInvalid = errors.New("invalid duration")
+var (
+	// errInvalid is wrapped by every error of Parse.
+	errInvalid  = errors.New("invalid duration")
+	errUnits    = errors.New("write a duration such as 90d, 12h, 1h30m or 10s, of at most 292 years")
+	leadingDays = lazyregexp.New(`^([0-9.]+)d([0-9].*)?$`)
+)
 
-// Parse reads "HH:MM:SS", "D.HH:MM:SS" (both with an optional fraction of a second) or a Go duration. Without days,
+// Parse reads "HH:MM:SS", "D.HH:MM:SS" (both with an optional fraction of a second) or what ParseUnits reads. Without days,
 // there can be any number of hours, so "24:00:00" is 24 hours. With days, the largest hour is 23. Minutes and seconds
 // go to 59. Parse refuses negative values, surrounding spaces, and more than a time.Duration can have (about 292
 // years). Its errors wrap errInvalid and quote the text.
 func Parse(s string) (time.Duration, error) {
 	if !strings.Contains(s, ":") {
-		return parseGo(s)
+		return parseNonNegative(s)
 	}
 	parts := strings.Split(s, ":")
 	if len(parts) != 3 {
@@ -59,8 +65,30 @@ func Format(d time.Duration) string {
 	return text
 }
 
-func parseGo(s string) (time.Duration, error) {
-	d, err := time.ParseDuration(s)
+// ParseUnits reads a Go duration that may begin with days of 24 hours, such as 90d or 1d12h. Flags use it instead of
+// Parse, because `--until 18:00:00` looks like a time of day.
+func ParseUnits(s string) (time.Duration, error) {
+	days := "0"
+	if match := leadingDays().FindStringSubmatch(s); match != nil {
+		days = match[1]
+		s = "0s" + match[2]
+	}
+	daysAsHours, err := time.ParseDuration(days + "h")
+	if err != nil {
+		return 0, errUnits
+	}
+	rest, err := time.ParseDuration(s)
+	if err != nil || daysAsHours > (math.MaxInt64-max(rest, 0))/24 {
+		return 0, errUnits
+	}
+	return 24*daysAsHours + rest, nil
+}
+
+// HasDayUnit reports whether s begins like 90d, which releases before 0.13 refuse in files.
+func HasDayUnit(s string) bool { return leadingDays().MatchString(s) }
+
+func parseNonNegative(s string) (time.Duration, error) {
+	d, err := ParseUnits(s)
 	if err != nil {
 		return 0, invalid(s, `must be "HH:MM:SS", "D.HH:MM:SS" or a Go duration such as "90s"`)
 	}

@@ -11,6 +11,7 @@ func TestParse(t *testing.T) {
 		"00:00:00": 0, "00:00:30": 30 * time.Second, "04:00:00": 4 * time.Hour, "24:00:00": 24 * time.Hour,
 		"100:00:01": 100*time.Hour + time.Second, "1.00:00:00": 24 * time.Hour, "2.03:04:05": 51*time.Hour + 4*time.Minute + 5*time.Second,
 		"00:00:01.5": 1500 * time.Millisecond, "00:00:00.000000001": 1, "90s": 90 * time.Second, "1h30m": 90 * time.Minute, "0": 0,
+		"90d": 90 * 24 * time.Hour, "1d12h": 36 * time.Hour,
 	}
 	for text, want := range cases {
 		got, err := Parse(text)
@@ -49,5 +50,18 @@ func FuzzParse(f *testing.F) {
 func TestFormatNegative(t *testing.T) {
 	if got := Format(-90 * time.Second); got != "-00:01:30" {
 		t.Fatal(got)
+	}
+}
+
+func TestParseUnits(t *testing.T) {
+	for text, hours := range map[string]time.Duration{"90d": 2160, "1d12h": 36, "0.5d": 12, "120m": 2, "0": 0, "-1h": -1} {
+		if got, err := ParseUnits(text); err != nil || got != hours*time.Hour {
+			t.Errorf("%s: got %s, %v", text, got, err)
+		}
+	}
+	for _, text := range []string{"", "d", "5", "1d5", "1d-1h", "1h1d", "1..d", "1w", "18:00:00", "106752d", "106751d24h"} {
+		if got, err := ParseUnits(text); err == nil {
+			t.Errorf("%q is read as %s", text, got)
+		}
 	}
 }
