@@ -13,6 +13,7 @@ import (
 )
 
 // OpenBrowser shows a URL or a file with the first program in BROWSER that starts, or else with the system's browser.
+// The manual promises BROWSER and WSL. github.com/pkg/browser supports neither, and blocks until its child exits.
 func (s *Session) OpenBrowser(ctx context.Context, page string) error {
 	commands := browserCommands(s.Env("BROWSER"), page)
 	if len(commands) == 0 {

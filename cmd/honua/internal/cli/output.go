@@ -65,6 +65,7 @@ func WriteJSON(w io.Writer, value any) error {
 }
 
 // WriteYAML converts the JSON, so that both formats have the same names in the same order.
+// JSONToYAML of sigs.k8s.io/yaml sorts the keys, and fails on control characters such as U+009F, which garbled data has.
 func WriteYAML(w io.Writer, value any) error {
 	var buffer bytes.Buffer
 	if err := WriteJSON(&buffer, value); err != nil {
