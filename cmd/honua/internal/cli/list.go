@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -11,98 +10,71 @@ import (
 // MaxPage is the largest page that the API returns.
 const MaxPage = 1000
 
-// pageSize returns how many items to request next.
-func pageSize(limit uint32, have int) uint32 {
-	if limit == 0 {
-		return MaxPage
-	}
-	return min(limit-uint32(have), MaxPage)
+// listPage is the response of a method that lists items.
+type listPage interface {
+	GetNextPageToken() string
+	GetAppliedIndex() uint64
 }
 
-// ListAuditRecords reads pages until it has limit records, or all of them if limit is 0.
+// readList reads pages until it has limit items, or all of them if limit is 0, and converts them for output.
+func readList[P listPage, T, L any](
+	s *Session, limit uint32, read func(size uint32, token string) (P, error), items func(P) []T, convert func([]T, uint64, string) L,
+) (list L, err error) {
+	if err := s.CheckFormat(); err != nil {
+		return list, err
+	}
+	var all []T
+	for token := ""; ; {
+		size := uint32(MaxPage)
+		if limit > 0 {
+			size = min(size, limit-uint32(len(all)))
+		}
+		page, err := read(size, token)
+		if err != nil {
+			return list, err
+		}
+		all = append(all, items(page)...)
+		token = page.GetNextPageToken()
+		if token == "" || (limit > 0 && len(all) >= int(limit)) {
+			return convert(all, page.GetAppliedIndex(), token), nil
+		}
+	}
+}
+
+// ListAuditRecords returns up to limit records, or all of them if limit is 0.
 func ListAuditRecords(ctx context.Context, s *Session, request *pb.ListAuditRecordsRequest, limit uint32) (view.AuditList, error) {
-	if err := s.CheckFormat(); err != nil {
-		return view.AuditList{}, err
+	read := func(size uint32, token string) (*pb.ListAuditRecordsResponse, error) {
+		request.PageSize = size
+		request.PageToken = token
+		return pb.NewAuditServiceClient(s).ListAuditRecords(ctx, request)
 	}
-	var all []*pb.AuditRecord
-	for {
-		request.PageSize = pageSize(limit, len(all))
-		var page *pb.ListAuditRecordsResponse
-		err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-			page, err = c.Audit().ListAuditRecords(ctx, request)
-			return err
-		})
-		if err != nil {
-			return view.AuditList{}, err
-		}
-		all = append(all, page.GetRecords()...)
-		request.PageToken = page.GetNextPageToken()
-		if request.PageToken == "" || (limit > 0 && len(all) >= int(limit)) {
-			return view.NewAuditList(all, page.GetAppliedIndex(), page.GetNextPageToken()), nil
-		}
-	}
+	return readList(s, limit, read, (*pb.ListAuditRecordsResponse).GetRecords, view.NewAuditList)
 }
 
-// ListDeployments reads pages until it has limit deployments, or all of them if
-// limit is 0.
+// ListDeployments returns up to limit deployments, or all of them if limit is 0.
 func ListDeployments(ctx context.Context, s *Session, environment string, limit uint32, consistency pb.Consistency) (view.DeploymentList, error) {
-	if err := s.CheckFormat(); err != nil {
-		return view.DeploymentList{}, err
+	read := func(size uint32, token string) (*pb.ListDeploymentsResponse, error) {
+		request := &pb.ListDeploymentsRequest{Environment: environment, Consistency: consistency, PageSize: size, PageToken: token}
+		return pb.NewDeploymentServiceClient(s).ListDeployments(ctx, request)
 	}
-	var all []*pb.Deployment
-	request := &pb.ListDeploymentsRequest{Environment: environment, Consistency: consistency}
-	for {
-		request.PageSize = pageSize(limit, len(all))
-		var page *pb.ListDeploymentsResponse
-		err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-			page, err = c.Deployments().ListDeployments(ctx, request)
-			return err
-		})
-		if err != nil {
-			return view.DeploymentList{}, err
-		}
-		all = append(all, page.GetDeployments()...)
-		request.PageToken = page.GetNextPageToken()
-		if request.PageToken == "" || (limit > 0 && len(all) >= int(limit)) {
-			return view.NewDeploymentList(all, page.GetAppliedIndex(), page.GetNextPageToken()), nil
-		}
+	return readList(s, limit, read, (*pb.ListDeploymentsResponse).GetDeployments, view.NewDeploymentList)
+}
+
+// ListActivations returns up to limit activations, or all of them if limit is 0.
+func ListActivations(ctx context.Context, s *Session, environment string, limit uint32, consistency pb.Consistency) (view.ActivationList, error) {
+	read := func(size uint32, token string) (*pb.ListActivationsResponse, error) {
+		request := &pb.ListActivationsRequest{Environment: environment, Consistency: consistency, PageSize: size, PageToken: token}
+		return pb.NewEnvironmentServiceClient(s).ListActivations(ctx, request)
 	}
+	return readList(s, limit, read, (*pb.ListActivationsResponse).GetActivations, view.NewActivationList)
 }
 
 // ListEnvironments returns the environments that the caller may see.
-func ListEnvironments(ctx context.Context, s *Session, consistency pb.Consistency) (list view.EnvironmentList, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Environments().ListEnvironments(ctx, &pb.ListEnvironmentsRequest{Consistency: consistency})
-		list = view.NewEnvironmentList(answer.GetEnvironments(), answer.GetFreeze(), answer.GetAppliedIndex())
-		for _, e := range answer.GetRetiredEnvironments() {
-			list.RetiredEnvironments = append(list.RetiredEnvironments, view.NewEnvironment(e))
-		}
-		return err
-	})
+func ListEnvironments(ctx context.Context, s *Session, consistency pb.Consistency) (view.EnvironmentList, error) {
+	answer, err := pb.NewEnvironmentServiceClient(s).ListEnvironments(ctx, &pb.ListEnvironmentsRequest{Consistency: consistency})
+	list := view.NewEnvironmentList(answer.GetEnvironments(), answer.GetFreeze(), answer.GetAppliedIndex())
+	for _, e := range answer.GetRetiredEnvironments() {
+		list.RetiredEnvironments = append(list.RetiredEnvironments, view.NewEnvironment(e))
+	}
 	return list, err
-}
-
-// ListActivations reads pages until it has limit activations, or all of them if limit is 0.
-func ListActivations(ctx context.Context, s *Session, environment string, limit uint32, consistency pb.Consistency) (view.ActivationList, error) {
-	if err := s.CheckFormat(); err != nil {
-		return view.ActivationList{}, err
-	}
-	var all []*pb.Activation
-	request := &pb.ListActivationsRequest{Environment: environment, Consistency: consistency}
-	for {
-		request.PageSize = pageSize(limit, len(all))
-		var page *pb.ListActivationsResponse
-		err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-			page, err = c.Environments().ListActivations(ctx, request)
-			return err
-		})
-		if err != nil {
-			return view.ActivationList{}, err
-		}
-		all = append(all, page.GetActivations()...)
-		request.PageToken = page.GetNextPageToken()
-		if request.PageToken == "" || (limit > 0 && len(all) >= int(limit)) {
-			return view.NewActivationList(all, page.GetAppliedIndex(), page.GetNextPageToken()), nil
-		}
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -15,12 +14,8 @@ import (
 const removalPoll = 500 * time.Millisecond
 
 // ListDataFiles returns the cluster's data files, and the nodes that still have removed ones.
-func (s *Session) ListDataFiles(ctx context.Context) (answer *pb.ListDataFilesResponse, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.DataFiles().ListDataFiles(ctx, &pb.ListDataFilesRequest{})
-		return err
-	})
-	return answer, err
+func (s *Session) ListDataFiles(ctx context.Context) (*pb.ListDataFilesResponse, error) {
+	return pb.NewDataServiceClient(s).ListDataFiles(ctx, &pb.ListDataFilesRequest{})
 }
 
 // DescribeRemains says in words what a node still has of removed files.

@@ -17,16 +17,14 @@ func (s *Session) FirstAttempt(ctx context.Context, requestID string, actions ..
 	}
 	query := &pb.ListAuditRecordsRequest{OfRequestId: requestID, PageSize: 500}
 	for more := true; more && found == nil && err == nil; more = query.GetPageToken() != "" {
-		err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-			page, err := c.Audit().ListAuditRecords(ctx, query)
-			for _, r := range page.GetRecords() {
-				if slices.Contains(actions, r.GetAction()) {
-					found = r
-				}
+		var page *pb.ListAuditRecordsResponse
+		page, err = pb.NewAuditServiceClient(s).ListAuditRecords(ctx, query)
+		for _, r := range page.GetRecords() {
+			if slices.Contains(actions, r.GetAction()) {
+				found = r
 			}
-			query.PageToken = page.GetNextPageToken()
-			return err
-		})
+		}
+		query.PageToken = page.GetNextPageToken()
 	}
 	if failure, ok := errors.AsType[*client.Error](err); ok && !errors.Is(err, client.ErrRefused) {
 		failure.Outcome = client.Unknown // the first attempt may have been executed

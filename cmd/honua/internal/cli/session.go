@@ -120,15 +120,27 @@ func (s *Session) connect(target connection.Target) (*client.Client, error) {
 	})
 }
 
-// Call runs one request against the cluster.
-func (s *Session) Call(ctx context.Context, request func(context.Context, *client.Client) error) error {
+var _ grpc.ClientConnInterface = (*Session)(nil)
+
+// Invoke connects if necessary, and makes one call within the timeout. So a generated client can use the session, as in
+// pb.NewAuditServiceClient(s).
+func (s *Session) Invoke(ctx context.Context, method string, request, reply any, options ...grpc.CallOption) error {
 	c, err := s.Client()
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.Flags.ForCall())
 	defer cancel()
-	return request(ctx, c)
+	return c.Invoke(ctx, method, request, reply, options...)
+}
+
+// NewStream opens a stream, which has no timeout.
+func (s *Session) NewStream(ctx context.Context, stream *grpc.StreamDesc, method string, options ...grpc.CallOption) (grpc.ClientStream, error) {
+	c, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	return c.NewStream(ctx, stream, method, options...)
 }
 
 // Close closes the connection, if there is one.

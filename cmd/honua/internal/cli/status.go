@@ -6,7 +6,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -17,11 +16,8 @@ func GetStatus(ctx context.Context, s *Session, read ReadFlags) (*pb.GetStatusRe
 }
 
 // RequestStatus is like GetStatus, for any request.
-func RequestStatus(ctx context.Context, s *Session, request *pb.GetStatusRequest) (status *pb.GetStatusResponse, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		status, err = c.Cluster().GetStatus(ctx, request)
-		return err
-	})
+func RequestStatus(ctx context.Context, s *Session, request *pb.GetStatusRequest) (*pb.GetStatusResponse, error) {
+	status, err := pb.NewClusterServiceClient(s).GetStatus(ctx, request)
 	if err == nil && !view.NewClusterStatus(status).Led() {
 		return anyLed(ctx, s, status), nil
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/grpc"
+
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
@@ -52,7 +54,7 @@ func ForApproval(codes []string) []string {
 
 // Of returns the main reasons for a deployment's risk, the highest first, and then those for which it awaits approval.
 // If the plan cannot be read, a line says so.
-func Of(ctx context.Context, c *client.Client, d view.Deployment, consistency pb.Consistency) []string {
+func Of(ctx context.Context, c grpc.ClientConnInterface, d view.Deployment, consistency pb.Consistency) []string {
 	lines, err := risks(ctx, c, d, consistency)
 	if err != nil {
 		lines = []string{"the reasons for its risk cannot be read: " + client.Message(err)}
@@ -63,11 +65,11 @@ func Of(ctx context.Context, c *client.Client, d view.Deployment, consistency pb
 	return lines
 }
 
-func risks(ctx context.Context, c *client.Client, d view.Deployment, consistency pb.Consistency) ([]string, error) {
+func risks(ctx context.Context, c grpc.ClientConnInterface, d view.Deployment, consistency pb.Consistency) ([]string, error) {
 	request := &pb.PlanDeploymentRequest{Id: d.ID, Consistency: consistency}
 	switch {
 	case d.RollbackAwaitsApproval():
-		answer, err := c.Environments().GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: d.Environment, Consistency: consistency})
+		answer, err := pb.NewEnvironmentServiceClient(c).GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: d.Environment, Consistency: consistency})
 		if err != nil {
 			return nil, err
 		}
@@ -76,7 +78,7 @@ func risks(ctx context.Context, c *client.Client, d view.Deployment, consistency
 	case d.Risk == "Low":
 		return nil, nil
 	}
-	answer, err := c.Deployments().PlanDeployment(ctx, request)
+	answer, err := pb.NewDeploymentServiceClient(c).PlanDeployment(ctx, request)
 	if err != nil {
 		return nil, err
 	}
@@ -98,10 +100,10 @@ func risks(ctx context.Context, c *client.Client, d view.Deployment, consistency
 
 // Unreviewed returns a warning with the reasons if an environment's active deployment went live with a risk of High or
 // more because the policy asked nobody. Otherwise it returns "".
-func Unreviewed(ctx context.Context, c *client.Client, e *pb.Environment) (string, error) {
+func Unreviewed(ctx context.Context, c grpc.ClientConnInterface, e *pb.Environment) (string, error) {
 	active := e.GetCurrentDeployment()
 	if active.GetId() != e.GetActiveDeploymentId() { // a later one has failed or was dropped
-		answer, err := c.Deployments().GetDeployment(ctx, &pb.GetDeploymentRequest{Id: e.GetActiveDeploymentId()})
+		answer, err := pb.NewDeploymentServiceClient(c).GetDeployment(ctx, &pb.GetDeploymentRequest{Id: e.GetActiveDeploymentId()})
 		if err != nil {
 			return "", err
 		}

@@ -81,15 +81,11 @@ func createToken(ctx context.Context, s *cli.Session, request *pb.CreateTokenReq
 		return err
 	}
 	request.Hash, request.RequestId = hash[:], client.NewRequestID(time.Now())
-	var shown view.Token
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Tokens().CreateToken(ctx, request)
-		shown = view.NewToken(answer.GetToken())
-		return err
-	})
+	answer, err := pb.NewTokenServiceClient(s).CreateToken(ctx, request)
 	if err != nil {
 		return err
 	}
+	shown := view.NewToken(answer.GetToken())
 	shown.Secret = secret
 	return s.Print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s\n", secret)
@@ -118,15 +114,11 @@ func newTokenListCommand(s *cli.Session) *cobra.Command {
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			var list view.TokenList
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				answer, err := c.Tokens().ListTokens(ctx, &pb.ListTokensRequest{Consistency: read.Consistency()})
-				list = view.NewTokenList(answer)
-				return err
-			})
+			answer, err := pb.NewTokenServiceClient(s).ListTokens(cmd.Context(), &pb.ListTokensRequest{Consistency: read.Consistency()})
 			if err != nil {
 				return err
 			}
+			list := view.NewTokenList(answer)
 			return s.Print(list, func(w io.Writer) error { return tokenTable(s, w, list.Tokens) })
 		},
 	}
@@ -161,15 +153,11 @@ func newTokenRevokeCommand(s *cli.Session) *cobra.Command {
 			}
 			write := cli.WriteFlags{RequestID: requestID}
 			request := &pb.RevokeTokenRequest{RequestId: write.ID(), Id: args[0], Reason: reason}
-			shown := revokedView{ID: args[0]}
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				answer, err := c.Tokens().RevokeToken(ctx, request)
-				shown.AppliedIndex = answer.GetAppliedIndex()
-				return err
-			})
+			answer, err := pb.NewTokenServiceClient(s).RevokeToken(cmd.Context(), request)
 			if err != nil {
 				return err
 			}
+			shown := revokedView{ID: args[0], AppliedIndex: answer.GetAppliedIndex()}
 			return s.Print(shown, func(w io.Writer) error {
 				_, err := fmt.Fprintf(w, "Token %s is revoked at index %d\n", terminal.Sanitize(shown.ID), shown.AppliedIndex)
 				return err

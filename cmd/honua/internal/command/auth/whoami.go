@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -47,14 +46,11 @@ func getIdentity(ctx context.Context, s *cli.Session) (who identityView, err err
 	if err != nil {
 		return who, err
 	}
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Identity().GetIdentity(ctx, &pb.GetIdentityRequest{})
-		who = identityView{
-			Name: answer.GetName(), Authentication: answer.GetAuthentication(), Context: target.Context, Addresses: target.Addresses,
-			Roles: append([]string{}, answer.GetRoles()...), Groups: append([]string{}, answer.GetGroups()...),
-		}
-		return err
-	})
+	answer, err := pb.NewIdentityServiceClient(s).GetIdentity(ctx, &pb.GetIdentityRequest{})
+	who = identityView{
+		Name: answer.GetName(), Authentication: answer.GetAuthentication(), Context: target.Context, Addresses: target.Addresses,
+		Roles: append([]string{}, answer.GetRoles()...), Groups: append([]string{}, answer.GetGroups()...),
+	}
 	return who, err
 }
 

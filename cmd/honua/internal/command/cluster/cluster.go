@@ -128,13 +128,9 @@ func newClusterMembersCommand(s *cli.Session) *cobra.Command {
 	}
 }
 
-func listMembers(ctx context.Context, s *cli.Session) (list view.MemberList, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Cluster().ListMembers(ctx, &pb.ListMembersRequest{})
-		list = view.NewMemberList(answer.GetMembers())
-		return err
-	})
-	return list, err
+func listMembers(ctx context.Context, s *cli.Session) (view.MemberList, error) {
+	answer, err := pb.NewClusterServiceClient(s).ListMembers(ctx, &pb.ListMembersRequest{})
+	return view.NewMemberList(answer.GetMembers()), err
 }
 
 func newClusterTransferCommand(s *cli.Session) *cobra.Command {
@@ -152,11 +148,7 @@ func newClusterTransferCommand(s *cli.Session) *cobra.Command {
 			if len(args) == 1 {
 				request.Id = args[0]
 			}
-			var answer *pb.TransferLeadershipResponse
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				answer, err = c.Cluster().TransferLeadership(ctx, request)
-				return err
-			})
+			answer, err := pb.NewClusterServiceClient(s).TransferLeadership(cmd.Context(), request)
 			if err != nil {
 				return err
 			}

@@ -28,10 +28,8 @@ func (a *clusterApply) ApplySettings(ctx context.Context) error {
 	if len(changes) > 0 {
 		return fmt.Errorf("somebody has changed %s since the plan was made", changes[0].Key)
 	}
-	return stepFailure(a.session.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		_, err := c.Settings().ApplySettings(ctx, &pb.ApplySettingsRequest{Settings: a.wanted, Reason: a.reason})
-		return err
-	}))
+	_, err = pb.NewSettingsServiceClient(a.session).ApplySettings(ctx, &pb.ApplySettingsRequest{Settings: a.wanted, Reason: a.reason})
+	return stepFailure(err)
 }
 
 // stepFailure keeps only the text of an API error. Otherwise the CLI would print that error alone, without the state of

@@ -161,12 +161,10 @@ func (a *clusterApply) observeCluster(ctx context.Context) (*clusterapply.Cluste
 		return nil, err
 	}
 	cluster.RepositoryUnconfirmed = reportsOtherRepository(status)
-	return cluster, a.session.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		response, err := c.Cluster().ListGossipKeys(ctx, &pb.ListGossipKeysRequest{})
-		for _, node := range response.GetNodes() {
-			cluster.GossipKeys = append(cluster.GossipKeys, node.GetKeys()...)
-			cluster.PrimaryKeys = append(cluster.PrimaryKeys, node.GetPrimary())
-		}
-		return err
-	})
+	response, err := pb.NewClusterServiceClient(a.session).ListGossipKeys(ctx, &pb.ListGossipKeysRequest{})
+	for _, node := range response.GetNodes() {
+		cluster.GossipKeys = append(cluster.GossipKeys, node.GetKeys()...)
+		cluster.PrimaryKeys = append(cluster.PrimaryKeys, node.GetPrimary())
+	}
+	return cluster, err
 }

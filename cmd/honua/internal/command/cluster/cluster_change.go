@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterdir"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
@@ -34,8 +33,8 @@ Cluster.Join; use this command for a node without that setting.`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request := &pb.AddServerRequest{RequestId: write.ID(), Address: args[0]}
-			return reconfigure(cmd.Context(), s, args[0], "has joined", func(ctx context.Context, c *client.Client) (uint64, error) {
-				answer, err := c.Cluster().AddServer(ctx, request)
+			return reconfigure(cmd.Context(), s, args[0], "has joined", func(ctx context.Context) (uint64, error) {
+				answer, err := pb.NewClusterServiceClient(s).AddServer(ctx, request)
 				return answer.GetAppliedIndex(), err
 			})
 		},
@@ -79,8 +78,8 @@ func removeMember(ctx context.Context, s *cli.Session, request *pb.RemoveServerR
 			return err
 		}
 	}
-	return reconfigure(ctx, s, request.GetId(), "was removed", func(ctx context.Context, c *client.Client) (uint64, error) {
-		answer, err := c.Cluster().RemoveServer(ctx, request)
+	return reconfigure(ctx, s, request.GetId(), "was removed", func(ctx context.Context) (uint64, error) {
+		answer, err := pb.NewClusterServiceClient(s).RemoveServer(ctx, request)
 		return answer.GetAppliedIndex(), err
 	})
 }
@@ -144,18 +143,15 @@ func confirmRemoval(ctx context.Context, s *cli.Session, id string, retry bool) 
 	return s.Confirm(fmt.Sprintf("Remove the voter %s? %d voters are left, of which %d may fail.", id, left, max(left-1, 0)/2))
 }
 
-func reconfigure(ctx context.Context, s *cli.Session, node, verb string, change func(context.Context, *client.Client) (uint64, error)) error {
+func reconfigure(ctx context.Context, s *cli.Session, node, verb string, change func(context.Context) (uint64, error)) error {
 	if err := s.CheckFormat(); err != nil {
 		return err
 	}
-	shown := appliedView{Node: node}
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		shown.AppliedIndex, err = change(ctx, c)
-		return err
-	})
+	index, err := change(ctx)
 	if err != nil {
 		return err
 	}
+	shown := appliedView{Node: node, AppliedIndex: index}
 	return s.Print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s %s at index %d\n", node, verb, shown.AppliedIndex)
 		return err

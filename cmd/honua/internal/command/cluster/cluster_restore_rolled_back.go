@@ -34,11 +34,7 @@ func findRolledBack(ctx context.Context, s *cli.Session, path string) error {
 		if env.Active == nil {
 			continue
 		}
-		var response *pb.GetEnvironmentResponse
-		err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-			response, err = c.Environments().GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: env.Name, Digest: env.Active.Digest})
-			return err
-		})
+		response, err := pb.NewEnvironmentServiceClient(s).GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: env.Name, Digest: env.Active.Digest})
 		if err != nil && client.ReasonOf(err) != "unknown_environment" {
 			return err
 		}

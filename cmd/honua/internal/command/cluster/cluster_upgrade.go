@@ -1,13 +1,11 @@
 package cluster
 
 import (
-	"context"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -26,11 +24,7 @@ Without this command, the upgrade finishes automatically once every node has run
 				return err
 			}
 			request := &pb.FinishUpgradeRequest{RequestId: write.ID()}
-			var answer *pb.FinishUpgradeResponse
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				answer, err = c.Cluster().FinishUpgrade(ctx, request)
-				return err
-			})
+			answer, err := pb.NewClusterServiceClient(s).FinishUpgrade(cmd.Context(), request)
 			if err != nil {
 				return err
 			}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/view"
@@ -64,11 +63,7 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 				return err
 			}
 			request := &pb.RemoveDataFileRequest{RequestId: write.ID(), Sha256: args[0], Reason: write.Reason}
-			var answer *pb.RemoveDataFileResponse
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				answer, err = c.DataFiles().RemoveDataFile(ctx, request)
-				return err
-			})
+			answer, err := pb.NewDataServiceClient(s).RemoveDataFile(cmd.Context(), request)
 			if err != nil {
 				return err
 			}

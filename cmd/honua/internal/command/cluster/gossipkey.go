@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterdir"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
@@ -68,15 +67,11 @@ func newGossipKeyListCommand(s *cli.Session) *cobra.Command {
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			var shown gossipKeysView
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				answer, err := c.Cluster().ListGossipKeys(ctx, &pb.ListGossipKeysRequest{})
-				shown.Nodes = newGossipNodes(answer.GetNodes())
-				return err
-			})
+			answer, err := pb.NewClusterServiceClient(s).ListGossipKeys(cmd.Context(), &pb.ListGossipKeysRequest{})
 			if err != nil {
 				return err
 			}
+			shown := gossipKeysView{Nodes: newGossipNodes(answer.GetNodes())}
 			return s.Print(shown, func(w io.Writer) error { return gossipTable(w, shown.Nodes) })
 		},
 	}
@@ -177,15 +172,11 @@ func gossipKey(s *cli.Session, args []string, to *pb.ChangeGossipKeyRequest) (ma
 }
 
 func changeGossipKey(ctx context.Context, s *cli.Session, request *pb.ChangeGossipKeyRequest, made string) error {
-	shown := gossipKeysView{Key: made}
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Cluster().ChangeGossipKey(ctx, request)
-		shown.Fingerprint, shown.Nodes = answer.GetFingerprint(), newGossipNodes(answer.GetNodes())
-		return err
-	})
+	answer, err := pb.NewClusterServiceClient(s).ChangeGossipKey(ctx, request)
 	if err != nil {
 		return err
 	}
+	shown := gossipKeysView{Key: made, Fingerprint: answer.GetFingerprint(), Nodes: newGossipNodes(answer.GetNodes())}
 	return s.Print(shown, func(w io.Writer) error {
 		if made != "" {
 			fmt.Fprintf(w, "%s\n", made)

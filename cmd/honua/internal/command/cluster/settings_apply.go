@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/server"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
@@ -185,14 +184,12 @@ func applySettings(ctx context.Context, s *cli.Session, request *pb.ApplySetting
 				return err
 			}
 		}
-		err := s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-			answer, err := c.Settings().ApplySettings(ctx, request)
-			shown.Applied, shown.AppliedIndex = err == nil, answer.GetAppliedIndex()
-			return err
-		})
+		answer, err := pb.NewSettingsServiceClient(s).ApplySettings(ctx, request)
 		if err != nil {
 			return err
 		}
+		shown.Applied = true
+		shown.AppliedIndex = answer.GetAppliedIndex()
 	}
 	if err := s.Print(shown, func(w io.Writer) error { return settingsText(w, shown) }); err != nil {
 		return err

@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/view"
@@ -46,12 +45,9 @@ A policy in the repository replaces the whole policy of the settings. The values
 }
 
 func settingsInForce(ctx context.Context, s *cli.Session, consistency pb.Consistency) (inForce view.Settings, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Settings().GetSettings(ctx, &pb.GetSettingsRequest{Consistency: consistency})
-		inForce = view.NewSettings(answer.GetSettings())
-		inForce.FileDigest, inForce.AppliedIndex = answer.GetFileDigest(), answer.GetAppliedIndex()
-		return err
-	})
+	answer, err := pb.NewSettingsServiceClient(s).GetSettings(ctx, &pb.GetSettingsRequest{Consistency: consistency})
+	inForce = view.NewSettings(answer.GetSettings())
+	inForce.FileDigest, inForce.AppliedIndex = answer.GetFileDigest(), answer.GetAppliedIndex()
 	return inForce, err
 }
 

@@ -1,13 +1,11 @@
 package deploy
 
 import (
-	"context"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/view"
@@ -71,11 +69,7 @@ Records that were removed from the end of a file cannot be detected.`,
 			if len(args) == 1 {
 				return verifyAuditFile(s, args[0])
 			}
-			var answer *pb.VerifyAuditChainResponse
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				answer, err = c.Audit().VerifyAuditChain(ctx, &pb.VerifyAuditChainRequest{})
-				return err
-			})
+			answer, err := pb.NewAuditServiceClient(s).VerifyAuditChain(cmd.Context(), &pb.VerifyAuditChainRequest{})
 			if err != nil {
 				return err
 			}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -97,12 +96,8 @@ func auditRecords(ctx context.Context, s *cli.Session, request *pb.ListAuditReco
 	}
 }
 
-func listAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) (page *pb.ListAuditRecordsResponse, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		page, err = c.Audit().ListAuditRecords(ctx, request)
-		return err
-	})
-	return page, err
+func listAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) (*pb.ListAuditRecordsResponse, error) {
+	return pb.NewAuditServiceClient(s).ListAuditRecords(ctx, request)
 }
 
 // retainedAudit returns the sequence numbers of the oldest and the newest audit record that the cluster retains.
@@ -113,11 +108,7 @@ func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consisten
 	if err != nil {
 		return 0, 0, err
 	}
-	var chain *pb.VerifyAuditChainResponse
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		chain, err = c.Audit().VerifyAuditChain(ctx, &pb.VerifyAuditChainRequest{})
-		return err
-	})
+	chain, err := pb.NewAuditServiceClient(s).VerifyAuditChain(ctx, &pb.VerifyAuditChainRequest{})
 	first = chain.GetFirstSequence()
 	if chain.GetRecords() > 0 {
 		last = first + chain.GetRecords() - 1

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reasons"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
@@ -65,12 +64,8 @@ func newCaptureListCommand(s *cli.Session) *cobra.Command {
 	return command
 }
 
-func getCapturedTables(ctx context.Context, s *cli.Session, request *pb.ListCapturedTablesRequest) (answer *pb.ListCapturedTablesResponse, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Captures().ListCapturedTables(ctx, request)
-		return err
-	})
-	return answer, err
+func getCapturedTables(ctx context.Context, s *cli.Session, request *pb.ListCapturedTablesRequest) (*pb.ListCapturedTablesResponse, error) {
+	return pb.NewCaptureServiceClient(s).ListCapturedTables(ctx, request)
 }
 
 func listCapturedTables(ctx context.Context, s *cli.Session, environment string, read cli.ReadFlags) error {
@@ -198,12 +193,8 @@ func newCaptureShowCommand(s *cli.Session) *cobra.Command {
 	return command
 }
 
-func getCapture(ctx context.Context, s *cli.Session, id string, read cli.ReadFlags) (answer *pb.GetCaptureResponse, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Captures().GetCapture(ctx, &pb.GetCaptureRequest{Id: id, Consistency: read.Consistency()})
-		return err
-	})
-	return answer, err
+func getCapture(ctx context.Context, s *cli.Session, id string, read cli.ReadFlags) (*pb.GetCaptureResponse, error) {
+	return pb.NewCaptureServiceClient(s).GetCapture(ctx, &pb.GetCaptureRequest{Id: id, Consistency: read.Consistency()})
 }
 
 func printCapture(w io.Writer, c captureView) error {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -24,11 +23,7 @@ The command returns when each table is served, awaits approval or has failed. It
 				return err
 			}
 			request := &pb.TakeCapturesRequest{RequestId: write.ID(), Environment: environment, Layers: args, Actor: write.Approver}
-			var answer *pb.TakeCapturesResponse
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				answer, err = c.Captures().TakeCaptures(ctx, request)
-				return err
-			})
+			answer, err := pb.NewCaptureServiceClient(s).TakeCaptures(cmd.Context(), request)
 			if err != nil {
 				return err
 			}
@@ -61,8 +56,8 @@ func newCaptureApproveCommand(s *cli.Session) *cobra.Command {
 			request.Approver = write.Approver
 			request.Comment = write.Comment
 			request.Override = write.Override
-			return decideCapture(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (*pb.Capture, error) {
-				answer, err := c.Captures().ApproveCapture(ctx, request)
+			return decideCapture(cmd.Context(), s, &write, func(ctx context.Context) (*pb.Capture, error) {
+				answer, err := pb.NewCaptureServiceClient(s).ApproveCapture(ctx, request)
 				return answer.GetCapture(), err
 			})
 		},
@@ -82,8 +77,8 @@ func newCaptureRejectCommand(s *cli.Session) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			write.Async = true // the answer is the outcome
 			request := &pb.RejectCaptureRequest{RequestId: write.ID(), Id: args[0], Reason: write.Reason, Approver: write.Approver}
-			return decideCapture(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (*pb.Capture, error) {
-				answer, err := c.Captures().RejectCapture(ctx, request)
+			return decideCapture(cmd.Context(), s, &write, func(ctx context.Context) (*pb.Capture, error) {
+				answer, err := pb.NewCaptureServiceClient(s).RejectCapture(ctx, request)
 				return answer.GetCapture(), err
 			})
 		},
@@ -110,8 +105,8 @@ despite a pause. Afterwards, every capture of the table needs approval until one
 			request.Layer = args[0]
 			request.Reason = write.Reason
 			request.Actor = write.Approver
-			err := decideCapture(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (*pb.Capture, error) {
-				answer, err := c.Captures().RollbackCapture(ctx, request)
+			err := decideCapture(cmd.Context(), s, &write, func(ctx context.Context) (*pb.Capture, error) {
+				answer, err := pb.NewCaptureServiceClient(s).RollbackCapture(ctx, request)
 				cli.PrintLines(s.Err, relatedTitle, "  ", answer.GetRelatedTables())
 				return answer.GetCapture(), err
 			})

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/capture"
@@ -187,15 +186,11 @@ func describeCapture(c *view.Capture) string {
 }
 
 // decideCapture sends a decision about a capture, waits for what follows from it, and prints that.
-func decideCapture(ctx context.Context, s *cli.Session, write *cli.WriteFlags, call func(context.Context, *client.Client) (*pb.Capture, error)) error {
+func decideCapture(ctx context.Context, s *cli.Session, write *cli.WriteFlags, call func(context.Context) (*pb.Capture, error)) error {
 	if err := s.CheckFormat(); err != nil {
 		return err
 	}
-	var capture *pb.Capture
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		capture, err = call(ctx, c)
-		return err
-	})
+	capture, err := call(ctx)
 	if err == nil && !write.Async {
 		capture, err = followCapture(ctx, s, capture)
 	}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
@@ -25,11 +24,7 @@ type captureHistoryView struct {
 }
 
 func listCaptures(ctx context.Context, s *cli.Session, request *pb.ListCapturesRequest) error {
-	var answer *pb.ListCapturesResponse
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Captures().ListCaptures(ctx, request)
-		return err
-	})
+	answer, err := pb.NewCaptureServiceClient(s).ListCaptures(ctx, request)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -59,8 +58,8 @@ To approve a rollback, name the deployment that it undoes. An approval with --co
 // approve sends an approval, and follows the deployment or the rollback that it was for.
 func approve(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.ApproveDeploymentRequest) error {
 	var answer *pb.ApproveDeploymentResponse
-	after, err := requestChange(ctx, s, func(ctx context.Context, c *client.Client) (_ decided, err error) {
-		answer, err = c.Deployments().ApproveDeployment(ctx, request)
+	after, err := requestChange(ctx, s, func(ctx context.Context) (_ decided, err error) {
+		answer, err = pb.NewDeploymentServiceClient(s).ApproveDeployment(ctx, request)
 		return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
 	})
 	if err != nil {
@@ -159,8 +158,8 @@ func newDeploymentRetryCommand(s *cli.Session) *cobra.Command {
 			request := &pb.RetryDeploymentRequest{
 				RequestId: write.ID(), Id: args[0], Override: write.Override, Reason: write.Reason, Actor: write.Approver,
 			}
-			return decide(cmd.Context(), s, &write, func(ctx context.Context, c *client.Client) (decided, error) {
-				answer, err := c.Deployments().RetryDeployment(ctx, request)
+			return decide(cmd.Context(), s, &write, func(ctx context.Context) (decided, error) {
+				answer, err := pb.NewDeploymentServiceClient(s).RetryDeployment(ctx, request)
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
 			})
 		},

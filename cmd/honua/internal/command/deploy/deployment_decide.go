@@ -3,13 +3,12 @@ package deploy
 import (
 	"context"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // decision is a call that changes one deployment.
-type decision func(context.Context, *client.Client) (decided, error)
+type decision func(context.Context) (decided, error)
 
 // decided is a deployment right after a change, and the index of that change.
 type decided struct {
@@ -17,15 +16,11 @@ type decided struct {
 	index      uint64
 }
 
-func requestChange(ctx context.Context, s *cli.Session, change decision) (after decided, err error) {
+func requestChange(ctx context.Context, s *cli.Session, change decision) (decided, error) {
 	if err := s.CheckFormat(); err != nil {
 		return decided{}, err
 	}
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		after, err = change(ctx, c)
-		return err
-	})
-	return after, err
+	return change(ctx)
 }
 
 // decide makes a change after which the deployment continues, and waits for the

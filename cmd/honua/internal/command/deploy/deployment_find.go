@@ -8,7 +8,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -27,11 +26,7 @@ func findDeployment(ctx context.Context, s *cli.Session, name, environment strin
 	var found []*pb.Deployment // the commit's newest deployment in each environment
 	request := &pb.ListDeploymentsRequest{Environment: environment, PageSize: 200, Consistency: read.Consistency()}
 	for more := true; more; more = request.GetPageToken() != "" {
-		var page *pb.ListDeploymentsResponse
-		err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-			page, err = c.Deployments().ListDeployments(ctx, request)
-			return err
-		})
+		page, err := pb.NewDeploymentServiceClient(s).ListDeployments(ctx, request)
 		if err != nil {
 			return nil, err
 		}

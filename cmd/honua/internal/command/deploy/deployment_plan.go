@@ -8,7 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/view"
@@ -101,10 +100,6 @@ func requestedRollbackPlan(ctx context.Context, s *cli.Session, e *pb.Environmen
 	return planOf(ctx, s, &pb.PlanDeploymentRequest{Environment: e.GetName(), Id: e.GetOperation().GetTargetId(), Rollback: true})
 }
 
-func planOf(ctx context.Context, s *cli.Session, request *pb.PlanDeploymentRequest) (answer *pb.PlanDeploymentResponse, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Deployments().PlanDeployment(ctx, request)
-		return err
-	})
-	return answer, err
+func planOf(ctx context.Context, s *cli.Session, request *pb.PlanDeploymentRequest) (*pb.PlanDeploymentResponse, error) {
+	return pb.NewDeploymentServiceClient(s).PlanDeployment(ctx, request)
 }

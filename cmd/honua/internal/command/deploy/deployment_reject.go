@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -24,8 +23,8 @@ func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
 				return err
 			}
 			request := &pb.RejectDeploymentRequest{RequestId: write.ID(), Id: id, Reason: write.Reason, Approver: write.Approver}
-			return endDeployment(cmd.Context(), s, func(ctx context.Context, c *client.Client) (decided, error) {
-				answer, err := c.Deployments().RejectDeployment(ctx, request)
+			return endDeployment(cmd.Context(), s, func(ctx context.Context) (decided, error) {
+				answer, err := pb.NewDeploymentServiceClient(s).RejectDeployment(ctx, request)
 				s.Warn(answer.GetWarnings())
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
 			})
@@ -46,8 +45,8 @@ func newDeploymentCancelCommand(s *cli.Session) *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			request := &pb.CancelDeploymentRequest{RequestId: write.ID(), Id: args[0], Reason: write.Reason, Actor: write.Approver}
-			return endDeployment(cmd.Context(), s, func(ctx context.Context, c *client.Client) (decided, error) {
-				answer, err := c.Deployments().CancelDeployment(ctx, request)
+			return endDeployment(cmd.Context(), s, func(ctx context.Context) (decided, error) {
+				answer, err := pb.NewDeploymentServiceClient(s).CancelDeployment(ctx, request)
 				s.Warn(answer.GetWarnings())
 				return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
 			})

@@ -154,11 +154,7 @@ func startRollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, r
 		bindTo(showRollbackPlan(ctx, s, write, request), request)
 	}
 	request.RequestId = write.ID()
-	var answer *pb.RollbackDeploymentResponse
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Deployments().RollbackDeployment(ctx, request)
-		return err
-	})
+	answer, err := pb.NewDeploymentServiceClient(s).RollbackDeployment(ctx, request)
 	if err != nil && !errors.Is(err, client.ErrRefused) && defaultsFrom && request.GetExpectedActiveId() != "" {
 		flags := "--from " + request.GetExpectedActiveId()
 		if request.GetToId() != "" {

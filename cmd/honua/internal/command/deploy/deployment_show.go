@@ -70,22 +70,15 @@ func shownDeployment(ctx context.Context, s *cli.Session, choice deploymentChoic
 	return getDeployment(ctx, s, d.GetId(), read.Consistency()) // a list leaves out the notices
 }
 
-func getDeployment(ctx context.Context, s *cli.Session, id string, consistency pb.Consistency) (found *pb.Deployment, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Deployments().GetDeployment(ctx, &pb.GetDeploymentRequest{Id: id, Consistency: consistency})
-		found = answer.GetDeployment()
-		return err
-	})
-	return found, err
+func getDeployment(ctx context.Context, s *cli.Session, id string, consistency pb.Consistency) (*pb.Deployment, error) {
+	answer, err := pb.NewDeploymentServiceClient(s).GetDeployment(ctx, &pb.GetDeploymentRequest{Id: id, Consistency: consistency})
+	return answer.GetDeployment(), err
 }
 
 // checkWarnings returns the warnings of the checks, which are stored in the deployment's plan.
 func checkWarnings(ctx context.Context, s *cli.Session, d view.Deployment, consistency pb.Consistency) (warnings []string, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Deployments().PlanDeployment(ctx, &pb.PlanDeploymentRequest{Environment: d.Environment, Id: d.ID, Consistency: consistency})
-		warnings = answer.GetPlan().GetWarnings()
-		return err
-	})
+	answer, err := pb.NewDeploymentServiceClient(s).PlanDeployment(ctx, &pb.PlanDeploymentRequest{Environment: d.Environment, Id: d.ID, Consistency: consistency})
+	warnings = answer.GetPlan().GetWarnings()
 	if errors.Is(err, client.ErrRefused) {
 		return nil, nil // a deployment that was imported or could not be read has no plan, and the rest is still shown
 	}

@@ -1,14 +1,12 @@
 package deploy
 
 import (
-	"context"
 	"fmt"
 	"io"
 
 	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/view"
@@ -47,11 +45,7 @@ It also shows the latest findings about the rows of database layers, which do no
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			var answer *pb.CheckDriftResponse
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				answer, err = c.Environments().CheckDrift(ctx, &pb.CheckDriftRequest{Environment: args[0]})
-				return err
-			})
+			answer, err := pb.NewEnvironmentServiceClient(s).CheckDrift(cmd.Context(), &pb.CheckDriftRequest{Environment: args[0]})
 			if err != nil {
 				return err
 			}

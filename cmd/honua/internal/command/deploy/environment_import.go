@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/validation"
@@ -80,11 +79,7 @@ func importFile(ctx context.Context, s *cli.Session, path string, write cli.Writ
 		RequestId: write.ID(), Environment: file.Environment, Source: filepath.Base(path), SourceDigest: hex.EncodeToString(sum[:]),
 		DeployedCommit: file.DeployedCommit, Actor: write.Approver, Deployments: importRecords(file.Deployments),
 	}
-	var answer *pb.ImportEnvironmentResponse
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Environments().ImportEnvironment(ctx, request)
-		return err
-	})
+	answer, err := pb.NewEnvironmentServiceClient(s).ImportEnvironment(ctx, request)
 	if err != nil {
 		return err
 	}

@@ -1,13 +1,11 @@
 package deploy
 
 import (
-	"context"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -32,15 +30,11 @@ stay, and a restore does not bring it back. A node that is offline stops serving
 				return err
 			}
 			request := &pb.RemoveEnvironmentRequest{RequestId: write.ID(), Environment: args[0], Reason: write.Reason, Actor: write.Approver}
-			shown := removedEnvironment{Environment: args[0]}
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) error {
-				answer, err := c.Retirement().RemoveEnvironment(ctx, request)
-				shown.AppliedIndex = answer.GetAppliedIndex()
-				return err
-			})
+			answer, err := pb.NewRetirementServiceClient(s).RemoveEnvironment(cmd.Context(), request)
 			if err != nil {
 				return err
 			}
+			shown := removedEnvironment{Environment: args[0], AppliedIndex: answer.GetAppliedIndex()}
 			return s.Print(shown, func(w io.Writer) error {
 				_, err := fmt.Fprintf(w, "%s is removed: the nodes stop serving it\n", shown.Environment)
 				return err

@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/view"
@@ -55,11 +54,7 @@ func syncEnvironment(ctx context.Context, s *cli.Session, write *cli.WriteFlags,
 	if err := s.CheckFormat(); err != nil {
 		return err
 	}
-	var answer *pb.SyncEnvironmentResponse
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Environments().SyncEnvironment(ctx, request)
-		return err
-	})
+	answer, err := pb.NewEnvironmentServiceClient(s).SyncEnvironment(ctx, request)
 	if err != nil {
 		return err
 	}

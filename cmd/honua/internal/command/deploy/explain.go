@@ -59,13 +59,10 @@ func warnUnreviewed(ctx context.Context, s *cli.Session, e *pb.Environment) {
 		return
 	}
 	// The warning only accompanies a result, so its failure must not change the exit code.
-	err := s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		warning, err := reasons.Unreviewed(ctx, c, e)
-		if warning != "" {
-			fmt.Fprint(s.Err, "Warning: ", warning)
-		}
-		return err
-	})
+	warning, err := reasons.Unreviewed(ctx, s, e)
+	if warning != "" {
+		fmt.Fprint(s.Err, "Warning: ", warning)
+	}
 	if err != nil {
 		s.Warn([]string{"the risk of " + e.GetActiveDeploymentId() + " cannot be read: " + client.Message(err)})
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -49,10 +48,6 @@ func watchEnvironment(ctx context.Context, s *cli.Session, name string, done fun
 }
 
 // environmentWith reads one environment.
-func environmentWith(ctx context.Context, s *cli.Session, request *pb.GetEnvironmentRequest) (answer *pb.GetEnvironmentResponse, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) (err error) {
-		answer, err = c.Environments().GetEnvironment(ctx, request)
-		return err
-	})
-	return answer, err
+func environmentWith(ctx context.Context, s *cli.Session, request *pb.GetEnvironmentRequest) (*pb.GetEnvironmentResponse, error) {
+	return pb.NewEnvironmentServiceClient(s).GetEnvironment(ctx, request)
 }

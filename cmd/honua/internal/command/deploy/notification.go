@@ -9,7 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/view"
@@ -42,13 +41,9 @@ func newNotificationListCommand(s *cli.Session) *cobra.Command {
 	return command
 }
 
-func listNotifications(ctx context.Context, s *cli.Session, consistency pb.Consistency) (list view.NotificationList, err error) {
-	err = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		answer, err := c.Notifications().ListNotifications(ctx, &pb.ListNotificationsRequest{Consistency: consistency})
-		list = view.NewNotificationList(answer)
-		return err
-	})
-	return list, err
+func listNotifications(ctx context.Context, s *cli.Session, consistency pb.Consistency) (view.NotificationList, error) {
+	answer, err := pb.NewNotificationServiceClient(s).ListNotifications(ctx, &pb.ListNotificationsRequest{Consistency: consistency})
+	return view.NewNotificationList(answer), err
 }
 
 func notificationTable(s *cli.Session, w io.Writer, list []view.Notification) error {
@@ -126,8 +121,8 @@ type notificationChanged struct {
 
 func newNotificationRetryCommand(s *cli.Session) *cobra.Command {
 	return newDeliveryCommand(s, "retry", "Send all waiting and refused messages now", "tried again",
-		func(ctx context.Context, c *client.Client, name string, write *cli.WriteFlags) (uint64, uint64, error) {
-			answer, err := c.Notifications().RetryNotification(ctx, &pb.RetryNotificationRequest{
+		func(ctx context.Context, name string, write *cli.WriteFlags) (uint64, uint64, error) {
+			answer, err := pb.NewNotificationServiceClient(s).RetryNotification(ctx, &pb.RetryNotificationRequest{
 				RequestId: write.ID(), Name: name, Reason: write.Reason, Actor: write.Approver,
 			})
 			return answer.GetEvents(), answer.GetAppliedIndex(), err
@@ -136,8 +131,8 @@ func newNotificationRetryCommand(s *cli.Session) *cobra.Command {
 
 func newNotificationSkipCommand(s *cli.Session) *cobra.Command {
 	return newDeliveryCommand(s, "skip", "Delete all waiting and refused messages", "given up",
-		func(ctx context.Context, c *client.Client, name string, write *cli.WriteFlags) (uint64, uint64, error) {
-			answer, err := c.Notifications().SkipNotification(ctx, &pb.SkipNotificationRequest{
+		func(ctx context.Context, name string, write *cli.WriteFlags) (uint64, uint64, error) {
+			answer, err := pb.NewNotificationServiceClient(s).SkipNotification(ctx, &pb.SkipNotificationRequest{
 				RequestId: write.ID(), Name: name, Reason: write.Reason, Actor: write.Approver,
 			})
 			return answer.GetEvents(), answer.GetAppliedIndex(), err
@@ -146,7 +141,7 @@ func newNotificationSkipCommand(s *cli.Session) *cobra.Command {
 
 // changeOfDelivery makes a change to the messages that wait for a target. It returns the number of events that it
 // applies to, and the index of the change.
-type changeOfDelivery func(ctx context.Context, c *client.Client, name string, write *cli.WriteFlags) (events, index uint64, err error)
+type changeOfDelivery func(ctx context.Context, name string, write *cli.WriteFlags) (events, index uint64, err error)
 
 func newDeliveryCommand(s *cli.Session, use, short, done string, ask changeOfDelivery) *cobra.Command {
 	var write cli.WriteFlags
@@ -157,14 +152,11 @@ func newDeliveryCommand(s *cli.Session, use, short, done string, ask changeOfDel
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			shown := notificationChanged{Name: args[0]}
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				shown.Events, shown.AppliedIndex, err = ask(ctx, c, args[0], &write)
-				return err
-			})
+			events, index, err := ask(cmd.Context(), args[0], &write)
 			if err != nil {
 				return err
 			}
+			shown := notificationChanged{Name: args[0], Events: events, AppliedIndex: index}
 			return s.Print(shown, func(w io.Writer) error {
 				_, err := fmt.Fprintf(w, "%s: %d events are %s\n", terminal.Sanitize(shown.Name), shown.Events, done)
 				return err

@@ -1,14 +1,12 @@
 package deploy
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -30,11 +28,7 @@ func NewUICommand(s *cli.Session) *cobra.Command {
 			if err := s.CheckFormat(); err != nil {
 				return err
 			}
-			var status *pb.GetStatusResponse
-			err := s.Call(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
-				status, err = c.Cluster().GetStatus(ctx, &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_STALE})
-				return err
-			})
+			status, err := pb.NewClusterServiceClient(s).GetStatus(cmd.Context(), &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_STALE})
 			if err != nil {
 				return err
 			}

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -28,15 +27,12 @@ func warnUnconfirmed(ctx context.Context, s *cli.Session, e *pb.Environment) {
 	// A node's report can take a second, so have the cluster check. If that fails, the reports are the best knowledge.
 	ctx, cancel := context.WithTimeout(ctx, unconfirmedTimeout)
 	defer cancel()
-	_ = s.Call(ctx, func(ctx context.Context, c *client.Client) error {
-		response, err := c.Environments().GetEnvironment(ctx, &pb.GetEnvironmentRequest{
-			Name: e.GetName(), ReplicasBehindActivation: e.GetActivationIndex(), Consistency: pb.Consistency_CONSISTENCY_STALE,
-		})
-		if err == nil {
-			nodes = response.GetNodesUnconfirmed()
-		}
-		return err
+	response, err := pb.NewEnvironmentServiceClient(s).GetEnvironment(ctx, &pb.GetEnvironmentRequest{
+		Name: e.GetName(), ReplicasBehindActivation: e.GetActivationIndex(), Consistency: pb.Consistency_CONSISTENCY_STALE,
 	})
+	if err == nil {
+		nodes = response.GetNodesUnconfirmed()
+	}
 	if len(nodes) > 0 {
 		fmt.Fprintf(s.Err, "Warning: %s may still serve an earlier version; honua status says why\n", strings.Join(nodes, ", "))
 	}
