@@ -3,11 +3,9 @@ package gitsync
 import (
 	"fmt"
 	"log/slog"
-	"os"
-	"regexp"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/protocol"
+	"github.com/honua-io/honua-gitops/internal/syntax/placeholder"
 )
 
 // Credentials identify this program to the Git server. Username and Password may hold
@@ -65,36 +63,11 @@ func (c Credentials) expand() (protocol.Login, error) {
 	}, nil
 }
 
-var reference = regexp.MustCompile(`\$\{[^}]*\}`)
-
-// expand replaces the references in text. Its errors name the setting and the reference,
-// never a value.
+// expand replaces the placeholders in text. Its errors name the setting and the placeholder, never a value.
 func expand(setting, text string) (string, error) {
-	var failed error
-	out := reference.ReplaceAllStringFunc(text, func(ref string) string {
-		value, err := resolve(ref[2 : len(ref)-1])
-		if err != nil && failed == nil {
-			failed = fmt.Errorf("%w: %s: %w", ErrConfig, setting, err)
-		}
-		return value
-	})
-	if failed != nil {
-		return "", failed
+	expanded, err := placeholder.Expand(text, placeholder.Resolve)
+	if err != nil {
+		return "", fmt.Errorf("%w: %s: %w", ErrConfig, setting, err)
 	}
-	return out, nil
-}
-
-func resolve(name string) (string, error) {
-	if path, ok := strings.CutPrefix(name, "file:"); ok {
-		data, err := os.ReadFile(path)
-		if err != nil {
-			return "", err
-		}
-		return strings.TrimRight(string(data), "\r\n"), nil
-	}
-	value, ok := os.LookupEnv(name)
-	if !ok {
-		return "", fmt.Errorf("environment variable %s is not set", name)
-	}
-	return value, nil
+	return expanded, nil
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/placeholder"
 )
 
 // Own has the files and variables that belong to the node itself. Data sources must not refer to them: the author of a
@@ -41,18 +43,12 @@ func (c *Config) Own() *Own {
 
 // refersTo adds the files and variables that a text in the node's settings names.
 func (o *Own) refersTo(text string) {
-	for {
-		_, rest, found := strings.Cut(text, "${")
-		name, after, closed := strings.Cut(rest, "}")
-		if !found || !closed {
-			return
-		}
+	for _, name := range placeholder.Names(text) {
 		if path, isFile := strings.CutPrefix(name, "file:"); isFile {
 			o.files = append(o.files, path)
 		} else {
 			o.variables = append(o.variables, name)
 		}
-		text = after
 	}
 }
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
-	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/placeholder"
 )
 
 const redacted = "[redacted]"
@@ -54,37 +54,12 @@ func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
 // without "}" are errors. They name the reference and never a value, and wrap
 // errInvalid.
 func Expand(text string) (string, error) {
-	var out strings.Builder
-	for {
-		before, rest, found := strings.Cut(text, "${")
-		out.WriteString(before)
-		if !found {
-			return out.String(), nil
-		}
-		name, after, closed := strings.Cut(rest, "}")
-		if !closed {
-			return "", fmt.Errorf(`%w: a "${" is not closed by "}"`, errInvalid)
-		}
-		value, err := resolve(name)
-		if err != nil {
-			return "", err
-		}
-		out.WriteString(value)
-		text = after
+	if placeholder.Unclosed(text) {
+		return "", fmt.Errorf(`%w: a "${" is not closed by "}"`, errInvalid)
 	}
-}
-
-func resolve(name string) (string, error) {
-	if path, isFile := strings.CutPrefix(name, "file:"); isFile {
-		data, err := os.ReadFile(path)
-		if err != nil {
-			return "", fmt.Errorf("%w: ${%s}: %w", errInvalid, name, err)
-		}
-		return strings.TrimRight(string(data), "\r\n"), nil
+	expanded, err := placeholder.Expand(text, placeholder.Resolve)
+	if err != nil {
+		return "", fmt.Errorf("%w: %w", errInvalid, err)
 	}
-	value, set := os.LookupEnv(name)
-	if !set {
-		return "", fmt.Errorf("%w: environment variable %s is not set", errInvalid, name)
-	}
-	return value, nil
+	return expanded, nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
+	"github.com/honua-io/honua-gitops/internal/syntax/placeholder"
 )
 
 // maxSecretBytes limits the size of the file of a ${file:PATH}.
@@ -36,26 +37,19 @@ type secret struct{ value, placeholder string }
 
 // expand replaces each ${NAME} and ${file:PATH}. Placeholders within their values are not expanded.
 func (e expander) expand(text string) (expansion, error) {
-	var out strings.Builder
-	var secrets []secret
-	for {
-		before, rest, found := strings.Cut(text, "${")
-		out.WriteString(before)
-		if !found {
-			return expansion{value: out.String(), secrets: secrets}, nil
-		}
-		name, after, closed := strings.Cut(rest, "}")
-		if !closed {
-			return expansion{}, fmt.Errorf("%w: a ${ is not closed by }", ErrConnectionString)
-		}
-		value, err := e.resolve(name)
-		if err != nil {
-			return expansion{}, err
-		}
-		out.WriteString(value)
-		secrets = append(secrets, secret{value: value, placeholder: "${" + name + "}"})
-		text = after
+	if placeholder.Unclosed(text) {
+		return expansion{}, fmt.Errorf("%w: a ${ is not closed by }", ErrConnectionString)
 	}
+	var secrets []secret
+	expanded, err := placeholder.Expand(text, func(name string) (string, error) {
+		value, err := e.resolve(name)
+		secrets = append(secrets, secret{value: value, placeholder: "${" + name + "}"})
+		return value, err
+	})
+	if err != nil {
+		return expansion{}, err
+	}
+	return expansion{value: expanded, secrets: secrets}, nil
 }
 
 // Expand implements Secrets.

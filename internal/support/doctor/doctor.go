@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
+	"github.com/honua-io/honua-gitops/internal/syntax/placeholder"
 )
 
 // Report is the answer of `honua config check`.
@@ -137,16 +138,14 @@ func fromEnvironment(source string) bool { return strings.HasPrefix(source, "env
 
 // checkSecretFile checks the files from which a secret is read.
 func (d *doctor) checkSecretFile(key, text string) {
-	for {
-		_, rest, found := strings.Cut(text, "${file:")
-		if !found {
-			return
+	for _, name := range placeholder.Names(text) {
+		path, isFile := strings.CutPrefix(name, "file:")
+		if !isFile {
+			continue
 		}
-		path, after, _ := strings.Cut(rest, "}")
 		if mode, readable := open(path); readable {
 			d.wrong(key, "is in %s, which others may read (mode %#o); run: chmod 600 %s", path, mode, path)
 		}
-		text = after
 	}
 }
 
