@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -15,7 +16,7 @@ func withTables(tables ...CapturedTable) *change {
 	c := newChange(New(), Entry{Index: 1}, nil)
 	c.meta.Format = format.TableIdentities
 	for _, t := range tables {
-		t.Environment = firstNonEmpty(t.Environment, "production")
+		t.Environment = cmp.Or(t.Environment, "production")
 		c.capturedTables.put(&t)
 	}
 	return c

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
@@ -86,7 +87,7 @@ func (c *change) setActive(env *Environment, op *Operation, target *Deployment, 
 	env.Health, env.HealthMessage = Progressing, ""
 	detail := fmt.Sprintf("index=%d digest=%s commit=%s", op.ActivationIndex, target.Digest, target.Commit)
 	if env.Active.PolicyRetained {
-		detail += " retained_policy=" + firstNonEmpty(env.Active.PolicyCommit, "settings")
+		detail += " retained_policy=" + cmp.Or(env.Active.PolicyCommit, "settings")
 	}
 	c.audit("environment.activate", env.Name, target.ID, op.Kind.String(), detail)
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
@@ -11,7 +12,7 @@ import (
 const ReasonAncestry = "ancestry_unknown"
 
 // KnownHead returns the newest head of the branch that the state knows: Head, or LatestCommit until that is recorded.
-func (e *Environment) KnownHead() string { return firstNonEmpty(e.Head, e.LatestCommit) }
+func (e *Environment) KnownHead() string { return cmp.Or(e.Head, e.LatestCommit) }
 
 // AncestryUnknown reports whether a waiting deployment's commit has yet to be confirmed as an ancestor of the branch head.
 // Before format 5, this is tracked only for deployments behind a gate.

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -85,7 +86,7 @@ func (c *change) addImported(env *Environment, command *pb.ImportHistory) int {
 // continue here.
 func (c *change) imported(env *Environment, m *pb.ImportedDeployment, source string) *Deployment {
 	state, problem := DeploymentState(m.GetState()), m.GetError()
-	message := "imported by " + c.actor() + " from " + source + "; initiated by " + firstNonEmpty(m.GetInitiatedBy(), "nobody that it names")
+	message := "imported by " + c.actor() + " from " + source + "; initiated by " + cmp.Or(m.GetInitiatedBy(), "nobody that it names")
 	if !state.Terminal() {
 		problem = "it was " + state.String() + " when it was imported"
 		state = Failed

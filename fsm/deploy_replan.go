@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -90,7 +91,7 @@ func (c *change) replan(command *pb.ReplanDeployment) (Result, error) {
 			d.Rewritten, d.RewrittenAway = m.GetRewritten() || (d.Rewritten && d.Tag != ""), m.GetRewrittenAway() // no history shows a moved tag
 		}
 	}
-	message := "planned again against " + firstNonEmpty(short(d.PreviousCommit), "nothing") + ": risk " + d.Risk.String()
+	message := "planned again against " + cmp.Or(short(d.PreviousCommit), "nothing") + ": risk " + d.Risk.String()
 	if d.Rewritten {
 		message += "; " + origin(d)
 	}

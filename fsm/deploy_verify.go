@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
@@ -82,7 +83,7 @@ func (c *change) complete(env *Environment, op *Operation, degraded string) erro
 	if c.rolledForward(env) { // the deployment that was left has not moved
 		env.CurrentID = op.TargetID
 	}
-	c.close(env, op, true, firstNonEmpty(degraded, strings.Join(c.overruledProblems(op), "; ")))
+	c.close(env, op, true, cmp.Or(degraded, strings.Join(c.overruledProblems(op), "; ")))
 	if degraded != "" {
 		env.Health, env.HealthMessage = Degraded, degraded
 	}

@@ -204,16 +204,16 @@ func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
 		switch {
 		case p.Lost || p.Unfit:
 		case p.Replaced || needsNewApproval:
-			replaced = firstNonEmpty(replaced, d.ID)
+			replaced = cmp.Or(replaced, d.ID)
 		default:
-			unaided = firstNonEmpty(unaided, d.ID)
+			unaided = cmp.Or(unaided, d.ID)
 		}
 		if !corrected && d.State == Pending && (d.Required > 0 || d.Overridden) {
 			approved = d.ID
 		}
 	}
 	return c.supersedeWhere(env, by, func(d *Deployment) bool {
-		return d.Ordinal < by.Ordinal && d.ID != unaided && d.ID != firstNonEmpty(approved, replaced)
+		return d.Ordinal < by.Ordinal && d.ID != unaided && d.ID != cmp.Or(approved, replaced)
 	})
 }
 

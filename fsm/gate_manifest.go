@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
@@ -91,13 +92,13 @@ const removal = "removed"
 
 // Has reports whether a digest that Brings returns is a part of the component.
 func (c Component) Has(digest string) bool {
-	return digest == firstNonEmpty(c.Definition, removal) || digest == c.Data
+	return digest == cmp.Or(c.Definition, removal) || digest == c.Data
 }
 
 // Brings returns the digests of what is new in a component. Definition and data count separately, because environments
 // often share a file, and describe it differently.
 func (c Component) Brings(before Component) []string {
-	return slices.DeleteFunc([]string{firstNonEmpty(c.Definition, removal), c.Data}, func(digest string) bool {
+	return slices.DeleteFunc([]string{cmp.Or(c.Definition, removal), c.Data}, func(digest string) bool {
 		return digest == "" || before.Has(digest)
 	})
 }

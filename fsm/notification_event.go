@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -160,7 +161,7 @@ func (c *change) identifyEvent(e *Event) string {
 // eventID names the event of an audit record. The id also has the epoch and the recovery, because audit records are
 // numbered again after a restore or a recovery.
 func (c *change) eventID(sequence uint64) string {
-	return c.meta.ClusterID + "-" + firstNonEmpty(c.envelope.GetRecovery(), "0") + "-" +
+	return c.meta.ClusterID + "-" + cmp.Or(c.envelope.GetRecovery(), "0") + "-" +
 		strconv.FormatUint(c.meta.Epoch, 10) + "-" + strconv.FormatUint(sequence, 10)
 }
 

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+
 	"github.com/honua-io/honua-gitops/fsm/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -21,7 +23,7 @@ func (a *Active) PolicySource() string {
 	if a == nil || a.Policy == nil {
 		return ""
 	}
-	return firstNonEmpty(a.PolicyCommit, a.Commit)
+	return cmp.Or(a.PolicyCommit, a.Commit)
 }
 
 // VersionPolicy returns the policy in a deployment's version, or that of the settings if it has none.

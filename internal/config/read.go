@@ -153,10 +153,5 @@ func overlay(root *node, environ, sections []string) {
 }
 
 func containsFold(list []string, name string) bool {
-	for _, one := range list {
-		if strings.EqualFold(one, name) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(list, func(one string) bool { return strings.EqualFold(one, name) })
 }

@@ -82,10 +82,10 @@ func (s Settings) Values() map[string]any {
 		"Ogc.DefaultLimit":              s.Ogc.DefaultLimit,
 		"Ogc.MaxLimit":                  s.Ogc.MaxLimit,
 		"Cors.Enabled":                  s.Cors.Enabled,
-		"Cors.AllowedOrigins":           listed(s.Cors.AllowedOrigins),
-		"Cors.AllowedMethods":           listed(s.Cors.AllowedMethods),
-		"Cors.AllowedHeaders":           listed(s.Cors.AllowedHeaders),
-		"Cors.ExposedHeaders":           listed(s.Cors.ExposedHeaders),
+		"Cors.AllowedOrigins":           append([]string{}, s.Cors.AllowedOrigins...),
+		"Cors.AllowedMethods":           append([]string{}, s.Cors.AllowedMethods...),
+		"Cors.AllowedHeaders":           append([]string{}, s.Cors.AllowedHeaders...),
+		"Cors.ExposedHeaders":           append([]string{}, s.Cors.ExposedHeaders...),
 		"Cors.AllowCredentials":         s.Cors.AllowCredentials,
 		"Cors.MaxAgeSeconds":            int(s.Cors.MaxAge / time.Second),
 		"ResponseCaching.Enabled":       s.ResponseCaching.Enabled,
@@ -111,12 +111,4 @@ func (s Settings) Values() map[string]any {
 		values["ResponseCaching."+name] = value
 	}
 	return values
-}
-
-// listed is never null in JSON.
-func listed(texts []string) []string {
-	if texts == nil {
-		return []string{}
-	}
-	return texts
 }

@@ -61,7 +61,7 @@ func contactWarning(column, kind string, matches profile.Matches, isID bool) str
 
 // searchedColumns returns the columns that readers get, also as ids, and that can hold contact details.
 func (i *inspection) searchedColumns() (columns []string) {
-	listed := names(i.Layer.Properties)
+	listed := model.PropertyNames(i.Layer.Properties)
 	for _, column := range i.Columns {
 		published := len(listed) == 0 || slices.Contains(listed, column.Name) || column.Name == i.Layer.IDColumn
 		if published && profile.DetectorFor(column.Name).Searches(column.Type) {

@@ -90,7 +90,7 @@ func (c layerChange) sentences() (sentences []string) {
 		sentences = append(sentences, "its filter changes")
 	}
 	if !reflect.DeepEqual(was.Properties, is.Properties) {
-		sentences = append(sentences, "it publishes "+cmp.Or(strings.Join(names(is.Properties), ", "), "all columns"))
+		sentences = append(sentences, "it publishes "+cmp.Or(strings.Join(model.PropertyNames(is.Properties), ", "), "all columns"))
 	}
 	if len(sentences) == 0 {
 		return []string{"its definition changes"}

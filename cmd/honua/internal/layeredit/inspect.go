@@ -113,7 +113,7 @@ func (i *inspection) refusalOf(code string) error {
 
 // chooseID sets the id column of a layer whose columns are listed, if one of them is a key.
 func (i *inspection) chooseID() {
-	chosen, found := chooseKey(i.keys, names(i.Layer.Properties))
+	chosen, found := chooseKey(i.keys, model.PropertyNames(i.Layer.Properties))
 	if !found {
 		i.suggestID()
 		return
@@ -150,7 +150,7 @@ func (e *Editor) checkTableID(ctx context.Context, source model.DataSource, foun
 
 // column returns the column that a flag names.
 func (i *inspection) column(name string) (model.Property, error) {
-	all := names(i.Columns)
+	all := model.PropertyNames(i.Columns)
 	if at := slices.Index(all, name); at >= 0 {
 		return i.Columns[at], nil
 	}
@@ -179,21 +179,13 @@ func whyUnlistable(name string, listed []string) string {
 	return ""
 }
 
-func names(columns []model.Property) []string {
-	list := make([]string, len(columns))
-	for i, column := range columns {
-		list[i] = column.Name
-	}
-	return list
-}
-
 func (i *inspection) result(file string) Result {
 	r := Result{
 		ID: i.Layer.ID, File: file, Features: i.Count, Estimated: i.Estimated, GeometryType: i.Layer.GeometryType,
 		IDColumn: cmp.Or(i.Layer.IDColumn, i.Table.Key.Name),
-		Columns:  names(i.Layer.Properties), Warnings: []string{},
+		Columns:  model.PropertyNames(i.Layer.Properties), Warnings: []string{},
 	}
-	r.Unlisted = slices.DeleteFunc(names(i.Columns), func(name string) bool { return slices.Contains(r.Columns, name) })
+	r.Unlisted = slices.DeleteFunc(model.PropertyNames(i.Columns), func(name string) bool { return slices.Contains(r.Columns, name) })
 	r.Samples = i.samples
 	for _, name := range r.Unlisted {
 		if reason := whyUnlistable(name, r.Columns); reason != "" {

@@ -55,11 +55,11 @@ func (e *Editor) List() []Listed {
 	return list
 }
 
-func describe(model *model.Model, layer model.Layer) Listed {
-	source, _ := model.DataSource(layer.DataSource)
+func describe(m *model.Model, layer model.Layer) Listed {
+	source, _ := m.DataSource(layer.DataSource)
 	return Listed{
 		ID: layer.ID, Title: layer.Title, Service: layer.Service, Access: Access(layer.Private), DataSource: source.ID, Type: source.Type, Path: source.Path,
-		Table: layer.Table, IDColumn: layer.IDColumn, Filter: layer.Filter, Columns: names(layer.Properties), File: layer.Pos.File,
+		Table: layer.Table, IDColumn: layer.IDColumn, Filter: layer.Filter, Columns: model.PropertyNames(layer.Properties), File: layer.Pos.File,
 	}
 }
 

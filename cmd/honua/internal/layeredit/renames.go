@@ -36,8 +36,8 @@ type Columns struct {
 // findRenames looks for the new names of the layer's columns that are missing from the data. It returns a map from old
 // names to new names, which omits the columns for which it found none.
 func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataSource, found *inspection, given Columns) (map[string]string, error) {
-	used := append(names(s.layer.Properties), s.layer.IDColumn)
-	present := names(found.Columns)
+	used := append(model.PropertyNames(s.layer.Properties), s.layer.IDColumn)
+	present := model.PropertyNames(found.Columns)
 	gone := slices.DeleteFunc(slices.Clone(used), func(name string) bool { return name == "" || slices.Contains(present, name) })
 	unused := slices.DeleteFunc(slices.Clone(present), func(name string) bool { return slices.Contains(used, name) })
 	renames := map[string]string{}

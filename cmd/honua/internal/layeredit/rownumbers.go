@@ -124,7 +124,7 @@ func (i *inspection) warnOfNumberedIDs() {
 		return fmt.Sprintf("`honua layer add --update %s --id-column %s`", i.Layer.ID, column)
 	}
 	advice := "If a column is unique and the same in every export, run " + command("NAME")
-	if better, found := chooseKey(i.keys, names(i.Layer.Properties)); found {
+	if better, found := chooseKey(i.keys, model.PropertyNames(i.Layer.Properties)); found {
 		advice = fmt.Sprintf("%q looks stable: run %s", better.name, command(shell.QuoteIfNeeded(better.name)))
 	} else if name := i.rowNumbers.almostKey; name != "" {
 		advice = fmt.Sprintf("%q looks stable: fix its %s, and run %s", name,

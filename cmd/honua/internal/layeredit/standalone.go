@@ -52,7 +52,7 @@ func IsCounterName(column string) bool { return counterName().MatchString(column
 
 // IDColumnOf returns the id column that a new layer of a file would get, or "".
 func IDColumnOf(x *index.Index, file, table string) string {
-	chosen, _ := chooseKey(findKeys(x, table, nameOf(file)), names(x.Columns()))
+	chosen, _ := chooseKey(findKeys(x, table, nameOf(file)), model.PropertyNames(x.Columns()))
 	return chosen.name
 }
 

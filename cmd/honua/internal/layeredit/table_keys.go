@@ -20,7 +20,7 @@ func findTableKeys(ctx context.Context, table *registry.Layer, found *registry.D
 		return nil, err
 	}
 	candidates := slices.DeleteFunc(slices.Clone(found.Columns), func(c model.Property) bool { return c.Name == own.name || !mayBeKey(c) })
-	surveys, err = table.SurveyColumns(ctx, names(candidates))
+	surveys, err = table.SurveyColumns(ctx, model.PropertyNames(candidates))
 	if err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func surveyOf(column geo.ColumnSurvey) valueSurvey {
 // findTableRowNumbers returns the value of rowNumbers.columns for a database table.
 func findTableRowNumbers(ctx context.Context, table *registry.Layer, found *inspection) (map[string]string, error) {
 	isRowKey := func(name string) bool { return name == found.Layer.IDColumn && len(found.keys) > 0 } // see findTableKeys
-	candidates := slices.DeleteFunc(names(found.Columns), func(name string) bool { return !isRowKey(name) && !IsCounterName(name) })
+	candidates := slices.DeleteFunc(model.PropertyNames(found.Columns), func(name string) bool { return !isRowKey(name) && !IsCounterName(name) })
 	if len(candidates) == 0 {
 		return nil, nil
 	}

@@ -245,17 +245,17 @@ func (e *Editor) compare(
 		}
 	}
 	if len(listed) == 0 {
-		wanted = append(names(found.listable()), wanted...)
+		wanted = append(model.PropertyNames(found.listable()), wanted...)
 	}
 	for _, name := range wanted {
 		column, err := found.column(name)
 		if err != nil {
 			return found, edit, err
 		}
-		if slices.Contains(names(layer.Properties), name) {
+		if slices.Contains(model.PropertyNames(layer.Properties), name) {
 			continue
 		}
-		if reason := whyUnlistable(name, names(layer.Properties)); reason != "" {
+		if reason := whyUnlistable(name, model.PropertyNames(layer.Properties)); reason != "" {
 			return found, edit, errors.New(reason)
 		}
 		if len(listed) > 0 { // else it is published already, with the detected type
@@ -264,7 +264,7 @@ func (e *Editor) compare(
 		layer.Properties, edit.added, edit.sentences = append(layer.Properties, column), append(edit.added, column), append(edit.sentences, name+" is added")
 	}
 	if len(listed) > 0 && len(layer.Properties) == 0 {
-		return found, edit, fmt.Errorf("none of the listed columns is left, and an empty list would publish all; name one of %q with --column", names(found.Columns))
+		return found, edit, fmt.Errorf("none of the listed columns is left, and an empty list would publish all; name one of %q with --column", model.PropertyNames(found.Columns))
 	}
 	found, err := e.inspect(ctx, source, layer)
 	return found, edit, cmp.Or(err, found.refusal())
