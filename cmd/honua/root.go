@@ -41,7 +41,12 @@ func newRootCommand(s *cli.Session) *cobra.Command {
 	root.SetErr(s.Err)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return &cli.UsageError{Command: cmd, Err: err} })
 	s.Flags.Register(root.PersistentFlags())
-	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return s.GuardContext(cmd) }
+	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		if err := s.CheckFormat(cmd); err != nil {
+			return err
+		}
+		return s.GuardContext(cmd)
+	}
 	root.AddGroup(
 		&cobra.Group{ID: groupRun, Title: "Run:"},
 		&cobra.Group{ID: groupCompare, Title: "Compare changes:"},

@@ -18,11 +18,8 @@ type listPage interface {
 
 // readList reads pages until it has limit items, or all of them if limit is 0, and converts them for output.
 func readList[P listPage, T, L any](
-	s *Session, limit uint32, read func(size uint32, token string) (P, error), items func(P) []T, convert func([]T, uint64, string) L,
+	limit uint32, read func(size uint32, token string) (P, error), items func(P) []T, convert func([]T, uint64, string) L,
 ) (list L, err error) {
-	if err := s.CheckFormat(); err != nil {
-		return list, err
-	}
 	var all []T
 	for token := ""; ; {
 		size := uint32(MaxPage)
@@ -48,7 +45,7 @@ func ListAuditRecords(ctx context.Context, s *Session, request *pb.ListAuditReco
 		request.PageToken = token
 		return pb.NewAuditServiceClient(s).ListAuditRecords(ctx, request)
 	}
-	return readList(s, limit, read, (*pb.ListAuditRecordsResponse).GetRecords, view.NewAuditList)
+	return readList(limit, read, (*pb.ListAuditRecordsResponse).GetRecords, view.NewAuditList)
 }
 
 // ListDeployments returns up to limit deployments, or all of them if limit is 0.
@@ -57,7 +54,7 @@ func ListDeployments(ctx context.Context, s *Session, environment string, limit 
 		request := &pb.ListDeploymentsRequest{Environment: environment, Consistency: consistency, PageSize: size, PageToken: token}
 		return pb.NewDeploymentServiceClient(s).ListDeployments(ctx, request)
 	}
-	return readList(s, limit, read, (*pb.ListDeploymentsResponse).GetDeployments, view.NewDeploymentList)
+	return readList(limit, read, (*pb.ListDeploymentsResponse).GetDeployments, view.NewDeploymentList)
 }
 
 // ListActivations returns up to limit activations, or all of them if limit is 0.
@@ -66,7 +63,7 @@ func ListActivations(ctx context.Context, s *Session, environment string, limit 
 		request := &pb.ListActivationsRequest{Environment: environment, Consistency: consistency, PageSize: size, PageToken: token}
 		return pb.NewEnvironmentServiceClient(s).ListActivations(ctx, request)
 	}
-	return readList(s, limit, read, (*pb.ListActivationsResponse).GetActivations, view.NewActivationList)
+	return readList(limit, read, (*pb.ListActivationsResponse).GetActivations, view.NewActivationList)
 }
 
 // ListEnvironments returns the environments that the caller may see.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -12,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/spf13/cobra"
 )
 
 // These are the output formats.
@@ -22,13 +24,18 @@ const (
 	FormatYAML  = "yaml"
 )
 
-// CheckFormat refuses an unknown output format. Commands call it before they do anything.
-func (s *Session) CheckFormat(more ...string) error {
-	known := append([]string{FormatTable, formatWide, FormatJSON, FormatYAML}, more...)
-	for _, format := range known {
-		if s.Flags.Output == format {
-			return nil
-		}
+const annotationFormats = "honua.formats"
+
+// MoreFormats returns the annotations of a command that has output formats beside those of all commands.
+func MoreFormats(formats ...string) map[string]string {
+	return map[string]string{annotationFormats: strings.Join(formats, " ")}
+}
+
+// CheckFormat refuses an output format that a command does not have. It runs before every command.
+func (s *Session) CheckFormat(cmd *cobra.Command) error {
+	known := append([]string{FormatTable, formatWide, FormatJSON, FormatYAML}, strings.Fields(cmd.Annotations[annotationFormats])...)
+	if slices.Contains(known, s.Flags.Output) {
+		return nil
 	}
 	return fmt.Errorf("unknown output format %q: it is one of %s", s.Flags.Output, strings.Join(known, ", "))
 }
@@ -44,9 +51,6 @@ func (s *Session) wide() bool { return s.Flags.Output == formatWide }
 // Print writes value as JSON or YAML. For the other formats it calls people,
 // which writes text.
 func (s *Session) Print(value any, people func(io.Writer) error) error {
-	if err := s.CheckFormat(); err != nil {
-		return err
-	}
 	switch s.Flags.Output {
 	case FormatJSON:
 		return WriteJSON(s.Out, value)

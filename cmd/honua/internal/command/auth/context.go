@@ -34,7 +34,7 @@ func newContextListCommand(s *cli.Session) *cobra.Command {
 		Use: "list", Short: "List the contexts", Example: "  honua context list", Args: cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			all, err := connection.NewStore(s.Env).Load()
-			if err := cmp.Or(s.CheckFormat(), err); err != nil {
+			if err != nil {
 				return err
 			}
 			views := []contextView{}

@@ -35,7 +35,7 @@ context again.`,
 		Example: "  honua login node1,node2,node3 --ca ca.pem --name production\n  honua login --device",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := cmp.Or(s.CheckFormat(), makeAbsolute(&flags.issuerCA)); err != nil {
+			if err := makeAbsolute(&flags.issuerCA); err != nil {
 				return err
 			}
 			if len(args) > 0 {

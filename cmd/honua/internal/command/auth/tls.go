@@ -84,7 +84,7 @@ func newTLSAuthorityCommand(s *cli.Session) *cobra.Command {
 		Use: "ca", Short: "Create a cluster's CA", Args: cobra.NoArgs,
 		Example: "  honua tls ca --cluster gis --dir /root/gis-ca",
 		RunE: func(*cobra.Command, []string) error {
-			if err := errors.Join(s.CheckFormat(), f.check(30*365*day)); err != nil {
+			if err := f.check(30 * 365 * day); err != nil {
 				return err
 			}
 			now := time.Now()
@@ -109,7 +109,7 @@ func newTLSServerCommand(s *cli.Session) *cobra.Command {
 other (mTLS), for localhost, and for the DNS names and IP addresses that you pass.`,
 		Example: "  honua tls server --cluster gis --name node1 --dns node1.example.org --ip 10.0.0.1",
 		RunE: func(*cobra.Command, []string) error {
-			if err := errors.Join(s.CheckFormat(), f.check(5*365*day), checkCertificateName(name)); err != nil {
+			if err := errors.Join(f.check(5*365*day), checkCertificateName(name)); err != nil {
 				return err
 			}
 			now := time.Now()
@@ -147,7 +147,7 @@ them.`,
 		Example: "  honua tls client --cluster gis --name alice --role admin\n" +
 			"  honua tls client --cluster gis --name ci --role deployer --environment staging --valid 720h",
 		RunE: func(*cobra.Command, []string) error {
-			if err := errors.Join(s.CheckFormat(), f.check(2*365*day), checkCertificateName(name)); err != nil {
+			if err := errors.Join(f.check(2*365*day), checkCertificateName(name)); err != nil {
 				return err
 			}
 			grants, err := readGrants(roles, environments)

@@ -1,7 +1,6 @@
 package auth
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -25,7 +24,7 @@ node, and also works after the certificates have expired. It skips a node that n
 In a directory that honua tls ca created, the archives contain only certificates.`,
 		Example: "  honua tls renew --dir prod",
 		RunE: func(*cobra.Command, []string) error {
-			if err := errors.Join(s.CheckFormat(), checkLifetime(valid, 2*365*day)); err != nil {
+			if err := checkLifetime(valid, 2*365*day); err != nil {
 				return err
 			}
 			dir, err := clusterdir.Open(path)

@@ -45,9 +45,6 @@ The reader role can only read private layers. You can limit it to one service: r
 			"  honua token create --identity ci --role deployer@staging --role viewer -o json",
 		Annotations: cli.MarkChangesCluster(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			grants, err := readGrants(roles, environments)
 			if err != nil {
 				return err
@@ -111,9 +108,6 @@ func newTokenListCommand(s *cli.Session) *cobra.Command {
 		Use: "list", Short: "List the tokens, without their secrets", Args: cobra.NoArgs,
 		Example: "  honua token list\n  honua token list -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			answer, err := pb.NewTokenServiceClient(s).ListTokens(cmd.Context(), &pb.ListTokensRequest{Consistency: read.Consistency()})
 			if err != nil {
 				return err
@@ -148,9 +142,6 @@ func newTokenRevokeCommand(s *cli.Session) *cobra.Command {
 		Use: "revoke ID", Short: "Revoke a token on every node", Args: cobra.ExactArgs(1),
 		Example: "  honua token revoke 4f1d2a9c0b7e8831 --reason 'left the team'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			write := cli.WriteFlags{RequestID: requestID}
 			request := &pb.RevokeTokenRequest{RequestId: write.ID(), Id: args[0], Reason: reason}
 			answer, err := pb.NewTokenServiceClient(s).RevokeToken(cmd.Context(), request)

@@ -19,9 +19,6 @@ func NewWhoamiCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use: "whoami", Short: "Show your identity and roles", Example: "  honua whoami", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			who, err := getIdentity(cmd.Context(), s)
 			if err != nil {
 				return err

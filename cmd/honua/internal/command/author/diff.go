@@ -50,12 +50,10 @@ including rows and columns that a layer keeps private. For public data only, use
   honua diff --from origin/main... -o html --output-file review.html
   honua diff --from HEAD~1 --fail-on-signs data
   honua diff --from HEAD~1 --fail-on-signs --expect count-dropped`,
-		Args: cobra.ArbitraryArgs,
+		Args:        cobra.ArbitraryArgs,
+		Annotations: cli.MoreFormats(cli.FormatMarkdown, formatGeoJSON, formatHTML),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkPlanFlags(cmd); err != nil {
-				return err
-			}
-			if err := s.CheckFormat(cli.FormatMarkdown, formatGeoJSON, formatHTML); err != nil {
 				return err
 			}
 			return o.output.run(cmd, s, func() error { return o.run(cmd.Context(), s, args) })

@@ -47,9 +47,6 @@ the author.`,
 		Example: "  honua init .\n  honua init my-config --private staging\n  honua dev --repo my-config -e production",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			files, err := scaffold.PrivateFiles(private)
 			if err != nil {
 				return err

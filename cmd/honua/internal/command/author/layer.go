@@ -65,9 +65,6 @@ run "honua layer update".`,
 			if err := o.check(args); err != nil {
 				return &cli.UsageError{Command: cmd, Err: err}
 			}
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			answer, err := editLayers(cmd.Context(), o, o.settings(cmd.Flags(), args), args)
 			if err != nil {
 				return err

@@ -28,9 +28,6 @@ No cluster is needed. A layer that differs between environments has a row for ea
   honua layer list -e production -o wide`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			return withEditor(cmd.Context(), dir, environment, func(editor *layeredit.Editor) error {
 				layers := editor.List()
 				return s.Print(layerListView{layers}, func(w io.Writer) error { return layerTable(s, w, layers) })

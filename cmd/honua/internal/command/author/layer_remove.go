@@ -25,9 +25,6 @@ With -e, the command refuses if another environment would lose the layer too.`,
   honua layer remove draft -e staging`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			return withEditor(cmd.Context(), dir, environment, func(editor *layeredit.Editor) error {
 				removal, err := editor.Remove(cmd.Context(), args[0])
 				if err != nil {

@@ -60,11 +60,9 @@ staging, at one revision. Policies are not compared.`,
 			}
 			return cobra.RangeArgs(between.second(), 1+between.second())(cmd, args)
 		},
+		Annotations: cli.MoreFormats(cli.FormatMarkdown, formatHTML),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkPlanFlags(cmd); err != nil {
-				return err
-			}
-			if err := s.CheckFormat(cli.FormatMarkdown, formatHTML); err != nil {
 				return err
 			}
 			return o.output.run(cmd, s, func() error { return o.run(cmd, s, args) })

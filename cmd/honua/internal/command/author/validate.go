@@ -43,9 +43,6 @@ FOLDER, all layers are.`,
 		Example: "  honua validate\n  honua validate gis -e production --revision HEAD -o json\n  honua validate -e production --data /var/honua/data",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			dir := directoryOf(args)
 			local, err := openCheckout(dir)
 			if err != nil {

@@ -51,9 +51,6 @@ func newClusterStatusCommand(s *cli.Session) *cobra.Command {
 		Example: "  honua cluster status\n  honua cluster status -o json | jq -r .leaderId",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			answer, err := cli.GetStatus(cmd.Context(), s, read)
 			if errors.Is(err, client.ErrNoLeader) || errors.Is(err, client.ErrTimeout) {
 				// Without a leader the status is needed most, so show what one node knows.
@@ -110,9 +107,6 @@ func newClusterMembersCommand(s *cli.Session) *cobra.Command {
 		Example: "  honua cluster members",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			list, err := listMembers(cmd.Context(), s)
 			if err != nil {
 				return err
@@ -141,9 +135,6 @@ func newClusterTransferCommand(s *cli.Session) *cobra.Command {
 		Args:        cobra.MaximumNArgs(1),
 		Annotations: cli.MarkChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			request := &pb.TransferLeadershipRequest{}
 			if len(args) == 1 {
 				request.Id = args[0]

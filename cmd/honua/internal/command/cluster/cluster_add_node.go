@@ -34,9 +34,6 @@ Afterwards, honua cluster apply installs the node, with the settings in DIR/sett
 		Example: "  honua cluster add-node --dir prod node4=10.0.0.4\n  honua cluster add-node --dir prod replica1=10.0.0.5 --replica",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			node, err := nodearchive.ParseNode(args[0])
 			if err != nil {
 				return err

@@ -76,9 +76,6 @@ func newClusterApplyCommand(s *cli.Session) *cobra.Command {
 }
 
 func (a *clusterApply) run(ctx context.Context) (err error) {
-	if err := a.session.CheckFormat(); err != nil {
-		return err
-	}
 	a.dir, err = clusterdir.Open(a.path)
 	if err != nil {
 		return err

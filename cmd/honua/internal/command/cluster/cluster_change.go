@@ -95,7 +95,7 @@ func removeWithDirectory(ctx context.Context, s *cli.Session, request *pb.Remove
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(s.CheckFormat(), dir.RequireNodes(), dir.CheckTarget(target.TLS)); err != nil {
+	if err := errors.Join(dir.RequireNodes(), dir.CheckTarget(target.TLS)); err != nil {
 		return err
 	}
 	status, err := clusterStatus(ctx, s, cli.ReadFlags{})
@@ -144,9 +144,6 @@ func confirmRemoval(ctx context.Context, s *cli.Session, id string, retry bool) 
 }
 
 func reconfigure(ctx context.Context, s *cli.Session, node, verb string, change func(context.Context) (uint64, error)) error {
-	if err := s.CheckFormat(); err != nil {
-		return err
-	}
 	index, err := change(ctx)
 	if err != nil {
 		return err

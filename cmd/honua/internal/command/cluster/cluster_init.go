@@ -62,9 +62,6 @@ consecutive ports for gRPC, Raft, gossip, HTTP and the console, instead of 7700,
 }
 
 func initCluster(ctx context.Context, s *cli.Session, f initFlags, args []string) error {
-	if err := s.CheckFormat(); err != nil {
-		return err
-	}
 	name := cmp.Or(s.Flags.Context, filepath.Base(f.dir))
 	if err := connection.CheckContextName(name); err != nil {
 		return fmt.Errorf("%w; choose another --dir, or name the context with --context", err)

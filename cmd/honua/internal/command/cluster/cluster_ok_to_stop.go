@@ -36,9 +36,6 @@ The check ignores broken layers and other problems. The command takes no lock, s
 		Example: "  honua cluster ok-to-stop node2 --wait 5m && ssh node2 sudo reboot",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			node := args[0]
 			verdict, err := awaitVerdict(cmd.Context(), s, node, wait)
 			if err != nil {

@@ -58,9 +58,6 @@ the value to pass. Run it on every node, then start them.`,
   honua cluster recover --config /etc/honua/appsettings.Production.json --skip 4711:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			settings, err := config.Load(file, os.Environ())
 			if err != nil {
 				return err

@@ -30,9 +30,6 @@ it stays in a folder of Cluster.DataDirectory.`,
 		Example: "  honua cluster rejoin --config /etc/honua/appsettings.Production.json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			settings, err := config.Load(file, os.Environ())
 			if err != nil {
 				return err

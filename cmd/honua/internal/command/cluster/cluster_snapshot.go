@@ -59,9 +59,6 @@ configuration, so protect it like the repository.`,
 		Example: "  honua cluster snapshot save backup.snap",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			if err := onAnyNode(s, func() error { return saveSnapshot(cmd.Context(), s, args[0], read) }); err != nil {
 				return err
 			}
@@ -184,9 +181,6 @@ func newSnapshotInspectCommand(s *cli.Session) *cobra.Command {
 		Example: "  honua cluster snapshot inspect backup.snap\n  honua cluster snapshot inspect backup.snap -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			return inspectSnapshot(s, args[0])
 		},
 	}

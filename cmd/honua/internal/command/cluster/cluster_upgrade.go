@@ -20,9 +20,6 @@ Without this command, the upgrade finishes automatically once every node has run
 		Example: "  honua cluster finish-upgrade",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			request := &pb.FinishUpgradeRequest{RequestId: write.ID()}
 			answer, err := pb.NewClusterServiceClient(s).FinishUpgrade(cmd.Context(), request)
 			if err != nil {

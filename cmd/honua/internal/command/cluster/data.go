@@ -60,9 +60,6 @@ func newDataListCommand(s *cli.Session) *cobra.Command {
 		Long:    "List the data files of the repository that the cluster retains, without duplicates, and those that were removed.",
 		Example: "  honua data list\n  honua data list -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			answer, err := s.ListDataFiles(cmd.Context())
 			if err != nil {
 				return err

@@ -59,9 +59,6 @@ replaced first. Deployments that had the file cannot be rolled back to any more.
 ` + notErased,
 		Example: `  honua data remove 05c4003cc8cfea672cf3082465b3f2c4c898b2aa8dfba5135c8be291c4458b49 --reason "personal data"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			request := &pb.RemoveDataFileRequest{RequestId: write.ID(), Sha256: args[0], Reason: write.Reason}
 			answer, err := pb.NewDataServiceClient(s).RemoveDataFile(cmd.Context(), request)
 			if err != nil {

@@ -44,9 +44,6 @@ func newDebugBundleCommand(s *cli.Session) *cobra.Command {
   journalctl -u honua -n 5000 | honua debug bundle --config /etc/honua/appsettings.Production.json --log -`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			if f.Duration < 0 || f.Interval <= 0 {
 				return &cli.UsageError{Command: cmd, Err: errors.New("--duration and --interval must be positive")}
 			}

@@ -64,9 +64,6 @@ func newGossipKeyListCommand(s *cli.Session) *cobra.Command {
 		Use: "list", Short: "Show the fingerprints of the keys that each node has", Args: cobra.NoArgs,
 		Example: "  honua cluster gossip-key list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			answer, err := pb.NewClusterServiceClient(s).ListGossipKeys(cmd.Context(), &pb.ListGossipKeysRequest{})
 			if err != nil {
 				return err
@@ -87,9 +84,6 @@ func newGossipKeyStepCommand(s *cli.Session, step, short, long string) *cobra.Co
 		Use: use, Short: short, Long: long, Args: args,
 		Annotations: cli.MarkChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			request := &pb.ChangeGossipKeyRequest{Operation: map[string]pb.GossipKeyOperation{
 				"install": pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL,
 				"use":     pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE,

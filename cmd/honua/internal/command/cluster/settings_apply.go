@@ -56,9 +56,6 @@ The change lasts without an update of the nodes' own files. Only a new cluster t
 			"  honua settings apply prod/settings.json --reason 'poll every minute'",
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			wanted, err := settingsFromFile(args[0])
 			if err != nil {
 				return err

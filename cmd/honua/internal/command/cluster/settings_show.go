@@ -25,9 +25,6 @@ func newSettingsShowCommand(s *cli.Session) *cobra.Command {
 A policy in the repository replaces the whole policy of the settings. The values that it overrules are marked.`,
 		Example: "  honua settings show\n  honua settings show -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			inForce, err := settingsInForce(cmd.Context(), s, read.Consistency())
 			if err != nil {
 				return err

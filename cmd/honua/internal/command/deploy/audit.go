@@ -63,9 +63,6 @@ Records that were removed from the end of a file cannot be detected.`,
 		Example: "  honua audit verify\n  honua audit verify audit.jsonl",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			if len(args) == 1 {
 				return verifyAuditFile(s, args[0])
 			}

@@ -47,9 +47,6 @@ func newCaptureListCommand(s *cli.Session) *cobra.Command {
 		Example: "  honua capture list -e production\n  honua capture list parcels -e production",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			if len(args) == 0 {
 				return listCapturedTables(cmd.Context(), s, environment, read)
 			}
@@ -175,9 +172,6 @@ func newCaptureShowCommand(s *cli.Session) *cobra.Command {
 		Example: "  honua capture show production-42-3f9a01b",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			answer, err := getCapture(cmd.Context(), s, args[0], read)
 			if err != nil {
 				return err

@@ -19,9 +19,6 @@ func newCaptureTakeCommand(s *cli.Session) *cobra.Command {
 The command returns when each table is served, awaits approval or has failed. It exits with 1 if one has failed.`,
 		Example: "  honua capture take -e production\n  honua capture take parcels zoning -e production --exit-code",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			request := &pb.TakeCapturesRequest{RequestId: write.ID(), Environment: environment, Layers: args, Actor: write.Approver}
 			answer, err := pb.NewCaptureServiceClient(s).TakeCaptures(cmd.Context(), request)
 			if err != nil {

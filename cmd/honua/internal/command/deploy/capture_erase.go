@@ -90,9 +90,6 @@ with --where, and the command also exits with 3 if a capture of the layer's tabl
 		},
 		PreRunE: func(cmd *cobra.Command, _ []string) error { return ensureEnvironment(s, cmd) },
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			if cmd.Flags().Changed("where") && request.GetWhere() == "" { // such as an unset variable in a script
 				return errors.New("--where is empty: name the rows that must be gone")
 			}

@@ -187,9 +187,6 @@ func describeCapture(c *view.Capture) string {
 
 // decideCapture sends a decision about a capture, waits for what follows from it, and prints that.
 func decideCapture(ctx context.Context, s *cli.Session, write *cli.WriteFlags, call func(context.Context) (*pb.Capture, error)) error {
-	if err := s.CheckFormat(); err != nil {
-		return err
-	}
 	capture, err := call(ctx)
 	if err == nil && !write.Async {
 		capture, err = followCapture(ctx, s, capture)

@@ -57,14 +57,11 @@ To approve a rollback, name the deployment that it undoes. An approval with --co
 
 // approve sends an approval, and follows the deployment or the rollback that it was for.
 func approve(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.ApproveDeploymentRequest) error {
-	var answer *pb.ApproveDeploymentResponse
-	after, err := requestChange(ctx, s, func(ctx context.Context) (_ decided, err error) {
-		answer, err = pb.NewDeploymentServiceClient(s).ApproveDeployment(ctx, request)
-		return decided{answer.GetDeployment(), answer.GetAppliedIndex()}, err
-	})
+	answer, err := pb.NewDeploymentServiceClient(s).ApproveDeployment(ctx, request)
 	if err != nil {
 		return err
 	}
+	after := decided{answer.GetDeployment(), answer.GetAppliedIndex()}
 	if answer.GetRollbackOperationId() == 0 {
 		return followDeployment(ctx, s, write, after)
 	}

@@ -16,17 +16,10 @@ type decided struct {
 	index      uint64
 }
 
-func requestChange(ctx context.Context, s *cli.Session, change decision) (decided, error) {
-	if err := s.CheckFormat(); err != nil {
-		return decided{}, err
-	}
-	return change(ctx)
-}
-
 // decide makes a change after which the deployment continues, and waits for the
 // outcome.
 func decide(ctx context.Context, s *cli.Session, write *cli.WriteFlags, change decision) error {
-	after, err := requestChange(ctx, s, change)
+	after, err := change(ctx)
 	if err != nil {
 		return err
 	}
@@ -47,7 +40,7 @@ func followDeployment(ctx context.Context, s *cli.Session, write *cli.WriteFlags
 
 // endDeployment makes a change that ends a deployment.
 func endDeployment(ctx context.Context, s *cli.Session, change decision) error {
-	after, err := requestChange(ctx, s, change)
+	after, err := change(ctx)
 	if err != nil {
 		return err
 	}

@@ -23,12 +23,10 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 		Short: "Show what the waiting deployment would change",
 		Long: "Show what the waiting deployment would change. With an id or a commit, show the plan of any deployment.\n" +
 			"While a rollback awaits approval, its environment and the deployment that it undoes show the plan of that rollback.\n\n" + namingHelp,
-		Example: "  honua deployment plan\n  honua deployment plan production-20261121-143022\n  honua deployment plan -e production -o markdown",
-		Args:    cobra.MaximumNArgs(1),
+		Example:     "  honua deployment plan\n  honua deployment plan production-20261121-143022\n  honua deployment plan -e production -o markdown",
+		Args:        cobra.MaximumNArgs(1),
+		Annotations: cli.MoreFormats(cli.FormatMarkdown),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(cli.FormatMarkdown); err != nil {
-				return err
-			}
 			if len(args) > 0 {
 				if cmd.Flags().Changed("id") {
 					return &cli.UsageError{Command: cmd, Err: errors.New("name the deployment once: as the argument, or with --id")}

@@ -37,12 +37,16 @@ and changes nothing. At a terminal, the displayed plan is binding in the same wa
   honua deployment rollback -e production --from production-20261121-143000 --reason "tiles are empty"
   honua deployment rollback -e production --to production-20261120-091500 --reason "tiles are empty"`,
 		Args: func(cmd *cobra.Command, args []string) error {
+			if !dryRun && s.Flags.Output == cli.FormatMarkdown {
+				return errors.New("-o markdown prints a plan, so it needs --dry-run")
+			}
 			if !dryRun {
 				cli.RequireFlag(cmd, "environment")
 				cli.RequireFlag(cmd, "reason")
 			}
 			return cobra.NoArgs(cmd, args)
 		},
+		Annotations: cli.MoreFormats(cli.FormatMarkdown),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("from") && from == "" { // such as an unset variable in a script
 				return errors.New("--from is empty: name the deployment to undo")
@@ -71,9 +75,6 @@ and changes nothing. At a terminal, the displayed plan is binding in the same wa
 const rollbackPlanWait = 3 * time.Second
 
 func rollbackDryRun(ctx context.Context, s *cli.Session, request *pb.RollbackDeploymentRequest) error {
-	if err := s.CheckFormat(cli.FormatMarkdown); err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, s.Flags.ForOutcome())
 	defer cancel()
 	answer, err := rollbackPlan(ctx, s, request)
@@ -166,9 +167,6 @@ func startRollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, r
 }
 
 func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.RollbackDeploymentRequest) error {
-	if err := s.CheckFormat(); err != nil {
-		return err
-	}
 	answer, err := startRollback(ctx, s, write, request)
 	if err != nil {
 		return err

@@ -28,9 +28,6 @@ func newDeploymentShowCommand(s *cli.Session) *cobra.Command {
 		Example: "  honua deployment show production-20261121-143022\n  honua deployment show production\n  honua deployment show 95fd7db -e staging",
 		PreRunE: defaultEnvironment(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			found, err := shownDeployment(cmd.Context(), s, choice, args, read)
 			if err != nil {
 				return err

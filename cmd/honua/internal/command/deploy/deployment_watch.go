@@ -28,9 +28,6 @@ If the node stops, the command continues at another one, without a gap. With -o 
 		Example: "  honua deployment watch production-20261121-143022\n  honua deployment watch -e production -o json",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			request := &pb.WatchDeploymentsRequest{Environment: environment, AfterIndex: after, ResumeToken: token, Progress: !s.Structured()}
 			if len(args) == 1 {
 				request.Id = args[0]

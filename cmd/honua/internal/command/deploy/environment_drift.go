@@ -42,9 +42,6 @@ It also shows the latest findings about the rows of database layers, which do no
 		Example: "  honua environment drift production\n  honua environment drift production --exit-code -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			answer, err := pb.NewEnvironmentServiceClient(s).CheckDrift(cmd.Context(), &pb.CheckDriftRequest{Environment: args[0]})
 			if err != nil {
 				return err

@@ -55,9 +55,6 @@ If the file names another deployed commit than the one that the cluster serves, 
 		Example: "  honua environment import /var/honua/backups/deployments/production-20251023.json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			return importFile(cmd.Context(), s, args[0], write)
 		},
 	}

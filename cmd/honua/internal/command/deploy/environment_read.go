@@ -23,9 +23,6 @@ func newEnvironmentListCommand(s *cli.Session) *cobra.Command {
 		Example: "  honua environment list\n  honua environment list -o wide",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			list, err := cli.ListEnvironments(cmd.Context(), s, read.Consistency())
 			if err != nil {
 				return err
@@ -81,9 +78,6 @@ line that set it and the value that it overrides. The table omits defaults.`,
 		Example: "  honua environment show production\n  honua environment show production -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			answer, err := environmentWith(cmd.Context(), s, &pb.GetEnvironmentRequest{
 				Name: args[0], Consistency: read.Consistency(), IncludeConfiguration: true,
 			})

@@ -26,9 +26,6 @@ stay, and a restore does not bring it back. A node that is offline stops serving
 		Example: `  honua environment remove staging --reason "no longer needed"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			request := &pb.RemoveEnvironmentRequest{RequestId: write.ID(), Environment: args[0], Reason: write.Reason, Actor: write.Approver}
 			answer, err := pb.NewRetirementServiceClient(s).RemoveEnvironment(cmd.Context(), request)
 			if err != nil {

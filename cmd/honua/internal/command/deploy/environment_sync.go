@@ -51,9 +51,6 @@ func (r syncResult) String() string {
 }
 
 func syncEnvironment(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request *pb.SyncEnvironmentRequest) error {
-	if err := s.CheckFormat(); err != nil {
-		return err
-	}
 	answer, err := pb.NewEnvironmentServiceClient(s).SyncEnvironment(ctx, request)
 	if err != nil {
 		return err

@@ -36,9 +36,6 @@ After --timeout, it says what the commit waits for, and exits with 3.`,
 		Example: "  honua environment wait production --commit \"$(git rev-parse HEAD)\" --timeout 2m",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			if len(commit) < shortestCommit || strings.Trim(strings.ToLower(commit), "0123456789abcdef") != "" {
 				return fmt.Errorf("--commit %q is not a commit: at least %d hexadecimal digits", commit, shortestCommit)
 			}

@@ -27,9 +27,6 @@ func newNotificationListCommand(s *cli.Session) *cobra.Command {
 		Use: "list", Short: "List the targets, with the messages that wait for each, and the reason", Args: cobra.NoArgs,
 		Example: "  honua notification list\n  honua notification list -o json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			list, err := listNotifications(cmd.Context(), s, read.Consistency())
 			if err != nil {
 				return err
@@ -87,9 +84,6 @@ only looks up the repository on the Git host, and sets no status.`,
 		Example:     "  honua notification test chat\n  honua notification test chat --address 10.0.0.2:7700",
 		Annotations: cli.MarkChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			c, err := s.Client()
 			if err != nil {
 				return err
@@ -149,9 +143,6 @@ func newDeliveryCommand(s *cli.Session, use, short, done string, ask changeOfDel
 		Use: use + " NAME", Short: short, Args: cobra.ExactArgs(1),
 		Example: "  honua notification " + use + " chat",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			events, index, err := ask(cmd.Context(), args[0], &write)
 			if err != nil {
 				return err

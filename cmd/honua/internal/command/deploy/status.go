@@ -31,9 +31,6 @@ func NewStatusCommand(s *cli.Session) *cobra.Command {
 		Example: "  honua status\n  honua status --address node1:7700,node2:7700,node3:7700 -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			if !s.Structured() {
 				s.NameContext()
 			}

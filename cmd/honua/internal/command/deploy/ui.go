@@ -25,9 +25,6 @@ func NewUICommand(s *cli.Session) *cobra.Command {
 		Use: "ui", Short: "Print the URL of the web console", Args: cobra.NoArgs,
 		Example: "  honua ui\n  xdg-open \"$(honua ui)\"",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := s.CheckFormat(); err != nil {
-				return err
-			}
 			status, err := pb.NewClusterServiceClient(s).GetStatus(cmd.Context(), &pb.GetStatusRequest{Consistency: pb.Consistency_CONSISTENCY_STALE})
 			if err != nil {
 				return err

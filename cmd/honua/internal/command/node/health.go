@@ -40,9 +40,6 @@ respond.`,
 }
 
 func checkHealth(ctx context.Context, s *cli.Session, address, check string) error {
-	if err := s.CheckFormat(); err != nil {
-		return err
-	}
 	ctx, cancel := context.WithTimeout(ctx, s.Flags.ForCall())
 	defer cancel()
 	secured, err := connection.LoadTLS(cmp.Or(s.Flags.CA, s.Env(connection.EnvCA)), "", "")

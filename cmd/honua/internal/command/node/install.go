@@ -1,7 +1,6 @@
 package node
 
 import (
-	"errors"
 	"fmt"
 	"io"
 
@@ -33,7 +32,7 @@ certificate, and refuses that of another node or another CA.`,
 		Example: "  sudo ./honua node install node1.tar.gz\n  sudo ./honua node install node1.tar.gz --new-cluster",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := errors.Join(s.CheckFormat(), cli.CheckRunsNodes(cmd.CommandPath())); err != nil {
+			if err := cli.CheckRunsNodes(cmd.CommandPath()); err != nil {
 				return err
 			}
 			archive, err := nodearchive.Read(args[0])
