@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"encoding/binary"
 	"fmt"
 	"io"
 	"maps"
@@ -90,19 +89,8 @@ func containerOf(uint32) uint32 { return 1 }
 // newerThan reports whether a snapshot has a later format than the enabled one. All builds return the same result,
 // whether they can read the snapshot or not.
 func newerThan(r io.Reader, enabledFormat uint32) bool {
-	in := newFrameReader(r)
-	start, err := in.take(len(snapshotMagic) + 4)
-	if err != nil || string(start[:len(snapshotMagic)]) != snapshotMagic {
-		return false
-	}
-	if binary.BigEndian.Uint32(start[len(snapshotMagic):]) > containerOf(enabledFormat) {
-		return true
-	}
-	h := &pb.SnapshotHeader{}
-	if _, body, err := in.frame(); err != nil || proto.Unmarshal(body, h) != nil {
-		return false // it is damaged, as whoever reads it will say
-	}
-	return h.GetStateFormat() > enabledFormat
+	container, header := peekHeader(r) // whoever reads a damaged snapshot will say so
+	return container > containerOf(enabledFormat) || header.GetStateFormat() > enabledFormat
 }
 
 // check refuses a format without a chain of migrations to the newest one.

@@ -28,8 +28,7 @@ type Config struct {
 	// Headroom returns how many bytes beyond Raft's reserve the node needs on the disk of Directory. Old backups are
 	// deleted to keep them free. It is optional.
 	Headroom func() int64
-	// Postpone reports whether there is nothing worth saving yet. It delays only the directory's first backup, and is
-	// optional.
+	// Postpone reports whether there is nothing worth saving yet. No backup is then saved or deleted. It is optional.
 	Postpone func() bool
 	// Now is the cluster clock, so that nodes which share a directory agree on the age of its backups.
 	Now    func() time.Time

@@ -21,7 +21,7 @@ const (
 	retryAfter = 30 * time.Second
 	// readTimeout bounds the wait for a state that holds everything acknowledged.
 	readTimeout = 10 * time.Second
-	// busyPause is the backoff while another node saves a backup, or the first one is postponed.
+	// busyPause is the backoff while another node saves a backup, or there is nothing to save.
 	busyPause = time.Second
 	// maxSleep limits the time between two checks, because the clock can be set, and timers stop while a machine is suspended.
 	maxSleep = time.Minute
@@ -30,7 +30,7 @@ const (
 // errBusy: another process is saving to the directory just now.
 var errBusy = errors.New("another process is saving to the directory")
 
-// errPostponed means that the first backup would be empty.
+// errPostponed means that the backup would be empty.
 var errPostponed = errors.New("there is nothing to save yet")
 
 // errClockSet means that the clock was set after a backup was found to be due.
@@ -155,7 +155,7 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 	if len(kept) > 0 && !clock.InFuture(kept[0].at, now) {
 		newest = kept[0].at
 	}
-	if newest.IsZero() && s.cfg.Postpone != nil && s.cfg.Postpone() {
+	if newest.IsZero() && s.postponed() { // without a read, so that a new cluster without a quorum reports no failure
 		return newest, 0, errPostponed
 	}
 	if !newest.IsZero() && clock.UntilDue(newest, s.cfg.Interval, now) > 0 {
@@ -169,6 +169,8 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 	return now, size, errors.Join(leftoverErr, s.retain(now))
 }
 
+func (s *Saver) postponed() bool { return s.cfg.Postpone != nil && s.cfg.Postpone() }
+
 // save writes a backup of the newest state.
 func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (size int64, err error) {
 	bounded, cancel := context.WithTimeout(ctx, readTimeout)
@@ -176,6 +178,10 @@ func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (
 	state, err := s.cfg.Read(bounded)
 	if err != nil {
 		return 0, fmt.Errorf("the state is not known to be the newest: %w", err)
+	}
+	// A cluster that was rebuilt after a loss finds the backups of its predecessor, and must not displace them.
+	if s.postponed() {
+		return 0, errPostponed
 	}
 	// A node that has just started learns the cluster's time only from a leader, for which Read has waited.
 	if s.cfg.Now().Sub(now).Abs() > clock.Tolerance {

@@ -288,7 +288,7 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 }
 
-func TestOnlyTheFirstBackupIsPostponed(t *testing.T) {
+func TestFirstBackupWaitsForTheFirstDeployment(t *testing.T) {
 	b := newBench(t)
 	empty := true
 	s := b.saver("node1", func(c *Config) { c.Postpone = func() bool { return empty } })
@@ -298,9 +298,49 @@ func TestOnlyTheFirstBackupIsPostponed(t *testing.T) {
 	}
 	empty = false
 	b.once(s, time.Hour)
+	if files := b.files(); len(files) != 1 {
+		t.Errorf("there are %v, want one backup", files)
+	}
+}
 
-	empty = true // as after a restart, until the log is applied
+func TestRebuiltClusterLeavesTheBackupsOfItsPredecessor(t *testing.T) {
+	b := newBench(t)
+	lost := b.saver("node1")
+	for range 3 {
+		b.once(lost, time.Hour)
+		b.now = b.now.Add(time.Hour)
+	}
+	want := b.files()
+
+	rebuilt := b.saver("node1", func(c *Config) { c.Postpone = func() bool { return true } })
+	for range 4 {
+		b.once(rebuilt, time.Second)
+		b.now = b.now.Add(time.Hour)
+	}
+	if got := b.files(); !slices.Equal(got, want) {
+		t.Errorf("there are %v, want %v", got, want)
+	}
+}
+
+// The state of a restarted node is empty until it has applied the log, which needs a leader.
+func TestRestartedNodeReportsAndThenSavesADueBackup(t *testing.T) {
+	b := newBench(t)
+	b.once(b.saver("node1"), time.Hour)
 	b.now = b.now.Add(time.Hour)
+
+	applied := false
+	b.readErr = errors.New("no leader")
+	s := b.saver("node1", func(c *Config) {
+		c.Postpone = func() bool { return !applied }
+		c.Read = func(context.Context) (*fsm.State, error) {
+			applied = b.readErr == nil
+			return fsm.New(), b.readErr
+		}
+	})
+	if _, err := s.once(t.Context()); !errors.Is(err, b.readErr) {
+		t.Errorf("without a leader, the attempt returns %v", err)
+	}
+	b.readErr = nil
 	b.once(s, time.Hour)
 	if files := b.files(); len(files) != 2 {
 		t.Errorf("there are %v, want two backups", files)

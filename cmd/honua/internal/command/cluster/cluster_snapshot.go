@@ -55,7 +55,9 @@ func newSnapshotSaveCommand(s *cli.Session) *cobra.Command {
 		Short: "Save the whole state to a file",
 		Long: `Back up the whole state to a file: settings, history, approvals, the audit log and the retained versions. The file
 appears under its name only once it is complete and verified. It contains none of the nodes' secrets, but the whole
-configuration, so protect it like the repository.`,
+configuration, so protect it like the repository.
+
+The command does not replace a backup of another cluster, unless this cluster has restored it.`,
 		Example: "  honua cluster snapshot save backup.snap",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -116,7 +118,10 @@ func saveSnapshot(ctx context.Context, s *cli.Session, path string, read cli.Rea
 				return err
 			}
 		}
-		return checkSnapshot(file)
+		if err := checkSnapshot(file); err != nil {
+			return err
+		}
+		return checkReplaceable(path, file)
 	})
 }
 
