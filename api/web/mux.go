@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"runtime/debug"
 	"strings"
 )
@@ -11,11 +12,11 @@ import (
 // routes returns the handler of the main port.
 func (c Config) routes() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("/health/live", reading(c.Health.live))
-	mux.Handle("/health/ready", reading(c.Health.ready))
-	mux.Handle("/health/gitops", reading(c.Health.gitops))
+	mux.Handle("/health/live", atExactPath(c.Health.live))
+	mux.Handle("/health/ready", atExactPath(c.Health.ready))
+	mux.Handle("/health/gitops", atExactPath(c.Health.gitops))
 	if !c.SeparateMetrics {
-		mux.Handle("/metrics", reading(c.Metrics.Handler().ServeHTTP))
+		mux.Handle("/metrics", atExactPath(c.Metrics.Handler().ServeHTTP))
 	}
 	c.features(mux)
 	mux.Handle("/webhooks/git", c.webhook())
@@ -104,6 +105,20 @@ func (c Config) metricsRoutes() http.Handler {
 
 func notFound(w http.ResponseWriter, _ *http.Request) {
 	refuse(w, http.StatusNotFound, "there is nothing at this path; /ogc is the landing page")
+}
+
+// atExactPath is reading for the metrics and health endpoints, which reverse proxies hide by their paths. It accepts only the
+// exact path, as the client sent it, because a proxy's rule may not know another spelling or a prefix.
+func atExactPath(handle http.HandlerFunc) http.Handler {
+	read := reading(handle)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		sent, err := url.ParseRequestURI(r.RequestURI)
+		if err != nil || sent.EscapedPath() != r.Pattern {
+			notFound(w, r)
+			return
+		}
+		read.ServeHTTP(w, r)
+	})
 }
 
 // reading lets GET and HEAD through and answers anything else with 405.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/network/origin"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
@@ -53,6 +55,26 @@ func TestRoutes(t *testing.T) {
 		var p problem
 		if err := json.Unmarshal(answer.Body.Bytes(), &p); err != nil || p.Status != tt.code || answer.Header().Get("Content-Type") != "application/problem+json" {
 			t.Errorf("%s %s: %v, %+v, %v", tt.method, tt.path, err, p, answer.Header())
+		}
+	}
+}
+
+func TestMetricsAndHealthAreServedOnlyAtTheirExactPaths(t *testing.T) {
+	node, _ := serving(t)
+	server, _ := newTestServer(t, node, after(0), func(c *Config) {
+		c.Origin.Public = origin.Origin{Scheme: "https", Host: "gis.example.org", Path: "/geo"}
+	})
+	for _, path := range []string{"/metrics", "/health/live", "/health/ready", "/health/gitops"} {
+		for _, exact := range []string{path, path + "?verbose", "http://node1" + path} {
+			if code := request(server, "GET", exact).Code; code != http.StatusOK {
+				t.Errorf("%s: %d", exact, code)
+			}
+		}
+		escaped := fmt.Sprintf("/%%%x%s", path[1], path[2:])
+		for _, other := range []string{"/" + path, escaped, "/geo" + path, "/geo/" + path, "/geo" + escaped, "/geo/ogc/.." + path, path + "/"} {
+			if code := request(server, "GET", other).Code; code == http.StatusOK {
+				t.Errorf("%s is served", other)
+			}
 		}
 	}
 }

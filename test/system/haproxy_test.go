@@ -111,7 +111,13 @@ func TestDocumentedHAProxyFailsNoRead(t *testing.T) {
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	c.AwaitServed(development, c.Repo.AddLayer(development, "later"))
 	proxy := startDocumentedHAProxy(t, c)
-	must(t, proxy.get(t.Context(), "/geo/metrics", http.StatusNotFound))
+	for _, path := range []string{"/metrics", "/geo/metrics", "//metrics", "/geo//metrics", "/geo/%6detrics", "/geo//health/ready", "//geo/health/live"} {
+		content, err := proxy.contentOf(t.Context(), path, http.StatusNotFound)
+		must(t, err)
+		if strings.Contains(content, "landing page") { // nodes of 0.12 would serve some of these
+			t.Errorf("%s reaches a node", path)
+		}
+	}
 
 	stop := proxy.read(t)
 	defer stop()
