@@ -9,9 +9,9 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// maxAuditRecords is how many records the replicated chain retains. The hash of the newest one that was dropped stays
+// MaxAuditRecords is how many records the replicated chain retains. The hash of the newest one that was dropped stays
 // as the anchor of the rest (I16).
-const maxAuditRecords = 20_000
+const MaxAuditRecords = 20_000
 
 // audit appends one record to the chain.
 func (c *change) audit(action, environment, object, reason, detail string) {
@@ -42,10 +42,10 @@ func (c *change) chainAudit() {
 		r.Hash = auditHash(c.meta.AuditHead, r)
 		c.meta.AuditHead = r.Hash
 		c.audits.put(r)
-		if r.Sequence <= maxAuditRecords {
+		if r.Sequence <= MaxAuditRecords {
 			continue
 		}
-		if old := c.audits.get(number(r.Sequence - maxAuditRecords)); old != nil {
+		if old := c.audits.get(number(r.Sequence - MaxAuditRecords)); old != nil {
 			c.meta.AuditAnchor = old.Hash
 			c.audits.drop(number(old.Sequence))
 		}

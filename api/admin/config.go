@@ -76,6 +76,8 @@ type Config struct {
 	Versions *planning.Versions
 	// Ephemeral means that this node is a read replica that lacks the files of older versions, and so takes no backups.
 	Ephemeral bool
+	// AuditArchive has the audit records that the state has dropped. It may be nil.
+	AuditArchive AuditArchive
 	// Debug collects the files of a support bundle about this node. It may be nil.
 	Debug Collect
 	// Denied is called for each denied call. known says whether the caller was identified. It may be nil.

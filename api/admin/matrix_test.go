@@ -94,8 +94,9 @@ func cells(id, capture string) map[string]cell {
 
 		pb.RollbackService_GetRollback_FullMethodName: {request: &pb.GetRollbackRequest{Environment: env, OperationId: 1}},
 
-		pb.AuditService_ListAuditRecords_FullMethodName: {request: &pb.ListAuditRecordsRequest{Environment: env}},
-		pb.AuditService_VerifyAuditChain_FullMethodName: {request: &pb.VerifyAuditChainRequest{}, scope: anywhere},
+		pb.AuditService_ListAuditRecords_FullMethodName:         {request: &pb.ListAuditRecordsRequest{Environment: env}},
+		pb.AuditService_ListArchivedAuditRecords_FullMethodName: {request: &pb.ListArchivedAuditRecordsRequest{Environment: env}},
+		pb.AuditService_VerifyAuditChain_FullMethodName:         {request: &pb.VerifyAuditChainRequest{}, scope: anywhere},
 
 		pb.SettingsService_GetSettings_FullMethodName:   {request: &pb.GetSettingsRequest{}, scope: everywhere},
 		pb.SettingsService_ApplySettings_FullMethodName: {request: &pb.ApplySettingsRequest{Settings: someSettings()}, scope: everywhere},

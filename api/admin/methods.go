@@ -76,8 +76,9 @@ var methods = map[string]access{
 	pb.CaptureService_RollbackCapture_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_RollbackCapture{}}),
 	pb.ErasureService_EraseCaptures_FullMethodName:      accessFor(&pb.Payload{Command: &pb.Payload_EraseCaptures{}}),
 
-	pb.AuditService_ListAuditRecords_FullMethodName: {least: Viewer},
-	pb.AuditService_VerifyAuditChain_FullMethodName: {least: Viewer},
+	pb.AuditService_ListAuditRecords_FullMethodName:         {least: Viewer},
+	pb.AuditService_ListArchivedAuditRecords_FullMethodName: {least: Viewer},
+	pb.AuditService_VerifyAuditChain_FullMethodName:         {least: Viewer},
 
 	pb.DataService_ListDataFiles_FullMethodName:  {least: Admin, everywhere: true},
 	pb.DataService_RemoveDataFile_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_RemoveData{}}),

@@ -36,6 +36,14 @@ type AuditChain struct {
 	FirstSequence uint64 `json:"firstSequence"`
 	HeadHash      string `json:"headHash"`
 	AnchorHash    string `json:"anchorHash"`
+	// Gaps are the records that no node has.
+	Gaps []AuditGap `json:"gaps,omitempty"`
+}
+
+// AuditGap is a range of sequence numbers, including both ends.
+type AuditGap struct {
+	From uint64 `json:"from"`
+	To   uint64 `json:"to"`
 }
 
 // NewAuditRecord converts a record.

@@ -69,7 +69,7 @@ func ogcRoutes() map[string][]string {
 const (
 	readingMethods = `ListDeployments GetDeployment WatchDeployments PlanDeployment ListEnvironments GetEnvironment ListActivations CheckDrift
 		WatchEnvironments GetStatus ListMembers SaveSnapshot ListGossipKeys ListAuditRecords VerifyAuditChain ListDataFiles ListTokens GetSettings
-		CollectDebug ListNotifications GetLoginConfig GetIdentity GetRollback
+		ListArchivedAuditRecords CollectDebug ListNotifications GetLoginConfig GetIdentity GetRollback
 		ListCapturedTables ListCaptures GetCapture WaitForCommit`
 	changingMethods = `CancelDeployment RetryDeployment ApproveDeployment RejectDeployment RollbackDeployment OpenDataSource SyncEnvironment
 		PauseEnvironment ResumeEnvironment ImportEnvironment AddServer RemoveServer RestoreSnapshot TransferLeadership FinishUpgrade ChangeGossipKey

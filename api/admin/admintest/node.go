@@ -248,3 +248,16 @@ func (n *Node) Deploy(word string) string {
 	n.Finish("development")
 	return id
 }
+
+// FillAudit writes audit records until the log has at least so many.
+func (n *Node) FillAudit(records uint64) {
+	n.t.Helper()
+	denials := make([]*pb.DenialValue, 100)
+	for i := range denials {
+		denials[i] = &pb.DenialValue{Identity: "eve", Method: "m", Reason: "r", Count: 1}
+	}
+	command := &pb.Payload{Command: &pb.Payload_RecordDenials{RecordDenials: &pb.RecordDenials{NodeId: "n1", Denials: denials}}}
+	for n.store.State().Meta().AuditSequence < records {
+		n.Call(command)
+	}
+}

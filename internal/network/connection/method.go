@@ -7,8 +7,9 @@ func ReadOnly(method string) bool { return readOnly[method] }
 
 // readOnly classifies every method that a node serves. Bulk transfers, such as SaveSnapshot, change nothing but are not repeated.
 var readOnly = map[string]bool{
-	pb.AuditService_ListAuditRecords_FullMethodName: true,
-	pb.AuditService_VerifyAuditChain_FullMethodName: true,
+	pb.AuditService_ListAuditRecords_FullMethodName:         true,
+	pb.AuditService_ListArchivedAuditRecords_FullMethodName: true,
+	pb.AuditService_VerifyAuditChain_FullMethodName:         true,
 
 	pb.BlobService_FetchBlob_FullMethodName: false,
 

@@ -24,6 +24,7 @@
 //     deleted.
 //   - editions/: GeoPackage and GeoParquet downloads of the layers that are served. They are built on demand, are
 //     deleted at startup, and can be deleted at any time.
+//   - audit/: audit records that the state has dropped, or will drop soon. See package auditarchive.
 //   - journal.jsonl: the activations that the node performed, as one JSON object on each line: Intent before an
 //     activation, Active after it, Resumed for a version that was loaded at startup, Removed for a removed environment.
 //   - restrictions.json, credentials.json, default-environment.json: what a node needs to start without a leader. In

@@ -59,6 +59,9 @@ func (srv *Server) Run(ctx context.Context) error {
 	serve(func() error { return srv.logAccessWarnings(nodeCtx) })
 	serve(func() error { return srv.logWaiting(nodeCtx) })
 	serve(func() error { return srv.editionFiles.Run(nodeCtx) })
+	if srv.aside == nil { // else it writes nothing
+		serve(func() error { return srv.auditArchive.Run(nodeCtx) })
+	}
 	if srv.nodeFiles != nil {
 		serve(func() error { return srv.nodeFiles.Run(nodeCtx) })
 	}

@@ -308,6 +308,132 @@ func (x *VerifyAuditChainResponse) GetFirstSequence() uint64 {
 	return 0
 }
 
+type ListArchivedAuditRecordsRequest struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// Only the records after this one. For the next page, pass the last_sequence of the response.
+	AfterSequence uint64 `protobuf:"varint,2,opt,name=after_sequence,json=afterSequence,proto3" json:"after_sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListArchivedAuditRecordsRequest) Reset() {
+	*x = ListArchivedAuditRecordsRequest{}
+	mi := &file_honua_gitops_v1_audit_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListArchivedAuditRecordsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListArchivedAuditRecordsRequest) ProtoMessage() {}
+
+func (x *ListArchivedAuditRecordsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_audit_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListArchivedAuditRecordsRequest.ProtoReflect.Descriptor instead.
+func (*ListArchivedAuditRecordsRequest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_audit_service_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ListArchivedAuditRecordsRequest) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ListArchivedAuditRecordsRequest) GetAfterSequence() uint64 {
+	if x != nil {
+		return x.AfterSequence
+	}
+	return 0
+}
+
+// Nodes also store this message in their archives.
+type ListArchivedAuditRecordsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The records from first_sequence to last_sequence that match the request, and that the caller may see.
+	Records []*AuditRecord `protobuf:"bytes,1,rep,name=records,proto3" json:"records,omitempty"`
+	// If first_sequence does not follow after_sequence, this node lacks the records in between. Both are 0 if it has no
+	// further records.
+	FirstSequence uint64 `protobuf:"varint,2,opt,name=first_sequence,json=firstSequence,proto3" json:"first_sequence,omitempty"`
+	LastSequence  uint64 `protobuf:"varint,3,opt,name=last_sequence,json=lastSequence,proto3" json:"last_sequence,omitempty"`
+	// The hash of the record before the first of records. It is empty if the log begins with that record.
+	PreviousHash  string `protobuf:"bytes,4,opt,name=previous_hash,json=previousHash,proto3" json:"previous_hash,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListArchivedAuditRecordsResponse) Reset() {
+	*x = ListArchivedAuditRecordsResponse{}
+	mi := &file_honua_gitops_v1_audit_service_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListArchivedAuditRecordsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListArchivedAuditRecordsResponse) ProtoMessage() {}
+
+func (x *ListArchivedAuditRecordsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_audit_service_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListArchivedAuditRecordsResponse.ProtoReflect.Descriptor instead.
+func (*ListArchivedAuditRecordsResponse) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_audit_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ListArchivedAuditRecordsResponse) GetRecords() []*AuditRecord {
+	if x != nil {
+		return x.Records
+	}
+	return nil
+}
+
+func (x *ListArchivedAuditRecordsResponse) GetFirstSequence() uint64 {
+	if x != nil {
+		return x.FirstSequence
+	}
+	return 0
+}
+
+func (x *ListArchivedAuditRecordsResponse) GetLastSequence() uint64 {
+	if x != nil {
+		return x.LastSequence
+	}
+	return 0
+}
+
+func (x *ListArchivedAuditRecordsResponse) GetPreviousHash() string {
+	if x != nil {
+		return x.PreviousHash
+	}
+	return ""
+}
+
 var File_honua_gitops_v1_audit_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_audit_service_proto_rawDesc = "" +
@@ -335,10 +461,19 @@ const file_honua_gitops_v1_audit_service_proto_rawDesc = "" +
 	"\thead_hash\x18\x04 \x01(\tR\bheadHash\x12\x1f\n" +
 	"\vanchor_hash\x18\x05 \x01(\tR\n" +
 	"anchorHash\x12%\n" +
-	"\x0efirst_sequence\x18\x06 \x01(\x04R\rfirstSequence2\xe0\x01\n" +
+	"\x0efirst_sequence\x18\x06 \x01(\x04R\rfirstSequence\"j\n" +
+	"\x1fListArchivedAuditRecordsRequest\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12%\n" +
+	"\x0eafter_sequence\x18\x02 \x01(\x04R\rafterSequence\"\xcb\x01\n" +
+	" ListArchivedAuditRecordsResponse\x126\n" +
+	"\arecords\x18\x01 \x03(\v2\x1c.honua.gitops.v1.AuditRecordR\arecords\x12%\n" +
+	"\x0efirst_sequence\x18\x02 \x01(\x04R\rfirstSequence\x12#\n" +
+	"\rlast_sequence\x18\x03 \x01(\x04R\flastSequence\x12#\n" +
+	"\rprevious_hash\x18\x04 \x01(\tR\fpreviousHash2\xe1\x02\n" +
 	"\fAuditService\x12g\n" +
 	"\x10ListAuditRecords\x12(.honua.gitops.v1.ListAuditRecordsRequest\x1a).honua.gitops.v1.ListAuditRecordsResponse\x12g\n" +
-	"\x10VerifyAuditChain\x12(.honua.gitops.v1.VerifyAuditChainRequest\x1a).honua.gitops.v1.VerifyAuditChainResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
+	"\x10VerifyAuditChain\x12(.honua.gitops.v1.VerifyAuditChainRequest\x1a).honua.gitops.v1.VerifyAuditChainResponse\x12\x7f\n" +
+	"\x18ListArchivedAuditRecords\x120.honua.gitops.v1.ListArchivedAuditRecordsRequest\x1a1.honua.gitops.v1.ListArchivedAuditRecordsResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
 var (
 	file_honua_gitops_v1_audit_service_proto_rawDescOnce sync.Once
@@ -352,27 +487,32 @@ func file_honua_gitops_v1_audit_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_audit_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_audit_service_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_honua_gitops_v1_audit_service_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_honua_gitops_v1_audit_service_proto_goTypes = []any{
-	(*ListAuditRecordsRequest)(nil),  // 0: honua.gitops.v1.ListAuditRecordsRequest
-	(*ListAuditRecordsResponse)(nil), // 1: honua.gitops.v1.ListAuditRecordsResponse
-	(*VerifyAuditChainRequest)(nil),  // 2: honua.gitops.v1.VerifyAuditChainRequest
-	(*VerifyAuditChainResponse)(nil), // 3: honua.gitops.v1.VerifyAuditChainResponse
-	(Consistency)(0),                 // 4: honua.gitops.v1.Consistency
-	(*AuditRecord)(nil),              // 5: honua.gitops.v1.AuditRecord
+	(*ListAuditRecordsRequest)(nil),          // 0: honua.gitops.v1.ListAuditRecordsRequest
+	(*ListAuditRecordsResponse)(nil),         // 1: honua.gitops.v1.ListAuditRecordsResponse
+	(*VerifyAuditChainRequest)(nil),          // 2: honua.gitops.v1.VerifyAuditChainRequest
+	(*VerifyAuditChainResponse)(nil),         // 3: honua.gitops.v1.VerifyAuditChainResponse
+	(*ListArchivedAuditRecordsRequest)(nil),  // 4: honua.gitops.v1.ListArchivedAuditRecordsRequest
+	(*ListArchivedAuditRecordsResponse)(nil), // 5: honua.gitops.v1.ListArchivedAuditRecordsResponse
+	(Consistency)(0),                         // 6: honua.gitops.v1.Consistency
+	(*AuditRecord)(nil),                      // 7: honua.gitops.v1.AuditRecord
 }
 var file_honua_gitops_v1_audit_service_proto_depIdxs = []int32{
-	4, // 0: honua.gitops.v1.ListAuditRecordsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	5, // 1: honua.gitops.v1.ListAuditRecordsResponse.records:type_name -> honua.gitops.v1.AuditRecord
-	0, // 2: honua.gitops.v1.AuditService.ListAuditRecords:input_type -> honua.gitops.v1.ListAuditRecordsRequest
-	2, // 3: honua.gitops.v1.AuditService.VerifyAuditChain:input_type -> honua.gitops.v1.VerifyAuditChainRequest
-	1, // 4: honua.gitops.v1.AuditService.ListAuditRecords:output_type -> honua.gitops.v1.ListAuditRecordsResponse
-	3, // 5: honua.gitops.v1.AuditService.VerifyAuditChain:output_type -> honua.gitops.v1.VerifyAuditChainResponse
-	4, // [4:6] is the sub-list for method output_type
-	2, // [2:4] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	6, // 0: honua.gitops.v1.ListAuditRecordsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	7, // 1: honua.gitops.v1.ListAuditRecordsResponse.records:type_name -> honua.gitops.v1.AuditRecord
+	7, // 2: honua.gitops.v1.ListArchivedAuditRecordsResponse.records:type_name -> honua.gitops.v1.AuditRecord
+	0, // 3: honua.gitops.v1.AuditService.ListAuditRecords:input_type -> honua.gitops.v1.ListAuditRecordsRequest
+	2, // 4: honua.gitops.v1.AuditService.VerifyAuditChain:input_type -> honua.gitops.v1.VerifyAuditChainRequest
+	4, // 5: honua.gitops.v1.AuditService.ListArchivedAuditRecords:input_type -> honua.gitops.v1.ListArchivedAuditRecordsRequest
+	1, // 6: honua.gitops.v1.AuditService.ListAuditRecords:output_type -> honua.gitops.v1.ListAuditRecordsResponse
+	3, // 7: honua.gitops.v1.AuditService.VerifyAuditChain:output_type -> honua.gitops.v1.VerifyAuditChainResponse
+	5, // 8: honua.gitops.v1.AuditService.ListArchivedAuditRecords:output_type -> honua.gitops.v1.ListArchivedAuditRecordsResponse
+	6, // [6:9] is the sub-list for method output_type
+	3, // [3:6] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_audit_service_proto_init() }
@@ -387,7 +527,7 @@ func file_honua_gitops_v1_audit_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_audit_service_proto_rawDesc), len(file_honua_gitops_v1_audit_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,8 +19,9 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	AuditService_ListAuditRecords_FullMethodName = "/honua.gitops.v1.AuditService/ListAuditRecords"
-	AuditService_VerifyAuditChain_FullMethodName = "/honua.gitops.v1.AuditService/VerifyAuditChain"
+	AuditService_ListAuditRecords_FullMethodName         = "/honua.gitops.v1.AuditService/ListAuditRecords"
+	AuditService_VerifyAuditChain_FullMethodName         = "/honua.gitops.v1.AuditService/VerifyAuditChain"
+	AuditService_ListArchivedAuditRecords_FullMethodName = "/honua.gitops.v1.AuditService/ListArchivedAuditRecords"
 )
 
 // AuditServiceClient is the client API for AuditService service.
@@ -33,6 +34,8 @@ type AuditServiceClient interface {
 	ListAuditRecords(ctx context.Context, in *ListAuditRecordsRequest, opts ...grpc.CallOption) (*ListAuditRecordsResponse, error)
 	// VerifyAuditChain recomputes the chain on the node that answers.
 	VerifyAuditChain(ctx context.Context, in *VerifyAuditChainRequest, opts ...grpc.CallOption) (*VerifyAuditChainResponse, error)
+	// ListArchivedAuditRecords returns older records from the archive of the node that answers, the oldest first.
+	ListArchivedAuditRecords(ctx context.Context, in *ListArchivedAuditRecordsRequest, opts ...grpc.CallOption) (*ListArchivedAuditRecordsResponse, error)
 }
 
 type auditServiceClient struct {
@@ -63,6 +66,16 @@ func (c *auditServiceClient) VerifyAuditChain(ctx context.Context, in *VerifyAud
 	return out, nil
 }
 
+func (c *auditServiceClient) ListArchivedAuditRecords(ctx context.Context, in *ListArchivedAuditRecordsRequest, opts ...grpc.CallOption) (*ListArchivedAuditRecordsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListArchivedAuditRecordsResponse)
+	err := c.cc.Invoke(ctx, AuditService_ListArchivedAuditRecords_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AuditServiceServer is the server API for AuditService service.
 // All implementations must embed UnimplementedAuditServiceServer
 // for forward compatibility.
@@ -73,6 +86,8 @@ type AuditServiceServer interface {
 	ListAuditRecords(context.Context, *ListAuditRecordsRequest) (*ListAuditRecordsResponse, error)
 	// VerifyAuditChain recomputes the chain on the node that answers.
 	VerifyAuditChain(context.Context, *VerifyAuditChainRequest) (*VerifyAuditChainResponse, error)
+	// ListArchivedAuditRecords returns older records from the archive of the node that answers, the oldest first.
+	ListArchivedAuditRecords(context.Context, *ListArchivedAuditRecordsRequest) (*ListArchivedAuditRecordsResponse, error)
 	mustEmbedUnimplementedAuditServiceServer()
 }
 
@@ -88,6 +103,9 @@ func (UnimplementedAuditServiceServer) ListAuditRecords(context.Context, *ListAu
 }
 func (UnimplementedAuditServiceServer) VerifyAuditChain(context.Context, *VerifyAuditChainRequest) (*VerifyAuditChainResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method VerifyAuditChain not implemented")
+}
+func (UnimplementedAuditServiceServer) ListArchivedAuditRecords(context.Context, *ListArchivedAuditRecordsRequest) (*ListArchivedAuditRecordsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListArchivedAuditRecords not implemented")
 }
 func (UnimplementedAuditServiceServer) mustEmbedUnimplementedAuditServiceServer() {}
 func (UnimplementedAuditServiceServer) testEmbeddedByValue()                      {}
@@ -146,6 +164,24 @@ func _AuditService_VerifyAuditChain_Handler(srv interface{}, ctx context.Context
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AuditService_ListArchivedAuditRecords_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListArchivedAuditRecordsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AuditServiceServer).ListArchivedAuditRecords(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AuditService_ListArchivedAuditRecords_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AuditServiceServer).ListArchivedAuditRecords(ctx, req.(*ListArchivedAuditRecordsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // AuditService_ServiceDesc is the grpc.ServiceDesc for AuditService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -160,6 +196,10 @@ var AuditService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "VerifyAuditChain",
 			Handler:    _AuditService_VerifyAuditChain_Handler,
+		},
+		{
+			MethodName: "ListArchivedAuditRecords",
+			Handler:    _AuditService_ListArchivedAuditRecords_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

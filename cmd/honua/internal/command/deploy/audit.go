@@ -1,7 +1,6 @@
 package deploy
 
 import (
-	"fmt"
 	"io"
 
 	"github.com/spf13/cobra"
@@ -52,40 +51,4 @@ func auditTable(s *cli.Session, w io.Writer, records []view.AuditRecord) error {
 			s.Clip(r.Reason, 60), s.Clip(r.Detail, 60), r.Source, r.Authentication, r.RequestID, r.Hash)...)
 	}
 	return t.Flush()
-}
-
-func newAuditVerifyCommand(s *cli.Session) *cobra.Command {
-	return &cobra.Command{
-		Use:   "verify [FILE]",
-		Short: "Verify that no audit record was changed, removed or inserted",
-		Long: `Verify the hash chain of the cluster's audit log. With FILE, verify an export instead, which needs no cluster.
-Records that were removed from the end of a file cannot be detected.`,
-		Example: "  honua audit verify\n  honua audit verify audit.jsonl",
-		Args:    cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) == 1 {
-				return verifyAuditFile(s, args[0])
-			}
-			answer, err := pb.NewAuditServiceClient(s).VerifyAuditChain(cmd.Context(), &pb.VerifyAuditChainRequest{})
-			if err != nil {
-				return err
-			}
-			return printChain(s, view.NewAuditChain(answer))
-		},
-	}
-}
-
-func printChain(s *cli.Session, chain view.AuditChain) error {
-	err := s.Print(chain, func(w io.Writer) error {
-		if !chain.Intact {
-			_, err := fmt.Fprintf(w, "The chain is broken at record %d of %d.\n", chain.BrokenAt, chain.Records)
-			return err
-		}
-		_, err := fmt.Fprintf(w, "The chain is intact: %d records from %d on, head %s\n", chain.Records, chain.FirstSequence, chain.HeadHash)
-		return err
-	})
-	if err == nil && !chain.Intact {
-		return cli.ErrReported
-	}
-	return err
 }

@@ -20,10 +20,11 @@ func newAuditExportCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "export",
 		Short: "Export the audit log as JSON Lines, oldest first",
-		Long: `Export the audit log as JSON Lines, oldest first.
+		Long: `Export the audit log as JSON Lines, oldest first. The export includes the records that the nodes have archived, and
+names those that no node has.
 
-To keep a complete archive, run the command with --append every hour. It adds the records that follow the file's last
-one, and fails if the cluster's log does not continue from that record.`,
+With --append, the command adds the records that follow the file's last one. It fails if the cluster's log does not
+continue from that record.`,
 		Example: "  honua audit export --append audit.jsonl\n  honua audit export -e production --after 4711",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -51,15 +52,28 @@ one, and fails if the cluster's log does not continue from that record.`,
 type exportedRecord struct {
 	view.AuditRecord
 	// PreviousHash is the hash of the preceding audit record, which is needed to verify this record's hash. It is set
-	// only on the first record of an export that starts in the middle of the audit log.
+	// only on the first record of an export that starts in the middle of the audit log, and on the first after a gap.
 	PreviousHash string `json:"previousHash,omitempty"`
 }
 
 func exportAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) error {
-	if err := checkAuditRange(ctx, s, request); err != nil {
+	after := request.GetAfterSequence()
+	first, last, err := retainedAudit(ctx, s, request.GetConsistency())
+	if err != nil {
 		return err
 	}
-	for record, err := range auditRecords(ctx, s, request) {
+	if after > last { // the node checks this too, but cannot name the remedy for the CLI
+		return fmt.Errorf("the audit log ends with record %d, before record %d: this is another cluster, or it was restored "+
+			"from a backup; export to a new file without --after", last, after)
+	}
+	onGap := func(gap view.AuditGap) error {
+		if after > 0 { // it continues an earlier export
+			return fmt.Errorf("%s: export without --after", gapText(gap))
+		}
+		s.Warn([]string{gapText(gap)})
+		return nil
+	}
+	for record, err := range auditRecords(ctx, s, request, first, onGap) {
 		if err == nil {
 			err = cli.WriteJSONLine(s.Out, record)
 		}
@@ -70,28 +84,89 @@ func exportAudit(ctx context.Context, s *cli.Session, request *pb.ListAuditRecor
 	return nil
 }
 
-// auditRecords yields the audit records that match `request`, oldest first. It reads them page by page, so that they
-// need not all fit into memory.
-func auditRecords(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) iter.Seq2[exportedRecord, error] {
-	request.Ascending = true
-	request.PageSize = cli.MaxPage
+func gapText(gap view.AuditGap) string {
+	return fmt.Sprintf("the records %d to %d are not kept any more", gap.From, gap.To)
+}
+
+// auditRecords yields the audit records that match `request`, oldest first: those that the nodes have archived, and
+// then those of the state, which start with `retained`. It calls onGap for records that no node has, and ends if that
+// returns an error. It reads page by page, so that the records need not all fit into memory.
+func auditRecords(
+	ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest, retained uint64, onGap func(view.AuditGap) error,
+) iter.Seq2[exportedRecord, error] {
 	return func(yield func(exportedRecord, error) bool) {
-		for first := true; first || request.GetPageToken() != ""; first = false {
-			page, err := listAudit(ctx, s, request)
+		expected := request.GetAfterSequence() + 1
+		startsRun := true
+		for segment, err := range auditSegments(ctx, s, request, retained) {
+			if err == nil && segment.GetFirstSequence() > expected {
+				err = onGap(view.AuditGap{From: expected, To: segment.GetFirstSequence() - 1})
+				startsRun = true
+			}
 			if err != nil {
 				yield(exportedRecord{}, err)
 				return
 			}
-			for i, r := range page.GetRecords() {
-				record := exportedRecord{AuditRecord: view.NewAuditRecord(r)}
-				if first && i == 0 {
-					record.PreviousHash = page.GetPreviousHash()
+			for record := range exportedRecords(segment.GetRecords(), segment.GetPreviousHash()) {
+				if !startsRun {
+					record.PreviousHash = ""
 				}
+				startsRun = false
 				if !yield(record, nil) {
 					return
 				}
 			}
-			request.PageToken = page.GetNextPageToken()
+			expected = segment.GetLastSequence() + 1
+		}
+	}
+}
+
+// exportedRecords converts records, and gives the first one the hash that precedes it.
+func exportedRecords(records []*pb.AuditRecord, previousHash string) iter.Seq[exportedRecord] {
+	return func(yield func(exportedRecord) bool) {
+		for i, r := range records {
+			record := exportedRecord{AuditRecord: view.NewAuditRecord(r)}
+			if i == 0 {
+				record.PreviousHash = previousHash
+			}
+			if !yield(record) {
+				return
+			}
+		}
+	}
+}
+
+// auditSegments yields the archived segments, and then each page of the state as one more.
+func auditSegments(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest, retained uint64) iter.Seq2[*auditSegment, error] {
+	return func(yield func(*auditSegment, error) bool) {
+		archives := &auditArchives{session: s}
+		defer archives.close()
+		after := request.GetAfterSequence()
+		for segment, err := range archives.segments(ctx, request.GetEnvironment(), after, retained) {
+			if !yield(segment, err) || err != nil {
+				return
+			}
+			after = segment.GetLastSequence()
+		}
+
+		rest := &pb.ListAuditRecordsRequest{
+			Environment: request.GetEnvironment(), Consistency: request.GetConsistency(),
+			Ascending: true, PageSize: cli.MaxPage, AfterSequence: after,
+		}
+		if after+1 < retained {
+			rest.AfterSequence = 0 // the state may have dropped further records by now
+			after = retained - 1
+		}
+		for more := true; more; more = rest.GetPageToken() != "" {
+			page, err := listAudit(ctx, s, rest)
+			segment := &auditSegment{Records: page.GetRecords(), PreviousHash: page.GetPreviousHash(), FirstSequence: after + 1}
+			for _, r := range page.GetRecords() {
+				after = r.GetSequence()
+			}
+			segment.LastSequence = after
+			if !yield(segment, err) || err != nil {
+				return
+			}
+			rest.PageToken = page.GetNextPageToken()
 		}
 	}
 }
@@ -117,24 +192,4 @@ func retainedAudit(ctx context.Context, s *cli.Session, consistency pb.Consisten
 		last = max(last, r.GetSequence())
 	}
 	return first, last, err
-}
-
-// checkAuditRange returns an error if the records after request.AfterSequence are no longer all retained, or if the
-// audit log ends before that sequence number. The node checks this too, but cannot name the remedy for the CLI.
-func checkAuditRange(ctx context.Context, s *cli.Session, request *pb.ListAuditRecordsRequest) error {
-	after := request.GetAfterSequence()
-	if after == 0 {
-		return nil
-	}
-	first, last, err := retainedAudit(ctx, s, request.GetConsistency())
-	switch {
-	case err != nil:
-		return err
-	case first > after+1:
-		return fmt.Errorf("the records %d to %d are not kept any more: export without --after", after+1, first-1)
-	case after > last:
-		return fmt.Errorf("the audit log ends with record %d, before record %d: this is another cluster, or it was restored "+
-			"from a backup; export to a new file without --after", last, after)
-	}
-	return nil
 }

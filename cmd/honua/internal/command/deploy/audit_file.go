@@ -75,17 +75,26 @@ func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known a
 	chain := auditlog.After(known)
 	switch {
 	case known.Sequence == 0:
+		request.AfterSequence, err = skipAuditGaps(ctx, s, first)
+		if err != nil {
+			return err
+		}
 	case known.Sequence > last:
 		return foreign
-	case known.Sequence+1 < first:
-		return fmt.Errorf("the records %d to %d are not kept any more: %s", known.Sequence+1, first-1, keepAndStartAnew)
 	default:
-		// Fetch the file's last record again, if the cluster still retains it, and compare the hashes. This detects a
+		// Fetch the file's last record again, if the cluster still has it, and compare the hashes. This detects a
 		// file from a different audit log even if the cluster has no newer records.
-		request.AfterSequence = max(known.Sequence, first) - 1
+		request.AfterSequence = known.Sequence - 1
+	}
+	onGap := func(gap view.AuditGap) error {
+		if gap.To == known.Sequence {
+			return nil
+		}
+		gap.From = max(gap.From, known.Sequence+1)
+		return fmt.Errorf("%s: %s", gapText(gap), keepAndStartAnew)
 	}
 	listed := uint64(0)
-	for record, err := range auditRecords(ctx, s, request) {
+	for record, err := range auditRecords(ctx, s, request, first, onGap) {
 		if err != nil {
 			return err
 		}
@@ -116,6 +125,28 @@ func writeAuditAfter(ctx context.Context, s *cli.Session, out io.Writer, known a
 		return errAuditHidden
 	}
 	return nil
+}
+
+// skipAuditGaps returns the newest record that no node has, or 0. A new file starts after it, because a file has no gaps.
+func skipAuditGaps(ctx context.Context, s *cli.Session, retained uint64) (missing uint64, err error) {
+	archives := &auditArchives{session: s}
+	defer archives.close()
+	expected := uint64(1)
+	skipTo := func(first uint64) {
+		if first > expected {
+			s.Warn([]string{gapText(view.AuditGap{From: expected, To: first - 1}) + ", so the file starts after them"})
+			missing = first - 1
+		}
+	}
+	for segment, err := range archives.segments(ctx, "", 0, retained) {
+		if err != nil {
+			return 0, err
+		}
+		skipTo(segment.GetFirstSequence())
+		expected = segment.GetLastSequence() + 1
+	}
+	skipTo(retained)
+	return missing, nil
 }
 
 var errAuditHidden = errors.New("some audit records are hidden from you: --append needs the role viewer in every environment")
