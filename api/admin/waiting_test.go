@@ -127,7 +127,7 @@ func TestWaitingWithFilesOnHold(t *testing.T) {
 	a := serve(t)
 	first := a.node.Deploy("first")
 	deploy := func(word string) string {
-		id := a.node.CreateWithVisibleDigest("development", word, "the same form")
+		id := a.node.CreateWithVisibleDigest("development", word, "the same digest")
 		a.deploy(id)
 		return id
 	}

@@ -83,7 +83,7 @@ func attributes(ctx context.Context, b *bench) (err error) {
 	if err := os.Setenv(scaffold.ConnectionVariable, database.Net(readerName, readerPassword, "postgres")); err != nil {
 		return err
 	}
-	cluster, err := b.startAddresses(ctx, repo.plan(nodeCount))
+	cluster, err := b.startAddresses(ctx, repo.clusterSpec(nodeCount))
 	if err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepositor
 	if err != nil {
 		return err
 	}
-	old, err := earlier.startAddresses(ctx, repo.plan(1))
+	old, err := earlier.startAddresses(ctx, repo.clusterSpec(1))
 	if err != nil {
 		return err
 	}

@@ -76,7 +76,7 @@ func (b *bench) consoleOfEnvironments(ctx context.Context) error {
 
 func (b *bench) consoleOfDeployments(ctx context.Context) error {
 	s := &seed{
-		environments: 5, deployments: deploymentsOfEach, contents: 4, contentBytes: 20_000,
+		environments: 5, deployments: deploymentsOfEach, versions: 4, versionBytes: 20_000,
 		missing: filepath.Join(b.scratch, "no-such-repository"),
 	}
 	cluster, err := s.plant(b)

@@ -35,7 +35,7 @@ func editions(ctx context.Context, b *bench) error {
 		return err
 	}
 	r.bytes = b.rows * parcelBytes
-	c, err := b.startCluster(ctx, r.plan(1))
+	c, err := b.startCluster(ctx, r.clusterSpec(1))
 	if err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func history(ctx context.Context, b *bench) error {
 func (b *bench) lived(ctx context.Context, environments int) error {
 	name := fmt.Sprintf("history/%d-deployments", environments*deploymentsOfEach)
 	s := &seed{
-		environments: environments, deployments: deploymentsOfEach, contents: 4, contentBytes: 20_000,
+		environments: environments, deployments: deploymentsOfEach, versions: 4, versionBytes: 20_000,
 		missing: filepath.Join(b.scratch, "no-such-repository"),
 	}
 	begun := time.Now()

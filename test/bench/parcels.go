@@ -125,7 +125,7 @@ func writeParcels(path string, bytes int, seed uint64, version int) error {
 	return errors.Join(w.Flush(), out.Close())
 }
 
-func (r *parcelRepository) plan(nodes int) clusterSpec {
+func (r *parcelRepository) clusterSpec(nodes int) clusterSpec {
 	return clusterSpec{repository: r.url, nodes: nodes, environments: []string{"development"}, pollSeconds: neverSeconds}
 }
 
@@ -176,7 +176,7 @@ func parcelsOn(ctx context.Context, b *bench, nodes, rounds int, speed goal) err
 	if err != nil {
 		return err
 	}
-	c, err := b.startCluster(ctx, r.plan(nodes))
+	c, err := b.startCluster(ctx, r.clusterSpec(nodes))
 	if err != nil {
 		return err
 	}
@@ -216,7 +216,7 @@ func manyParcels(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	c, err := b.startCluster(ctx, r.plan(nodeCount))
+	c, err := b.startCluster(ctx, r.clusterSpec(nodeCount))
 	if err != nil {
 		return err
 	}
@@ -253,7 +253,7 @@ func manyParcels(ctx context.Context, b *bench) error {
 	if err := os.RemoveAll(c.Dir); err != nil {
 		return err
 	}
-	empty := b.newCluster(r.plan(nodeCount))
+	empty := b.newCluster(r.clusterSpec(nodeCount))
 	empty.start()
 	if _, err := empty.leader(ctx); err != nil {
 		return err

@@ -112,7 +112,7 @@ func replicaSwitch(ctx context.Context, b *bench) error {
 		return err
 	}
 	repo.bytes = switchedBytes
-	cluster, err := b.startCluster(ctx, repo.plan(nodeCount))
+	cluster, err := b.startCluster(ctx, repo.clusterSpec(nodeCount))
 	if err != nil {
 		return err
 	}

@@ -25,9 +25,9 @@ import (
 // and writes it as a snapshot into the data directories of a cluster that was never started.
 type seed struct {
 	environments, deployments int
-	// versions is the number of versions that each environment alternates between. contentBytes is the compressed size of
+	// versions is the number of versions that each environment alternates between. versionBytes is the compressed size of
 	// each.
-	contents, contentBytes int
+	versions, versionBytes int
 	// missing is a folder that does not exist, as the repository.
 	missing string
 	// lagging leaves the last node with the state of the new cluster, so that it has to catch up from a snapshot.
@@ -126,7 +126,7 @@ func (s *seed) found(names []string) error {
 // live applies all deployments of one environment.
 func (s *seed) live(name string) error {
 	var digests []string
-	for n := range s.contents {
+	for n := range s.versions {
 		digest, err := s.upload(name, n)
 		if err != nil {
 			return err
@@ -136,8 +136,8 @@ func (s *seed) live(name string) error {
 			return err
 		}
 	}
-	for n := s.contents; n < s.deployments; n++ {
-		if err := s.deploy(name, n, digests[n%s.contents]); err != nil {
+	for n := s.versions; n < s.deployments; n++ {
+		if err := s.deploy(name, n, digests[n%s.versions]); err != nil {
 			return err
 		}
 	}
@@ -146,7 +146,7 @@ func (s *seed) live(name string) error {
 
 // upload adds a version with a small catalog, and with a large file that no one reads and that cannot be compressed.
 func (s *seed) upload(name string, n int) (string, error) {
-	noise := make([]byte, s.contentBytes*3/4)
+	noise := make([]byte, s.versionBytes*3/4)
 	random := rand.NewChaCha8(sha256.Sum256(fmt.Append(nil, name, n)))
 	_, _ = random.Read(noise) // never fails
 	folder := "environments/" + name + "/"

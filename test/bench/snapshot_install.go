@@ -49,7 +49,7 @@ func snapshotInstall(ctx context.Context, b *bench) error {
 func (b *bench) installLargeSnapshot(ctx context.Context) (peak, size float64, err error) {
 	// The cluster retains ten versions of each environment, and a version has to fit into one command.
 	s := &seed{
-		environments: 480, deployments: 10, contents: 10, contentBytes: 150_000, lagging: true,
+		environments: 480, deployments: 10, versions: 10, versionBytes: 150_000, lagging: true,
 		missing: filepath.Join(b.scratch, "no-such-repository"),
 	}
 	cluster, err := s.plant(b)

@@ -215,7 +215,7 @@ func (b *bench) startLinkSite(ctx context.Context, first host) (*linkSite, error
 	if err != nil {
 		return nil, err
 	}
-	p := repo.plan(nodeCount)
+	p := repo.clusterSpec(nodeCount)
 	p.policy = section{"MinimumRiskLevelForApproval": "Critical"}
 	hostOf := map[*harness.Node]host{}
 	cluster := harness.Start(b.t, harness.Options{

@@ -28,7 +28,7 @@ func (b *bench) startParcelSites(ctx context.Context, bytes int) (sites [2]parce
 			return sites, err
 		}
 		repo.bytes = bytes
-		p := repo.plan(nodeCount)
+		p := repo.clusterSpec(nodeCount)
 		p.limits = section{"MaxDataFileBytes": 2 * bytes} // the file is slightly larger than requested, and 512 MiB is the default limit
 		cluster, err := build.startCluster(ctx, p)
 		if err != nil {

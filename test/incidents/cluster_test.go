@@ -80,8 +80,8 @@ type incident struct {
 	blobs *blobstore.Store
 	// stalled means that the node does not finish staging in production.
 	stalled bool
-	// planner and watcher are the leader's memory. They are nil after a failover.
-	planner *leader.Decider
+	// decider and watcher are the leader's memory. They are nil after a failover.
+	decider *leader.Decider
 	watcher *leader.BranchWatcher
 	steps   []string
 }
@@ -115,7 +115,7 @@ func newIncident(t *testing.T, s setup, api *statusNode) *incident {
 // fork returns an independent copy. It has a new leader, because a leader's memory cannot be copied.
 func (i *incident) fork() *incident {
 	other := *i
-	other.planner = nil
+	other.decider = nil
 	return &other
 }
 
@@ -201,10 +201,10 @@ func (i *incident) wait(d time.Duration) {
 
 // settle lets the leader work until a poll changes nothing.
 func (i *incident) settle() {
-	if i.planner == nil {
-		i.planner = leader.NewDecider()
+	if i.decider == nil {
+		i.decider = leader.NewDecider()
 		i.watcher = leader.NewBranchWatcher(i.state.Settings(), branch, i.blobs)
-		i.planner.Heard(node, &pb.GetNodeStatusResponse{NowMs: i.now}, i.now)
+		i.decider.Heard(node, &pb.GetNodeStatusResponse{NowMs: i.now}, i.now)
 	}
 	for range 10 {
 		before := i.env().Base()
@@ -243,8 +243,8 @@ func (i *incident) poll() {
 			i.recordHead(c)
 		}
 	}
-	i.planner.Seen(sightings)
-	i.planner.Polled(poll, found)
+	i.decider.Seen(sightings)
+	i.decider.Polled(poll, found)
 }
 
 // recordHead adds the head to the commit graph, as the leader's poller does.
@@ -260,18 +260,18 @@ func (i *incident) recordHead(c *leader.Candidate) {
 	i.mustLead(&pb.Payload{Command: &pb.Payload_RecordCommits{RecordCommits: &pb.RecordCommits{Graphs: []*pb.CommitGraphValue{graph}}}})
 }
 
-// work executes the planner's actions until there are none. It reports whether the planner wants another poll.
+// work executes the decider's actions until there are none. It reports whether the decider wants another poll.
 func (i *incident) work() (reread bool) {
 	for range 100 {
 		i.reportData()
-		actions := i.planner.Look(leader.Observation{
+		actions := i.decider.Look(leader.Observation{
 			State: i.state, Now: i.now, Voters: []string{node}, Members: []string{node},
 			Silence: func(string) time.Duration { return 0 },
 		})
 		progressed := false
 		for _, action := range actions.Begin {
 			progressed = i.execute(action) || progressed
-			i.planner.Finish(action.Key, 0, true)
+			i.decider.Finish(action.Key, 0, true)
 		}
 		if !progressed && !i.approveInStaging() {
 			return len(actions.Reread) > 0
@@ -324,7 +324,7 @@ func (i *incident) execute(action leader.Action) bool {
 			create.Tag = i.tag()
 		}
 		if i.lead(action.Proposal) == nil {
-			i.planner.Executed(action.Proposal)
+			i.decider.Executed(action.Proposal)
 		}
 	}
 	return true
@@ -344,7 +344,7 @@ func (i *incident) respond(q leader.Question) bool {
 	if !accepted {
 		response.Problems = []string{"a layer fails"}
 	}
-	i.planner.Answered(q, response)
+	i.decider.Answered(q, response)
 	return true
 }
 

@@ -377,7 +377,7 @@ func (i *incident) deleteTag() bool {
 	i.settle() // a fork has no leader yet
 	poll := i.watcher.Begin(i.state)
 	poll.Head = earlier.id
-	i.planner.Polled(poll, []*leader.Candidate{{
+	i.decider.Polled(poll, []*leader.Candidate{{
 		Environment: production, Branch: branch, Commit: earlier.id, BasedOn: i.env().Active.Digest,
 		Code: gitsync.Code(gitsync.ErrTagNotFound), Err: "the deployed tag is gone",
 	}})
@@ -392,6 +392,6 @@ func (i *incident) toggleStall() bool {
 }
 
 func (i *incident) failover() bool {
-	i.planner = nil
+	i.decider = nil
 	return true
 }

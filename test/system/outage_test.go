@@ -124,10 +124,10 @@ func awaitEnd(t *testing.T, c *harness.Cluster, commit string) *pb.Deployment {
 }
 
 func deployBlockingView(c *harness.Cluster) string {
-	c.StopReader("its queries would wait at the gate, and the database stops")
+	c.StopReader("its queries would wait for the view, and the database stops")
 	c.Repo.Write("environments/development/metadata.json", blockingMetadata)
 	c.Repo.Write("environments/development/datasources.json", blockingSources)
-	return c.Repo.Commit("cities behind a gate")
+	return c.Repo.Commit("cities in a view that blocks")
 }
 
 // If the database stops during staging, the deployment fails with the error that the runbook explains. Nothing is

@@ -44,7 +44,7 @@ func TestVisibleDigestIgnoresOnlyFilesThatNothingReads(t *testing.T) {
 	base := withLayers(t, "a:1")
 	readme := parser.File{Path: "environments/common/README.md", Content: []byte("text")}
 	if withLayers(t, "a:1", readme).VisibleDigest() != base.VisibleDigest() {
-		t.Error("a README changes the form")
+		t.Error("a README changes the digest")
 	}
 	settings := parser.File{Path: parser.AppSettingsPath("production"), Content: []byte(`{"ResponseCaching":{"MaxAgeSeconds":30}}`)}
 	withPolicy := base
@@ -54,7 +54,7 @@ func TestVisibleDigestIgnoresOnlyFilesThatNothingReads(t *testing.T) {
 		"a layer": withLayers(t, "a:1 b:1"), "a setting": withLayers(t, "a:1", settings), "a policy": withPolicy,
 	} {
 		if other.VisibleDigest() == base.VisibleDigest() {
-			t.Errorf("%s does not change the form", name)
+			t.Errorf("%s does not change the digest", name)
 		}
 	}
 }

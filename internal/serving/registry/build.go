@@ -25,7 +25,7 @@ type BuildInput struct {
 	Environment     string
 	Digest          string       // of the version
 	ActivationLabel string       // free text for logs, such as the deployment's id
-	Model           *model.Model // as catalog.Parse returns it
+	Model           *model.Model // as parser.Parse returns it
 	Checks          Checks
 	// OnlyChanged leaves out of the strict checks the layers that the environment serves in the same way already. If they are
 	// broken, the new catalog makes nothing worse (I25).

@@ -39,8 +39,8 @@ func Digest(connection string) string {
 
 // hidesPairs reports whether a string in psql's syntax has characters for which Digest would take a keyword for part of a password.
 func hidesPairs(connection string) bool {
-	pairs, form, _ := split(connection)
-	return form == psqlSyntax && len(pairs) > 1 && strings.ContainsAny(connection, ";\t\r\n\v\f")
+	pairs, written, _ := split(connection)
+	return written == psqlSyntax && len(pairs) > 1 && strings.ContainsAny(connection, ";\t\r\n\v\f")
 }
 
 // DigestWithoutHosts is like Digest, but ignores hosts and ports, so it stays the same when a database moves.

@@ -118,9 +118,9 @@ func lookup(key string) keyword { return keywords()[foldKey(key)] }
 var serverSetting = lazyregexp.New(`^[\w.]+$`)
 
 // lookupIn is like lookup, but obeys the unknown parameters of a URL: they are settings for the server, such as role.
-func lookupIn(form syntax, key string) keyword {
+func lookupIn(written syntax, key string) keyword {
 	k := lookup(key)
-	if k.class == unknown && form == urlSyntax && serverSetting().MatchString(key) {
+	if k.class == unknown && written == urlSyntax && serverSetting().MatchString(key) {
 		return keyword{class: obeyed, setting: key, selects: true}
 	}
 	return k

@@ -76,13 +76,13 @@ type Connection struct {
 
 // Parse reads a connection string. If a setting occurs twice, the last value counts.
 func Parse(text string) (Connection, error) {
-	pairs, form, err := split(text)
+	pairs, written, err := split(text)
 	if err != nil {
 		return Connection{}, err
 	}
 	c := Connection{Settings: map[string]string{}}
 	for _, p := range pairs {
-		if err := c.add(p, form); err != nil {
+		if err := c.add(p, written); err != nil {
 			return Connection{}, err
 		}
 	}
@@ -90,7 +90,7 @@ func Parse(text string) (Connection, error) {
 	switch {
 	case !isHostList(hosts):
 		return Connection{}, errors.New("its host is no host name; separate keywords with ; and percent-encode an @ in a URL's password")
-	case hosts == "" && form != urlSyntax && c.Settings["service"] == "":
+	case hosts == "" && written != urlSyntax && c.Settings["service"] == "":
 		return Connection{}, errors.New("it names no Host")
 	}
 	if names, ports := splitHosts(hosts, c.Settings["port"]); ports != "" {
@@ -100,8 +100,8 @@ func Parse(text string) (Connection, error) {
 	return c, nil
 }
 
-func (c *Connection) add(p pair, form syntax) error {
-	k := lookupIn(form, p.key)
+func (c *Connection) add(p pair, written syntax) error {
+	k := lookupIn(written, p.key)
 	switch {
 	case k.class == unknown:
 		return UnknownKeywordError{p.key}
@@ -142,10 +142,10 @@ func SameDatabase(a, b string) bool {
 
 // selectors returns the settings that decide which tables and rows are read, or false if the string cannot be read.
 func selectors(text string) (map[string]string, bool) {
-	pairs, form, err := split(text)
+	pairs, written, err := split(text)
 	found := map[string]string{}
 	for _, p := range pairs {
-		k := lookupIn(form, p.key)
+		k := lookupIn(written, p.key)
 		if k.class == unknown || (k.setting == "host" && !isHostList(p.value)) {
 			return nil, false
 		}

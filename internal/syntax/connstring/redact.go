@@ -23,7 +23,7 @@ func Redact(text string) string {
 	if scheme, rest, _ := strings.Cut(text, "://"); isScheme(scheme) {
 		return scheme + "://" + redactURL(rest)
 	}
-	pairs, form, err := split(text)
+	pairs, written, err := split(text)
 	if err != nil {
 		return Redacted
 	}
@@ -42,7 +42,7 @@ func Redact(text string) string {
 	switch {
 	case !changed:
 		return text
-	case form == psqlSyntax:
+	case written == psqlSyntax:
 		return strings.Join(parts, " ")
 	}
 	return strings.Join(parts, ";")

@@ -6,7 +6,7 @@ import "github.com/honua-io/honua-gitops/test/chaos/history"
 // a single edition (one state of the layer's features). Two downloads of the same edition must be identical if both
 // were fetched as pages, or both as byte ranges.
 func copies(v *Verdict, e *Evidence) {
-	type key struct{ form, edition string }
+	type key struct{ method, edition string }
 	checksums := map[key]string{}
 	for _, c := range e.Calls {
 		if c.Kind != history.CopyTable {
@@ -22,7 +22,7 @@ func copies(v *Verdict, e *Evidence) {
 		}
 		of := key{copied.Method, copied.Editions[0]}
 		if earlier, seen := checksums[of]; seen && earlier != copied.SHA256 {
-			v.fail("I31", "the %s of edition %s that were copied until %s differ from an earlier copy", of.form, of.edition, c.Returned)
+			v.fail("I31", "the %s of edition %s that were copied until %s differ from an earlier copy", of.method, of.edition, c.Returned)
 		}
 		checksums[of] = copied.SHA256
 	}

@@ -17,7 +17,7 @@ func TestCopiesOfOneEditionMustBeEqualAndWhole(t *testing.T) {
 	}{
 		"the same":        {first, 0},
 		"another edition": {history.Copy{Method: "pages", Editions: []string{"b"}, SHA256: "2"}, 0},
-		"another form":    {history.Copy{Method: "ranges", Editions: []string{"a"}, SHA256: "2"}, 0},
+		"another method":  {history.Copy{Method: "ranges", Editions: []string{"a"}, SHA256: "2"}, 0},
 		"other features":  {history.Copy{Method: "pages", Editions: []string{"a"}, SHA256: "2"}, 1},
 		"two editions":    {history.Copy{Method: "pages", Editions: []string{"a", "b"}, SHA256: "1"}, 1},
 		"no edition":      {history.Copy{Method: "pages", Editions: []string{""}}, 1},

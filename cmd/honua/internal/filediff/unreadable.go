@@ -129,7 +129,7 @@ func (r *run) judgeUnreadable(ctx context.Context) {
 
 // readableStructures samples the other files in the folder of the unreadable files. It returns the structure of
 // each sampled file that has features and may resemble an unreadable file. `total` is the size of the sample.
-func (r *run) readableStructures(ctx context.Context, unreadable []unreadableFile) (forms []structure, total int) {
+func (r *run) readableStructures(ctx context.Context, unreadable []unreadableFile) (structures []structure, total int) {
 	isUnreadable := map[string]bool{}
 	for _, file := range unreadable {
 		isUnreadable[file.path] = true
@@ -145,11 +145,11 @@ func (r *run) readableStructures(ctx context.Context, unreadable []unreadableFil
 		}
 		s, release := r.readAlone(ctx, file)
 		if s.hasFeatures() {
-			forms = append(forms, own)
+			structures = append(structures, own)
 		}
 		release()
 	}
-	return forms, total
+	return structures, total
 }
 
 func (u unreadableFile) hasNoStructure() bool { return u.isDamaged && len(u.structure.names) == 0 }

@@ -16,26 +16,26 @@ import (
 // earlySettings are the settings of one file as the first three formats have them.
 type earlySettings struct{ first, second, third *fileSettings }
 
-func (f *fileSettings) earlySettings() (forms earlySettings, err error) {
+func (f *fileSettings) earlySettings() (early earlySettings, err error) {
 	withoutEvent, err := f.withoutCaptureEvent()
 	if err != nil {
-		return forms, err
+		return early, err
 	}
-	forms.third, err = withoutEvent.inThirdFormat()
+	early.third, err = withoutEvent.inThirdFormat()
 	if err != nil {
-		return forms, err
+		return early, err
 	}
-	forms.second, err = forms.third.withoutGates()
+	early.second, err = early.third.withoutGates()
 	if err != nil {
-		return forms, err
+		return early, err
 	}
-	forms.first, err = forms.second.withoutNotifications()
-	return forms, err
+	early.first, err = early.second.withoutNotifications()
+	return early, err
 }
 
 // releasedSettings returns each encoding in which a release before 0.4.0 may have stored the settings of this node's file.
 func (srv *Server) releasedSettings() ([]*fileSettings, error) {
-	forms, err := srv.settings.earlySettings()
+	early, err := srv.settings.earlySettings()
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (srv *Server) releasedSettings() ([]*fileSettings, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []*fileSettings{forms.third, forms.second, forms.first, oldest.first}, nil
+	return []*fileSettings{early.third, early.second, early.first, oldest.first}, nil
 }
 
 // withoutNotifications returns the settings without the keys that the first format does not know.

@@ -36,7 +36,7 @@ type consequences struct {
 	delaysStaging             bool
 }
 
-// Each condition, as the real readiness check, admin API, rolling restart and planner see it (I14, I23, I26).
+// Each condition, as the real readiness check, admin API, rolling restart and decider see it (I14, I23, I26).
 func TestEveryConsumerAgreesOnEveryNodeCondition(t *testing.T) {
 	for condition, want := range map[string]consequences{
 		"current":         {voterReady: true, replicaReady: true, restartable: true, delaysStaging: true},
@@ -126,7 +126,7 @@ func newConditionCluster(t *testing.T, condition string) *conditionCluster {
 	return c
 }
 
-// deploy lets the planner take a commit as far as it can before any deadline. third is the answer of n3, or nil for none.
+// deploy lets the decider take a commit as far as it can before any deadline. third is the answer of n3, or nil for none.
 func (c *conditionCluster) deploy(word string, third *leader.Answer) fsm.DeploymentState {
 	id := c.Create(development, word)
 	begin := &pb.BeginStaging{Environment: development, ExpectedSequence: c.Environment(development).Sequence, DeploymentId: id, Voters: c.voters}
