@@ -89,12 +89,3 @@ func TestRiskOfANewLayer(t *testing.T) {
 		}
 	}
 }
-
-// dataSourceFiles returns an environment with a GeoJSON layer, whose data source has the given properties.
-func dataSourceFiles(place string, more ...parser.File) []parser.File {
-	return append([]parser.File{
-		{Path: parser.MetadataPath("production"), Content: []byte(`{"services": [{"id": "s", "title": "S", "layers": [{"id": "cities", "title": "Cities",
-"datasource": "files", "geometryType": "Point", "srid": 4326}]}]}`)},
-		{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources": [{"id": "files", "type": "GeoJSON", ` + place + `}]}`)},
-	}, more...)
-}
