@@ -90,6 +90,7 @@ func answered(ctx context.Context, name string, handler http.Handler, path strin
 	if err != nil {
 		return support.File{Name: name, Err: err}
 	}
+	request.RequestURI = path // as a server sets it; health endpoints compare it with their exact paths
 	answer := &heldAnswer{header: http.Header{}, code: http.StatusOK}
 	handler.ServeHTTP(answer, request)
 	file := support.Text(name, answer.body.Bytes())
