@@ -64,6 +64,10 @@ func (s *clusters) ChangeGossipKey(ctx context.Context, r *pb.ChangeGossipKeyReq
 	if s.GossipKeys == nil {
 		return nil, errNoGossipKeys()
 	}
+	// The audit record would be refused only after the change, and the client would then repeat that at another node.
+	if err := s.checkUsable(ctx); err != nil {
+		return nil, err
+	}
 	if err := s.probeDisk(ctx); err != nil {
 		return nil, err
 	}

@@ -4,8 +4,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
+	"google.golang.org/grpc/status"
+
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -57,5 +64,33 @@ func TestAuditSaysWhetherAKeyReachedAllNodes(t *testing.T) {
 		if last := a.lastAudited(); last.Action != "gossip_key.remove" || last.Detail != want || (err == nil) != (failure == nil) {
 			t.Errorf("%+v, %v", last, err)
 		}
+	}
+}
+
+// countedKeyrings counts the changes.
+type countedKeyrings struct {
+	twoKeyrings
+	changes atomic.Int32
+}
+
+func (k *countedKeyrings) Change(ctx context.Context, _ string, _ []byte, _ string) ([]NodeKeys, error) {
+	k.changes.Add(1)
+	return k.List(ctx), nil
+}
+
+// The client repeats a refused step at another node, which would not find a key that is removed already.
+func TestCutOffNodeRefusesAKeyChangeBeforeMakingIt(t *testing.T) {
+	keyrings := &countedKeyrings{}
+	reports := &peerreport.Table{}
+	reports.SetContact(peerreport.Contact{CutOff: true})
+	a := serve(t, func(c *Config) {
+		c.GossipKeys = keyrings
+		c.GossipFingerprint = func([]byte) string { return "" }
+		c.PeerReports = reports
+	})
+	failFast := metadata.AppendToOutgoingContext(t.Context(), connection.FailFastHeader, "true")
+	_, err := a.clusters.ChangeGossipKey(failFast, &pb.ChangeGossipKeyRequest{Operation: pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_REMOVE, Fingerprint: "k1"})
+	if status.Code(err) != codes.Unavailable || keyrings.changes.Load() != 0 {
+		t.Errorf("after %d changes: %v", keyrings.changes.Load(), err)
 	}
 }
