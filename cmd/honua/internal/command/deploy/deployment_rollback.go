@@ -37,9 +37,6 @@ and changes nothing. At a terminal, the displayed plan is binding in the same wa
   honua deployment rollback -e production --from production-20261121-143000 --reason "tiles are empty"
   honua deployment rollback -e production --to production-20261120-091500 --reason "tiles are empty"`,
 		Args: func(cmd *cobra.Command, args []string) error {
-			if !dryRun && s.Flags.Output == cli.FormatMarkdown {
-				return errors.New("-o markdown prints a plan, so it needs --dry-run")
-			}
 			if !dryRun {
 				cli.RequireFlag(cmd, "environment")
 				cli.RequireFlag(cmd, "reason")
@@ -48,6 +45,9 @@ and changes nothing. At a terminal, the displayed plan is binding in the same wa
 		},
 		Annotations: cli.MoreFormats(cli.FormatMarkdown),
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !dryRun && s.Flags.Output == cli.FormatMarkdown {
+				return errors.New("-o markdown prints a plan, so it needs --dry-run")
+			}
 			if cmd.Flags().Changed("from") && from == "" { // such as an unset variable in a script
 				return errors.New("--from is empty: name the deployment to undo")
 			}
