@@ -11,7 +11,6 @@ import (
 	"google.golang.org/grpc/codes"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/syntax/uuidv7"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -86,20 +85,8 @@ func TestAnExportThatFellBehindGetsAnError(t *testing.T) {
 func cutState(t *testing.T) *fsm.State {
 	t.Helper()
 	n := newOneNode(t)
-	fillAudit(n)
+	n.FillAudit(fsm.MaxAuditRecords + 10)
 	return n.Store().State()
-}
-
-// fillAudit writes more audit records than are retained, by commands of 100 records each.
-func fillAudit(n *oneNode) {
-	denials := make([]*pb.DenialValue, 100)
-	for i := range denials {
-		denials[i] = &pb.DenialValue{Identity: "eve", Method: "m", Reason: "r", Count: 1}
-	}
-	for n.Store().State().FirstAudit() < 10 {
-		n.Apply(fsm.Header{RequestID: uuidv7.New(epoch), IssuedAt: epoch.UnixMilli()},
-			&pb.Payload{Command: &pb.Payload_RecordDenials{RecordDenials: &pb.RecordDenials{NodeId: "n1", Denials: denials}}})
-	}
 }
 
 func (a *api) lastAudited() *fsm.AuditRecord {

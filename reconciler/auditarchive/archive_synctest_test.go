@@ -178,3 +178,19 @@ func TestDamagedSegmentIsAGap(t *testing.T) {
 		}
 	})
 }
+
+func TestNewRefusesAnIncompleteConfiguration(t *testing.T) {
+	for field, remove := range map[string]func(*Config){
+		"Directory": func(c *Config) { c.Directory = "" },
+		"MaxBytes":  func(c *Config) { c.MaxBytes = 0 },
+		"Store":     func(c *Config) { c.Store = nil },
+		"Page":      func(c *Config) { c.Page = nil },
+		"Logger":    func(c *Config) { c.Logger = nil },
+	} {
+		config := Config{Directory: "audit", MaxBytes: MaxBytes, Store: admintest.New(t).Store(), Page: admin.AuditSegment, Logger: slog.Default()}
+		remove(&config)
+		if _, err := New(config); err == nil {
+			t.Errorf("a configuration without %s is accepted", field)
+		}
+	}
+}

@@ -46,9 +46,10 @@ func TestFromGeoJSONReadsIrregularGeometries(t *testing.T) {
 		`{"type":"Point","coordinates":[1]}`:                                 "POINT EMPTY",
 		`{"type":"LineString","coordinates":[[1,2],[3,4,5]]}`:                "LINESTRING(1 2,3 4)",
 		`{"type":"MultiPoint","coordinates":[[1,2],[3,4,5]]}`:                "MULTIPOINT((1 2),(3 4 5))",
-		`{"type":"Point"}`:                           "",
-		`{"type":"Point","coordinates":[1,2,3,"4"]}`: "",
-		`{"type":"Point","coordinates":[1,`:          "",
+		`{"type":"Circle","coordinates":[]}`:                                 "",
+		`{"type":"Point"}`:                                                   "",
+		`{"type":"Point","coordinates":[1,2,3,"4"]}`:                         "",
+		`{"type":"Point","coordinates":[1,`:                                  "",
 	} {
 		want, wantErr := FromWKT(wkt)
 		got, err := FromGeoJSON([]byte(text))
