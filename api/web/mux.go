@@ -107,8 +107,8 @@ func notFound(w http.ResponseWriter, _ *http.Request) {
 	refuse(w, http.StatusNotFound, "there is nothing at this path; /ogc is the landing page")
 }
 
-// atExactPath is reading for the metrics and health endpoints, which reverse proxies hide by their paths. It accepts only the
-// exact path, as the client sent it, because a proxy's rule may not know another spelling or a prefix.
+// atExactPath serves a read-only endpoint only if the client sent exactly its path. Reverse proxies block metrics and health
+// by path, and their rules can miss an escaped or prefixed spelling.
 func atExactPath(handle http.HandlerFunc) http.Handler {
 	read := reading(handle)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

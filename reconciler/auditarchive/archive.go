@@ -28,7 +28,7 @@ const (
 	// backlog is the number of unarchived records at which a segment is written. Half of what the state retains leaves
 	// time for a slow disk, and a quiet cluster writes nothing.
 	backlog = fsm.MaxAuditRecords / 2
-	// warnPercent is the share of the size limit from which status warns.
+	// warnPercent is how full the archive is, in percent of its size limit, when status starts to warn.
 	warnPercent = 80
 	// minPause lets a burst of log entries cause one reconciliation.
 	minPause = 100 * time.Millisecond

@@ -10,7 +10,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// feed pushes another version for each poll, and returns the commits that were active meanwhile.
+// feed pushes one new commit for each poll, and returns the commits that became active.
 func (f *fakes) feed(commits int) map[string]bool {
 	served := map[string]bool{}
 	for i := 1; i <= commits; i++ {

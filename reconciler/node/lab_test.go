@@ -106,7 +106,7 @@ func (l *lab) apply(header fsm.Header, payload *pb.Payload) fsm.Result {
 
 func (l *lab) environment() *fsm.Environment { return l.store.State().Environment(l.focus) }
 
-// begin records a version with the given layers and takes it to staging.
+// begin creates a deployment with the given layers, and starts its Staging phase.
 func (l *lab) begin(file string, layers ...string) {
 	l.t.Helper()
 	l.beginRecorded(l.record(file, layers...))

@@ -3288,7 +3288,7 @@ type CreateDeployment struct {
 	// The checks failed: the record begins as Failed and has no version.
 	Problems   []string `protobuf:"bytes,19,rep,name=problems,proto3" json:"problems,omitempty"`
 	ReasonCode string   `protobuf:"bytes,20,opt,name=reason_code,json=reasonCode,proto3" json:"reason_code,omitempty"`
-	// The policy inside the version, which is in force once it is active.
+	// The policy inside the version. It takes effect when the version is activated.
 	NextPolicy  *PolicyValue `protobuf:"bytes,21,opt,name=next_policy,json=nextPolicy,proto3" json:"next_policy,omitempty"`
 	InitiatedBy string       `protobuf:"bytes,22,opt,name=initiated_by,json=initiatedBy,proto3" json:"initiated_by,omitempty"`
 	EstimatedMs int64        `protobuf:"varint,23,opt,name=estimated_ms,json=estimatedMs,proto3" json:"estimated_ms,omitempty"`
@@ -4592,7 +4592,7 @@ type Activate struct {
 	ChangeLimits []string `protobuf:"bytes,31,rep,name=change_limits,json=changeLimits,proto3" json:"change_limits,omitempty"`
 	// From format 6 on: required for a manual rollback whose target has another policy than the one in effect (I24).
 	PolicyComparison *PolicyComparison `protobuf:"bytes,8,opt,name=policy_comparison,json=policyComparison,proto3" json:"policy_comparison,omitempty"`
-	// From format 6 on: the hidden rows and columns that an automatic rollback makes visible again, in words.
+	// From format 6 on: a description of the hidden rows and columns that an automatic rollback publishes again.
 	Reexposed string `protobuf:"bytes,9,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	// From format 12 on: the digests of layers that a rollback withdraws. Only the leader interprets them.
 	Withdrawn []uint64 `protobuf:"fixed64,32,rep,packed,name=withdrawn,proto3" json:"withdrawn,omitempty"`

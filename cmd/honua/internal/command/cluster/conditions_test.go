@@ -36,7 +36,8 @@ type consequences struct {
 	delaysStaging             bool
 }
 
-// Each condition, as the real readiness check, admin API, rolling restart and decider see it (I14, I23, I26).
+// The readiness check, the admin API, the rolling restart and the leader must agree on each condition of a node
+// (I14, I23, I26).
 func TestEveryConsumerAgreesOnEveryNodeCondition(t *testing.T) {
 	for condition, want := range map[string]consequences{
 		"current":         {voterReady: true, replicaReady: true, restartable: true, delaysStaging: true},
@@ -126,7 +127,8 @@ func newConditionCluster(t *testing.T, condition string) *conditionCluster {
 	return c
 }
 
-// deploy lets the decider take a commit as far as it can before any deadline. third is the answer of n3, or nil for none.
+// deploy runs the leader's control loop for a new commit until it would have to wait, and returns the deployment's state.
+// third is the response of n3, or nil if n3 does not respond.
 func (c *conditionCluster) deploy(word string, third *leader.Answer) fsm.DeploymentState {
 	id := c.Create(development, word)
 	begin := &pb.BeginStaging{Environment: development, ExpectedSequence: c.Environment(development).Sequence, DeploymentId: id, Voters: c.voters}
