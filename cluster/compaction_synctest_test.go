@@ -77,6 +77,14 @@ func TestLogIsLimitedByItsBytes(t *testing.T) {
 			l.storeData(content, hash)
 			hashes = append(hashes, hash)
 			synctest.Wait() // compaction runs in the background, and does not hold writes back
+			for _, m := range ms {
+				if m == away {
+					continue
+				}
+				if size := m.node.disk.Uncovered(m.node.Store().State().Index()); size > limit {
+					l.t.Fatalf("%s is idle, and has applied %d bytes that are in no snapshot", m.cfg.NodeID, size)
+				}
+			}
 		}
 		away.start()
 		for _, m := range ms {

@@ -61,14 +61,11 @@ const snapshotRetry = time.Second
 // Compact makes a snapshot whenever the entries since the last one have too many bytes. Raft itself counts the entries,
 // and one with a part of a data file is a thousand times as large as most others.
 func (c *Compactor) Compact(ctx context.Context) error {
+	// A snapshot covers only applied entries, so it becomes due when an entry is applied, and not when it is stored.
+	due := func(s *fsm.State) bool { return c.cfg.Disk.Uncovered(s.Index()) > c.cfg.SnapshotBytes }
 	for {
-		if c.cfg.Disk.Uncovered(c.cfg.Store.State().Index()) <= c.cfg.SnapshotBytes {
-			select {
-			case <-ctx.Done():
-				return nil
-			case <-c.cfg.Disk.Grown():
-			}
-			continue
+		if _, err := c.cfg.Store.Until(ctx, due); err != nil {
+			return nil //nolint:nilerr // the wait ended because the node stops
 		}
 		if err := c.Snapshot(ctx, c.cfg.Disk.Newest(c.cfg.SnapshotBytes/2)); err != nil {
 			c.cfg.Logger.Debug("no snapshot yet", "error", err)

@@ -70,7 +70,7 @@ func Open(directory string, log *slog.Logger, end func(error)) (*Disk, error) {
 // OpenWith is like Open, with other stores for the log and the votes. The snapshots are in the directory.
 func OpenWith(entries raft.LogStore, votes raft.StableStore, directory string, log *slog.Logger, end func(error)) (*Disk, error) {
 	stop := &failStop{}
-	d := &Disk{checked: &checkedLog{LogStore: entries, failStop: stop, sizes: sizes{grown: make(chan struct{}, 1)}}}
+	d := &Disk{checked: &checkedLog{LogStore: entries, failStop: stop}}
 	checked := &checkedVotes{StableStore: votes, failStop: stop, timer: &d.checked.timer}
 	logStart, err := d.checked.verify()
 	if err = errors.Join(checked.verify(), err); err != nil {
@@ -143,9 +143,6 @@ func (d *Disk) Position() (term, index uint64, err error) {
 	_, index = d.LastEntry()
 	return term, index, nil
 }
-
-// Grown receives a value after the log has grown.
-func (d *Disk) Grown() <-chan struct{} { return d.checked.sizes.grown }
 
 // Uncovered returns the bytes of the entries up to an index that are in no snapshot.
 func (d *Disk) Uncovered(index uint64) int64 {

@@ -15,8 +15,6 @@ type sizes struct {
 	entries []cumulativeSize
 	// before is the sum up to the first entry.
 	before int64
-	// grown receives a value after the log has grown.
-	grown chan struct{}
 }
 
 // cumulativeSize is an entry of the log, and the sum of the bytes up to its end.
@@ -31,10 +29,6 @@ func (s *sizes) add(logs ...*raft.Log) {
 	defer s.mu.Unlock()
 	for _, log := range logs {
 		s.entries = append(s.entries, cumulativeSize{log.Index, s.sum(len(s.entries)) + int64(len(log.Data)+len(log.Extensions))})
-	}
-	select {
-	case s.grown <- struct{}{}:
-	default: // a notification is already pending
 	}
 }
 
