@@ -135,6 +135,8 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.ObserveAncestry, (*change).observeAncestry).since(format.LayerGates)
 	case *pb.Payload_ObserveHead:
 		return decided(m.ObserveHead, (*change).observeHead).since(format.DroppedCommits)
+	case *pb.Payload_CompareHead:
+		return decided(m.CompareHead, (*change).compareHead).since(format.HiddenLayers)
 	case *pb.Payload_RecordCommits:
 		return decided(m.RecordCommits, (*change).recordCommits).since(format.CommitGraphs)
 	case *pb.Payload_RecordPlanning:

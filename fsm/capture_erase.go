@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/fsm/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -94,6 +95,7 @@ func (c *change) eraseCaptures(command *pb.EraseCapturesCommand) (Result, error)
 		return Result{}, refuse(ClassInvalid, "not_captured", "an erasure needs a table")
 	}
 	c.recordErasure(command.GetOrigins(), math.MaxInt64)
+	c.recordEvidence(command.GetEvidence())
 	named := union(command.GetOrigins())
 	for _, t := range c.tablesWithErasedCaptures() {
 		needsRead := c.erased(c.captures.get(t.Published())) || c.erased(c.captures.get(t.Waiting))
@@ -107,6 +109,39 @@ func (c *change) eraseCaptures(command *pb.EraseCapturesCommand) (Result, error)
 	}
 	c.audit("capture.erase", env.Name, command.GetLayer(), reason, shorten(strings.Join(command.GetOrigins(), " ")))
 	return Result{Environment: env.Name, Value: c.entry.Index}, nil
+}
+
+// maxErasureEvidence limits the erasures whose evidence a table keeps.
+const maxErasureEvidence = 16
+
+// EvidenceOf returns what an earlier erasure with a fingerprint saw of the table.
+func (t *CapturedTable) EvidenceOf(fingerprint uint32) (ErasureEvidence, bool) {
+	for _, e := range t.Evidence {
+		if e.Fingerprint == fingerprint {
+			return e, true
+		}
+	}
+	return ErasureEvidence{}, false
+}
+
+// recordEvidence adds the evidence of an erasure to its tables, unless they have that of an earlier attempt.
+func (c *change) recordEvidence(values []*pb.ErasureEvidenceValue) {
+	if c.meta.Format < format.ErasureEvidence {
+		return
+	}
+	for _, value := range values {
+		known := c.capturedTables.get(join(value.GetEnvironment(), value.GetTable()))
+		if known == nil {
+			continue
+		}
+		if _, recorded := known.EvidenceOf(value.GetFingerprint()); recorded {
+			continue
+		}
+		t := *known
+		all := append(slices.Clip(t.Evidence), ErasureEvidence{Fingerprint: value.GetFingerprint(), Rows: value.GetRows()})
+		t.Evidence = all[max(0, len(all)-maxErasureEvidence):]
+		c.capturedTables.put(&t)
+	}
 }
 
 // eraseThroughFile erases the tables that had a data file, up to the time of its capture.

@@ -31,6 +31,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	}
 	c.restrict(env.Name, op, command.GetLifted())
 	c.addRestrictions(env.Name, command.GetRestrictions())
+	c.carryHiddenLayers(env, op, command.GetHiddenLayers())
 	c.stampLayers(env.Name, command.GetLayers())
 	before := env.Active
 	c.setActive(env, op, target, retained)
@@ -46,6 +47,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	c.recordPhase(op, Verifying, fmt.Sprintf("activated as %d", op.ActivationIndex))
 	if op.Kind != Rollback {
 		env.AfterRollback = false
+		env.Upgraded = false
 	}
 	c.reviewApprovals(env)
 	c.retain(env)
@@ -61,6 +63,7 @@ func (c *change) setActive(env *Environment, op *Operation, target *Deployment, 
 	before := env.Active
 	rolledForward := c.takesBackRollback(env, op)
 	env.Removed = false
+	env.ComparedHead = ""
 	env.LastActivation++
 	op.ActivationIndex = env.LastActivation
 	env.Active = &Active{

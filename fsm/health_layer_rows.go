@@ -13,8 +13,6 @@ import (
 const (
 	// FindingLayerEmpty is a layer that had features and has none.
 	FindingLayerEmpty = "layer_empty"
-	// FindingColumnAppeared is a new column that is public, because its layer has no list of properties.
-	FindingColumnAppeared = "column_appeared"
 	// FindingCheckFailed is a check that fails or cannot be evaluated.
 	FindingCheckFailed = "check_failed"
 	// FindingRowSecurityRemoved is a table that had row-level security and has lost it.
@@ -32,7 +30,7 @@ type LayerRows struct {
 	Environment, Layer string
 	// Definition identifies the definition to which the baseline belongs. It is empty after a restore.
 	Definition string
-	// HadFeatures and Columns are the baseline. Columns is empty unless the layer shows all of them to the public.
+	// HadFeatures and Columns are the baseline. Only leaders of 0.12 read Columns, to report those that appear.
 	HadFeatures bool
 	Columns     []string
 	Findings    []RowFinding
@@ -45,6 +43,34 @@ type LayerRows struct {
 	// Unix milliseconds. From format 7 on.
 	DataVersion   string
 	DataChangedAt int64
+	// FixedColumns are what the layer publishes of each live table while it has no list of properties (I40). They outlive the
+	// layer, because a rollback may bring it back. From format 13 on.
+	FixedColumns []TableColumns
+}
+
+// TableColumns are the columns that a table had when a layer first read it.
+type TableColumns struct {
+	Table   string
+	Columns []string
+}
+
+var tableColumnsCodec = codec[TableColumns]{
+	textField(1, func(t *TableColumns) *string { return &t.Table }),
+	textsField(2, func(t *TableColumns) *[]string { return &t.Columns }),
+}
+
+// HasColumnsOf reports whether the columns of a table are recorded.
+func (r *LayerRows) HasColumnsOf(table string) bool {
+	return slices.ContainsFunc(r.FixedColumns, func(t TableColumns) bool { return t.Table == table })
+}
+
+// fixColumns records the columns of the tables that have none yet. The first record is final.
+func (r *LayerRows) fixColumns(tables ...TableColumns) {
+	for _, t := range tables {
+		if !r.HasColumnsOf(t.Table) {
+			r.FixedColumns = append(slices.Clip(r.FixedColumns), t)
+		}
+	}
 }
 
 var layerRowsCodec = codec[LayerRows]{
@@ -59,6 +85,7 @@ var layerRowsCodec = codec[LayerRows]{
 	flagField(42, func(r *LayerRows) *bool { return &r.HadRowSecurity }),
 	textField(43, func(r *LayerRows) *string { return &r.DataVersion }),
 	numberField(44, func(r *LayerRows) *int64 { return &r.DataChangedAt }),
+	listField(45, tableColumnsCodec, func(r *LayerRows) *[]TableColumns { return &r.FixedColumns }),
 }
 
 // RowFinding is something that is wrong with the live rows of a layer.
@@ -122,10 +149,16 @@ func (c *change) observeRows(command *pb.ObserveRows) (Result, error) {
 		key := join(env.Name, next.Layer)
 		if known := c.layerRows.get(key); known != nil {
 			before = known.Findings
+			next.FixedColumns = known.FixedColumns
+		}
+		if c.meta.Format >= format.FixedColumns {
+			for _, t := range value.GetFixedColumns() {
+				next.fixColumns(TableColumns{Table: t.GetTable(), Columns: t.GetColumns()})
+			}
 		}
 		raised.addMissing(next.Layer, next.Findings, before)
 		cleared.addMissing(next.Layer, before, next.Findings)
-		if next.Definition == "" && next.Key == "" {
+		if next.Definition == "" && next.Key == "" && len(next.FixedColumns) == 0 {
 			c.layerRows.drop(key)
 		} else {
 			c.layerRows.put(next)
@@ -160,12 +193,14 @@ func (c *change) announceFindings(env *Environment, kind EventKind, action strin
 }
 
 // resetBaselines makes the leader take new baselines after a restore. The findings are those that people were told of.
-// Keys stay, the present ones before those of the backup, or else a restore could publish a new primary key.
+// Keys and columns stay, the present ones before those of the backup, or else a restore could publish new ones.
 func (c *change) resetBaselines(before *State) {
 	for saved := range tablesOf(c.base).layerRows.all("") {
 		c.layerRows.drop(join(saved.Environment, saved.Layer))
-		if saved.Key != "" {
-			c.layerRows.put(&LayerRows{Environment: saved.Environment, Layer: saved.Layer, Key: saved.Key, KeyTable: saved.KeyTable})
+		if saved.Key != "" || len(saved.FixedColumns) > 0 {
+			c.layerRows.put(&LayerRows{
+				Environment: saved.Environment, Layer: saved.Layer, Key: saved.Key, KeyTable: saved.KeyTable, FixedColumns: saved.FixedColumns,
+			})
 		}
 	}
 	for known := range tablesOf(before).layerRows.all("") {
@@ -175,7 +210,11 @@ func (c *change) resetBaselines(before *State) {
 			next.Key = saved.Key
 			next.KeyTable = saved.KeyTable
 		}
-		hasVersion := len(next.Findings) > 0 || next.Key != ""
+		next.FixedColumns = known.FixedColumns
+		if saved != nil {
+			next.fixColumns(saved.FixedColumns...)
+		}
+		hasVersion := len(next.Findings) > 0 || next.Key != "" || len(next.FixedColumns) > 0
 		if hasVersion && c.environments.get(known.Environment) != nil {
 			c.layerRows.put(next)
 		}

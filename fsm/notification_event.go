@@ -106,7 +106,8 @@ type Event struct {
 	AskedAgain string
 	// NodeID is the node that is lost or back.
 	NodeID string
-	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again.
+	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again. Only
+	// leaders of earlier releases cause it.
 	Reexposed string
 	// Layers has the ids of up to 100 layers that a fault or a finding is about, separated by spaces.
 	Layers string

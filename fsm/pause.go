@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
@@ -56,6 +57,9 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 			owners = c.resumePauses(c.meta.pauses(), command.GetForce())
 			c.recordResume("cluster.unfreeze", "", command.GetReason(), c.meta.Freeze)
 		}
+		for _, known := range slices.Collect(c.environments.all("")) {
+			c.publishRestored(new(*known), command.GetReason())
+		}
 		return Result{Message: strings.Join(owners, "\n")}, nil
 	}
 	env, err := c.environment(command.GetEnvironment())
@@ -67,6 +71,7 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 		c.recordResume("environment.resume", env.Name, command.GetReason(), env.Pause)
 		c.decide(env)
 	}
+	c.publishRestored(env, command.GetReason())
 	r := result(env, "")
 	r.Message = strings.Join(owners, "\n")
 	return r, nil

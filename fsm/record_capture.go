@@ -72,6 +72,9 @@ type CapturedTable struct {
 	// RefreshConfirmed means that the operator has confirmed the refresh with --confirm-refreshed.
 	Unrefreshed      []string
 	RefreshConfirmed bool
+
+	// Evidence is that of the latest erasures, the oldest first. From format 13 on.
+	Evidence []ErasureEvidence
 }
 
 var capturedTableCodec = codec[CapturedTable]{
@@ -108,6 +111,7 @@ var capturedTableCodec = codec[CapturedTable]{
 	textField(31, func(t *CapturedTable) *string { return &t.RefusedFor }),
 	textsField(32, func(t *CapturedTable) *[]string { return &t.Unrefreshed }),
 	flagField(33, func(t *CapturedTable) *bool { return &t.RefreshConfirmed }),
+	listField(34, erasureEvidenceCodec, func(t *CapturedTable) *[]ErasureEvidence { return &t.Evidence }),
 }
 
 // Published returns the id of the capture that readers get, or "". t may be nil.

@@ -278,6 +278,11 @@ type Hold struct {
 	Since        int64
 }
 
+// IsRefusal reports whether a person rejected, cancelled or rolled back the version. h may be nil.
+func (h *Hold) IsRefusal() bool {
+	return h != nil && (h.Reason == "rejected" || h.Reason == "cancelled" || h.Reason == holdRolledBack)
+}
+
 // Reviewable reports whether a newer build may find the version valid. Holds after a decision or a rollback stay.
 func (h *Hold) Reviewable() bool {
 	return h.Reason == "policy_invalid" || h.Reason == "validation_failed"

@@ -80,6 +80,19 @@ type Environment struct {
 	endedPauses *endedPauses
 	// rolledBack are those of earlier rollbacks, the oldest first. Formats before 12 have none.
 	rolledBack []rolledBackLayers
+
+	// The remaining fields exist from format 13 on.
+
+	// HiddenLayers are the lower-case ids of the layers that stay private, because a later version than the active one hides
+	// their data (I40). They are sorted, or just AllLayers.
+	HiddenLayers []string
+	// AwaitsHead means that a backup was restored into a new cluster, which has not yet seen what the head hides.
+	// PrivateUntilResume makes every layer private meanwhile, unless somebody resumes the environment.
+	AwaitsHead, PrivateUntilResume bool
+	// ComparedHead is the digest of the head that was last compared with the active version.
+	ComparedHead string
+	// Upgraded means that the environment has had no deployment since an upgrade enabled format.SafeDefaults.
+	Upgraded bool
 }
 
 var environmentCodec = codec[Environment]{
@@ -127,6 +140,11 @@ var environmentCodec = codec[Environment]{
 	flagField(54, func(e *Environment) *bool { return &e.Removed }),
 	optionalField(55, endedPausesCodec, func(e *Environment) **endedPauses { return &e.endedPauses }),
 	listField(56, rolledBackLayersCodec, func(e *Environment) *[]rolledBackLayers { return &e.rolledBack }),
+	textsField(57, func(e *Environment) *[]string { return &e.HiddenLayers }),
+	flagField(58, func(e *Environment) *bool { return &e.AwaitsHead }),
+	flagField(59, func(e *Environment) *bool { return &e.PrivateUntilResume }),
+	textField(60, func(e *Environment) *string { return &e.ComparedHead }),
+	flagField(61, func(e *Environment) *bool { return &e.Upgraded }),
 }
 
 // rolledBackLayers has the digests of layers that the rollback of one deployment took from readers, and that were not served since.
@@ -210,7 +228,8 @@ type Active struct {
 	PolicyCommit   string
 	// PreviousPolicy is what an automatic rollback returns to. Only deployments have it, from format 6 on.
 	PreviousPolicy *PreviousPolicy
-	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again.
+	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again. Only
+	// leaders of earlier releases set it.
 	Reexposed string
 	// ChangeLimits are the change limits in effect (I29), as sorted lines that only the leader interprets.
 	// PreviousChangeLimits is what an automatic rollback returns to.

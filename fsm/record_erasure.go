@@ -22,3 +22,17 @@ var erasureCodec = codec[Erasure]{
 	numberField(4, func(e *Erasure) *uint64 { return &e.Index }),
 	textsField(5, func(e *Erasure) *[]string { return &e.Files }),
 }
+
+// ErasureEvidence is what an erasure saw of a table. The erasure deletes the captures that showed it, so its repetition
+// could not otherwise tell rows that are gone from a mistyped filter.
+type ErasureEvidence struct {
+	// Fingerprint identifies a filter that matched, or a request without a filter. Only the API interprets it.
+	Fingerprint uint32
+	// Rows is the digest of the rows that were served.
+	Rows string
+}
+
+var erasureEvidenceCodec = codec[ErasureEvidence]{
+	numberField(1, func(e *ErasureEvidence) *uint32 { return &e.Fingerprint }),
+	textField(2, func(e *ErasureEvidence) *string { return &e.Rows }),
+}

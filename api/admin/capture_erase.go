@@ -3,9 +3,12 @@ package admin
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
@@ -17,8 +20,6 @@ import (
 type erasures struct {
 	pb.UnimplementedErasureServiceServer
 	*captures
-
-	matches *filterMatches
 }
 
 // EraseCaptures removes the captures of every table that a layer reads or has ever read. It also removes the captures of
@@ -47,6 +48,9 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	}
 	erasure := subject.Erasure(s.versions, state, r.GetAllTables())
 	response := describeErasure(state, r, erasure)
+	if err := refuseOtherEnvironments(r, response.GetTables()); err != nil {
+		return nil, err
+	}
 	if err := s.searchTables(ctx, state, subject, r, response.GetTables()); err != nil {
 		return nil, err
 	}
@@ -55,7 +59,7 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	}
 	command := &pb.EraseCapturesCommand{
 		Environment: r.GetEnvironment(), Layer: r.GetLayer(), Reason: r.GetReason(), Origins: erasure.Origins,
-		ConfirmRefreshed: r.GetConfirmRefreshed(),
+		ConfirmRefreshed: r.GetConfirmRefreshed(), Evidence: collectEvidence(state, r, response.GetTables()),
 	}
 	result, state, err := s.execute(ctx, change{
 		requestID: r.GetRequestId(), actor: r.GetActor(), payload: &pb.Payload{Command: &pb.Payload_EraseCaptures{EraseCaptures: command}},
@@ -68,11 +72,55 @@ func (s *erasures) EraseCaptures(ctx context.Context, r *pb.EraseCapturesRequest
 	for _, t := range response.GetTables() {
 		record := state.CapturedTable(t.GetEnvironment(), t.GetName())
 		t.Reading = record != nil && record.Requested >= result.Value
+		if !t.GetOwn() {
+			t.Search = nil // a filter fits only the layer's own tables
+		}
 	}
 	return response, nil
 }
 
-// searchTables tests a filter on those of the tables that are the subject's own, and sets their Search. The filter is personal
+// refuseOtherEnvironments refuses an erasure that would delete captures of other environments, unless the request allows that.
+// Databases are recognised by their names, so these may be the rollback targets of an unrelated server.
+func refuseOtherEnvironments(r *pb.EraseCapturesRequest, tables []*pb.ErasedTable) error {
+	var others []string
+	for _, t := range tables {
+		if t.GetEnvironment() != r.GetEnvironment() && !slices.Contains(others, t.GetEnvironment()) {
+			others = append(others, t.GetEnvironment())
+		}
+	}
+	if len(others) == 0 || r.GetAllEnvironments() || r.GetDryRun() {
+		return nil
+	}
+	return &problem{failure: Precondition, reason: "other_environments", message: fmt.Sprintf(
+		"nothing was erased: this would also delete the earlier captures and rollback targets of %s, whose database has the same name; "+
+			"add --all-environments if that is meant", strings.Join(others, " and "))}
+}
+
+// fingerprintOf identifies the rows that a request is about: by its filter, or else by its id, because nothing else tells a
+// repetition from a request for other rows. A filter is personal data, so the hash is too short to identify one.
+func fingerprintOf(r *pb.EraseCapturesRequest) uint32 {
+	sum := sha256.Sum256([]byte(cmp.Or(r.GetWhere(), r.GetRequestId())))
+	return binary.BigEndian.Uint32(sum[:]) >> 8
+}
+
+// collectEvidence returns what the state has to record, so that a repetition can be verified. If this is a repetition of a
+// request without a filter, the tables get the rows from before its first attempt.
+func collectEvidence(state *fsm.State, r *pb.EraseCapturesRequest, tables []*pb.ErasedTable) (evidence []*pb.ErasureEvidenceValue) {
+	for _, t := range tables {
+		earlier, repeated := state.CapturedTable(t.GetEnvironment(), t.GetName()).EvidenceOf(fingerprintOf(r))
+		if repeated && r.GetWhere() == "" {
+			t.ServedRows = earlier.Rows
+		}
+		if r.GetWhere() == "" || t.GetSearch().GetFoundIn() != "" {
+			evidence = append(evidence, &pb.ErasureEvidenceValue{
+				Environment: t.GetEnvironment(), Table: t.GetName(), Fingerprint: fingerprintOf(r), Rows: t.GetServedRows(),
+			})
+		}
+	}
+	return evidence
+}
+
+// searchTables marks the tables that are the subject's own, tests a filter on them, and sets their Search. The filter is personal
 // data, so it must not reach a log, an error or the replicated command.
 func (s *erasures) searchTables(
 	ctx context.Context, state *fsm.State, subject *capture.Subject, r *pb.EraseCapturesRequest, tables []*pb.ErasedTable,
@@ -87,19 +135,17 @@ func (s *erasures) searchTables(
 	}
 	for _, t := range tables {
 		record := state.CapturedTable(t.GetEnvironment(), t.GetName())
-		isOwn := subject.Owns(record)
-		if filter == "" || (!isOwn && r.GetDryRun()) {
+		t.Own = subject.Owns(record)
+		// Another table loses its captures now. It is searched so that an erasure of its own layer can be verified later.
+		if filter == "" || (!t.GetOwn() && r.GetDryRun()) {
 			continue
 		}
 		result, err := capture.Search(state, record, hasRow)
-		matchedEarlier := s.matches.record(record, filter, result.FoundIn != "")
-		if !isOwn {
-			continue // it loses its captures now, and was searched only so that an erasure of its own layer can verify it
-		}
-		if err != nil {
+		if err != nil && t.GetOwn() {
 			return &problem{failure: Precondition, reason: "not_searchable",
 				message: fmt.Sprintf("table %s in %s cannot be searched: %v", t.GetName(), t.GetEnvironment(), err)}
 		}
+		_, matchedEarlier := record.EvidenceOf(fingerprintOf(r))
 		t.Search = &pb.RowSearch{FoundIn: result.FoundIn, Unread: result.Unread, MatchedEarlier: matchedEarlier}
 		if result.Err != nil {
 			t.Search.Error = result.Err.Error()

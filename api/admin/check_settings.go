@@ -126,7 +126,7 @@ func (c *check) policy(field string, e *pb.EnvironmentSettings) *pb.PolicyValue 
 	if len(problems) > 0 {
 		return nil
 	}
-	resolved, err := policy.Resolve(policy.LongName(e.GetName()), nil, &override)
+	resolved, err := policy.Resolve(e.GetName(), nil, &override)
 	if err != nil {
 		c.add(field, "%s", err)
 		return nil

@@ -23,6 +23,8 @@ var errConfig = errors.New("invalid admin API configuration")
 
 // Config is what a Server needs.
 type Config struct {
+	// Access says which environments are private by default.
+	Access planning.AccessDefaults
 	// Proposer executes changes. Required.
 	Proposer Proposer
 	// Reader serves linearizable reads. Required.

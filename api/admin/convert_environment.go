@@ -15,7 +15,7 @@ func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning
 		CurrentDeployment:          deploymentMessage(state, state.Deployment(e.CurrentID)),
 		Health:                     healthMessage(e.Health), HealthMessage: e.HealthMessage,
 		SyncStatus: syncMessage(fsm.SyncOf(e)), LastUpdated: timestamp(e.LastPoll),
-		Pause: pauseMessage(e.Pause), Sequence: e.Sequence,
+		Pause: pauseMessage(e.Pause), Sequence: e.Sequence, PrivateUntilResume: e.PrivateUntilResume,
 		Reconciliations: e.Counters.Total, ReconciliationFailures: e.Counters.Failure,
 		PolicyDigest: fsm.PolicyInForce(state, e.Name).Digest(), Policy: policyMessage(state, e), PollError: e.PollError, PollPending: e.PollDone < e.PollRequested,
 	}
@@ -34,7 +34,6 @@ func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning
 	if a := e.Active; a != nil {
 		m.DeployedCommit, m.ActiveDigest = a.Commit, a.Digest
 		m.ActivationIndex, m.ActiveDeploymentId = a.Index, a.DeploymentID
-		m.Reexposed = a.Reexposed
 	}
 	if target := state.PreviousVersion(e); target != nil {
 		m.RollbackTargetId = target.ID

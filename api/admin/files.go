@@ -99,7 +99,7 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 	}
 	request := planning.Request{
 		Environment: d.Environment, Fallback: planning.FallbackPolicy(state, d.Environment), Compare: features,
-		Signs:  planning.SignRulesOf(state, d.Environment),
+		Signs: planning.SignRulesOf(state, d.Environment), PrivateByDefault: planning.AccessDefaults{}.Private(state, d.Environment),
 		Before: planning.Version{Commit: other.Commit, Model: before.Parse(d.Environment).Model, Policy: before.Policy, Dialect: before.Dialect},
 		After:  planning.Version{Commit: d.Commit, Model: next.Parse(d.Environment).Model, Policy: next.Policy},
 	}

@@ -1,12 +1,10 @@
 package admin
 
 import (
-	"strings"
 	"testing"
 
 	"google.golang.org/grpc/codes"
 
-	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuidv7"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
@@ -49,17 +47,4 @@ func TestGetRollbackFindsAnOutcomeAfterLaterOnes(t *testing.T) {
 	a.deploy("")
 	a.rollBack(bad)
 	prototest.Has(t, must(get(id))(t), `outcome { ok: true deployment_id: %q target_id: %q }`, bad, good)
-}
-
-func TestReexposedDataNeedsAttentionUntilTheNextActivation(t *testing.T) {
-	a := serve(t)
-	a.node.Deploy("first")
-	a.node.Environment("development").Active.Reexposed = "wells (rows)"
-	if got := a.entry(t, health.DataReexposed.Code); !strings.HasSuffix(got.GetMessage(), "visible again: wells (rows)") {
-		t.Errorf("%v", got)
-	}
-	a.node.Deploy("second")
-	if got := a.entry(t, health.DataReexposed.Code); got != nil {
-		t.Errorf("%v", got)
-	}
 }

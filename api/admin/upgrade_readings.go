@@ -62,7 +62,7 @@ func (s *clusters) readingWarnings(ctx context.Context, state *fsm.State) (warni
 		}
 	}
 	for e := range state.Environments() {
-		for _, finding := range readingFindings(state, e, leader) {
+		for _, finding := range append(s.defaultFindings(state, e), readingFindings(state, e, leader)...) {
 			warnings = append(warnings, e.Name+": "+finding.String())
 		}
 	}

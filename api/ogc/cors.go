@@ -1,7 +1,9 @@
 package ogc
 
 import (
+	"net"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +16,7 @@ import (
 type cors struct {
 	settings model.CorsSettings
 	any      bool
+	loopback bool // every origin on this machine is allowed
 	methods  string
 	headers  string
 	exposed  string
@@ -26,6 +29,24 @@ func newCORS(s model.CorsSettings) cors {
 		methods: strings.Join(s.AllowedMethods, ", "), headers: strings.Join(s.AllowedHeaders, ", "),
 		exposed: strings.Join(s.ExposedHeaders, ", "), maxAge: strconv.Itoa(int(s.MaxAge / time.Second)),
 	}
+}
+
+// loopbackCORS returns settings that allow the origins on this machine in place of the listed ones.
+func loopbackCORS(s model.CorsSettings) cors {
+	s.Enabled = true
+	s.AllowedOrigins = nil
+	c := newCORS(s)
+	c.loopback = true
+	return c
+}
+
+// allows reports whether the settings name an origin.
+func (c *cors) allows(origin string) bool {
+	if !c.loopback {
+		return slices.ContainsFunc(c.settings.AllowedOrigins, func(o string) bool { return strings.EqualFold(o, origin) })
+	}
+	page, err := url.Parse(origin)
+	return err == nil && (page.Hostname() == "localhost" || net.ParseIP(page.Hostname()).IsLoopback())
 }
 
 // allowAuthorization lets pages send credentials in a header. The wildcard does not cover this one.
@@ -74,7 +95,7 @@ func (c *cors) apply(header http.Header, r *http.Request) {
 	switch {
 	case c.any: // also without Origin, because a cache may give this answer to a web map
 		header.Set("Access-Control-Allow-Origin", "*")
-	case slices.ContainsFunc(c.settings.AllowedOrigins, func(o string) bool { return strings.EqualFold(o, origin) }):
+	case c.allows(origin):
 		header.Set("Access-Control-Allow-Origin", origin)
 	default:
 		return

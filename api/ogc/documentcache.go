@@ -64,6 +64,9 @@ func (h *Handler) documentCacheOf(c *registry.Catalog, restrictions []string) *d
 		catalog: c, digest: []string{c.Digest()}, vary: []string{varyByFormat}, pinned: pinnedLayers(c.Model()),
 		control: cacheControl(settings.ResponseCaching), cors: newCORS(settings.Cors), pages: lru.New[pageKey, *page](maxPages, maxPageBytes),
 	}
+	if h.config.LoopbackOrigins {
+		e.cors = loopbackCORS(settings.Cors)
+	}
 	if h.config.Preauthorized {
 		e.control, e.cors = []string{"no-store"}, cors{} // a commit that nobody has approved must not decide who gets its data
 	} else {

@@ -159,6 +159,10 @@ func (x *exchange) resolve(ctx context.Context, handle func(context.Context)) {
 		x.unavailable("This node was removed from its cluster.")
 		return
 	}
+	if !active && at.environment == "" {
+		x.unavailable("No configuration is active at this URL. If no environment is called production, set Api.DefaultEnvironment.")
+		return
+	}
 	if !active {
 		x.unavailable("No configuration is active yet.")
 		return

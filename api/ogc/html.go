@@ -176,6 +176,8 @@ type pageData struct {
 	// Usages are ways to use the layer in programs. WebClosed means that pages of other sites cannot read it.
 	Usages    []Usage
 	WebClosed bool
+	// WebLocal means that only pages on this machine can read it.
+	WebLocal bool
 	// Others are the landing pages of the other environments.
 	Others []crumb
 	// SignIn is where the visitor can sign in to see more, or empty. Private means that the layer is private.
@@ -250,7 +252,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	}
 	data = pageData{
 		Info: about.info, StructuredData: x.structuredData(), Language: x.pageLanguage(r.URL.Query(), about.properties),
-		Form: data.Form, Chips: chips(conditions), WebClosed: !about.web, Catalog: about.catalog, Terms: about.terms,
+		Form: data.Form, Chips: chips(conditions), WebClosed: !about.web, WebLocal: h.config.LoopbackOrigins, Catalog: about.catalog, Terms: about.terms,
 		Route: at.route, Environment: at.environment, Collection: at.collection, Layer: cmp.Or(x.title, at.collection),
 		Home: prefix + h.config.Mount + at.prefix, Inner: h.config.Mount + at.prefix,
 		Assets: prefix + h.config.Pages.Assets, BaseMap: h.config.Pages.BaseMap, Attribution: h.config.Pages.Attribution, StreetsURL: h.config.Pages.StreetsURL,

@@ -120,7 +120,7 @@ func (e environmentState) oldestApprovalAge(now time.Time) (seconds float64) {
 
 func rowFindings(e environmentState, s series) {
 	counts := map[string]int{
-		fsm.FindingLayerEmpty: 0, fsm.FindingColumnAppeared: 0, fsm.FindingCheckFailed: 0, fsm.FindingRowSecurityRemoved: 0, fsm.FindingStale: 0,
+		fsm.FindingLayerEmpty: 0, fsm.FindingCheckFailed: 0, fsm.FindingRowSecurityRemoved: 0, fsm.FindingStale: 0,
 	}
 	for rows := range e.state.WatchedLayers(e.Name) {
 		for _, f := range rows.Findings {

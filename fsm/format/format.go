@@ -150,6 +150,10 @@ const (
 
 // Format 13, since 0.13.0.
 const (
-	NewReadings   = 13 // a deployment needs approval if a newer dialect changes what readers get
-	PinnedUnicode = 13 // results do not depend on the Unicode tables of the Go release (I11)
+	NewReadings     = 13 // a deployment needs approval if a newer dialect changes what readers get
+	PinnedUnicode   = 13 // results do not depend on the Unicode tables of the Go release (I11)
+	SafeDefaults    = 13 // previews are private, unknown names get production's policy, and /ogc serves production (I40)
+	HiddenLayers    = 13 // an automatic rollback and a restore into a new cluster keep hidden data private (I40)
+	FixedColumns    = 13 // the state records the columns of a live layer without properties (I40)
+	ErasureEvidence = 13 // the state records what an erasure saw, so that its repetition can be verified (I30)
 )

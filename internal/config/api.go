@@ -31,7 +31,7 @@ func (a *API) describe(t *table) {
 	one(t, "MetricsAddress", address(), &a.MetricsAddress, derived("Api.HttpAddress"), "Where /metrics listens.")
 	one(t, "PublicUrl", webAddress(), &a.PublicURL, derived("the URL of each request"),
 		"The URL at which clients reach the layers and the console through a proxy, with the path that the proxy adds, such as https://gis.example.org/geo. All links start with it.")
-	one(t, "DefaultEnvironment", plain(), &a.DefaultEnvironment, derived("the first by name when the cluster was created"),
+	one(t, "DefaultEnvironment", plain(), &a.DefaultEnvironment, derived("the only environment, or production"),
 		"The environment whose layers are at /ogc. All are at /environments/<name>/ogc.")
 	list(t, "TrustedProxies", network(), &a.TrustedProxies,
 		"IP addresses and CIDR ranges of trusted proxies. Their headers Forwarded and X-Forwarded-Proto, -Host, -Prefix and -For say "+

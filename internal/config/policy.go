@@ -56,11 +56,11 @@ func rule[T any](t *table, name string, k kind[T], p *DeploymentPolicy, help str
 }
 
 func (p *DeploymentPolicy) describe(t *table) {
-	rule(t, "RequiresApproval", flag(), p, "Every deployment waits for approval. Default: true for production, else false.")
+	rule(t, "RequiresApproval", flag(), p, "Every deployment waits for approval. Default: false for staging and development, else true.")
 	rule(t, "MinimumApprovers", count(100), p, "The number of people who have to approve. Default: 1.")
 	rule(t, "ForbidAuthorApproval", flag(), p, "People who contributed to the change or started the deployment cannot approve it. Default: false.")
 	rule(t, "ApprovalTimeout", span(), p,
-		"A deployment that nobody approves fails after this time. Default: 24 h for production, 4 h for staging, 1 h for development.")
+		"A deployment that nobody approves fails after this time. Default: 4 h for staging, 1 h for development, else 24 h.")
 	var days []string
 	list(t, "AllowedDays", oneOf(weekdays()...), &days, "Days on which deployments may start. Default: all.")
 	if days != nil {
@@ -81,7 +81,7 @@ func (p *DeploymentPolicy) describe(t *table) {
 		"Whether the first new deployment after a rollback needs approval. Default: auto for development, else approve.")
 	rule(t, "ForcePush", oneOf("approve", "allow"), p, "Whether a rewritten branch needs approval. Default: allow for development, else approve.")
 	rule(t, "MinimumRiskLevelForApproval", oneOf("Low", "Medium", "High", "Critical"), p,
-		"Deployments of at least this risk wait for approval. Default: Medium for production, High for staging, Critical for development.")
+		"Deployments of at least this risk wait for approval. Default: High for staging, Critical for development, else Medium.")
 	rule(t, "HealthCheckTimeout", span(), p, "Timeout for verification. Default: 1 minute.")
 	rule(t, "StagingTimeout", span(), p, "Timeout for staging. Progress with data files extends it. Default: 1 minute.")
 	t.section("After", func(t *table) {

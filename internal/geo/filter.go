@@ -8,15 +8,13 @@ import (
 )
 
 // UnlistedInFilter returns the names in a layer's own filter that its list of properties lacks. A source lets the filter
-// use these columns, and never shows them. There are none if the layer has no list.
+// use these columns, and never shows them. There are none if the layer shows every column.
 func UnlistedInFilter(layer *model.Layer) []string {
-	if layer.Filter == "" || len(layer.Properties) == 0 {
+	if layer.Filter == "" || (len(layer.Properties) == 0 && layer.FixedColumns == nil) {
 		return nil
 	}
 	names := slices.Compact(slices.Sorted(slices.Values(cql.PropertyNames(layer.Filter))))
-	return slices.DeleteFunc(names, func(name string) bool {
-		return slices.ContainsFunc(layer.Properties, func(p model.Property) bool { return p.Name == name })
-	})
+	return slices.DeleteFunc(names, layer.ShowsColumn)
 }
 
 // Restrict returns a filter that is true where both are. The first one, such as a layer's own filter, must not have areas.

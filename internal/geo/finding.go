@@ -96,3 +96,12 @@ func AssumedUTC(column string) Finding {
 	const message = "%q has times without a zone, which are published as UTC; if they are local times, set its type to string"
 	return Finding{Field: "properties", Code: CodeAssumedUTC, Topic: column, Warning: true, Message: fmt.Sprintf(message, column)}
 }
+
+// PublicID returns the finding that a layer's ids publish a column which its properties omit, or nothing.
+func PublicID(layer *model.Layer, id model.IDColumn) []Finding {
+	message := layer.PublicID(id)
+	if message == "" {
+		return nil
+	}
+	return []Finding{{Field: "idColumn", Code: model.CodePublicID, Warning: true, Topic: "public_id", Message: message}}
+}

@@ -11,8 +11,7 @@ import (
 
 // Exposures warns of data that is public although the configuration suggests otherwise, the most serious first: each
 // private layer whose columns and rows are all public in another layer of the model, then the same between it and the
-// models of other environments, then id columns that are missing from properties. It names no private layer of another
-// environment. The model may be nil.
+// models of other environments. It names no private layer of another environment. The model may be nil.
 func (m *Model) Exposures(others ...*Model) []Problem {
 	if m == nil {
 		return nil
@@ -31,10 +30,12 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 	for _, p := range exposure.Exposed(own, own) {
 		warn(CodeExposed, p.Private.Layer, "layer %s is private, but the same data are public as layer %s", p.Private.Layer, p.Public.Layer)
 	}
+	// A private preview shows nothing to the public, and says nothing about which data are confidential.
+	others = slices.DeleteFunc(slices.Clone(others), (*Model).isPrivatePreview)
 	foreign := make([][]exposure.Grant, len(others))
 	for i, other := range others {
 		foreign[i] = other.Grants()
-		if m.isPreview() {
+		if m.Settings.Ogc.Private && m.isPrivatePreview() {
 			continue
 		}
 		for _, p := range exposure.Exposed(own, foreign[i]) {
@@ -42,30 +43,19 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 		}
 	}
 	for i, other := range others {
-		if other.isPreview() {
-			continue
+		if m.isPrivatePreview() {
+			break
 		}
 		for _, p := range exposure.Exposed(foreign[i], own) {
 			warn(CodeExposed, p.Public.Layer, "layer %s is public, but the same data are private in %s", p.Public.Layer, other.Environment)
 		}
 	}
-	for layer := range m.Layers() {
-		if layer.hidesIDColumnInVain() {
-			warn(CodePublicID, layer.ID, "layer %s does not list %s in properties, but its values are public as feature ids; list it, or choose another idColumn",
-				layer.ID, layer.IDColumn)
-		}
-	}
 	return slices.Compact(found)
 }
 
-// isPreview reports whether a known preview environment is private as a whole. That hides the environment, and
-// says nothing about its data.
-func (m *Model) isPreview() bool {
-	return m.Settings.Ogc.Private && envname.IsPreview(m.Environment)
-}
-
-func (l *Layer) hidesIDColumnInVain() bool {
-	return !l.Private && l.IDColumn != "" && len(l.Properties) > 0 && !slices.Contains(PropertyNames(l.Properties), l.IDColumn)
+// isPrivatePreview reports whether the model is of a preview that is private as a whole beside other environments.
+func (m *Model) isPrivatePreview() bool {
+	return envname.IsPreview(m.Environment) && (m.Settings.Ogc.Private || !m.Settings.HasAccess())
 }
 
 // WithSharedAccess returns the model of another environment as it becomes with the commit of next, as far as the layers

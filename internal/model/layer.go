@@ -47,6 +47,9 @@ type Layer struct {
 	// VisibleIDs means that the rows which Filter hides do not compete for feature ids. The parser sets it for filtered
 	// layers on files of the repository and on captures, from dialects.VisibleIDs on.
 	VisibleIDs bool `json:",omitempty"`
+	// FixedColumns limits a live layer without Properties to the columns that its table had at first, unless it is nil. No
+	// file states it: the registry sets it in the definition that it passes to a source.
+	FixedColumns []string `json:",omitempty"`
 	// RefinedSigns, BarePhones and SignDialect decide nothing. Dialects 10 to 12 set them for a captured layer, and the
 	// digests that clusters have stored cover them.
 	RefinedSigns bool    `json:",omitempty"`

@@ -29,7 +29,8 @@ const CodeCheckFailed = "check_failed"
 const (
 	// CodeExposed marks a warning that the data of a private layer are public in another one.
 	CodeExposed = "exposed"
-	// CodePublicID marks a warning that a column which a layer does not list is public as the id of its features.
+	// CodePublicID means that a column which a layer does not list is published as the id of its features. It is an error
+	// for a deployment, and a warning for a version that is served or returns; see RefusePublicIDs.
 	CodePublicID = "public_id"
 )
 

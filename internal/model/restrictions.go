@@ -20,6 +20,7 @@ import (
 // read it. Kind and name are its key. Restrictions are stored and are part of digests, so their form never changes.
 const (
 	keyEnvironment = "environment *"
+	keyDefault     = "default *"
 	keyService     = "service "
 	KeyLayer       = "layer "
 	keyFile        = "file "    // by its path
@@ -34,6 +35,13 @@ const (
 
 // PrivateEnvironment is the restriction that keeps every layer of an environment private.
 const PrivateEnvironment = keyEnvironment + " "
+
+// PrivateByDefault is the restriction that keeps every layer private unless the version sets Ogc.Access. Nodes add it when
+// they serve, and the state never stores it.
+const PrivateByDefault = keyDefault + " "
+
+// PrivateLayer returns the restriction that keeps one layer private, for the readers of its own service.
+func PrivateLayer(layerID string) string { return KeyLayer + Fold(layerID) + " " }
 
 // Withheld returns the restriction with which a lagging node serves a layer to nobody. It is never stored.
 func Withheld(layerID string) string { return "withheld " + Fold(layerID) + " " }
@@ -148,7 +156,8 @@ func (m *Model) KeptPrivate(restrictions []string) map[string]string {
 	}
 	services := IndexRestrictions(restrictions)
 	kept, unreadable := m.violations(restrictions)
-	if unreadable {
+	_, privateByDefault := services[keyDefault]
+	if unreadable || (privateByDefault && !m.Settings.HasAccess()) {
 		services[keyEnvironment] = ""
 	}
 	for layer, keys := range m.LayerKeys() {
@@ -195,7 +204,7 @@ func IndexRestrictions(restrictions []string) map[string]string {
 	services := make(map[string]string, len(restrictions))
 	for _, restriction := range restrictions {
 		key, service := splitRestriction(restriction)
-		services[key] = service
+		services[key] = cmp.Or(service, services[key])
 	}
 	return services
 }

@@ -14,15 +14,15 @@ const demoChecks = `          "checks": [
           ],
 `
 
-// DemoFiles returns the first commit of a demo. Its layer has checks. Every environment has the settings of development:
-// with CORS the portal's web samples work, and without caching a decision shows at once.
+const demoPreviewSettings = `{
+  "Ogc": { "Access": "private" }
+}
+`
+
+// DemoFiles returns the first commit of a demo. Its layer has checks. Nothing is cached, so that a decision shows at once.
 // Only production is public, because another environment may deploy the broken export.
 func DemoFiles() ([]File, error) {
 	files, err := Files()
-	if err != nil {
-		return nil, err
-	}
-	settings, err := templates.ReadFile("template/appsettings.development.json")
 	if err != nil {
 		return nil, err
 	}
@@ -32,9 +32,9 @@ func DemoFiles() ([]File, error) {
 		case "metadata.json":
 			files[i].Content = bytes.Replace(file.Content, []byte(properties), []byte(demoChecks+properties), 1)
 		case "appsettings.json":
-			files[i].Content = settings
+			files[i].Content = []byte("{}\n")
 			if file.Path != settingsPath("production") {
-				files[i].Content = makePrivate(settings)
+				files[i].Content = []byte(demoPreviewSettings)
 			}
 		}
 	}

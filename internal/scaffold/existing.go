@@ -21,8 +21,7 @@ var exampleFiles = []string{"README.md", ".gitignore", "datasources.json", Citie
 
 // Extend adds the configuration to a folder with other files, and returns the paths of the new files. It writes no example,
 // and changes no file or environment that exists. It therefore adds shared settings only if there is no environment yet.
-// It fails if it would have to leave alone the settings of an environment that is to be private.
-func Extend(dir string, all []File, private []string) (added []string, err error) {
+func Extend(dir string, all []File) (added []string, err error) {
 	root, err := os.OpenRoot(dir) // links in somebody's repository must not lead the files elsewhere
 	if err != nil {
 		return nil, err
@@ -40,12 +39,6 @@ func Extend(dir string, all []File, private []string) (added []string, err error
 		changesEnvironment := exists(folder+"metadata") || (f.Path == SharedSettingsPath && len(environments) > 0)
 		return slices.Contains(exampleFiles, name) || exists(f.Path) || changesEnvironment
 	})
-	for _, environment := range private {
-		settings := settingsPath(environment)
-		if !slices.ContainsFunc(missing, func(f File) bool { return f.Path == settings }) {
-			return nil, fmt.Errorf(`%s exists already: to make it private, set "Ogc": {"Access": "private"} in %s`, environment, settings)
-		}
-	}
 	if len(missing) == 0 {
 		return nil, fmt.Errorf("%s is not empty: name a new folder, or publish a file in the configuration that it has with `honua layer add FILE`", dir)
 	}

@@ -2,7 +2,6 @@
 package scaffold
 
 import (
-	"bytes"
 	"embed"
 	"errors"
 	"fmt"
@@ -75,27 +74,6 @@ func Files() ([]File, error) {
 		)
 	}
 	return files, err
-}
-
-// PrivateFiles is Files with some environments private.
-func PrivateFiles(private []string) ([]File, error) {
-	files, err := Files()
-	if err != nil {
-		return nil, err
-	}
-	for _, environment := range slices.Compact(slices.Sorted(slices.Values(private))) {
-		i := slices.IndexFunc(files, func(f File) bool { return f.Path == settingsPath(environment) })
-		if i < 0 {
-			return nil, fmt.Errorf("there is no environment %q to make private: choose from %s", environment, strings.Join(Environments(), ", "))
-		}
-		files[i].Content = makePrivate(files[i].Content)
-	}
-	return files, nil
-}
-
-// makePrivate returns the settings of a template with private access.
-func makePrivate(settings []byte) []byte {
-	return bytes.Replace(settings, []byte("{\n"), []byte("{\n  \"Ogc\": { \"Access\": \"private\" },\n"), 1)
 }
 
 func settingsPath(environment string) string {

@@ -39,7 +39,7 @@ func TestEveryEnvironmentIsValid(t *testing.T) {
 
 func TestExistingRepositoryGetsTheSettingsOfANewOne(t *testing.T) {
 	dir := t.TempDir()
-	files, err := PrivateFiles([]string{"staging"})
+	files, err := Files()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,7 +47,7 @@ func TestExistingRepositoryGetsTheSettingsOfANewOne(t *testing.T) {
 	for _, file := range files {
 		fresh = append(fresh, parser.File{Path: file.Path, Content: file.Content})
 	}
-	added, err := Extend(dir, files, []string{"staging"})
+	added, err := Extend(dir, files)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -39,8 +39,9 @@ type Environment struct {
 	KeptPrivate []string         `json:"keptPrivate,omitempty"`
 	Planning    *Planning        `json:"planning,omitempty"`
 	Policy      *EffectivePolicy `json:"policy,omitempty"`
-	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again.
-	Reexposed string `json:"reexposed,omitempty"`
+	// PrivateByDefault and PrivateUntilResume say why every layer is private, although the active version does not say so.
+	PrivateByDefault   bool `json:"privateByDefault,omitempty"`
+	PrivateUntilResume bool `json:"privateUntilResume,omitempty"`
 	// Faults are the causes behind HealthMessage. RowFindings do not affect the health.
 	Faults      []Fault      `json:"faults,omitempty"`
 	RowFindings []RowFinding `json:"rowFindings,omitempty"`
@@ -171,7 +172,8 @@ func NewEnvironment(e *pb.Environment) Environment {
 		Holds: each(e.GetHolds(), newHold), PolicyDigest: e.GetPolicyDigest(), Sequence: e.GetSequence(), KeptPrivate: e.GetKeptPrivate(),
 		Reconciliations: e.GetReconciliations(), ReconciliationFailures: e.GetReconciliationFailures(),
 		ServedBy: each(e.GetServedBy(), newServed), Waiting: each(e.GetWaiting(), NewDeployment),
-		Policy: newEffectivePolicy(e.GetPolicy()), Reexposed: e.GetReexposed(), Pauses: newPauses(e.GetPause()),
+		Policy: newEffectivePolicy(e.GetPolicy()), Pauses: newPauses(e.GetPause()),
+		PrivateByDefault: e.GetPrivateByDefault(), PrivateUntilResume: e.GetPrivateUntilResume(),
 	}
 	if e.GetCurrentDeployment() != nil {
 		current := NewDeployment(e.GetCurrentDeployment())

@@ -26,6 +26,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	if env.Active == nil {
 		b := &baseline{dialect: dialect, stored: w.storedData(state), refuses: state.RefusesData, compare: w.Compare, fallback: planning.FallbackPolicy(state, env.Name)}
 		b.signs = planning.SignRulesOf(state, env.Name)
+		b.earlierDefaults = !state.FormatEnabled(format.SafeDefaults)
 		b.model = b.model.Restricted(state.Restrictions(env.Name)) // a restore can leave restrictions without a version
 		return b, nil
 	}
@@ -47,6 +48,8 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.model = capture.InEffect(b.model, state, env)
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
+	b.earlierDefaults = !state.FormatEnabled(format.SafeDefaults)
+	b.privateByDefault = planning.AccessDefaults{}.Private(state, env.Name)
 	b.dialect, b.signs = dialect, planning.SignRulesOf(state, env.Name)
 	b.signs.ServedCapture = func(layerID string) *model.Model { return capture.ServedModel(w.versions, state, env.Name, layerID) }
 	if state.FormatEnabled(format.NewReadings) {

@@ -32,6 +32,7 @@ func (c *Candidate) repeat(earlier *Candidate) bool {
 	c.Digest = earlier.Digest
 	c.dialect = earlier.dialect
 	c.Data = earlier.Data
+	c.model = earlier.model
 	return true
 }
 

@@ -26,6 +26,7 @@ func Decide(in Inputs) Decisions {
 		}
 		d.upcoming[env.Name] = ""
 		decidePause(in, env, &d)
+		decideHidden(in, env, &d)
 		decideHealth(in, env, &d)
 		decideTrials(in, env, &d)
 		if env.Operation != nil {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
-	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -21,7 +20,7 @@ func addRollbackVerdicts(m *pb.Activate, versions *planning.Versions, state *fsm
 		return
 	}
 	if op.Automatic {
-		m.Reexposed = truncate(planning.ListNames(reexposed(versions, state, env, op)), maxErrorText)
+		addHiddenLayers(m, versions, state, env, op)
 		return
 	}
 	after := planning.PolicyAfterRollback(state, target)
@@ -73,29 +72,4 @@ func haveSameFiles(state *fsm.State, target, waiting string) bool {
 	sameFile := func(x, y parser.File) bool { return x.Path == y.Path && bytes.Equal(x.Content, y.Content) }
 	obeysAccess := a.Dialect >= dialects.PrivateLayers // earlier dialects publish what the files hide
 	return obeysAccess && slices.EqualFunc(a.Files, b.Files, sameFile) && slices.Equal(a.Data, b.Data) && bytes.Equal(a.Policy, b.Policy)
-}
-
-// reexposed describes the layers in which a rollback shows rows or columns that the active version hid, whether by
-// its configuration or by its data files.
-func reexposed(versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) []string {
-	active, activeErr := versions.Stored(state, env.Name, activeDigest(env))
-	target, targetErr := versions.Stored(state, env.Name, op.Digest)
-	if activeErr != nil || targetErr != nil {
-		return []string{"any layer (the versions cannot be compared)"}
-	}
-	before := active.Model.Restricted(state.Restrictions(env.Name))
-	after := target.Model.Restricted(versions.RestrictionsAfterRollback(state, env, op.Digest))
-	layers := plans.Reexposed(before, after)
-
-	plan, _ := plans.Decode(state.Deployment(op.DeploymentID).Plan) // without it, only the configuration counts
-	for _, change := range plan.Modified {
-		if change.Data.LosesRows() {
-			layers = append(layers, change.ID+" (rows)")
-		}
-		if change.Data.LosesColumns() {
-			layers = append(layers, change.ID+" (columns)")
-		}
-	}
-	slices.Sort(layers)
-	return slices.Compact(layers)
 }

@@ -6,9 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/gitsync"
-	"github.com/honua-io/honua-gitops/internal/change/plans"
-	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/model/datachange"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -22,33 +20,56 @@ func newRollbackRig(t *testing.T, policy *pb.PolicyValue) *reviewRig {
 	return r
 }
 
-func TestAutomaticRollbackReportsReexposedData(t *testing.T) {
-	for want, test := range map[string]struct {
-		layers []string
-		data   *datachange.Summary
-	}{
-		"":                        {layers: []string{"roads", "parks:private"}}, // it stays private
-		"parks (the whole layer)": {layers: []string{"roads"}},
-		"roads (columns), roads (rows)": {
-			[]string{"roads", "parks", "wells"}, &datachange.Summary{Removed: 1, Columns: &datachange.ColumnChanges{Removed: []string{"owner"}}},
+// failVerification deploys a commit whose verification fails, so that it is rolled back automatically.
+func (r *reviewRig) failVerification(commit string, layers ...string) {
+	r.record(commit, layers...)
+	r.step()
+	r.answer(true, false, "a")
+	r.deploy()
+}
+
+// compareHead records a poll of a commit, and what the leader then decides about hidden layers.
+func (r *reviewRig) compareHead(commit string) {
+	c := r.watcher.Find(r.store.State(), r.env(), commit, r.read).Candidate
+	r.apply(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{
+		Branch: "main", Head: commit, Findings: []*pb.PollFinding{{Environment: "prod", Commit: commit, Digest: c.Digest}},
+	}}})
+	in := r.in
+	in.State = r.store.State()
+	in.Candidates = map[string]*Candidate{"prod": c}
+	var d Decisions
+	decideHidden(in, r.env(), &d)
+	for _, p := range d.Proposals {
+		r.apply(p.Payload)
+	}
+}
+
+// I40: the layer that the failed deployment removed comes back private, until the head or a deployment shows it again.
+func TestAutomaticRollbackKeepsHiddenLayersPrivate(t *testing.T) {
+	for name, publish := range map[string]func(*reviewRig){
+		"the head": func(r *reviewRig) {
+			r.see("c4", "roads", "parks")
+			r.compareHead("c4")
+		},
+		"a deployment": func(r *reviewRig) {
+			r.record("c4", "roads", "trees")
+			r.deploy()
 		},
 	} {
 		r := newRollbackRig(t, &pb.PolicyValue{AutoRollback: true})
-		id := r.record("c2", test.layers...)
-		plan, err := plans.Encode(plans.Plan{
-			Risk: model.RiskLow, Modified: []plans.Change{{Item: plans.Item{Kind: plans.KindLayer, ID: "roads", Data: test.data}}},
-		})
-		if err != nil {
-			t.Fatal(err)
+		expect := func(step string, want ...string) {
+			t.Helper()
+			if got := (planning.AccessDefaults{}).Restrictions(r.store.State(), "prod"); !slices.Equal(got, want) {
+				t.Errorf("%s, %s: got %q, want %q", name, step, got, want)
+			}
 		}
-		r.deployment(id).Plan = plan
-		r.step()
-		r.answer(true, false, "a")
-		r.deploy()
-		events := slices.Collect(r.store.State().Undelivered("hook"))
-		if got := r.env().Active.Reexposed; got != want || len(events) != 1 || events[0].Reexposed != want {
-			t.Errorf("%q with the events %+v, want %q", got, events, want)
-		}
+		r.failVerification("c2", "roads", "wells")
+		expect("after the rollback", "layer parks ")
+		r.see("c3", "trees") // nobody has decided to hide the roads
+		r.compareHead("c3")
+		expect("while the head hides it", "layer parks ")
+		publish(r)
+		expect("at the end")
 	}
 }
 

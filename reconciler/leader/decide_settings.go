@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/config/sharedsettings"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -79,7 +78,7 @@ func completeStatus(in Inputs, id string) *pb.GetNodeStatusResponse {
 	if n == nil || status.GetIncarnation() != n.Incarnation || status.GetSettingsDigest() == "" {
 		return nil
 	}
-	if status.GetEnabledFormat() < format.Floor { // the node still replays its log
+	if status.GetEnabledFormat() < in.State.Meta().Format { // it still replays its log, and may report the defaults of an earlier format
 		return nil
 	}
 	return status

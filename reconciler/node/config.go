@@ -34,7 +34,7 @@ type catalogs interface {
 	Swap(environment string, next *registry.Catalog) (previous string)
 	Current(environment string) (current *registry.Catalog, release func(), ok bool)
 	Place(source model.DataSource) string
-	SetFixedKeys(keys layerKeys)
+	SetFixedShapes(keys layerShapes)
 }
 
 // prober checks whether the served layers still work.
@@ -131,6 +131,8 @@ type Config struct {
 	Tracer trace.Tracer
 	// IdentifiesReaders means that readers can sign in to read private layers. Otherwise the node rejects such layers.
 	IdentifiesReaders bool
+	// Access says which environments are private by default.
+	Access planning.AccessDefaults
 	// ExpectCommit is called after a webhook or a sync, and must not block; optional.
 	ExpectCommit func()
 	// Versions caches parsed configurations. If it is nil, the node creates its own cache.

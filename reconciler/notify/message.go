@@ -82,7 +82,6 @@ func compose(console string, events []*fsm.Event) message {
 		m.add("Reason", e.Reason)
 	}
 	m.add("Back to", e.RollbackTo)
-	m.add("Withdrawn data is visible again", e.Reexposed)
 	if e.Required > 0 {
 		m.add("Approvals needed", fmt.Sprint(e.Required))
 	}
@@ -303,7 +302,6 @@ func summary(console string, events []*fsm.Event) message {
 	slices.SortStableFunc(urgent, func(a, b *fsm.Event) int { return urgency(a.Kind) - urgency(b.Kind) })
 	for _, e := range urgent[:min(len(urgent), listed)] {
 		m.add(strings.Replace(title(e), ": ", " in ", 1), strings.TrimSpace(e.DeploymentID+e.CaptureID+" "+cmp.Or(e.Summary, e.Reason, minute(e.At))))
-		m.add("Withdrawn data is visible again", e.Reexposed)
 		if e.EarlierID != "" {
 			m.add("Starts automatically before it", e.EarlierID+" "+e.EarlierSummary)
 		}

@@ -46,8 +46,6 @@ type webhookData struct {
 	RollbackTo        string     `json:"rollbackTo"`
 	// AskedAgain says why earlier approvals do not count any more.
 	AskedAgain string `json:"askedAgain,omitempty"`
-	// Reexposed describes the hidden rows and columns that an automatic rollback made visible again.
-	Reexposed string `json:"reexposed,omitempty"`
 	// Earlier is an approved deployment that begins by itself before this one.
 	Earlier *webhookEarlier `json:"earlier,omitempty"`
 	Dropped uint64          `json:"dropped,omitempty"`
@@ -76,7 +74,6 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 			data.Reason, data.ApprovedBy = "", e.Reason
 		}
 		data.Until, data.AskedAgain = known(e.Until), e.AskedAgain
-		data.Reexposed = e.Reexposed
 		data.NodeID = e.NodeID
 		data.Layers = strings.Fields(e.Layers)
 		if e.EarlierID != "" {

@@ -33,6 +33,9 @@ func (w *Watcher) BeforeActivation(ctx context.Context, state *fsm.State, env *f
 	if failures := w.checkCaptures(ctx, active.Model, choice, env.Name); len(failures) > 0 {
 		return failures
 	}
+	if failures := w.checkCapturedIDs(ctx, active.Model, next.Model, choice); len(failures) > 0 {
+		return failures
+	}
 	return w.checkChanges(ctx, active.Model, choice.Binding().Apply(next.Model), state.Restrictions(env.Name), cmp.Or(timeout, time.Minute))
 }
 

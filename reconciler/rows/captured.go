@@ -1,7 +1,9 @@
 package rows
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
@@ -55,6 +57,39 @@ func checkCapture(ctx context.Context, layer *registry.Layer, table string) (fai
 	for _, failure := range checks.Run(ctx, x, layer.Definition(), table) {
 		if failure.Problem.Severity == model.Error {
 			failures = append(failures, failure.Problem.Error())
+		}
+	}
+	return failures
+}
+
+// checkCapturedIDs refuses a captured layer that newly omits its id column, unless that is a surrogate key (I40). Only the
+// database knows whether it generates the column, so the check fails if the table cannot be read.
+func (w *Watcher) checkCapturedIDs(ctx context.Context, active, next *model.Model, choice capture.Choice) (failures []string) {
+	var omitting []model.Layer
+	for _, table := range choice.Tables {
+		key := capture.ScopeOf(choice.Captures[table.Name]).Header.Key
+		for _, layer := range table.Layers {
+			id := cmp.Or(layer.IDColumn, key)
+			before, _ := model.OrEmpty(active).Layer(layer.ID)
+			omittedBefore := before.Table == layer.Table && before.IDColumn == layer.IDColumn && before.OmitsColumn(id)
+			if layer.OmitsColumn(id) && !omittedBefore {
+				omitting = append(omitting, *layer)
+			}
+		}
+	}
+	live, release := compare.Bind(ctx, w.config.Registry, next, omitting)
+	defer release()
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	for i := range omitting {
+		layer := &omitting[i]
+		rows, err := live[layer.ID].Rows(ctx)
+		if err != nil {
+			failures = append(failures, fmt.Sprintf("layer %q omits its id column, which cannot be checked: %v", layer.ID, err))
+			continue
+		}
+		for _, finding := range rows.PublicID(layer) {
+			failures = append(failures, finding.Problem(next, layer).Error())
 		}
 	}
 	return failures

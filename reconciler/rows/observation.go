@@ -27,7 +27,8 @@ type observation struct {
 	at          time.Time
 	hasFeatures bool
 	rowSecurity bool
-	// columns is empty unless the layer shows all of them to the public.
+	// columns is empty unless the layer shows all of them to the public. A leader of 0.12 would report any that the
+	// baseline lacks.
 	columns      []string
 	failedChecks []fsm.RowFinding
 }
@@ -114,14 +115,6 @@ func (o *observation) findings(record fsm.LayerRows) []fsm.RowFinding {
 		})
 	}
 	found = append(found, o.failedChecks...)
-	for _, column := range o.columns {
-		if !slices.Contains(record.Columns, column) {
-			found = append(found, fsm.RowFinding{
-				Code: fsm.FindingColumnAppeared, Subject: column,
-				Message: fmt.Sprintf("layer %s publishes the new column %q, because it has no list of properties", record.Layer, column),
-			})
-		}
-	}
 	return found[:min(len(found), maxFindings)]
 }
 

@@ -125,7 +125,7 @@ func (w *Watcher) reset(environments map[string]*environment) {
 	clear(w.early)
 }
 
-// visit records the missing keys and baselines of an environment and, in a scheduled run, its findings.
+// visit records the missing keys, columns and baselines of an environment and, in a scheduled run, its findings.
 func (w *Watcher) visit(ctx context.Context, term uint64, name string, scheduled bool) {
 	state := w.config.Store.State()
 	current, release, ok := w.active(state, name)
@@ -136,18 +136,20 @@ func (w *Watcher) visit(ctx context.Context, term uint64, name string, scheduled
 	layers := w.follow(current)
 	var changed []fsm.LayerRows
 	for known := range state.WatchedLayers(name) {
-		if _, served := current.Layer(known.Layer); !served {
-			changed = append(changed, fsm.LayerRows{Layer: known.Layer})
+		remains := fsm.LayerRows{Layer: known.Layer, FixedColumns: known.FixedColumns}
+		if _, served := current.Layer(known.Layer); !served && !sameRecord(*known, remains) {
+			changed = append(changed, remains)
 		}
 	}
 	for _, layer := range current.Layers() {
 		id := layer.Definition().ID
 		stored := recordOf(state, name, id)
-		next := fsm.LayerRows{Layer: id, Key: stored.Key, KeyTable: stored.KeyTable}
+		next := fsm.LayerRows{Layer: id, Key: stored.Key, KeyTable: stored.KeyTable, FixedColumns: stored.FixedColumns}
 		if layers[id] != nil {
 			next = w.update(ctx, layer, layers[id], stored, scheduled)
 		}
 		next = withKey(ctx, state, name, layer, next)
+		next = withColumns(ctx, state, layer, next)
 		if !sameRecord(stored, next) {
 			changed = append(changed, next)
 		}
@@ -317,15 +319,18 @@ func valueOf(record fsm.LayerRows) *pb.LayerRowsValue {
 		HadRowSecurity: record.HadRowSecurity, Key: record.Key, KeyTable: record.KeyTable,
 		DataVersion: record.DataVersion, DataChangedAtMs: record.DataChangedAt,
 	}
+	for _, t := range record.FixedColumns {
+		value.FixedColumns = append(value.FixedColumns, &pb.TableColumnsValue{Table: t.Table, Columns: t.Columns})
+	}
 	for _, f := range record.Findings {
 		value.Findings = append(value.Findings, &pb.RowFindingValue{Code: f.Code, Subject: f.Subject, Message: f.Message})
 	}
 	return value
 }
 
-// sameRecord ignores the columns, which change only together with the definition.
+// sameRecord ignores the baseline's columns, which change only together with the definition.
 func sameRecord(a, b fsm.LayerRows) bool {
 	sameBaseline := a.Definition == b.Definition && a.HadFeatures == b.HadFeatures && a.HadRowSecurity == b.HadRowSecurity
-	sameKey := a.Key == b.Key && a.KeyTable == b.KeyTable
-	return sameBaseline && sameKey && a.DataVersion == b.DataVersion && slices.Equal(a.Findings, b.Findings)
+	sameShape := a.Key == b.Key && a.KeyTable == b.KeyTable && len(a.FixedColumns) == len(b.FixedColumns) // tables are only added
+	return sameBaseline && sameShape && a.DataVersion == b.DataVersion && slices.Equal(a.Findings, b.Findings)
 }

@@ -38,7 +38,7 @@ func TestDocumentedStaging(t *testing.T) {
 		t.Logf("$ %s\n%s", command, out)
 		return strings.TrimSpace(out)
 	}
-	run(`honua init . --private staging && git init -q --bare "$ORIGIN" && git remote add origin "$ORIGIN" && git push -u origin main`)
+	run(`honua init . && git init -q --bare "$ORIGIN" && git remote add origin "$ORIGIN" && git push -u origin main`)
 	run(`mkdir data && printf 'name,lon,lat\nHarbour,8.5,47.5\nPier,9,48\n' > data/stations.csv`)
 	run(`env HONUA_CONTEXTS_FILE=.git/contexts.json honua cluster init --dir prod --repository "file://$ORIGIN" node1=127.0.0.1`)
 	var settings harness.Section

@@ -5,10 +5,8 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	"github.com/honua-io/honua-gitops/internal/model/exposure"
 )
 
@@ -30,7 +28,6 @@ func NewNotices(state *fsm.State, versions *Versions, visible func(environment s
 // Of returns the notices for the waiting deployment d. Each tells approvers one of the following:
 //
 //   - The data that d publishes are already public in another environment.
-//   - d hides public data, and those data stay public until d is deployed.
 //   - Some data could not be searched for email addresses and phone numbers.
 //   - An earlier deployment has the same files as d, so a rollback to that deployment would serve them at once.
 //
@@ -51,9 +48,6 @@ func (n *Notices) Of(d *fsm.Deployment) (found []health.Finding) {
 	if d.State == fsm.AwaitingApproval {
 		if environments, layers := n.alreadyPublic(env.Name, change.Publications()); len(layers) > 0 {
 			found = append(found, health.AlreadyPublic.With(d.ID, ListNames(environments), ListNames(layers)))
-		}
-		if layers := layersThatHide(active, waiting, d, target != nil); len(layers) > 0 {
-			found = append(found, health.StillPublic.With(d.ID, ListNames(layers)))
 		}
 		if layers := unsearchedLayers(version.Model, change); len(layers) > 0 {
 			found = append(found, health.ContactsUnchecked.With(d.ID, ListNames(layers)))
@@ -139,32 +133,12 @@ func (n *Notices) servedVersions() map[string]*exposure.Version {
 	}
 	n.served = map[string]*exposure.Version{}
 	for env := range n.state.Environments() {
-		if grants, err := n.activeGrants(env); err == nil {
-			n.served[env.Name] = exposure.NewVersion(grants)
+		if version, err := n.versions.Stored(n.state, env.Name, env.Base().Digest); err == nil {
+			served := version.Model.Restricted(AccessDefaults{}.Restrictions(n.state, env.Name))
+			n.served[env.Name] = exposure.NewVersion(served.Grants())
 		}
 	}
 	return n.served
-}
-
-// layersThatHide returns the public layers of which a waiting version shows less. Features that a data file loses count
-// only for a revert: otherwise they are as likely to be a broken export, which nobody should be urged to approve.
-func layersThatHide(active, waiting []exposure.Grant, d *fsm.Deployment, isRevert bool) (layers []string) {
-	for _, loss := range exposure.NewChange(waiting, active, nil).Gains() {
-		if loss.IsPublic() {
-			layers = append(layers, loss.Layer)
-		}
-	}
-	if !isRevert {
-		return sortedSet(layers)
-	}
-	plan, _ := plans.Decode(d.Plan) // without it, only the configuration counts
-	for _, change := range plan.Modified {
-		isPublic := func(g exposure.Grant) bool { return g.Layer == change.ID && g.IsPublic() }
-		if losesData(change.Data) && slices.ContainsFunc(active, isPublic) {
-			layers = append(layers, change.ID)
-		}
-	}
-	return sortedSet(layers)
 }
 
 // unsearchedLayers returns the layers that publish new columns from a live table or from a file on the nodes. Plans do not read
@@ -180,13 +154,6 @@ func unsearchedLayers(m *model.Model, change *exposure.Change) (layers []string)
 		}
 	}
 	return sortedSet(layers)
-}
-
-func losesData(c *datachange.Summary) bool {
-	if c == nil {
-		return false
-	}
-	return c.Removed > 0 || (c.Columns != nil && len(c.Columns.Removed)+len(c.Columns.Emptied) > 0)
 }
 
 func sortedSet(names []string) []string {

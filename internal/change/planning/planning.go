@@ -57,6 +57,8 @@ type Request struct {
 	Compare Compare
 	// RolledBack is what earlier rollbacks took from readers. A plan that brings it back is High at least.
 	RolledBack RolledBackLayers
+	// PrivateByDefault means that the environment is private unless its version sets Ogc.Access.
+	PrivateByDefault bool
 
 	// capturing means that the plan is for a capture, and not for a commit.
 	capturing bool
@@ -78,7 +80,12 @@ func FallbackPolicy(state *fsm.State, environment string) []byte {
 func Make(r Request) (plans.Plan, []model.Problem) {
 	r.After.Policy = r.withoutNewDefaultLossRule()
 	changes := r.compare()
-	plan := r.diff(changes)
+	if r.Signs.Undone == nil { // nothing may stop a rollback
+		for _, change := range changes {
+			model.RefusePublicIDs(change.Problems)
+		}
+	}
+	plan := r.withAccessDefault().diff(changes)
 	plan.Environment = r.Environment
 	switch {
 	case bytes.Equal(r.Before.Policy, r.After.Policy):
@@ -234,6 +241,6 @@ func (r Request) policyOf(v Version) []byte {
 	case len(r.Fallback) > 0:
 		return r.Fallback
 	}
-	normalised, _ := policy.Default(policy.LongName(r.Environment)).Normalise() // never fails for a default
+	normalised, _ := policy.Default(r.Environment).Normalise() // never fails for a default
 	return normalised
 }

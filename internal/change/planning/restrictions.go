@@ -5,6 +5,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // RollbackRestrictions returns the restrictions that an environment of a state gets when it returns to a version of from,
@@ -16,19 +17,30 @@ func (c *Versions) RollbackRestrictions(state, from *fsm.State, environment, dig
 	}
 	active, _ := c.Stored(state, environment, env.Active.Digest)
 	target, _ := c.Stored(from, environment, digest)
-	return plans.RollbackRestrictions(state.Restrictions(environment), active.Model, target.Model)
+	added := plans.RollbackRestrictions(state.Restrictions(environment), active.Model, target.Model)
+	return append(added, defaultRestrictions(state, environment, active.Model, target.Model)...)
+}
+
+// defaultRestrictions keeps an environment private that is so by default, if it returns to a version that made it public.
+func defaultRestrictions(state *fsm.State, environment string, active, target *model.Model) []string {
+	isPrivate := active != nil && !active.Settings.HasAccess() && AccessDefaults{}.Private(state, environment)
+	if isPrivate && target != nil && target.Settings.HasAccess() {
+		return []string{model.PrivateEnvironment}
+	}
+	return nil
 }
 
 // RollbackRestrictionChanges returns the stored restrictions that a rollback to a version replaces, and those that it adds.
 func (c *Versions) RollbackRestrictionChanges(state *fsm.State, env *fsm.Environment, digest string) (replaced map[string]bool, added []string) {
 	active, _ := c.Stored(state, env.Name, env.Active.Digest)
 	target, _ := c.Stored(state, env.Name, digest)
-	return plans.RollbackRestrictionChanges(state.Restrictions(env.Name), active.Model, target.Model)
+	replaced, added = plans.RollbackRestrictionChanges(state.Restrictions(env.Name), active.Model, target.Model)
+	return replaced, append(added, defaultRestrictions(state, env.Name, active.Model, target.Model)...)
 }
 
 // RestrictionsAfterRollback returns the restrictions under which a version is served after a rollback, apart from its own.
 func (c *Versions) RestrictionsAfterRollback(state *fsm.State, env *fsm.Environment, digest string) []string {
 	replaced, added := c.RollbackRestrictionChanges(state, env, digest)
 	kept := slices.DeleteFunc(slices.Clone(state.Restrictions(env.Name)), func(entry string) bool { return replaced[entry] })
-	return append(kept, added...)
+	return slices.Concat(kept, added, HiddenRestrictions(env))
 }

@@ -83,17 +83,23 @@ func TestUnknownEnvironments(t *testing.T) {
 	}
 }
 
-// Short names have the defaults of the long ones.
-func TestLongName(t *testing.T) {
-	for name, want := range map[string]string{
-		"prod": "production", "PROD": "production", "Production": "production", "stage": "staging", "Dev": "development", "prod-eu": "prod-eu",
+// Short names have the defaults of the long ones, and unknown names those of production (I40).
+func TestDefaultPolicyFollowsTheName(t *testing.T) {
+	for name, want := range map[string]struct{ now, earlier model.Risk }{
+		"prod":       {model.RiskMedium, model.RiskMedium},
+		"Production": {model.RiskMedium, model.RiskMedium},
+		"stage":      {model.RiskHigh, model.RiskHigh},
+		"Dev":        {model.RiskCritical, model.RiskCritical},
+		"prod-eu":    {model.RiskMedium, model.RiskHigh},
+		"live":       {model.RiskMedium, model.RiskHigh},
 	} {
-		if got := LongName(name); got != want {
-			t.Errorf("%s has the defaults of %s, not of %s", name, got, want)
+		now, earlier := Default(name), Default(EarlierDefaults(name))
+		if now.MinimumRiskLevelForApproval != want.now || now.RequiresApproval != (want.now == model.RiskMedium) {
+			t.Errorf("%s: %+v", name, now)
 		}
-	}
-	if !Default(LongName("prod")).RequiresApproval {
-		t.Error("prod deploys without approval")
+		if earlier.MinimumRiskLevelForApproval != want.earlier {
+			t.Errorf("%s before format 13: %+v", name, earlier)
+		}
 	}
 }
 

@@ -43,12 +43,17 @@ type Policy struct {
 	statesDefaultLossRule bool
 }
 
-// LongName returns the name under which Default knows an environment: production for prod, staging for stage and
-// development for dev, in any case; every other name is its own.
-func LongName(environment string) string { return envname.Canonical(environment) }
+// EarlierDefaults returns the environment whose default policy a name has before format 13, in which any unknown name was
+// treated like staging.
+func EarlierDefaults(environment string) string {
+	if envname.IsProduction(environment) || envname.IsPreview(environment) {
+		return environment
+	}
+	return "staging"
+}
 
-// Default returns the policy of an environment that has none. It depends on the name, and all other names are treated
-// like staging. LongName handles short names.
+// Default returns the policy of an environment that has none. It depends on the name, in its long or short form. Any
+// other name may be that of a production, and is treated like it.
 //
 //	              approval  timeout   rollback  from risk  force push  after rollback
 //	production    yes       24 hours  yes       Medium     approve     approve
@@ -62,12 +67,13 @@ func Default(environment string) Policy {
 		AfterRollback: Approve, ForcePush: Approve, MinimumRiskLevelForApproval: model.RiskHigh,
 		HealthCheckTimeout: time.Minute, StagingTimeout: time.Minute, RemovedFeaturesRisk: defaultRemovedFeatures(),
 	}
-	switch environment {
-	case "production":
-		p.RequiresApproval, p.ApprovalTimeout, p.MinimumRiskLevelForApproval = true, 24*time.Hour, model.RiskMedium
+	switch envname.Canonical(environment) {
+	case "staging":
 	case "development":
 		p.ApprovalTimeout, p.AutoRollback, p.MinimumRiskLevelForApproval = time.Hour, false, model.RiskCritical
 		p.ForcePush, p.AfterRollback = Allow, Auto
+	default:
+		p.RequiresApproval, p.ApprovalTimeout, p.MinimumRiskLevelForApproval = true, 24*time.Hour, model.RiskMedium
 	}
 	return p
 }

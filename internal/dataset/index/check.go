@@ -31,6 +31,7 @@ func (x *Index) check(layer *model.Layer) []geo.Finding {
 	findings := x.checkReferenceSystem(layer.SRID)
 	findings = append(findings, x.checkGeometryType(layer.GeometryType)...)
 	findings = append(findings, x.checkIDs(layer)...)
+	findings = append(findings, x.checkPublicID(layer)...)
 	findings = append(findings, x.Warnings()...)
 	findings = append(findings, x.checkAdditionalCRS(layer)...)
 	for i := range layer.Properties {

@@ -146,7 +146,7 @@ func unfinishedUpgrade(c Cluster) []*pb.AttentionEntry {
 		})
 	}
 	remedy := "honua cluster finish-upgrade enables it, or it is enabled automatically once all nodes have run for a day"
-	if slices.ContainsFunc(c.Environments, func(e Environment) bool { return len(e.OldReadings) > 0 }) {
+	if slices.ContainsFunc(c.Environments, func(e Environment) bool { return len(e.UpgradeChanges) > 0 }) {
 		remedy = "only honua cluster finish-upgrade enables it, because this release may read some files differently"
 	}
 	return clusterEntry(health.Finding{

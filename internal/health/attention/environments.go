@@ -26,8 +26,8 @@ type Environment struct {
 	UnrestoredControls []string
 	// Notices are about the waiting deployments.
 	Notices []health.Finding
-	// OldReadings are what this release would serve differently.
-	OldReadings []health.Finding
+	// UpgradeChanges are what this release would serve or decide differently.
+	UpgradeChanges []health.Finding
 	// OutdatedTables are behind their database, or serve a capture from before an erasure.
 	OutdatedTables []*pb.CapturedTable
 
@@ -41,9 +41,9 @@ type environmentRule func(Environment) []health.Finding
 // environmentRules returns the rules for environments, the most urgent first.
 func environmentRules() []environmentRule {
 	return []environmentRule{
-		failedRollback, undoneRollback, reexposedData, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
+		failedRollback, undoneRollback, privateUntilResume, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
 		pendingErasures, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
-		oldReadings, closedGates, onHold, stoppedCommit, notices, planning,
+		upgradeChanges, closedGates, onHold, stoppedCommit, notices, planning,
 	}
 }
 
@@ -278,4 +278,4 @@ func (e Environment) latestFailed() bool {
 	return hold.GetCommit() == d.GetCommit() && hold.GetCommit() == e.GetLatestCommit()
 }
 
-func oldReadings(e Environment) []health.Finding { return e.OldReadings }
+func upgradeChanges(e Environment) []health.Finding { return e.UpgradeChanges }

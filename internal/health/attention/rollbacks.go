@@ -45,11 +45,11 @@ func undoneRollback(e Environment) []health.Finding {
 	return []health.Finding{f}
 }
 
-func reexposedData(e Environment) []health.Finding {
-	if e.GetReexposed() == "" {
+func privateUntilResume(e Environment) []health.Finding {
+	if !e.GetPrivateUntilResume() {
 		return nil
 	}
-	return []health.Finding{health.DataReexposed.With(e.GetReexposed())}
+	return []health.Finding{health.PrivateUntilResume.With(e.GetName())}
 }
 
 func weakerPolicy(e Environment) []health.Finding {

@@ -62,6 +62,7 @@ var tables = map[string][]field{
 		{name: "Time", aspect: Listing},
 		{name: "CRS", aspect: Listing},
 		{name: "VisibleIDs", aspect: Import},
+		{name: "FixedColumns", aspect: None},
 		{name: "RefinedSigns", aspect: None},
 		{name: "BarePhones", aspect: None},
 		{name: "SignDialect", aspect: None},

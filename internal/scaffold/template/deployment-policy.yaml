@@ -2,7 +2,7 @@
 # deployed like any other, under the policy that was in effect before it.
 #
 # Omitted settings have their defaults. Those of production are spelled out below.
-# Other environments default to no approval, to 1 approver if one is required, and to:
+# They apply to any other name too, except for these two, which need no approval for most changes:
 #   development   approval from risk Critical, 1 hour to approve, no automatic rollback
 #   staging       approval from risk High, 4 hours to approve, automatic rollback
 environments:

@@ -65,11 +65,10 @@ func (t *table) newMapping(layer *model.Layer) (*mapping, error) {
 	p.idForm = p.id.idForm()
 	if len(layer.Properties) == 0 {
 		for i := range t.columns {
-			if natural := t.columns[i].natural(); natural != "" && &t.columns[i] != p.geometry {
-				p.show(&t.columns[i], natural)
+			if c := &t.columns[i]; c.natural() != "" && c != p.geometry && layer.ShowsColumn(c.name) {
+				p.show(c, c.natural())
 			}
 		}
-		return p, nil
 	}
 	for _, declared := range layer.Properties {
 		c := t.column(declared.Name)

@@ -55,6 +55,7 @@ func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table,
 		return registry.Table{}, err
 	}
 	described := registry.Table{Key: model.Property{Name: p.id.name, Type: p.id.natural()}, Bytes: p.table.bytes, RowSecurity: p.table.rowSecurity}
+	described.KeyGenerated = p.id.generated
 	for _, c := range p.table.columns {
 		if c.natural() != "" && c.name != p.geometry.name {
 			described.Columns = append(described.Columns, model.Property{Name: c.name, Type: c.natural()})

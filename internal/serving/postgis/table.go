@@ -49,6 +49,7 @@ type column struct {
 	declared     string // the column's type as SQL writes it, for messages
 	notNull      bool
 	spatialIndex bool
+	generated    bool   // an identity column, or one whose default is a sequence or a new UUID
 	scale        int    // of numeric; -1 if none is declared
 	digits       int    // of numeric; 0 if none are declared
 	geometry     string // from a geometry column's type modifier, such as Point or Geometry; without Z and M
@@ -114,7 +115,10 @@ SELECT a.attname::text, t.typname::text, t.typcategory::text, pg_catalog.format(
          JOIN pg_catalog.pg_am m ON m.oid = ic.relam AND m.amname IN ('gist', 'spgist', 'brin')
          WHERE x.indrelid = a.attrelid AND x.indisvalid AND CASE t.typname WHEN 'geometry' THEN a.attnum = ANY (x.indkey) ELSE
            pg_catalog.strpos(pg_catalog.pg_get_indexdef(x.indexrelid, 1, true), pg_catalog.quote_ident(a.attname) || '::') > 0 AND
-           (pg_catalog.pg_get_indexdef(x.indexrelid, 1, true) ~ 'st_shiftlongitude') <> ((b.typmod >> 2) & 63 = 1) END)
+           (pg_catalog.pg_get_indexdef(x.indexrelid, 1, true) ~ 'st_shiftlongitude') <> ((b.typmod >> 2) & 63 = 1) END),
+       a.attidentity <> '' OR EXISTS (
+         SELECT FROM pg_catalog.pg_attrdef d WHERE d.adrelid = a.attrelid AND d.adnum = a.attnum
+           AND pg_catalog.pg_get_expr(d.adbin, d.adrelid) ~ '^([a-z_]+[.])?(nextval[(].*|(gen_random_uuid|uuidv[47]|uuid_generate_v[147](mc)?)[(])[)]$')
 FROM pg_catalog.pg_attribute a
 JOIN types b ON b.attnum = a.attnum
 JOIN pg_catalog.pg_type t ON t.oid = b.oid AND t.typtype <> 'd'
@@ -214,7 +218,8 @@ func (t *table) addColumn(rows pgx.Rows) error {
 	var c column
 	var modifier int32
 	var primary, unique, readable bool
-	err := rows.Scan(&c.name, &c.typeName, &c.category, &c.cast, &c.declared, &c.notNull, &modifier, &primary, &unique, &readable, &c.spatialIndex)
+	err := rows.Scan(&c.name, &c.typeName, &c.category, &c.cast, &c.declared, &c.notNull, &modifier, &primary, &unique, &readable,
+		&c.spatialIndex, &c.generated)
 	if err != nil {
 		return err
 	}

@@ -70,7 +70,15 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []model.
 	if ok {
 		unchanged = c.unchangedFrom(current)
 	}
-	c.inheritKeys(current)
+	c.inheritShapes(current)
+	isDeployment := in.Checks == Strict && in.RollbackFrom == nil
+	if isDeployment {
+		active := in.Active
+		if active == nil && ok {
+			active = current.model
+		}
+		problems = append(problems, r.checkProtections(in.Model, active)...)
+	}
 	if in.Checks == Strict && !model.HasErrors(problems) {
 		checks := r.checkLayers(ctx, r.layersToCheck(c, in, unchanged), forStaging)
 		var warnings []model.Problem
@@ -78,6 +86,9 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []model.
 			checks, warnings = r.excuseOutages(ctx, checks, narrowedLayers(in.RollbackFrom, in.Model), current)
 		}
 		problems = slices.Concat(problems, c.problemsOf(checks), warnings)
+	}
+	if isDeployment {
+		model.RefusePublicIDs(problems)
 	}
 	if model.HasErrors(problems) {
 		c.Release()

@@ -26,7 +26,7 @@ func (r *Rows) CaptureDifferences(ctx context.Context) (capturefile.Differences,
 		return capturefile.Differences{}, err
 	}
 	return scan(ctx, r, func() (capturefile.Differences, error) {
-		return surveyor.CaptureDifferences(ctx, r.layer.keyed(), where)
+		return surveyor.CaptureDifferences(ctx, r.layer.shaped(), where)
 	})
 }
 
@@ -36,5 +36,5 @@ func (r *Rows) ForeignKeys(ctx context.Context) (capturefile.ForeignKeys, error)
 	if !ok {
 		return capturefile.ForeignKeys{}, errors.ErrUnsupported
 	}
-	return scan(ctx, r, func() (capturefile.ForeignKeys, error) { return surveyor.ForeignKeys(ctx, r.layer.keyed()) })
+	return scan(ctx, r, func() (capturefile.ForeignKeys, error) { return surveyor.ForeignKeys(ctx, r.layer.shaped()) })
 }

@@ -16,7 +16,7 @@ type Describer interface {
 
 // Describe returns what the layer's features look like. It fails like Query.
 func (l *Layer) Describe(ctx context.Context) (*geo.Description, error) {
-	open, err := l.binding.source(ctx)
+	open, err := l.openShaped(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -24,7 +24,7 @@ func (l *Layer) Describe(ctx context.Context) (*geo.Description, error) {
 	if !ok {
 		return &geo.Description{Properties: l.definition.Properties}, nil
 	}
-	description, err := describer.Describe(ctx, l.keyed())
+	description, err := describer.Describe(ctx, l.shaped())
 	if err != nil {
 		return nil, l.binding.fail(open, err)
 	}

@@ -163,7 +163,7 @@ func (e *extents) lookForBox(ctx context.Context, l *Layer) error {
 	if !ok || l.definition.Filter != "" { // the box would show where hidden features are
 		return nil
 	}
-	box, err := source.Extent(ctx, l.keyed())
+	box, err := source.Extent(ctx, l.shaped())
 	if err != nil {
 		return err
 	}

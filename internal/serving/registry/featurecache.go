@@ -121,7 +121,7 @@ func (ls *featureCache) read(ctx context.Context, loader Loader, l *Layer, key l
 	defer close(mine.done)
 	inState := true
 	t.ReadAt = func(state string) { inState = state == mine.state }
-	loaded := loader.Load(ctx, l.keyed(), t, ls.limit/loadsAtOnce)
+	loaded := loader.Load(ctx, l.shaped(), t, ls.limit/loadsAtOnce)
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	if !inState {
@@ -162,7 +162,7 @@ func (ls *featureCache) prepare(ctx context.Context, source Source, layers []*La
 		if err != nil || state == "" {
 			continue
 		}
-		if _, err := l.openKeyed(ctx); err != nil {
+		if _, err := l.openShaped(ctx); err != nil {
 			continue
 		}
 		where, err := l.fixedFilter(ctx)

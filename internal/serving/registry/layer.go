@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,8 +26,10 @@ type Layer struct {
 	updated    time.Time
 	// filter caches fixedFilter for committed data, whose columns never change.
 	filter atomic.Pointer[cql.Filter]
-	// withKey is the definition with the fixed key as its idColumn; see keyed.
-	withKey atomic.Pointer[model.Layer]
+	// withShape is the definition with the fixed key and columns, and followed the records that it includes; see shaped.
+	withShape atomic.Pointer[model.Layer]
+	followed  atomic.Pointer[map[string]map[string]FixedShape]
+	reshaping sync.Mutex
 	// revision caches Revision.
 	revision atomic.Pointer[string]
 	// edition caches Edition.
@@ -86,7 +89,7 @@ func (l *Layer) Origin() string {
 // exist.
 func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte) error) (page geo.Page, err error) {
 	err = l.read(ctx, q, emit, func(source Source, q geo.Query, emit func([]byte) error) (err error) {
-		page, err = source.Query(ctx, l.keyed(), q, emit)
+		page, err = source.Query(ctx, l.shaped(), q, emit)
 		return err
 	})
 	return page, err
@@ -97,9 +100,9 @@ func (l *Layer) Query(ctx context.Context, q geo.Query, emit func(feature []byte
 func (l *Layer) ReadSnapshot(ctx context.Context, q geo.Query, emit func(feature []byte) error) error {
 	return l.read(ctx, q, emit, func(source Source, q geo.Query, emit func([]byte) error) error {
 		if reader, ok := source.(SnapshotReader); ok {
-			return reader.ReadSnapshot(ctx, l.keyed(), q, emit)
+			return reader.ReadSnapshot(ctx, l.shaped(), q, emit)
 		}
-		_, err := source.Query(ctx, l.keyed(), q, emit)
+		_, err := source.Query(ctx, l.shaped(), q, emit)
 		return err
 	})
 }
@@ -110,7 +113,7 @@ type readFunc func(source Source, q geo.Query, emit func([]byte) error) error
 // read calls `do` with the layer's source, and with q restricted by the layer's filter. It removes secrets from the
 // errors of the source.
 func (l *Layer) read(ctx context.Context, q geo.Query, emit func([]byte) error, do readFunc) error {
-	open, err := l.openKeyed(ctx)
+	open, err := l.openShaped(ctx)
 	if err != nil {
 		return err
 	}
@@ -132,7 +135,7 @@ func (l *Layer) read(ctx context.Context, q geo.Query, emit func([]byte) error, 
 
 // Get returns the feature with the id and its geometry in crs, or an error that wraps ErrFeatureNotFound.
 func (l *Layer) Get(ctx context.Context, id string, crs geo.CRS) ([]byte, error) {
-	open, err := l.openKeyed(ctx)
+	open, err := l.openShaped(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -140,7 +143,7 @@ func (l *Layer) Get(ctx context.Context, id string, crs geo.CRS) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	feature, err := selectFeature(ctx, open.entry.source, l.keyed(), id, fixed, crs)
+	feature, err := selectFeature(ctx, open.entry.source, l.shaped(), id, fixed, crs)
 	if err != nil {
 		return nil, l.binding.fail(open, err)
 	}
@@ -192,10 +195,10 @@ func (l *Layer) check(ctx context.Context, mode checkMode, round *inspection) ([
 	if err != nil {
 		return nil, err
 	}
-	definition := l.keyed()
+	definition := l.shaped()
 	findings, err := round.of(ctx, open.entry.source, definition, mode)
 	for i := range findings {
-		if definition != l.definition && findings[i].Field == "idColumn" && !findings[i].Warning {
+		if definition.IDColumn != l.definition.IDColumn && findings[i].Field == "idColumn" && !findings[i].Warning {
 			findings[i].Message += "; the feature ids stay with the earlier primary key until you set idColumn"
 		}
 		if !l.binding.registry.config.QuoteFeatures {
@@ -210,8 +213,15 @@ func (l *Layer) check(ctx context.Context, mode checkMode, round *inspection) ([
 	if slices.ContainsFunc(findings, func(f geo.Finding) bool { return !f.Warning }) {
 		return findings, nil
 	}
-	if _, err := l.openKeyed(ctx); err != nil {
+	if _, err := l.openShaped(ctx); err != nil {
 		return findings, err
+	}
+	if mode == forStaging {
+		publicID, err := l.checkPublicID(ctx)
+		if err != nil {
+			return findings, err
+		}
+		findings = append(findings, publicID...)
 	}
 	_, refused := projection.AdditionalCRS(l.definition)
 	findings = append(findings, refused...)

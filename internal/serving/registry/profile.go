@@ -36,6 +36,8 @@ type Table struct {
 	Columns []model.Property
 	// Key is the column of the feature ids: the layer's idColumn, or else the primary key.
 	Key model.Property
+	// KeyGenerated means that the database fills that column itself.
+	KeyGenerated bool
 	// CreateIndex is the statement that creates the missing spatial index. It is empty if the table has one, or cannot.
 	CreateIndex string
 	// Bytes is the size of the rows, or -1 if it is not known.
@@ -70,29 +72,32 @@ type RowCounts struct{ Rows, Violations int }
 // smallTableBytes is the size up to which a table is scanned in the quick lane.
 const smallTableBytes = 16 << 20
 
+// tinyTableBytes is the size up to which a table is read as fast without a spatial index.
+const tinyTableBytes = 64 << 10
+
 // Published returns the columns that a layer shows of the table.
 func (t Table) Published(layer *model.Layer) []model.Property {
 	if len(layer.Properties) > 0 {
 		return layer.Properties
 	}
-	return t.Columns
+	return slices.DeleteFunc(slices.Clone(t.Columns), func(p model.Property) bool { return !layer.ShowsColumn(p.Name) })
 }
 
-// Warnings names a missing spatial index, and a primary key whose values are public although the layer does not list it.
+// Warnings names a missing spatial index, and a key whose values are published although the layer does not list it.
 func (t Table) Warnings(layer *model.Layer) []geo.Finding {
 	var warnings []geo.Finding
-	if t.CreateIndex != "" {
+	isTiny := t.Bytes >= 0 && t.Bytes <= tinyTableBytes
+	if t.CreateIndex != "" && !isTiny {
 		warnings = append(warnings, geo.Finding{Field: "geometryColumn", Code: geo.CodeGeometry, Warning: true, Message: fmt.Sprintf(
 			"column %q has no spatial index, so each map request reads the whole table; create it with: %s",
 			layer.GeometryColumn, t.CreateIndex)})
 	}
-	opaque := t.Key.Type == "integer" || t.Key.Type == "uuid"
-	if layer.IDColumn == "" && !layer.Private && !opaque && !hasProperty(t.Published(layer), t.Key.Name) {
-		warnings = append(warnings, geo.Finding{Field: "idColumn", Code: model.CodePublicID, Warning: true, Message: fmt.Sprintf(
-			"the primary key %s is not in properties, but its values are public as feature ids; list it, or choose another idColumn",
-			t.Key.Name)})
-	}
-	return warnings
+	return append(warnings, t.PublicID(layer)...)
+}
+
+// PublicID reports a key whose values are published although the layer does not list it.
+func (t Table) PublicID(layer *model.Layer) []geo.Finding {
+	return geo.PublicID(layer, model.IDColumn{Name: t.Key.Name, Type: t.Key.Type, Generated: t.KeyGenerated})
 }
 
 func hasProperty(properties []model.Property, name string) bool {
@@ -115,7 +120,7 @@ func (l *Layer) InDatabase() bool { return l.binding.spec.IsDatabase() }
 
 // Rows looks up the layer's table. The error wraps errors.ErrUnsupported if its source is no Profiler.
 func (l *Layer) Rows(ctx context.Context) (*Rows, error) {
-	open, err := l.openKeyed(ctx)
+	open, err := l.openShaped(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +128,7 @@ func (l *Layer) Rows(ctx context.Context) (*Rows, error) {
 	if !ok {
 		return nil, fmt.Errorf("profile layer %q: %w", l.definition.ID, errors.ErrUnsupported)
 	}
-	table, err := profiler.Table(ctx, l.keyed())
+	table, err := profiler.Table(ctx, l.shaped())
 	if err != nil {
 		return nil, l.binding.fail(open, err)
 	}
@@ -145,12 +150,12 @@ func (r *Rows) Profile(ctx context.Context, wholeTable bool) (Profile, error) {
 			return Profile{}, err
 		}
 	}
-	return scan(ctx, r, func() (Profile, error) { return r.profiler.Profile(ctx, r.layer.keyed(), where) })
+	return scan(ctx, r, func() (Profile, error) { return r.profiler.Profile(ctx, r.layer.shaped(), where) })
 }
 
 // Estimate returns what the source's statistics say about the whole table.
 func (r *Rows) Estimate(ctx context.Context) (Profile, error) {
-	profile, err := r.profiler.Estimate(ctx, r.layer.keyed())
+	profile, err := r.profiler.Estimate(ctx, r.layer.shaped())
 	if err != nil {
 		return Profile{}, r.layer.binding.fail(r.open, err)
 	}
@@ -163,13 +168,13 @@ func (r *Rows) HasFeatures(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return scan(ctx, r, func() (bool, error) { return r.profiler.HasRows(ctx, r.layer.keyed(), where) })
+	return scan(ctx, r, func() (bool, error) { return r.profiler.HasRows(ctx, r.layer.shaped(), where) })
 }
 
 // Evaluate runs a check over all rows and columns of the table, hidden ones included. A freshness check counts no rows, and
 // has one violation if they are stale.
 func (r *Rows) Evaluate(ctx context.Context, check model.Check) (RowCounts, error) {
-	whole := *r.layer.keyed()
+	whole := *r.layer.shaped()
 	whole.Filter = ""
 	whole.Properties = slices.Clone(whole.Properties)
 	var names []string

@@ -15,7 +15,7 @@ type Registry struct {
 	pool     *pool
 	tiles    *tileCache
 	probes   runningProbes
-	keys     atomic.Pointer[map[string]map[string]FixedKey]
+	shapes   atomic.Pointer[map[string]map[string]FixedShape]
 
 	// current points to a map that is never changed: each swap replaces it, so that readers need no lock.
 	current atomic.Pointer[map[string]*Catalog]

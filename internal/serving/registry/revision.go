@@ -46,12 +46,12 @@ type layerKey struct {
 	environment, id, revision string
 	// source tells apart the databases that one definition names before and after a secret was rotated.
 	source poolKey
-	// idColumn changes without a revision if the cluster has recorded another key than this node detected.
-	idColumn string
+	// shape changes without a revision if the cluster has recorded another key or other columns than this node detected.
+	shape string
 }
 
 func (l *Layer) cacheKey() layerKey {
-	key := layerKey{environment: l.catalog.environment, id: l.definition.ID, revision: l.Revision(), idColumn: l.keyed().IDColumn}
+	key := layerKey{environment: l.catalog.environment, id: l.definition.ID, revision: l.Revision(), shape: l.shapeKey()}
 	if open := l.binding.open.Load(); open != nil {
 		key.source = open.entry.key
 	}

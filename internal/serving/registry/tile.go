@@ -39,7 +39,7 @@ func (l *Layer) EncodedTile(ctx context.Context, t geo.Tile) (EncodedTile, error
 	if !ok {
 		return EncodedTile{}, fmt.Errorf("%w: data source %q makes no tiles", geo.ErrUnavailable, l.binding.spec.ID)
 	}
-	draw := func(t geo.Tile) ([]byte, error) { return tiler.Tile(ctx, l.keyed(), t) }
+	draw := func(t geo.Tile) ([]byte, error) { return tiler.Tile(ctx, l.shaped(), t) }
 	tile, err := l.binding.registry.tiles.tile(ctx, open.entry.source, l, t, draw)
 	if err != nil {
 		return EncodedTile{}, l.binding.fail(open, err)
@@ -66,7 +66,7 @@ func (l *Layer) CachedTile(ctx context.Context, t geo.Tile) (EncodedTile, bool) 
 
 // prepareTile opens the layer's source, and adds the layer's filter to a tile.
 func (l *Layer) prepareTile(ctx context.Context, t *geo.Tile) (*opened, error) {
-	open, err := l.openKeyed(ctx)
+	open, err := l.openShaped(ctx)
 	if err != nil {
 		return nil, err
 	}

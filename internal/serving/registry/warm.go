@@ -57,7 +57,7 @@ func (b *binding) warm(ctx context.Context, layers []*Layer) {
 	}
 	definitions := make([]*model.Layer, len(layers))
 	for i, l := range layers {
-		definitions[i] = l.keyed()
+		definitions[i] = l.shaped()
 	}
 	b.driver.(Warmer).Warm(ctx, open.entry.source, definitions)
 	b.registry.tiles.loaded.prepare(ctx, open.entry.source, layers)

@@ -22,6 +22,7 @@ func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table,
 	err := s.withMapping(ctx, layer, func(f *file, p *mapping) error {
 		t := p.table
 		described.Key = model.Property{Name: p.id.name, Type: p.id.shows}
+		described.KeyGenerated = p.id.name == t.key // SQLite fills an integer primary key
 		for _, c := range t.columns {
 			if c.shows != "" && c.name != t.geometry {
 				described.Columns = append(described.Columns, model.Property{Name: c.name, Type: c.shows})

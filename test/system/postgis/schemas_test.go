@@ -163,7 +163,7 @@ func TestNewPrimaryKeyIsNotPublished(t *testing.T) {
 	check("after another commit", false)
 
 	s = serve(t, d.connection())
-	s.registry.SetFixedKeys(map[string]map[string]registry.FixedKey{"production": {"homes": {Table: "homes", Column: "id"}}})
+	s.registry.SetFixedShapes(map[string]map[string]registry.FixedShape{"production": {"homes": {Table: "homes", Column: "id"}}})
 	s.publish(homesLayer("homes", "homes", listsName))
 	check("on a new node", false)
 

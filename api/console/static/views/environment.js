@@ -71,7 +71,6 @@ function notices(e) {
     h('ul', holds.map((hold) => h('li', hold.deploymentId ? h('a', { href: `/ui/deployments/${encodeURIComponent(hold.deploymentId)}` }, short(hold.commit)) : short(hold.commit), ` ${whyHeld(hold.reason)} `, when(hold.since)))));
   const all = [
     outageNotice(e),
-    e.reexposed && h('p.notice.tone-bad', { 'data-key': 'reexposed' }, `An automatic rollback made withdrawn data visible again: ${e.reexposed}`),
     rowsNotice(e),
     capturesNotice(awaitingCaptures([e])),
     e.pause && h('p.notice.tone-wait', { 'data-key': 'pause' }, paused(e)),

@@ -58,7 +58,7 @@ func (v *supervisor) once(ctx context.Context) string {
 	if err != nil {
 		return err.Error()
 	}
-	command := exec.CommandContext(ctx, v.executable, "server", "--config", v.node.configFile())
+	command := exec.CommandContext(ctx, v.executable, "server", "--config", v.node.configFile(), "--dev")
 	command.Stdout, command.Stderr = log, log
 	// When the context ends, the process is asked to stop. It is killed if it does not stop in time.
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }

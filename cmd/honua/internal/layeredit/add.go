@@ -220,9 +220,10 @@ func (e *Editor) complete(ctx context.Context, d *draft, source model.DataSource
 	}
 	d.Table, d.GeometryColumn, d.IDColumn, d.SRID = layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID
 	d.geometryType, d.properties, d.detected = layer.GeometryType, layer.Properties, found.options
-	if !strings.Contains(source.Path, "*") {
-		return found, nil
+	omitsFileID := source.Path != "" && layer.IDColumn != "" && layer.OmitsColumn(layer.IDColumn)
+	if !strings.Contains(source.Path, "*") && !omitsFileID {
+		return found, found.publicID()
 	}
 	again, err := e.inspect(ctx, source, *layer) // what was found in all files together has to fit each of them
-	return found, cmp.Or(err, again.refusal())
+	return found, cmp.Or(err, again.refusal(), again.publicID())
 }

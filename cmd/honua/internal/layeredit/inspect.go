@@ -97,6 +97,17 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 // refusal returns the first finding for which a node would refuse the layer, or nil.
 func (i *inspection) refusal() error { return i.refusalOf("") }
 
+// publicID returns an error if the layer's ids publish a column that its properties omit, for which a node would refuse it.
+func (i *inspection) publicID() error {
+	for _, f := range slices.Concat(i.Findings, i.Table.PublicID(&i.Layer)) {
+		if f.Code == model.CodePublicID {
+			return fmt.Errorf("readers would get the values of %q as feature ids: list it with --column, or choose another column with --id-column",
+				cmp.Or(i.Layer.IDColumn, i.Table.Key.Name))
+		}
+	}
+	return nil
+}
+
 // refusalOf is refusal for the findings with a code, or with "" for all.
 func (i *inspection) refusalOf(code string) error {
 	for _, f := range i.Findings {
@@ -121,9 +132,6 @@ func (i *inspection) chooseID() {
 	if chosen.name != i.Layer.IDColumn {
 		i.Layer.IDColumn = chosen.name
 		i.Findings = slices.DeleteFunc(i.Findings, func(f geo.Finding) bool { return f.Field == "idColumn" })
-	}
-	if weakness := chosen.weakness(i.Layer.ID); weakness != "" {
-		i.Findings = append(i.Findings, geo.Finding{Field: "idColumn", Warning: true, Message: weakness})
 	}
 }
 
@@ -200,16 +208,13 @@ func (i *inspection) result(file string) Result {
 	for _, f := range i.Findings {
 		r.Warnings = append(r.Warnings, f.Message)
 	}
-	if len(r.Columns) == 0 {
-		r.Warnings = append(r.Warnings, "there is no column to list, so every column that is added later will be published")
+	if len(r.Columns) == 0 && i.Table.Key.Name == "" {
+		r.Warnings = append(r.Warnings, "there is no column to list, so a later version of the file publishes all its columns")
 	}
 	if i.Table.Key.Name != "" {
 		for _, f := range i.Table.Warnings(&i.Layer) {
 			r.Warnings = append(r.Warnings, f.Message)
 		}
-	}
-	if slices.Contains(r.Unlisted, i.Layer.IDColumn) {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("the values of %q are published as the ids", r.IDColumn))
 	}
 	return r
 }

@@ -3,7 +3,6 @@ package layeredit
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,26 +56,6 @@ type key struct {
 	countsUp bool
 	// ofTable marks the key of a database table, whose values are public as ids even if the layer does not list it.
 	ofTable bool
-}
-
-// weakness returns a warning if the ids may change with the next export, or "".
-func (k key) weakness(layer string) string {
-	var reason string
-	switch {
-	case k.ofTable:
-		return fmt.Sprintf("%q looks like a row number, and no published column is a better id. If a load renumbers the rows, links to features will break, "+
-			"and the capture of that load will wait for approval. To choose another column, run `honua layer add --update %s --id-column NAME`", k.name, layer)
-	case k.rank == exportCount:
-		reason = "many tools renumber its values with each export"
-	case k.countsUp:
-		reason = "it counts up like row numbers, which an export may assign anew"
-	case k.rank == someCode:
-		reason = "it may be unique only by chance"
-	default:
-		return ""
-	}
-	return fmt.Sprintf("%q is a weak choice for the ids: %s. Links to features break if ids change; to choose another column, run `honua layer add --update %s --id-column NAME`",
-		k.name, reason, layer)
 }
 
 // findKeys returns the columns that are named like keys, unique and complete, the best first. It returns none if the features

@@ -267,7 +267,7 @@ func (e *Editor) compare(
 		return found, edit, fmt.Errorf("none of the listed columns is left, and an empty list would publish all; name one of %q with --column", model.PropertyNames(found.Columns))
 	}
 	found, err := e.inspect(ctx, source, layer)
-	return found, edit, cmp.Or(err, found.refusal())
+	return found, edit, cmp.Or(err, found.refusal(), found.publicID())
 }
 
 // fitColumn returns the listed column unchanged if its values still fit its type, and otherwise with a type that fits

@@ -14,11 +14,8 @@ const (
 // restrictionsFunc is ogc.Config.Restrictions.
 type restrictionsFunc = func(environment, digest string) (entries []string, known bool)
 
-// layerRestrictions returns what decides which layers are private. Without Auth no layer can be, so nothing has to wait.
+// layerRestrictions returns what decides which layers are private.
 func (srv *Server) layerRestrictions() restrictionsFunc {
-	if srv.readers == nil {
-		return srv.node.Restrictions
-	}
 	return afterCatchUp(func() bool { return srv.cluster.Status().CaughtUp }, srv.node.Restrictions)
 }
 

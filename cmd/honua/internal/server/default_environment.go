@@ -130,7 +130,10 @@ func (srv *Server) defaultWarnings() []string {
 	own, shared := srv.defaultEnvironment(), srv.cluster.Store().State().DefaultEnvironment()
 	const remedy = ": set Api.DefaultEnvironment on every node"
 	switch {
-	case srv.defaultIsConfigured() || own == "":
+	case srv.defaultIsConfigured():
+	case own == "" && srv.cluster.Store().State().LacksDefaultEnvironment():
+		return []string{"serves nothing at /ogc, because no environment is called production or prod" + remedy}
+	case own == "":
 	case !slices.Contains(srv.environments(), own) && !slices.Contains(srv.sharedEnvironments(), own):
 		return []string{fmt.Sprintf("serves %s at /ogc, which its settings do not name any more%s", own, remedy)}
 	case shared != "" && shared != own:

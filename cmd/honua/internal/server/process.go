@@ -34,6 +34,8 @@ type Process struct {
 	// Exit ends the process at once, without any cleanup. A cleanup would wait for a disk that hangs, and must not
 	// write to one that failed.
 	Exit func(error)
+	// Dev means that `honua dev` runs this node on loopback. Previews are then open, and only local pages can read them.
+	Dev bool
 
 	// reloaded has the shared settings of the file, if a reload has found them in effect. It is here because it has to
 	// outlive a Server, and it is nil in a process that does not reload.
@@ -49,7 +51,7 @@ const LastWords = time.Second
 // Serve implements `honua server`. It runs the node that the configuration file describes, until ctx is done. It
 // reports the node's status to systemd, and reloads the log levels on SIGHUP. Log messages go to the buffer `log`,
 // which the caller must flush.
-func Serve(ctx context.Context, file string, log *logging.Buffer) error {
+func Serve(ctx context.Context, file string, dev bool, log *logging.Buffer) error {
 	hangups := make(chan os.Signal, 1) // buffers a SIGHUP that arrives during startup
 	signal.Notify(hangups, syscall.SIGHUP)
 	defer signal.Stop(hangups)
@@ -63,7 +65,7 @@ func Serve(ctx context.Context, file string, log *logging.Buffer) error {
 	if err != nil {
 		return err
 	}
-	process := Process{Output: log, File: file, Recent: logging.NewRecent(recentBytes), Started: time.Now()}
+	process := Process{Output: log, File: file, Recent: logging.NewRecent(recentBytes), Started: time.Now(), Dev: dev}
 	process.Executable, err = ownProgram()
 	if err != nil {
 		return err

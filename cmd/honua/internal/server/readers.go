@@ -1,16 +1,15 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/ogc"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
@@ -69,42 +68,7 @@ func (srv *Server) identifyReader(w http.ResponseWriter, r *http.Request) (ogc.R
 	return nil, nil // a session that has ended counts as none
 }
 
-// accessWarnings names the environments that are public although the settings of a Honua.Server demand credentials.
-func (srv *Server) accessWarnings() (found []string) {
-	if srv.config.EnforcedAt == "" {
-		return nil
-	}
-	for _, name := range srv.registry.Environments() {
-		if current, release, ok := srv.registry.Current(name); ok {
-			if !current.Model().Settings.HasAccess() {
-				found = append(found, fmt.Sprintf("%s: layers are public, because honua.authentication.enforce (%s) has no effect here: "+
-					`set Ogc.Access to "private" or "public" in environments/%[1]s/appsettings.json`, name, srv.config.EnforcedAt))
-			}
-			release()
-		}
-	}
-	return found
-}
-
-// logAccessWarnings logs each of the accessWarnings when it begins to hold, until the context ends.
-func (srv *Server) logAccessWarnings(ctx context.Context) error {
-	if srv.config.EnforcedAt == "" {
-		return nil
-	}
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for logged := []string(nil); ; {
-		warnings := srv.accessWarnings()
-		for _, warning := range warnings {
-			if !slices.Contains(logged, warning) {
-				srv.component("ogc").WarnContext(ctx, warning)
-			}
-		}
-		logged = warnings
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		}
-	}
+// accessDefaults returns the rule by which environments are private unless they set Ogc.Access.
+func (srv *Server) accessDefaults() planning.AccessDefaults {
+	return planning.AccessDefaults{OpenPreviews: srv.process.Dev, Enforced: srv.config.EnforcedAt != ""}
 }

@@ -56,7 +56,6 @@ func (srv *Server) Run(ctx context.Context) error {
 	serve(func() error { return srv.exportMetrics(nodeCtx) })
 	serve(func() error { return srv.watchCertificates(nodeCtx) })
 	serve(func() error { return srv.learnDefaultEnvironment(nodeCtx) })
-	serve(func() error { return srv.logAccessWarnings(nodeCtx) })
 	serve(func() error { return srv.logWaiting(nodeCtx) })
 	serve(func() error { return srv.editionFiles.Run(nodeCtx) })
 	if srv.aside == nil { // else it writes nothing

@@ -35,11 +35,16 @@ func (f *fileSettings) earlySettings() (early earlySettings, err error) {
 
 // releasedSettings returns each encoding in which a release before 0.4.0 may have stored the settings of this node's file.
 func (srv *Server) releasedSettings() ([]*fileSettings, error) {
-	early, err := srv.settings.earlySettings()
+	early, err := srv.settings.earlier.earlySettings()
 	if err != nil {
 		return nil, err
 	}
-	ownName := func(environment string) string { return environment } // 0.1.0 did not give prod the defaults of production
+	ownName := func(environment string) string { // 0.1.0 knew only the long names
+		if environment == "production" || environment == "development" {
+			return environment
+		}
+		return "staging"
+	}
 	oldDefaults, err := clusterSettings(srv.config, srv.settings.value.GetRepositoryUrl(), ownName)
 	if err != nil {
 		return nil, err

@@ -2,10 +2,13 @@
 package validation
 
 import (
+	"slices"
+
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/config"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
@@ -45,7 +48,10 @@ func Check(version *checkout.Version) Result {
 		}
 	}
 	if m != nil {
-		problems = append(problems, registry.CheckFilters(m)...)
+		// A cluster refuses such a key unless it serves it already, which files cannot tell.
+		isIneffective := func(p model.Problem) bool { return p.Code == model.CodeIneffective }
+		problems = slices.DeleteFunc(slices.Clone(problems), isIneffective)
+		problems = slices.Concat(problems, parser.IntroducedErrors(nil, m), registry.CheckFilters(m))
 	}
 	v := Result{Environment: version.Environment, Valid: !model.HasErrors(problems)}
 	if m != nil {

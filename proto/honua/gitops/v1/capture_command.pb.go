@@ -1283,8 +1283,10 @@ type EraseCapturesCommand struct {
 	Origins []string `protobuf:"bytes,4,rep,name=origins,proto3" json:"origins,omitempty"`
 	// From format 9 on: the caller vouches that the covered materialized views were refreshed.
 	ConfirmRefreshed bool `protobuf:"varint,5,opt,name=confirm_refreshed,json=confirmRefreshed,proto3" json:"confirm_refreshed,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// From format 13 on: what the captures showed before they were deleted.
+	Evidence      []*ErasureEvidenceValue `protobuf:"bytes,6,rep,name=evidence,proto3" json:"evidence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EraseCapturesCommand) Reset() {
@@ -1352,6 +1354,84 @@ func (x *EraseCapturesCommand) GetConfirmRefreshed() bool {
 	return false
 }
 
+func (x *EraseCapturesCommand) GetEvidence() []*ErasureEvidenceValue {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+// ErasureEvidenceValue lets a repeated erasure be verified against the rows that the first one saw.
+type ErasureEvidenceValue struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Table       string                 `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
+	// A short hash of a filter that matched, or of the id of a request without a filter.
+	Fingerprint uint32 `protobuf:"varint,3,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	// The digest of the rows that were served.
+	Rows          string `protobuf:"bytes,4,opt,name=rows,proto3" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ErasureEvidenceValue) Reset() {
+	*x = ErasureEvidenceValue{}
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErasureEvidenceValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErasureEvidenceValue) ProtoMessage() {}
+
+func (x *ErasureEvidenceValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErasureEvidenceValue.ProtoReflect.Descriptor instead.
+func (*ErasureEvidenceValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ErasureEvidenceValue) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ErasureEvidenceValue) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *ErasureEvidenceValue) GetFingerprint() uint32 {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return 0
+}
+
+func (x *ErasureEvidenceValue) GetRows() string {
+	if x != nil {
+		return x.Rows
+	}
+	return ""
+}
+
 // CaptureUse says how a version that is being activated reads one table.
 type CaptureUse struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -1374,7 +1454,7 @@ type CaptureUse struct {
 
 func (x *CaptureUse) Reset() {
 	*x = CaptureUse{}
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1386,7 +1466,7 @@ func (x *CaptureUse) String() string {
 func (*CaptureUse) ProtoMessage() {}
 
 func (x *CaptureUse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_capture_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1399,7 +1479,7 @@ func (x *CaptureUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureUse.ProtoReflect.Descriptor instead.
 func (*CaptureUse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_capture_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CaptureUse) GetEnvironment() string {
@@ -1581,13 +1661,19 @@ const file_honua_gitops_v1_capture_command_proto_rawDesc = "" +
 	"\x05table\x18\x02 \x01(\tR\x05table\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x17\n" +
 	"\afrom_id\x18\x04 \x01(\tR\x06fromId\x12\x13\n" +
-	"\x05to_id\x18\x05 \x01(\tR\x04toId\"\xad\x01\n" +
+	"\x05to_id\x18\x05 \x01(\tR\x04toId\"\xf0\x01\n" +
 	"\x14EraseCapturesCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x18\n" +
 	"\aorigins\x18\x04 \x03(\tR\aorigins\x12+\n" +
-	"\x11confirm_refreshed\x18\x05 \x01(\bR\x10confirmRefreshed\"\x97\x02\n" +
+	"\x11confirm_refreshed\x18\x05 \x01(\bR\x10confirmRefreshed\x12A\n" +
+	"\bevidence\x18\x06 \x03(\v2%.honua.gitops.v1.ErasureEvidenceValueR\bevidence\"\x84\x01\n" +
+	"\x14ErasureEvidenceValue\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
+	"\x05table\x18\x02 \x01(\tR\x05table\x12 \n" +
+	"\vfingerprint\x18\x03 \x01(\rR\vfingerprint\x12\x12\n" +
+	"\x04rows\x18\x04 \x01(\tR\x04rows\"\x97\x02\n" +
 	"\n" +
 	"CaptureUse\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -1621,7 +1707,7 @@ func file_honua_gitops_v1_capture_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_capture_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_honua_gitops_v1_capture_command_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_honua_gitops_v1_capture_command_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_honua_gitops_v1_capture_command_proto_goTypes = []any{
 	(CaptureEffect)(0),             // 0: honua.gitops.v1.CaptureEffect
 	(*CaptureFence)(nil),           // 1: honua.gitops.v1.CaptureFence
@@ -1639,7 +1725,8 @@ var file_honua_gitops_v1_capture_command_proto_goTypes = []any{
 	(*RejectCaptureCommand)(nil),   // 13: honua.gitops.v1.RejectCaptureCommand
 	(*RollbackCaptureCommand)(nil), // 14: honua.gitops.v1.RollbackCaptureCommand
 	(*EraseCapturesCommand)(nil),   // 15: honua.gitops.v1.EraseCapturesCommand
-	(*CaptureUse)(nil),             // 16: honua.gitops.v1.CaptureUse
+	(*ErasureEvidenceValue)(nil),   // 16: honua.gitops.v1.ErasureEvidenceValue
+	(*CaptureUse)(nil),             // 17: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_capture_command_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.CaptureComparison.effect:type_name -> honua.gitops.v1.CaptureEffect
@@ -1654,11 +1741,12 @@ var file_honua_gitops_v1_capture_command_proto_depIdxs = []int32{
 	1,  // 9: honua.gitops.v1.RecompareCapture.fence:type_name -> honua.gitops.v1.CaptureFence
 	3,  // 10: honua.gitops.v1.RecompareCapture.comparison:type_name -> honua.gitops.v1.CaptureComparison
 	1,  // 11: honua.gitops.v1.PublishCapture.fence:type_name -> honua.gitops.v1.CaptureFence
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	16, // 12: honua.gitops.v1.EraseCapturesCommand.evidence:type_name -> honua.gitops.v1.ErasureEvidenceValue
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_capture_command_proto_init() }
@@ -1672,7 +1760,7 @@ func file_honua_gitops_v1_capture_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_capture_command_proto_rawDesc), len(file_honua_gitops_v1_capture_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1899,8 +1899,8 @@ type RestoreSnapshotResponse struct {
 	Epoch uint64 `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// How many environments are activated again.
 	Environments uint32 `protobuf:"varint,3,opt,name=environments,proto3" json:"environments,omitempty"`
-	// After a restore into a cluster that served nothing: the layers that everybody
-	// can read, as environment/layer.
+	// After a restore into a cluster that served nothing: the layers that a resume makes public, as environment/layer.
+	// They are private until then, or until the leader has read a valid head.
 	PublicLayers []string `protobuf:"bytes,4,rep,name=public_layers,json=publicLayers,proto3" json:"public_layers,omitempty"`
 	// The data files that active versions need and do not get, each with the reason.
 	MissingData []string `protobuf:"bytes,5,rep,name=missing_data,json=missingData,proto3" json:"missing_data,omitempty"`
@@ -1915,6 +1915,8 @@ type RestoreSnapshotResponse struct {
 	// The repository that the cluster follows, and that of the backup. Both are empty unless they differ.
 	RepositoryUrl       string `protobuf:"bytes,10,opt,name=repository_url,json=repositoryUrl,proto3" json:"repository_url,omitempty"`
 	BackupRepositoryUrl string `protobuf:"bytes,11,opt,name=backup_repository_url,json=backupRepositoryUrl,proto3" json:"backup_repository_url,omitempty"`
+	// The layers that stay private although the backup calls them public, as environment/layer.
+	KeptPrivate []string `protobuf:"bytes,12,rep,name=kept_private,json=keptPrivate,proto3" json:"kept_private,omitempty"`
 	// One line for each captured table, with the age of the capture that is served.
 	Captures      []string `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2026,6 +2028,13 @@ func (x *RestoreSnapshotResponse) GetBackupRepositoryUrl() string {
 		return x.BackupRepositoryUrl
 	}
 	return ""
+}
+
+func (x *RestoreSnapshotResponse) GetKeptPrivate() []string {
+	if x != nil {
+		return x.KeptPrivate
+	}
+	return nil
 }
 
 func (x *RestoreSnapshotResponse) GetCaptures() []string {
@@ -2182,7 +2191,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12)\n" +
-	"\x10without_captures\x18\a \x01(\bR\x0fwithoutCaptures\"\x90\x04\n" +
+	"\x10without_captures\x18\a \x01(\bR\x0fwithoutCaptures\"\xb3\x04\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +
@@ -2195,7 +2204,8 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x14approved_deployments\x18\t \x03(\v2\x1b.honua.gitops.v1.DeploymentR\x13approvedDeployments\x12%\n" +
 	"\x0erepository_url\x18\n" +
 	" \x01(\tR\rrepositoryUrl\x122\n" +
-	"\x15backup_repository_url\x18\v \x01(\tR\x13backupRepositoryUrl\x12\x1a\n" +
+	"\x15backup_repository_url\x18\v \x01(\tR\x13backupRepositoryUrl\x12!\n" +
+	"\fkept_private\x18\f \x03(\tR\vkeptPrivate\x12\x1a\n" +
 	"\bcaptures\x18\x1e \x03(\tR\bcaptures*\x9b\x01\n" +
 	"\x12GossipKeyOperation\x12$\n" +
 	" GOSSIP_KEY_OPERATION_UNSPECIFIED\x10\x00\x12 \n" +

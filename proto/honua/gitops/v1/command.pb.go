@@ -491,6 +491,7 @@ type Payload struct {
 	//	*Payload_FollowSettingsFiles
 	//	*Payload_RemoveEnvironment
 	//	*Payload_RecordCommits
+	//	*Payload_CompareHead
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1145,6 +1146,15 @@ func (x *Payload) GetRecordCommits() *RecordCommits {
 	return nil
 }
 
+func (x *Payload) GetCompareHead() *CompareHead {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_CompareHead); ok {
+			return x.CompareHead
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1421,6 +1431,10 @@ type Payload_RecordCommits struct {
 	RecordCommits *RecordCommits `protobuf:"bytes,140,opt,name=record_commits,json=recordCommits,proto3,oneof"`
 }
 
+type Payload_CompareHead struct {
+	CompareHead *CompareHead `protobuf:"bytes,141,opt,name=compare_head,json=compareHead,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1556,6 +1570,8 @@ func (*Payload_FollowSettingsFiles) isPayload_Command() {}
 func (*Payload_RemoveEnvironment) isPayload_Command() {}
 
 func (*Payload_RecordCommits) isPayload_Command() {}
+
+func (*Payload_CompareHead) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -4592,14 +4608,16 @@ type Activate struct {
 	ChangeLimits []string `protobuf:"bytes,31,rep,name=change_limits,json=changeLimits,proto3" json:"change_limits,omitempty"`
 	// From format 6 on: required for a manual rollback whose target has another policy than the one in effect (I24).
 	PolicyComparison *PolicyComparison `protobuf:"bytes,8,opt,name=policy_comparison,json=policyComparison,proto3" json:"policy_comparison,omitempty"`
-	// From format 6 on: a description of the hidden rows and columns that an automatic rollback publishes again.
+	// Formats 6 to 12: a description of the hidden rows and columns that an automatic rollback publishes again.
 	Reexposed string `protobuf:"bytes,9,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	// From format 12 on: the digests of layers that a rollback withdraws. Only the leader interprets them.
 	Withdrawn []uint64 `protobuf:"fixed64,32,rep,packed,name=withdrawn,proto3" json:"withdrawn,omitempty"`
 	// From format 12 on: the rolled-back digests that the version has.
 	ServedAgain []uint64 `protobuf:"fixed64,33,rep,packed,name=served_again,json=servedAgain,proto3" json:"served_again,omitempty"`
 	// From format 12 on: the waiting deployments that have the files of a rollback's target in another dialect.
-	SameFiles     []string `protobuf:"bytes,34,rep,name=same_files,json=sameFiles,proto3" json:"same_files,omitempty"`
+	SameFiles []string `protobuf:"bytes,34,rep,name=same_files,json=sameFiles,proto3" json:"same_files,omitempty"`
+	// From format 13 on: the layers of an automatic rollback's target whose data the failed deployment hid (I40).
+	HiddenLayers  []string `protobuf:"bytes,35,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4732,6 +4750,84 @@ func (x *Activate) GetSameFiles() []string {
 	return nil
 }
 
+func (x *Activate) GetHiddenLayers() []string {
+	if x != nil {
+		return x.HiddenLayers
+	}
+	return nil
+}
+
+// CompareHead records how the head of an environment's branch differs from the active version. From format 13 on.
+type CompareHead struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Environment      string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	ExpectedSequence uint64                 `protobuf:"varint,2,opt,name=expected_sequence,json=expectedSequence,proto3" json:"expected_sequence,omitempty"`
+	// The head's version.
+	Digest string `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
+	// The layers that stay private, because the head still hides their data (I40).
+	HiddenLayers  []string `protobuf:"bytes,4,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CompareHead) Reset() {
+	*x = CompareHead{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CompareHead) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CompareHead) ProtoMessage() {}
+
+func (x *CompareHead) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CompareHead.ProtoReflect.Descriptor instead.
+func (*CompareHead) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *CompareHead) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *CompareHead) GetExpectedSequence() uint64 {
+	if x != nil {
+		return x.ExpectedSequence
+	}
+	return 0
+}
+
+func (x *CompareHead) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *CompareHead) GetHiddenLayers() []string {
+	if x != nil {
+		return x.HiddenLayers
+	}
+	return nil
+}
+
 // RecordSettingsFile records the shared settings in a voter's file. From format 7 on.
 type RecordSettingsFile struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -4750,7 +4846,7 @@ type RecordSettingsFile struct {
 
 func (x *RecordSettingsFile) Reset() {
 	*x = RecordSettingsFile{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4762,7 +4858,7 @@ func (x *RecordSettingsFile) String() string {
 func (*RecordSettingsFile) ProtoMessage() {}
 
 func (x *RecordSettingsFile) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4775,7 +4871,7 @@ func (x *RecordSettingsFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSettingsFile.ProtoReflect.Descriptor instead.
 func (*RecordSettingsFile) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RecordSettingsFile) GetNodeId() string {
@@ -4834,7 +4930,7 @@ type FollowSettingsFiles struct {
 
 func (x *FollowSettingsFiles) Reset() {
 	*x = FollowSettingsFiles{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4846,7 +4942,7 @@ func (x *FollowSettingsFiles) String() string {
 func (*FollowSettingsFiles) ProtoMessage() {}
 
 func (x *FollowSettingsFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4859,7 +4955,7 @@ func (x *FollowSettingsFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowSettingsFiles.ProtoReflect.Descriptor instead.
 func (*FollowSettingsFiles) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FollowSettingsFiles) GetSettings() *SettingsValue {
@@ -4894,7 +4990,7 @@ type RemoveEnvironment struct {
 
 func (x *RemoveEnvironment) Reset() {
 	*x = RemoveEnvironment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4906,7 +5002,7 @@ func (x *RemoveEnvironment) String() string {
 func (*RemoveEnvironment) ProtoMessage() {}
 
 func (x *RemoveEnvironment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4919,7 +5015,7 @@ func (x *RemoveEnvironment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEnvironment.ProtoReflect.Descriptor instead.
 func (*RemoveEnvironment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RemoveEnvironment) GetEnvironment() string {
@@ -4952,7 +5048,7 @@ type PolicyComparison struct {
 
 func (x *PolicyComparison) Reset() {
 	*x = PolicyComparison{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4964,7 +5060,7 @@ func (x *PolicyComparison) String() string {
 func (*PolicyComparison) ProtoMessage() {}
 
 func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4977,7 +5073,7 @@ func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyComparison.ProtoReflect.Descriptor instead.
 func (*PolicyComparison) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PolicyComparison) GetCurrentDigest() string {
@@ -5021,7 +5117,7 @@ type LayerValue struct {
 
 func (x *LayerValue) Reset() {
 	*x = LayerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5033,7 +5129,7 @@ func (x *LayerValue) String() string {
 func (*LayerValue) ProtoMessage() {}
 
 func (x *LayerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5046,7 +5142,7 @@ func (x *LayerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerValue.ProtoReflect.Descriptor instead.
 func (*LayerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *LayerValue) GetFingerprint() uint64 {
@@ -5080,7 +5176,7 @@ type FinishDeployment struct {
 
 func (x *FinishDeployment) Reset() {
 	*x = FinishDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5092,7 +5188,7 @@ func (x *FinishDeployment) String() string {
 func (*FinishDeployment) ProtoMessage() {}
 
 func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5105,7 +5201,7 @@ func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishDeployment.ProtoReflect.Descriptor instead.
 func (*FinishDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FinishDeployment) GetEnvironment() string {
@@ -5161,7 +5257,7 @@ type ExpireApproval struct {
 
 func (x *ExpireApproval) Reset() {
 	*x = ExpireApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5173,7 +5269,7 @@ func (x *ExpireApproval) String() string {
 func (*ExpireApproval) ProtoMessage() {}
 
 func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5186,7 +5282,7 @@ func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireApproval.ProtoReflect.Descriptor instead.
 func (*ExpireApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ExpireApproval) GetEnvironment() string {
@@ -5220,7 +5316,7 @@ type ExpirePause struct {
 
 func (x *ExpirePause) Reset() {
 	*x = ExpirePause{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5232,7 +5328,7 @@ func (x *ExpirePause) String() string {
 func (*ExpirePause) ProtoMessage() {}
 
 func (x *ExpirePause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5245,7 +5341,7 @@ func (x *ExpirePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpirePause.ProtoReflect.Descriptor instead.
 func (*ExpirePause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ExpirePause) GetEnvironment() string {
@@ -5271,7 +5367,7 @@ type ServedValue struct {
 
 func (x *ServedValue) Reset() {
 	*x = ServedValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5283,7 +5379,7 @@ func (x *ServedValue) String() string {
 func (*ServedValue) ProtoMessage() {}
 
 func (x *ServedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5296,7 +5392,7 @@ func (x *ServedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedValue.ProtoReflect.Descriptor instead.
 func (*ServedValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ServedValue) GetEnvironment() string {
@@ -5368,7 +5464,7 @@ type ObserveNode struct {
 
 func (x *ObserveNode) Reset() {
 	*x = ObserveNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5380,7 +5476,7 @@ func (x *ObserveNode) String() string {
 func (*ObserveNode) ProtoMessage() {}
 
 func (x *ObserveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5393,7 +5489,7 @@ func (x *ObserveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveNode.ProtoReflect.Descriptor instead.
 func (*ObserveNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ObserveNode) GetNodeId() string {
@@ -5489,7 +5585,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5501,7 +5597,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5514,7 +5610,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *RegisterNode) GetNodeId() string {
@@ -5583,7 +5679,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5595,7 +5691,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5608,7 +5704,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ForgetNode) GetNodeId() string {
@@ -5641,7 +5737,7 @@ type RequestPoll struct {
 
 func (x *RequestPoll) Reset() {
 	*x = RequestPoll{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5653,7 +5749,7 @@ func (x *RequestPoll) String() string {
 func (*RequestPoll) ProtoMessage() {}
 
 func (x *RequestPoll) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5666,7 +5762,7 @@ func (x *RequestPoll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPoll.ProtoReflect.Descriptor instead.
 func (*RequestPoll) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RequestPoll) GetEnvironment() string {
@@ -5714,7 +5810,7 @@ type ApproveCommand struct {
 
 func (x *ApproveCommand) Reset() {
 	*x = ApproveCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5726,7 +5822,7 @@ func (x *ApproveCommand) String() string {
 func (*ApproveCommand) ProtoMessage() {}
 
 func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5739,7 +5835,7 @@ func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCommand.ProtoReflect.Descriptor instead.
 func (*ApproveCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ApproveCommand) GetDeploymentId() string {
@@ -5808,7 +5904,7 @@ type RejectCommand struct {
 
 func (x *RejectCommand) Reset() {
 	*x = RejectCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5820,7 +5916,7 @@ func (x *RejectCommand) String() string {
 func (*RejectCommand) ProtoMessage() {}
 
 func (x *RejectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5833,7 +5929,7 @@ func (x *RejectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectCommand.ProtoReflect.Descriptor instead.
 func (*RejectCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RejectCommand) GetDeploymentId() string {
@@ -5860,7 +5956,7 @@ type CancelCommand struct {
 
 func (x *CancelCommand) Reset() {
 	*x = CancelCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5872,7 +5968,7 @@ func (x *CancelCommand) String() string {
 func (*CancelCommand) ProtoMessage() {}
 
 func (x *CancelCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5885,7 +5981,7 @@ func (x *CancelCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCommand.ProtoReflect.Descriptor instead.
 func (*CancelCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CancelCommand) GetDeploymentId() string {
@@ -5913,7 +6009,7 @@ type RetryCommand struct {
 
 func (x *RetryCommand) Reset() {
 	*x = RetryCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5925,7 +6021,7 @@ func (x *RetryCommand) String() string {
 func (*RetryCommand) ProtoMessage() {}
 
 func (x *RetryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5938,7 +6034,7 @@ func (x *RetryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCommand.ProtoReflect.Descriptor instead.
 func (*RetryCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RetryCommand) GetDeploymentId() string {
@@ -5975,7 +6071,7 @@ type RollbackCommand struct {
 
 func (x *RollbackCommand) Reset() {
 	*x = RollbackCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5987,7 +6083,7 @@ func (x *RollbackCommand) String() string {
 func (*RollbackCommand) ProtoMessage() {}
 
 func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6000,7 +6096,7 @@ func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackCommand.ProtoReflect.Descriptor instead.
 func (*RollbackCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RollbackCommand) GetEnvironment() string {
@@ -6043,7 +6139,7 @@ type PauseCommand struct {
 
 func (x *PauseCommand) Reset() {
 	*x = PauseCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6055,7 +6151,7 @@ func (x *PauseCommand) String() string {
 func (*PauseCommand) ProtoMessage() {}
 
 func (x *PauseCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6068,7 +6164,7 @@ func (x *PauseCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCommand.ProtoReflect.Descriptor instead.
 func (*PauseCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *PauseCommand) GetEnvironment() string {
@@ -6112,7 +6208,7 @@ type ResumeCommand struct {
 
 func (x *ResumeCommand) Reset() {
 	*x = ResumeCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6124,7 +6220,7 @@ func (x *ResumeCommand) String() string {
 func (*ResumeCommand) ProtoMessage() {}
 
 func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6137,7 +6233,7 @@ func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCommand.ProtoReflect.Descriptor instead.
 func (*ResumeCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ResumeCommand) GetEnvironment() string {
@@ -6184,7 +6280,7 @@ type StoreBackup struct {
 
 func (x *StoreBackup) Reset() {
 	*x = StoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6196,7 +6292,7 @@ func (x *StoreBackup) String() string {
 func (*StoreBackup) ProtoMessage() {}
 
 func (x *StoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6209,7 +6305,7 @@ func (x *StoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreBackup.ProtoReflect.Descriptor instead.
 func (*StoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *StoreBackup) GetUploadId() string {
@@ -6270,7 +6366,7 @@ type RestoreBackup struct {
 
 func (x *RestoreBackup) Reset() {
 	*x = RestoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6282,7 +6378,7 @@ func (x *RestoreBackup) String() string {
 func (*RestoreBackup) ProtoMessage() {}
 
 func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6295,7 +6391,7 @@ func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackup.ProtoReflect.Descriptor instead.
 func (*RestoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RestoreBackup) GetUploadId() string {
@@ -6365,7 +6461,7 @@ type RestrictionsValue struct {
 
 func (x *RestrictionsValue) Reset() {
 	*x = RestrictionsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6377,7 +6473,7 @@ func (x *RestrictionsValue) String() string {
 func (*RestrictionsValue) ProtoMessage() {}
 
 func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6390,7 +6486,7 @@ func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsValue.ProtoReflect.Descriptor instead.
 func (*RestrictionsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RestrictionsValue) GetEnvironment() string {
@@ -6417,7 +6513,7 @@ type RaiseFormat struct {
 
 func (x *RaiseFormat) Reset() {
 	*x = RaiseFormat{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6429,7 +6525,7 @@ func (x *RaiseFormat) String() string {
 func (*RaiseFormat) ProtoMessage() {}
 
 func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6442,7 +6538,7 @@ func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormat.ProtoReflect.Descriptor instead.
 func (*RaiseFormat) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RaiseFormat) GetFormat() uint32 {
@@ -6470,7 +6566,7 @@ type ImportHistory struct {
 
 func (x *ImportHistory) Reset() {
 	*x = ImportHistory{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6482,7 +6578,7 @@ func (x *ImportHistory) String() string {
 func (*ImportHistory) ProtoMessage() {}
 
 func (x *ImportHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6495,7 +6591,7 @@ func (x *ImportHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportHistory.ProtoReflect.Descriptor instead.
 func (*ImportHistory) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ImportHistory) GetEnvironment() string {
@@ -6553,7 +6649,7 @@ type ImportedDeployment struct {
 
 func (x *ImportedDeployment) Reset() {
 	*x = ImportedDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6565,7 +6661,7 @@ func (x *ImportedDeployment) String() string {
 func (*ImportedDeployment) ProtoMessage() {}
 
 func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6578,7 +6674,7 @@ func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedDeployment.ProtoReflect.Descriptor instead.
 func (*ImportedDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ImportedDeployment) GetId() string {
@@ -6662,7 +6758,7 @@ type RecordDenials struct {
 
 func (x *RecordDenials) Reset() {
 	*x = RecordDenials{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6674,7 +6770,7 @@ func (x *RecordDenials) String() string {
 func (*RecordDenials) ProtoMessage() {}
 
 func (x *RecordDenials) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6687,7 +6783,7 @@ func (x *RecordDenials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDenials.ProtoReflect.Descriptor instead.
 func (*RecordDenials) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RecordDenials) GetNodeId() string {
@@ -6718,7 +6814,7 @@ type DenialValue struct {
 
 func (x *DenialValue) Reset() {
 	*x = DenialValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6730,7 +6826,7 @@ func (x *DenialValue) String() string {
 func (*DenialValue) ProtoMessage() {}
 
 func (x *DenialValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6743,7 +6839,7 @@ func (x *DenialValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialValue.ProtoReflect.Descriptor instead.
 func (*DenialValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *DenialValue) GetIdentity() string {
@@ -6803,7 +6899,7 @@ type RecordFault struct {
 
 func (x *RecordFault) Reset() {
 	*x = RecordFault{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6815,7 +6911,7 @@ func (x *RecordFault) String() string {
 func (*RecordFault) ProtoMessage() {}
 
 func (x *RecordFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6828,7 +6924,7 @@ func (x *RecordFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFault.ProtoReflect.Descriptor instead.
 func (*RecordFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RecordFault) GetEnvironment() string {
@@ -6870,7 +6966,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6882,7 +6978,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6895,7 +6991,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *GrantValue) GetEnvironment() string {
@@ -6932,7 +7028,7 @@ type CreateTokenCommand struct {
 
 func (x *CreateTokenCommand) Reset() {
 	*x = CreateTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6944,7 +7040,7 @@ func (x *CreateTokenCommand) String() string {
 func (*CreateTokenCommand) ProtoMessage() {}
 
 func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6957,7 +7053,7 @@ func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenCommand.ProtoReflect.Descriptor instead.
 func (*CreateTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CreateTokenCommand) GetHash() []byte {
@@ -7012,7 +7108,7 @@ type RevokeTokenCommand struct {
 
 func (x *RevokeTokenCommand) Reset() {
 	*x = RevokeTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7024,7 +7120,7 @@ func (x *RevokeTokenCommand) String() string {
 func (*RevokeTokenCommand) ProtoMessage() {}
 
 func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7037,7 +7133,7 @@ func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenCommand.ProtoReflect.Descriptor instead.
 func (*RevokeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RevokeTokenCommand) GetTokenId() string {
@@ -7068,7 +7164,7 @@ type RecordActionCommand struct {
 
 func (x *RecordActionCommand) Reset() {
 	*x = RecordActionCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7080,7 +7176,7 @@ func (x *RecordActionCommand) String() string {
 func (*RecordActionCommand) ProtoMessage() {}
 
 func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7093,7 +7189,7 @@ func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordActionCommand.ProtoReflect.Descriptor instead.
 func (*RecordActionCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RecordActionCommand) GetAction() string {
@@ -7142,7 +7238,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7154,7 +7250,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7167,7 +7263,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *RecordDelivery) GetTarget() string {
@@ -7223,7 +7319,7 @@ type ReportHealth struct {
 
 func (x *ReportHealth) Reset() {
 	*x = ReportHealth{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7235,7 +7331,7 @@ func (x *ReportHealth) String() string {
 func (*ReportHealth) ProtoMessage() {}
 
 func (x *ReportHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7248,7 +7344,7 @@ func (x *ReportHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportHealth.ProtoReflect.Descriptor instead.
 func (*ReportHealth) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReportHealth) GetEnvironment() string {
@@ -7267,7 +7363,7 @@ type ObserveOutages struct {
 
 func (x *ObserveOutages) Reset() {
 	*x = ObserveOutages{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7279,7 +7375,7 @@ func (x *ObserveOutages) String() string {
 func (*ObserveOutages) ProtoMessage() {}
 
 func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7292,7 +7388,7 @@ func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveOutages.ProtoReflect.Descriptor instead.
 func (*ObserveOutages) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
 }
 
 // RemindApproval puts on record that an approval is about to expire.
@@ -7305,7 +7401,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7317,7 +7413,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7330,7 +7426,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -7353,7 +7449,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7365,7 +7461,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7378,7 +7474,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -7413,7 +7509,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7425,7 +7521,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7438,7 +7534,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -7468,7 +7564,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7480,7 +7576,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7493,7 +7589,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -7577,7 +7673,7 @@ type ReserveData struct {
 
 func (x *ReserveData) Reset() {
 	*x = ReserveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7589,7 +7685,7 @@ func (x *ReserveData) String() string {
 func (*ReserveData) ProtoMessage() {}
 
 func (x *ReserveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7602,7 +7698,7 @@ func (x *ReserveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
 func (*ReserveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ReserveData) GetEnvironment() string {
@@ -7659,7 +7755,7 @@ type DataReference struct {
 
 func (x *DataReference) Reset() {
 	*x = DataReference{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7671,7 +7767,7 @@ func (x *DataReference) String() string {
 func (*DataReference) ProtoMessage() {}
 
 func (x *DataReference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7684,7 +7780,7 @@ func (x *DataReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
 func (*DataReference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *DataReference) GetSha256() string {
@@ -7725,7 +7821,7 @@ type RecordData struct {
 
 func (x *RecordData) Reset() {
 	*x = RecordData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7737,7 +7833,7 @@ func (x *RecordData) String() string {
 func (*RecordData) ProtoMessage() {}
 
 func (x *RecordData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7750,7 +7846,7 @@ func (x *RecordData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
 func (*RecordData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RecordData) GetNodeId() string {
@@ -7806,7 +7902,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7818,7 +7914,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7831,7 +7927,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -7867,7 +7963,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7879,7 +7975,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7892,7 +7988,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -7959,7 +8055,7 @@ type ServingFaultValue struct {
 
 func (x *ServingFaultValue) Reset() {
 	*x = ServingFaultValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7971,7 +8067,7 @@ func (x *ServingFaultValue) String() string {
 func (*ServingFaultValue) ProtoMessage() {}
 
 func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7984,7 +8080,7 @@ func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultValue.ProtoReflect.Descriptor instead.
 func (*ServingFaultValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ServingFaultValue) GetKind() string {
@@ -8035,7 +8131,7 @@ type ObserveRows struct {
 
 func (x *ObserveRows) Reset() {
 	*x = ObserveRows{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8047,7 +8143,7 @@ func (x *ObserveRows) String() string {
 func (*ObserveRows) ProtoMessage() {}
 
 func (x *ObserveRows) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8060,7 +8156,7 @@ func (x *ObserveRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveRows.ProtoReflect.Descriptor instead.
 func (*ObserveRows) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ObserveRows) GetEnvironment() string {
@@ -8101,13 +8197,15 @@ type LayerRowsValue struct {
 	// The version of the files of a layer with a freshness check, and when they last changed. From format 7 on.
 	DataVersion     string `protobuf:"bytes,43,opt,name=data_version,json=dataVersion,proto3" json:"data_version,omitempty"`
 	DataChangedAtMs int64  `protobuf:"varint,44,opt,name=data_changed_at_ms,json=dataChangedAtMs,proto3" json:"data_changed_at_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// From format 13 on: the columns that the layer publishes without a list of properties, for each table that it has read.
+	FixedColumns  []*TableColumnsValue `protobuf:"bytes,45,rep,name=fixed_columns,json=fixedColumns,proto3" json:"fixed_columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LayerRowsValue) Reset() {
 	*x = LayerRowsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8119,7 +8217,7 @@ func (x *LayerRowsValue) String() string {
 func (*LayerRowsValue) ProtoMessage() {}
 
 func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8132,7 +8230,7 @@ func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsValue.ProtoReflect.Descriptor instead.
 func (*LayerRowsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *LayerRowsValue) GetLayer() string {
@@ -8205,6 +8303,66 @@ func (x *LayerRowsValue) GetDataChangedAtMs() int64 {
 	return 0
 }
 
+func (x *LayerRowsValue) GetFixedColumns() []*TableColumnsValue {
+	if x != nil {
+		return x.FixedColumns
+	}
+	return nil
+}
+
+// TableColumnsValue has the columns that a table had when a layer first read it.
+type TableColumnsValue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Table         string                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	Columns       []string               `protobuf:"bytes,2,rep,name=columns,proto3" json:"columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableColumnsValue) Reset() {
+	*x = TableColumnsValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableColumnsValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableColumnsValue) ProtoMessage() {}
+
+func (x *TableColumnsValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableColumnsValue.ProtoReflect.Descriptor instead.
+func (*TableColumnsValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *TableColumnsValue) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *TableColumnsValue) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
 // RowFindingValue is something that is wrong with the live rows of a layer.
 type RowFindingValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8217,7 +8375,7 @@ type RowFindingValue struct {
 
 func (x *RowFindingValue) Reset() {
 	*x = RowFindingValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8229,7 +8387,7 @@ func (x *RowFindingValue) String() string {
 func (*RowFindingValue) ProtoMessage() {}
 
 func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8242,7 +8400,7 @@ func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingValue.ProtoReflect.Descriptor instead.
 func (*RowFindingValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RowFindingValue) GetCode() string {
@@ -8276,7 +8434,7 @@ type RecordRemoval struct {
 
 func (x *RecordRemoval) Reset() {
 	*x = RecordRemoval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8288,7 +8446,7 @@ func (x *RecordRemoval) String() string {
 func (*RecordRemoval) ProtoMessage() {}
 
 func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8301,7 +8459,7 @@ func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRemoval.ProtoReflect.Descriptor instead.
 func (*RecordRemoval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RecordRemoval) GetNodeId() string {
@@ -8336,7 +8494,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xa1&\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xe5&\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -8413,7 +8571,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x14record_settings_file\x18d \x01(\v2#.honua.gitops.v1.RecordSettingsFileH\x00R\x12recordSettingsFile\x12Z\n" +
 	"\x15follow_settings_files\x18e \x01(\v2$.honua.gitops.v1.FollowSettingsFilesH\x00R\x13followSettingsFiles\x12S\n" +
 	"\x12remove_environment\x18f \x01(\v2\".honua.gitops.v1.RemoveEnvironmentH\x00R\x11removeEnvironment\x12H\n" +
-	"\x0erecord_commits\x18\x8c\x01 \x01(\v2\x1e.honua.gitops.v1.RecordCommitsH\x00R\rrecordCommitsB\t\n" +
+	"\x0erecord_commits\x18\x8c\x01 \x01(\v2\x1e.honua.gitops.v1.RecordCommitsH\x00R\rrecordCommits\x12B\n" +
+	"\fcompare_head\x18\x8d\x01 \x01(\v2\x1c.honua.gitops.v1.CompareHeadH\x00R\vcompareHeadB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -8688,7 +8847,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
 	"\bservices\x18\x06 \x01(\rR\bservices\x12#\n" +
 	"\rfailed_checks\x18\a \x03(\tR\ffailedChecks\x12\x18\n" +
-	"\alagging\x18\b \x03(\tR\alagging\"\xac\x04\n" +
+	"\alagging\x18\b \x03(\tR\alagging\"\xd1\x04\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -8704,7 +8863,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\twithdrawn\x18  \x03(\x06R\twithdrawn\x12!\n" +
 	"\fserved_again\x18! \x03(\x06R\vservedAgain\x12\x1d\n" +
 	"\n" +
-	"same_files\x18\" \x03(\tR\tsameFiles\"\xb4\x02\n" +
+	"same_files\x18\" \x03(\tR\tsameFiles\x12#\n" +
+	"\rhidden_layers\x18# \x03(\tR\fhiddenLayers\"\x99\x01\n" +
+	"\vCompareHead\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
+	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x16\n" +
+	"\x06digest\x18\x03 \x01(\tR\x06digest\x12#\n" +
+	"\rhidden_layers\x18\x04 \x03(\tR\fhiddenLayers\"\xb4\x02\n" +
 	"\x12RecordSettingsFile\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x16\n" +
@@ -8960,7 +9125,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vObserveRows\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x127\n" +
-	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\xea\x02\n" +
+	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\xb3\x03\n" +
 	"\x0eLayerRowsValue\x12\x14\n" +
 	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x1e\n" +
 	"\n" +
@@ -8973,7 +9138,11 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\tkey_table\x18) \x01(\tR\bkeyTable\x12(\n" +
 	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\x12!\n" +
 	"\fdata_version\x18+ \x01(\tR\vdataVersion\x12+\n" +
-	"\x12data_changed_at_ms\x18, \x01(\x03R\x0fdataChangedAtMs\"Y\n" +
+	"\x12data_changed_at_ms\x18, \x01(\x03R\x0fdataChangedAtMs\x12G\n" +
+	"\rfixed_columns\x18- \x03(\v2\".honua.gitops.v1.TableColumnsValueR\ffixedColumns\"C\n" +
+	"\x11TableColumnsValue\x12\x14\n" +
+	"\x05table\x18\x01 \x01(\tR\x05table\x12\x18\n" +
+	"\acolumns\x18\x02 \x03(\tR\acolumns\"Y\n" +
 	"\x0fRowFindingValue\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
@@ -9013,7 +9182,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),                 // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),                 // 1: honua.gitops.v1.RoleValue
@@ -9057,70 +9226,72 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*AnswerValue)(nil),            // 39: honua.gitops.v1.AnswerValue
 	(*RecordStaging)(nil),          // 40: honua.gitops.v1.RecordStaging
 	(*Activate)(nil),               // 41: honua.gitops.v1.Activate
-	(*RecordSettingsFile)(nil),     // 42: honua.gitops.v1.RecordSettingsFile
-	(*FollowSettingsFiles)(nil),    // 43: honua.gitops.v1.FollowSettingsFiles
-	(*RemoveEnvironment)(nil),      // 44: honua.gitops.v1.RemoveEnvironment
-	(*PolicyComparison)(nil),       // 45: honua.gitops.v1.PolicyComparison
-	(*LayerValue)(nil),             // 46: honua.gitops.v1.LayerValue
-	(*FinishDeployment)(nil),       // 47: honua.gitops.v1.FinishDeployment
-	(*ExpireApproval)(nil),         // 48: honua.gitops.v1.ExpireApproval
-	(*ExpirePause)(nil),            // 49: honua.gitops.v1.ExpirePause
-	(*ServedValue)(nil),            // 50: honua.gitops.v1.ServedValue
-	(*ObserveNode)(nil),            // 51: honua.gitops.v1.ObserveNode
-	(*RegisterNode)(nil),           // 52: honua.gitops.v1.RegisterNode
-	(*ForgetNode)(nil),             // 53: honua.gitops.v1.ForgetNode
-	(*RequestPoll)(nil),            // 54: honua.gitops.v1.RequestPoll
-	(*ApproveCommand)(nil),         // 55: honua.gitops.v1.ApproveCommand
-	(*RejectCommand)(nil),          // 56: honua.gitops.v1.RejectCommand
-	(*CancelCommand)(nil),          // 57: honua.gitops.v1.CancelCommand
-	(*RetryCommand)(nil),           // 58: honua.gitops.v1.RetryCommand
-	(*RollbackCommand)(nil),        // 59: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),           // 60: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),          // 61: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),            // 62: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),          // 63: honua.gitops.v1.RestoreBackup
-	(*RestrictionsValue)(nil),      // 64: honua.gitops.v1.RestrictionsValue
-	(*RaiseFormat)(nil),            // 65: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),          // 66: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),     // 67: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),          // 68: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),            // 69: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),            // 70: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),             // 71: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),     // 72: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),     // 73: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil),    // 74: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),         // 75: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),           // 76: honua.gitops.v1.ReportHealth
-	(*ObserveOutages)(nil),         // 77: honua.gitops.v1.ObserveOutages
-	(*RemindApproval)(nil),         // 78: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),         // 79: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),            // 80: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),          // 81: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),            // 82: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),          // 83: honua.gitops.v1.DataReference
-	(*RecordData)(nil),             // 84: honua.gitops.v1.RecordData
-	(*DetachData)(nil),             // 85: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),         // 86: honua.gitops.v1.RecordProgress
-	(*ServingFaultValue)(nil),      // 87: honua.gitops.v1.ServingFaultValue
-	(*ObserveRows)(nil),            // 88: honua.gitops.v1.ObserveRows
-	(*LayerRowsValue)(nil),         // 89: honua.gitops.v1.LayerRowsValue
-	(*RowFindingValue)(nil),        // 90: honua.gitops.v1.RowFindingValue
-	(*RecordRemoval)(nil),          // 91: honua.gitops.v1.RecordRemoval
-	nil,                            // 92: honua.gitops.v1.SettingsValue.IdentitiesEntry
-	nil,                            // 93: honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	(*CreateCapture)(nil),          // 94: honua.gitops.v1.CreateCapture
-	(*RecordRead)(nil),             // 95: honua.gitops.v1.RecordRead
-	(*RecompareCapture)(nil),       // 96: honua.gitops.v1.RecompareCapture
-	(*PublishCapture)(nil),         // 97: honua.gitops.v1.PublishCapture
-	(*RecordCaptureImports)(nil),   // 98: honua.gitops.v1.RecordCaptureImports
-	(*RequestCapture)(nil),         // 99: honua.gitops.v1.RequestCapture
-	(*ApproveCaptureCommand)(nil),  // 100: honua.gitops.v1.ApproveCaptureCommand
-	(*RejectCaptureCommand)(nil),   // 101: honua.gitops.v1.RejectCaptureCommand
-	(*RollbackCaptureCommand)(nil), // 102: honua.gitops.v1.RollbackCaptureCommand
-	(*EraseCapturesCommand)(nil),   // 103: honua.gitops.v1.EraseCapturesCommand
-	(*IdentifyTable)(nil),          // 104: honua.gitops.v1.IdentifyTable
-	(*CaptureUse)(nil),             // 105: honua.gitops.v1.CaptureUse
+	(*CompareHead)(nil),            // 42: honua.gitops.v1.CompareHead
+	(*RecordSettingsFile)(nil),     // 43: honua.gitops.v1.RecordSettingsFile
+	(*FollowSettingsFiles)(nil),    // 44: honua.gitops.v1.FollowSettingsFiles
+	(*RemoveEnvironment)(nil),      // 45: honua.gitops.v1.RemoveEnvironment
+	(*PolicyComparison)(nil),       // 46: honua.gitops.v1.PolicyComparison
+	(*LayerValue)(nil),             // 47: honua.gitops.v1.LayerValue
+	(*FinishDeployment)(nil),       // 48: honua.gitops.v1.FinishDeployment
+	(*ExpireApproval)(nil),         // 49: honua.gitops.v1.ExpireApproval
+	(*ExpirePause)(nil),            // 50: honua.gitops.v1.ExpirePause
+	(*ServedValue)(nil),            // 51: honua.gitops.v1.ServedValue
+	(*ObserveNode)(nil),            // 52: honua.gitops.v1.ObserveNode
+	(*RegisterNode)(nil),           // 53: honua.gitops.v1.RegisterNode
+	(*ForgetNode)(nil),             // 54: honua.gitops.v1.ForgetNode
+	(*RequestPoll)(nil),            // 55: honua.gitops.v1.RequestPoll
+	(*ApproveCommand)(nil),         // 56: honua.gitops.v1.ApproveCommand
+	(*RejectCommand)(nil),          // 57: honua.gitops.v1.RejectCommand
+	(*CancelCommand)(nil),          // 58: honua.gitops.v1.CancelCommand
+	(*RetryCommand)(nil),           // 59: honua.gitops.v1.RetryCommand
+	(*RollbackCommand)(nil),        // 60: honua.gitops.v1.RollbackCommand
+	(*PauseCommand)(nil),           // 61: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),          // 62: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),            // 63: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),          // 64: honua.gitops.v1.RestoreBackup
+	(*RestrictionsValue)(nil),      // 65: honua.gitops.v1.RestrictionsValue
+	(*RaiseFormat)(nil),            // 66: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),          // 67: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),     // 68: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),          // 69: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),            // 70: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),            // 71: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),             // 72: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),     // 73: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),     // 74: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil),    // 75: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),         // 76: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),           // 77: honua.gitops.v1.ReportHealth
+	(*ObserveOutages)(nil),         // 78: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),         // 79: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),         // 80: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),            // 81: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),          // 82: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),            // 83: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),          // 84: honua.gitops.v1.DataReference
+	(*RecordData)(nil),             // 85: honua.gitops.v1.RecordData
+	(*DetachData)(nil),             // 86: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),         // 87: honua.gitops.v1.RecordProgress
+	(*ServingFaultValue)(nil),      // 88: honua.gitops.v1.ServingFaultValue
+	(*ObserveRows)(nil),            // 89: honua.gitops.v1.ObserveRows
+	(*LayerRowsValue)(nil),         // 90: honua.gitops.v1.LayerRowsValue
+	(*TableColumnsValue)(nil),      // 91: honua.gitops.v1.TableColumnsValue
+	(*RowFindingValue)(nil),        // 92: honua.gitops.v1.RowFindingValue
+	(*RecordRemoval)(nil),          // 93: honua.gitops.v1.RecordRemoval
+	nil,                            // 94: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	nil,                            // 95: honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	(*CreateCapture)(nil),          // 96: honua.gitops.v1.CreateCapture
+	(*RecordRead)(nil),             // 97: honua.gitops.v1.RecordRead
+	(*RecompareCapture)(nil),       // 98: honua.gitops.v1.RecompareCapture
+	(*PublishCapture)(nil),         // 99: honua.gitops.v1.PublishCapture
+	(*RecordCaptureImports)(nil),   // 100: honua.gitops.v1.RecordCaptureImports
+	(*RequestCapture)(nil),         // 101: honua.gitops.v1.RequestCapture
+	(*ApproveCaptureCommand)(nil),  // 102: honua.gitops.v1.ApproveCaptureCommand
+	(*RejectCaptureCommand)(nil),   // 103: honua.gitops.v1.RejectCaptureCommand
+	(*RollbackCaptureCommand)(nil), // 104: honua.gitops.v1.RollbackCaptureCommand
+	(*EraseCapturesCommand)(nil),   // 105: honua.gitops.v1.EraseCapturesCommand
+	(*IdentifyTable)(nil),          // 106: honua.gitops.v1.IdentifyTable
+	(*CaptureUse)(nil),             // 107: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -9130,117 +9301,119 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	38,  // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
 	40,  // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
 	41,  // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
-	47,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
-	48,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
-	51,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
+	48,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
+	49,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
+	52,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
 	15,  // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
-	52,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
-	53,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
-	54,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
-	55,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
-	56,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
-	57,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
-	58,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
-	59,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	60,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	61,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	53,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
+	54,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
+	55,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
+	56,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
+	57,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
+	58,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
+	59,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
+	60,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
+	61,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	62,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
 	8,   // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
-	49,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	68,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	70,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	72,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	73,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	74,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	66,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	62,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	63,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	65,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	75,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	76,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	78,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	79,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	80,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	50,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
+	69,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	71,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	73,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	74,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	75,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	67,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	63,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	64,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	66,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	76,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	77,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	79,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	80,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	81,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,   // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,   // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	23,  // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	24,  // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	82,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	84,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	85,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	86,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	83,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	85,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	86,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	87,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
 	29,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
 	31,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
 	33,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
 	35,  // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
 	34,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
 	20,  // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
-	77,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	94,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
-	95,  // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
-	96,  // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
-	97,  // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
-	98,  // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
-	99,  // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
-	100, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
-	101, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
-	102, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
-	103, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
-	104, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
-	88,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	91,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
-	42,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
-	43,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
-	44,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
+	78,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	96,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
+	97,  // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
+	98,  // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
+	99,  // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
+	100, // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
+	101, // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
+	102, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
+	103, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
+	104, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
+	105, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
+	106, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
+	89,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	93,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	43,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
+	44,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
+	45,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
 	17,  // 68: honua.gitops.v1.Payload.record_commits:type_name -> honua.gitops.v1.RecordCommits
-	13,  // 69: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,   // 70: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10,  // 71: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,   // 72: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12,  // 73: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11,  // 74: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	92,  // 75: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14,  // 76: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13,  // 77: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	22,  // 78: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18,  // 79: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
-	19,  // 80: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
-	21,  // 81: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	26,  // 82: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,   // 83: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,   // 84: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	36,  // 85: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	28,  // 86: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	0,   // 87: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	30,  // 88: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	28,  // 89: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	26,  // 90: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	32,  // 91: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	37,  // 92: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	39,  // 93: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	46,  // 94: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	105, // 95: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
-	45,  // 96: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	93,  // 97: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	13,  // 98: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
-	9,   // 99: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
-	39,  // 100: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	87,  // 101: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	50,  // 102: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	105, // 103: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
-	64,  // 104: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	67,  // 105: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	69,  // 106: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,   // 107: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	71,  // 108: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,   // 109: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	83,  // 110: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	89,  // 111: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	90,  // 112: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	113, // [113:113] is the sub-list for method output_type
-	113, // [113:113] is the sub-list for method input_type
-	113, // [113:113] is the sub-list for extension type_name
-	113, // [113:113] is the sub-list for extension extendee
-	0,   // [0:113] is the sub-list for field type_name
+	42,  // 69: honua.gitops.v1.Payload.compare_head:type_name -> honua.gitops.v1.CompareHead
+	13,  // 70: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 71: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 72: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 73: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 74: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 75: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	94,  // 76: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 77: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 78: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	22,  // 79: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 80: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
+	19,  // 81: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
+	21,  // 82: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	26,  // 83: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 84: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 85: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	36,  // 86: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	28,  // 87: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	0,   // 88: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	30,  // 89: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	28,  // 90: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	26,  // 91: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	32,  // 92: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	37,  // 93: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	39,  // 94: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	47,  // 95: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	107, // 96: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	46,  // 97: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	95,  // 98: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	13,  // 99: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
+	9,   // 100: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
+	39,  // 101: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	88,  // 102: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	51,  // 103: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	107, // 104: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	65,  // 105: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	68,  // 106: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	70,  // 107: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 108: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	72,  // 109: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 110: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	84,  // 111: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	90,  // 112: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	92,  // 113: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	91,  // 114: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
+	115, // [115:115] is the sub-list for method output_type
+	115, // [115:115] is the sub-list for method input_type
+	115, // [115:115] is the sub-list for extension type_name
+	115, // [115:115] is the sub-list for extension extendee
+	0,   // [0:115] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -9318,6 +9491,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_FollowSettingsFiles)(nil),
 		(*Payload_RemoveEnvironment)(nil),
 		(*Payload_RecordCommits)(nil),
+		(*Payload_CompareHead)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -9325,7 +9499,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   91,
+			NumMessages:   93,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

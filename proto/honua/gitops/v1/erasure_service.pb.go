@@ -37,10 +37,12 @@ type EraseCapturesRequest struct {
 	ConfirmRefreshed bool `protobuf:"varint,8,opt,name=confirm_refreshed,json=confirmRefreshed,proto3" json:"confirm_refreshed,omitempty"`
 	// A filter in CQL2 text for the rows that must be gone. The captures of the layer's own tables are searched for them
 	// first, and nothing is erased if the filter cannot be tested. To verify the erasure, send it again in a dry run once
-	// the tables have been read. It is never logged or stored.
-	Where         string `protobuf:"bytes,9,opt,name=where,proto3" json:"where,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// the tables have been read. It is never logged, and the cluster stores only a 24-bit hash of it.
+	Where string `protobuf:"bytes,9,opt,name=where,proto3" json:"where,omitempty"`
+	// Also erase if that deletes captures of other environments. Without it, such a request is refused.
+	AllEnvironments bool `protobuf:"varint,10,opt,name=all_environments,json=allEnvironments,proto3" json:"all_environments,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *EraseCapturesRequest) Reset() {
@@ -136,6 +138,13 @@ func (x *EraseCapturesRequest) GetWhere() string {
 	return ""
 }
 
+func (x *EraseCapturesRequest) GetAllEnvironments() bool {
+	if x != nil {
+		return x.AllEnvironments
+	}
+	return false
+}
+
 type EraseCapturesResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Tables []*ErasedTable         `protobuf:"bytes,1,rep,name=tables,proto3" json:"tables,omitempty"`
@@ -224,10 +233,12 @@ type ErasedTable struct {
 	Files []string `protobuf:"bytes,3,rep,name=files,proto3" json:"files,omitempty"`
 	// The table is read again.
 	Reading bool `protobuf:"varint,4,opt,name=reading,proto3" json:"reading,omitempty"`
-	// The digest of the rows that are served, before this request takes effect. Empty if none are served.
+	// The digest of the rows that are served, before this request first took effect. Empty if none are served.
 	ServedRows string `protobuf:"bytes,5,opt,name=served_rows,json=servedRows,proto3" json:"served_rows,omitempty"`
 	// Set if the request has a filter, and the table is one of the layer's own.
-	Search        *RowSearch `protobuf:"bytes,6,opt,name=search,proto3" json:"search,omitempty"`
+	Search *RowSearch `protobuf:"bytes,6,opt,name=search,proto3" json:"search,omitempty"`
+	// The table is one of the layer's own, and not one that only shares rows with them.
+	Own           bool `protobuf:"varint,7,opt,name=own,proto3" json:"own,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -304,6 +315,13 @@ func (x *ErasedTable) GetSearch() *RowSearch {
 	return nil
 }
 
+func (x *ErasedTable) GetOwn() bool {
+	if x != nil {
+		return x.Own
+	}
+	return false
+}
+
 // RowSearch is the result of testing a filter on the served, waiting and retained captures of a table, including the rows
 // that layers hide. If found_in and error are empty, no capture has a matching row.
 type RowSearch struct {
@@ -314,7 +332,7 @@ type RowSearch struct {
 	Error string `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
 	// The table serves no capture that was read since its last erasure, so the database may still have the rows.
 	Unread bool `protobuf:"varint,3,opt,name=unread,proto3" json:"unread,omitempty"`
-	// The same filter matched a capture of this table in an earlier request to this node, since the node started.
+	// The same filter matched a capture of this table in one of its last 16 erasures.
 	MatchedEarlier bool `protobuf:"varint,4,opt,name=matched_earlier,json=matchedEarlier,proto3" json:"matched_earlier,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -382,7 +400,7 @@ var File_honua_gitops_v1_erasure_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
 	"\n" +
-	"%honua/gitops/v1/erasure_service.proto\x12\x0fhonua.gitops.v1\"\x96\x02\n" +
+	"%honua/gitops/v1/erasure_service.proto\x12\x0fhonua.gitops.v1\"\xc1\x02\n" +
 	"\x14EraseCapturesRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
@@ -394,14 +412,16 @@ const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
 	"\n" +
 	"all_tables\x18\a \x01(\bR\tallTables\x12+\n" +
 	"\x11confirm_refreshed\x18\b \x01(\bR\x10confirmRefreshed\x12\x14\n" +
-	"\x05where\x18\t \x01(\tR\x05where\"\xfa\x01\n" +
+	"\x05where\x18\t \x01(\tR\x05where\x12)\n" +
+	"\x10all_environments\x18\n" +
+	" \x01(\bR\x0fallEnvironments\"\xfa\x01\n" +
 	"\x15EraseCapturesResponse\x124\n" +
 	"\x06tables\x18\x01 \x03(\v2\x1c.honua.gitops.v1.ErasedTableR\x06tables\x12-\n" +
 	"\x12other_environments\x18\x02 \x03(\tR\x11otherEnvironments\x12\x18\n" +
 	"\arequest\x18\x03 \x01(\x04R\arequest\x12#\n" +
 	"\rapplied_index\x18\x04 \x01(\x04R\fappliedIndex\x12=\n" +
 	"\vnot_covered\x18\x05 \x03(\v2\x1c.honua.gitops.v1.ErasedTableR\n" +
-	"notCovered\"\xc8\x01\n" +
+	"notCovered\"\xda\x01\n" +
 	"\vErasedTable\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -409,7 +429,8 @@ const file_honua_gitops_v1_erasure_service_proto_rawDesc = "" +
 	"\areading\x18\x04 \x01(\bR\areading\x12\x1f\n" +
 	"\vserved_rows\x18\x05 \x01(\tR\n" +
 	"servedRows\x122\n" +
-	"\x06search\x18\x06 \x01(\v2\x1a.honua.gitops.v1.RowSearchR\x06search\"}\n" +
+	"\x06search\x18\x06 \x01(\v2\x1a.honua.gitops.v1.RowSearchR\x06search\x12\x10\n" +
+	"\x03own\x18\a \x01(\bR\x03own\"}\n" +
 	"\tRowSearch\x12\x19\n" +
 	"\bfound_in\x18\x01 \x01(\tR\afoundIn\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x16\n" +

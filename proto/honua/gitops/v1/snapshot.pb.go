@@ -1750,53 +1750,58 @@ func (x *GateRecord) GetFeeds() string {
 }
 
 type EnvironmentRecord struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Name            string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Branch          string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
-	Sequence        uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	LastActivation  uint64                 `protobuf:"varint,4,opt,name=last_activation,json=lastActivation,proto3" json:"last_activation,omitempty"`
-	Active          *ActiveRecord          `protobuf:"bytes,5,opt,name=active,proto3" json:"active,omitempty"`
-	LatestCommit    string                 `protobuf:"bytes,6,opt,name=latest_commit,json=latestCommit,proto3" json:"latest_commit,omitempty"`
-	LatestDigest    string                 `protobuf:"bytes,7,opt,name=latest_digest,json=latestDigest,proto3" json:"latest_digest,omitempty"`
-	SyncedCommit    string                 `protobuf:"bytes,8,opt,name=synced_commit,json=syncedCommit,proto3" json:"synced_commit,omitempty"`
-	LastPoll        int64                  `protobuf:"varint,9,opt,name=last_poll,json=lastPoll,proto3" json:"last_poll,omitempty"`
-	NextPoll        int64                  `protobuf:"varint,10,opt,name=next_poll,json=nextPoll,proto3" json:"next_poll,omitempty"`
-	PollRequested   uint64                 `protobuf:"varint,11,opt,name=poll_requested,json=pollRequested,proto3" json:"poll_requested,omitempty"`
-	PollDone        uint64                 `protobuf:"varint,12,opt,name=poll_done,json=pollDone,proto3" json:"poll_done,omitempty"`
-	PollErrorCode   string                 `protobuf:"bytes,13,opt,name=poll_error_code,json=pollErrorCode,proto3" json:"poll_error_code,omitempty"`
-	PollError       string                 `protobuf:"bytes,14,opt,name=poll_error,json=pollError,proto3" json:"poll_error,omitempty"`
-	Pause           *PauseRecord           `protobuf:"bytes,15,opt,name=pause,proto3" json:"pause,omitempty"`
-	Operation       *OperationRecord       `protobuf:"bytes,16,opt,name=operation,proto3" json:"operation,omitempty"`
-	LastOutcome     *OutcomeRecord         `protobuf:"bytes,17,opt,name=last_outcome,json=lastOutcome,proto3" json:"last_outcome,omitempty"`
-	Waiting         []string               `protobuf:"bytes,18,rep,name=waiting,proto3" json:"waiting,omitempty"`
-	CurrentId       string                 `protobuf:"bytes,19,opt,name=current_id,json=currentId,proto3" json:"current_id,omitempty"`
-	LastCompletedId string                 `protobuf:"bytes,20,opt,name=last_completed_id,json=lastCompletedId,proto3" json:"last_completed_id,omitempty"`
-	AfterRollback   bool                   `protobuf:"varint,21,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
-	Health          RecordedHealth         `protobuf:"varint,22,opt,name=health,proto3,enum=honua.gitops.v1.RecordedHealth" json:"health,omitempty"`
-	HealthMessage   string                 `protobuf:"bytes,23,opt,name=health_message,json=healthMessage,proto3" json:"health_message,omitempty"`
-	Counters        *CountersRecord        `protobuf:"bytes,24,opt,name=counters,proto3" json:"counters,omitempty"`
-	Changed         uint64                 `protobuf:"varint,25,opt,name=changed,proto3" json:"changed,omitempty"`
-	Retired         bool                   `protobuf:"varint,26,opt,name=retired,proto3" json:"retired,omitempty"`
-	Kept            []string               `protobuf:"bytes,27,rep,name=kept,proto3" json:"kept,omitempty"`
-	Faults          []*FaultRecord         `protobuf:"bytes,28,rep,name=faults,proto3" json:"faults,omitempty"`
-	Troubled        bool                   `protobuf:"varint,29,opt,name=troubled,proto3" json:"troubled,omitempty"`
-	TurnedAt        int64                  `protobuf:"varint,30,opt,name=turned_at,json=turnedAt,proto3" json:"turned_at,omitempty"`
-	HealthySince    int64                  `protobuf:"varint,31,opt,name=healthy_since,json=healthySince,proto3" json:"healthy_since,omitempty"`
-	AilingSince     int64                  `protobuf:"varint,32,opt,name=ailing_since,json=ailingSince,proto3" json:"ailing_since,omitempty"`
-	LatestTag       string                 `protobuf:"bytes,33,opt,name=latest_tag,json=latestTag,proto3" json:"latest_tag,omitempty"`
-	TaggedCommit    string                 `protobuf:"bytes,34,opt,name=tagged_commit,json=taggedCommit,proto3" json:"tagged_commit,omitempty"`
-	TrialIndex      uint64                 `protobuf:"varint,35,opt,name=trial_index,json=trialIndex,proto3" json:"trial_index,omitempty"`
-	Head            string                 `protobuf:"bytes,36,opt,name=head,proto3" json:"head,omitempty"`
-	Planning        *PlanningRecord        `protobuf:"bytes,37,opt,name=planning,proto3" json:"planning,omitempty"`
-	LayerOutages    []*LayerOutageRecord   `protobuf:"bytes,50,rep,name=layer_outages,json=layerOutages,proto3" json:"layer_outages,omitempty"`
-	AilingAnnounced bool                   `protobuf:"varint,51,opt,name=ailing_announced,json=ailingAnnounced,proto3" json:"ailing_announced,omitempty"`
-	Skipped         []string               `protobuf:"bytes,52,rep,name=skipped,proto3" json:"skipped,omitempty"`
-	AwaitedPoll     uint64                 `protobuf:"varint,53,opt,name=awaited_poll,json=awaitedPoll,proto3" json:"awaited_poll,omitempty"`
-	Removed         bool                   `protobuf:"varint,54,opt,name=removed,proto3" json:"removed,omitempty"`
-	EndedPauses     *EndedPausesRecord     `protobuf:"bytes,55,opt,name=ended_pauses,json=endedPauses,proto3" json:"ended_pauses,omitempty"`
-	Withdrawals     []*WithdrawalRecord    `protobuf:"bytes,56,rep,name=withdrawals,proto3" json:"withdrawals,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state              protoimpl.MessageState `protogen:"open.v1"`
+	Name               string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Branch             string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`
+	Sequence           uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	LastActivation     uint64                 `protobuf:"varint,4,opt,name=last_activation,json=lastActivation,proto3" json:"last_activation,omitempty"`
+	Active             *ActiveRecord          `protobuf:"bytes,5,opt,name=active,proto3" json:"active,omitempty"`
+	LatestCommit       string                 `protobuf:"bytes,6,opt,name=latest_commit,json=latestCommit,proto3" json:"latest_commit,omitempty"`
+	LatestDigest       string                 `protobuf:"bytes,7,opt,name=latest_digest,json=latestDigest,proto3" json:"latest_digest,omitempty"`
+	SyncedCommit       string                 `protobuf:"bytes,8,opt,name=synced_commit,json=syncedCommit,proto3" json:"synced_commit,omitempty"`
+	LastPoll           int64                  `protobuf:"varint,9,opt,name=last_poll,json=lastPoll,proto3" json:"last_poll,omitempty"`
+	NextPoll           int64                  `protobuf:"varint,10,opt,name=next_poll,json=nextPoll,proto3" json:"next_poll,omitempty"`
+	PollRequested      uint64                 `protobuf:"varint,11,opt,name=poll_requested,json=pollRequested,proto3" json:"poll_requested,omitempty"`
+	PollDone           uint64                 `protobuf:"varint,12,opt,name=poll_done,json=pollDone,proto3" json:"poll_done,omitempty"`
+	PollErrorCode      string                 `protobuf:"bytes,13,opt,name=poll_error_code,json=pollErrorCode,proto3" json:"poll_error_code,omitempty"`
+	PollError          string                 `protobuf:"bytes,14,opt,name=poll_error,json=pollError,proto3" json:"poll_error,omitempty"`
+	Pause              *PauseRecord           `protobuf:"bytes,15,opt,name=pause,proto3" json:"pause,omitempty"`
+	Operation          *OperationRecord       `protobuf:"bytes,16,opt,name=operation,proto3" json:"operation,omitempty"`
+	LastOutcome        *OutcomeRecord         `protobuf:"bytes,17,opt,name=last_outcome,json=lastOutcome,proto3" json:"last_outcome,omitempty"`
+	Waiting            []string               `protobuf:"bytes,18,rep,name=waiting,proto3" json:"waiting,omitempty"`
+	CurrentId          string                 `protobuf:"bytes,19,opt,name=current_id,json=currentId,proto3" json:"current_id,omitempty"`
+	LastCompletedId    string                 `protobuf:"bytes,20,opt,name=last_completed_id,json=lastCompletedId,proto3" json:"last_completed_id,omitempty"`
+	AfterRollback      bool                   `protobuf:"varint,21,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
+	Health             RecordedHealth         `protobuf:"varint,22,opt,name=health,proto3,enum=honua.gitops.v1.RecordedHealth" json:"health,omitempty"`
+	HealthMessage      string                 `protobuf:"bytes,23,opt,name=health_message,json=healthMessage,proto3" json:"health_message,omitempty"`
+	Counters           *CountersRecord        `protobuf:"bytes,24,opt,name=counters,proto3" json:"counters,omitempty"`
+	Changed            uint64                 `protobuf:"varint,25,opt,name=changed,proto3" json:"changed,omitempty"`
+	Retired            bool                   `protobuf:"varint,26,opt,name=retired,proto3" json:"retired,omitempty"`
+	Kept               []string               `protobuf:"bytes,27,rep,name=kept,proto3" json:"kept,omitempty"`
+	Faults             []*FaultRecord         `protobuf:"bytes,28,rep,name=faults,proto3" json:"faults,omitempty"`
+	Troubled           bool                   `protobuf:"varint,29,opt,name=troubled,proto3" json:"troubled,omitempty"`
+	TurnedAt           int64                  `protobuf:"varint,30,opt,name=turned_at,json=turnedAt,proto3" json:"turned_at,omitempty"`
+	HealthySince       int64                  `protobuf:"varint,31,opt,name=healthy_since,json=healthySince,proto3" json:"healthy_since,omitempty"`
+	AilingSince        int64                  `protobuf:"varint,32,opt,name=ailing_since,json=ailingSince,proto3" json:"ailing_since,omitempty"`
+	LatestTag          string                 `protobuf:"bytes,33,opt,name=latest_tag,json=latestTag,proto3" json:"latest_tag,omitempty"`
+	TaggedCommit       string                 `protobuf:"bytes,34,opt,name=tagged_commit,json=taggedCommit,proto3" json:"tagged_commit,omitempty"`
+	TrialIndex         uint64                 `protobuf:"varint,35,opt,name=trial_index,json=trialIndex,proto3" json:"trial_index,omitempty"`
+	Head               string                 `protobuf:"bytes,36,opt,name=head,proto3" json:"head,omitempty"`
+	Planning           *PlanningRecord        `protobuf:"bytes,37,opt,name=planning,proto3" json:"planning,omitempty"`
+	LayerOutages       []*LayerOutageRecord   `protobuf:"bytes,50,rep,name=layer_outages,json=layerOutages,proto3" json:"layer_outages,omitempty"`
+	AilingAnnounced    bool                   `protobuf:"varint,51,opt,name=ailing_announced,json=ailingAnnounced,proto3" json:"ailing_announced,omitempty"`
+	Skipped            []string               `protobuf:"bytes,52,rep,name=skipped,proto3" json:"skipped,omitempty"`
+	AwaitedPoll        uint64                 `protobuf:"varint,53,opt,name=awaited_poll,json=awaitedPoll,proto3" json:"awaited_poll,omitempty"`
+	Removed            bool                   `protobuf:"varint,54,opt,name=removed,proto3" json:"removed,omitempty"`
+	EndedPauses        *EndedPausesRecord     `protobuf:"bytes,55,opt,name=ended_pauses,json=endedPauses,proto3" json:"ended_pauses,omitempty"`
+	Withdrawals        []*WithdrawalRecord    `protobuf:"bytes,56,rep,name=withdrawals,proto3" json:"withdrawals,omitempty"`
+	HiddenLayers       []string               `protobuf:"bytes,57,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
+	AwaitsHead         bool                   `protobuf:"varint,58,opt,name=awaits_head,json=awaitsHead,proto3" json:"awaits_head,omitempty"`
+	PrivateUntilResume bool                   `protobuf:"varint,59,opt,name=private_until_resume,json=privateUntilResume,proto3" json:"private_until_resume,omitempty"`
+	ComparedHead       string                 `protobuf:"bytes,60,opt,name=compared_head,json=comparedHead,proto3" json:"compared_head,omitempty"`
+	Upgraded           bool                   `protobuf:"varint,61,opt,name=upgraded,proto3" json:"upgraded,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *EnvironmentRecord) Reset() {
@@ -2135,6 +2140,41 @@ func (x *EnvironmentRecord) GetWithdrawals() []*WithdrawalRecord {
 		return x.Withdrawals
 	}
 	return nil
+}
+
+func (x *EnvironmentRecord) GetHiddenLayers() []string {
+	if x != nil {
+		return x.HiddenLayers
+	}
+	return nil
+}
+
+func (x *EnvironmentRecord) GetAwaitsHead() bool {
+	if x != nil {
+		return x.AwaitsHead
+	}
+	return false
+}
+
+func (x *EnvironmentRecord) GetPrivateUntilResume() bool {
+	if x != nil {
+		return x.PrivateUntilResume
+	}
+	return false
+}
+
+func (x *EnvironmentRecord) GetComparedHead() string {
+	if x != nil {
+		return x.ComparedHead
+	}
+	return ""
+}
+
+func (x *EnvironmentRecord) GetUpgraded() bool {
+	if x != nil {
+		return x.Upgraded
+	}
+	return false
 }
 
 // WithdrawalRecord has the digests of layers that one rollback withdrew, and that were not served since. From format 12 on.
@@ -6628,40 +6668,41 @@ func (x *EventRecord) GetCaptureId() string {
 
 // CapturedTableRecord is a table of which an environment serves captures.
 type CapturedTableRecord struct {
-	state              protoimpl.MessageState `protogen:"open.v1"`
-	Environment        string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	Name               string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Sequence           uint64                 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	Use                *TableUseRecord        `protobuf:"bytes,4,opt,name=use,proto3" json:"use,omitempty"`
-	Previous           *TableUseRecord        `protobuf:"bytes,5,opt,name=previous,proto3" json:"previous,omitempty"`
-	Waiting            string                 `protobuf:"bytes,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	AfterRollback      bool                   `protobuf:"varint,7,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
-	Requested          uint64                 `protobuf:"varint,8,opt,name=requested,proto3" json:"requested,omitempty"`
-	Requesters         []string               `protobuf:"bytes,9,rep,name=requesters,proto3" json:"requesters,omitempty"`
-	Answered           uint64                 `protobuf:"varint,10,opt,name=answered,proto3" json:"answered,omitempty"`
-	Answer             string                 `protobuf:"bytes,11,opt,name=answer,proto3" json:"answer,omitempty"`
-	AnswerError        string                 `protobuf:"bytes,12,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
-	Failure            string                 `protobuf:"bytes,13,opt,name=failure,proto3" json:"failure,omitempty"`
-	FailedSince        int64                  `protobuf:"varint,14,opt,name=failed_since,json=failedSince,proto3" json:"failed_since,omitempty"`
-	ReadAt             int64                  `protobuf:"varint,15,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
-	Failed             string                 `protobuf:"bytes,16,opt,name=failed,proto3" json:"failed,omitempty"`
-	Rejected           string                 `protobuf:"bytes,17,opt,name=rejected,proto3" json:"rejected,omitempty"`
-	RejectedAt         int64                  `protobuf:"varint,18,opt,name=rejected_at,json=rejectedAt,proto3" json:"rejected_at,omitempty"`
-	Origins            []string               `protobuf:"bytes,19,rep,name=origins,proto3" json:"origins,omitempty"`
-	Predecessors       []string               `protobuf:"bytes,20,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
-	LockedSince        int64                  `protobuf:"varint,21,opt,name=locked_since,json=lockedSince,proto3" json:"locked_since,omitempty"`
-	CheckedFor         string                 `protobuf:"bytes,22,opt,name=checked_for,json=checkedFor,proto3" json:"checked_for,omitempty"`
-	Layers             []string               `protobuf:"bytes,23,rep,name=layers,proto3" json:"layers,omitempty"`
-	Relations          []string               `protobuf:"bytes,24,rep,name=relations,proto3" json:"relations,omitempty"`
-	BaseTables         []string               `protobuf:"bytes,25,rep,name=base_tables,json=baseTables,proto3" json:"base_tables,omitempty"`
-	Unidentified       bool                   `protobuf:"varint,26,opt,name=unidentified,proto3" json:"unidentified,omitempty"`
-	Dormant            bool                   `protobuf:"varint,27,opt,name=dormant,proto3" json:"dormant,omitempty"`
-	AfterApproveAlways bool                   `protobuf:"varint,28,opt,name=after_approve_always,json=afterApproveAlways,proto3" json:"after_approve_always,omitempty"`
-	AfterRemoval       bool                   `protobuf:"varint,29,opt,name=after_removal,json=afterRemoval,proto3" json:"after_removal,omitempty"`
-	AcceptedContent    string                 `protobuf:"bytes,30,opt,name=accepted_content,json=acceptedContent,proto3" json:"accepted_content,omitempty"`
-	RefusedFor         string                 `protobuf:"bytes,31,opt,name=refused_for,json=refusedFor,proto3" json:"refused_for,omitempty"`
-	Unrefreshed        []string               `protobuf:"bytes,32,rep,name=unrefreshed,proto3" json:"unrefreshed,omitempty"`
-	RefreshConfirmed   bool                   `protobuf:"varint,33,opt,name=refresh_confirmed,json=refreshConfirmed,proto3" json:"refresh_confirmed,omitempty"`
+	state              protoimpl.MessageState   `protogen:"open.v1"`
+	Environment        string                   `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Name               string                   `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Sequence           uint64                   `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	Use                *TableUseRecord          `protobuf:"bytes,4,opt,name=use,proto3" json:"use,omitempty"`
+	Previous           *TableUseRecord          `protobuf:"bytes,5,opt,name=previous,proto3" json:"previous,omitempty"`
+	Waiting            string                   `protobuf:"bytes,6,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	AfterRollback      bool                     `protobuf:"varint,7,opt,name=after_rollback,json=afterRollback,proto3" json:"after_rollback,omitempty"`
+	Requested          uint64                   `protobuf:"varint,8,opt,name=requested,proto3" json:"requested,omitempty"`
+	Requesters         []string                 `protobuf:"bytes,9,rep,name=requesters,proto3" json:"requesters,omitempty"`
+	Answered           uint64                   `protobuf:"varint,10,opt,name=answered,proto3" json:"answered,omitempty"`
+	Answer             string                   `protobuf:"bytes,11,opt,name=answer,proto3" json:"answer,omitempty"`
+	AnswerError        string                   `protobuf:"bytes,12,opt,name=answer_error,json=answerError,proto3" json:"answer_error,omitempty"`
+	Failure            string                   `protobuf:"bytes,13,opt,name=failure,proto3" json:"failure,omitempty"`
+	FailedSince        int64                    `protobuf:"varint,14,opt,name=failed_since,json=failedSince,proto3" json:"failed_since,omitempty"`
+	ReadAt             int64                    `protobuf:"varint,15,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
+	Failed             string                   `protobuf:"bytes,16,opt,name=failed,proto3" json:"failed,omitempty"`
+	Rejected           string                   `protobuf:"bytes,17,opt,name=rejected,proto3" json:"rejected,omitempty"`
+	RejectedAt         int64                    `protobuf:"varint,18,opt,name=rejected_at,json=rejectedAt,proto3" json:"rejected_at,omitempty"`
+	Origins            []string                 `protobuf:"bytes,19,rep,name=origins,proto3" json:"origins,omitempty"`
+	Predecessors       []string                 `protobuf:"bytes,20,rep,name=predecessors,proto3" json:"predecessors,omitempty"`
+	LockedSince        int64                    `protobuf:"varint,21,opt,name=locked_since,json=lockedSince,proto3" json:"locked_since,omitempty"`
+	CheckedFor         string                   `protobuf:"bytes,22,opt,name=checked_for,json=checkedFor,proto3" json:"checked_for,omitempty"`
+	Layers             []string                 `protobuf:"bytes,23,rep,name=layers,proto3" json:"layers,omitempty"`
+	Relations          []string                 `protobuf:"bytes,24,rep,name=relations,proto3" json:"relations,omitempty"`
+	BaseTables         []string                 `protobuf:"bytes,25,rep,name=base_tables,json=baseTables,proto3" json:"base_tables,omitempty"`
+	Unidentified       bool                     `protobuf:"varint,26,opt,name=unidentified,proto3" json:"unidentified,omitempty"`
+	Dormant            bool                     `protobuf:"varint,27,opt,name=dormant,proto3" json:"dormant,omitempty"`
+	AfterApproveAlways bool                     `protobuf:"varint,28,opt,name=after_approve_always,json=afterApproveAlways,proto3" json:"after_approve_always,omitempty"`
+	AfterRemoval       bool                     `protobuf:"varint,29,opt,name=after_removal,json=afterRemoval,proto3" json:"after_removal,omitempty"`
+	AcceptedContent    string                   `protobuf:"bytes,30,opt,name=accepted_content,json=acceptedContent,proto3" json:"accepted_content,omitempty"`
+	RefusedFor         string                   `protobuf:"bytes,31,opt,name=refused_for,json=refusedFor,proto3" json:"refused_for,omitempty"`
+	Unrefreshed        []string                 `protobuf:"bytes,32,rep,name=unrefreshed,proto3" json:"unrefreshed,omitempty"`
+	RefreshConfirmed   bool                     `protobuf:"varint,33,opt,name=refresh_confirmed,json=refreshConfirmed,proto3" json:"refresh_confirmed,omitempty"`
+	Evidence           []*ErasureEvidenceRecord `protobuf:"bytes,34,rep,name=evidence,proto3" json:"evidence,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -6927,6 +6968,66 @@ func (x *CapturedTableRecord) GetRefreshConfirmed() bool {
 	return false
 }
 
+func (x *CapturedTableRecord) GetEvidence() []*ErasureEvidenceRecord {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+// ErasureEvidenceRecord is what an erasure saw of a table before it deleted the captures.
+type ErasureEvidenceRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Fingerprint   uint32                 `protobuf:"varint,1,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	Rows          string                 `protobuf:"bytes,2,opt,name=rows,proto3" json:"rows,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ErasureEvidenceRecord) Reset() {
+	*x = ErasureEvidenceRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ErasureEvidenceRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ErasureEvidenceRecord) ProtoMessage() {}
+
+func (x *ErasureEvidenceRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ErasureEvidenceRecord.ProtoReflect.Descriptor instead.
+func (*ErasureEvidenceRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *ErasureEvidenceRecord) GetFingerprint() uint32 {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return 0
+}
+
+func (x *ErasureEvidenceRecord) GetRows() string {
+	if x != nil {
+		return x.Rows
+	}
+	return ""
+}
+
 // ErasureRecord says that a table's captures up to a time must be forgotten.
 type ErasureRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6941,7 +7042,7 @@ type ErasureRecord struct {
 
 func (x *ErasureRecord) Reset() {
 	*x = ErasureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6953,7 +7054,7 @@ func (x *ErasureRecord) String() string {
 func (*ErasureRecord) ProtoMessage() {}
 
 func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6966,7 +7067,7 @@ func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureRecord.ProtoReflect.Descriptor instead.
 func (*ErasureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ErasureRecord) GetOrigin() string {
@@ -7016,7 +7117,7 @@ type TableUseRecord struct {
 
 func (x *TableUseRecord) Reset() {
 	*x = TableUseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7028,7 +7129,7 @@ func (x *TableUseRecord) String() string {
 func (*TableUseRecord) ProtoMessage() {}
 
 func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7041,7 +7142,7 @@ func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUseRecord.ProtoReflect.Descriptor instead.
 func (*TableUseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *TableUseRecord) GetCaptureId() string {
@@ -7107,7 +7208,7 @@ type CaptureRecord struct {
 
 func (x *CaptureRecord) Reset() {
 	*x = CaptureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7119,7 +7220,7 @@ func (x *CaptureRecord) String() string {
 func (*CaptureRecord) ProtoMessage() {}
 
 func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7132,7 +7233,7 @@ func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureRecord.ProtoReflect.Descriptor instead.
 func (*CaptureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *CaptureRecord) GetId() string {
@@ -7391,7 +7492,7 @@ type CaptureComparisonRecord struct {
 
 func (x *CaptureComparisonRecord) Reset() {
 	*x = CaptureComparisonRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7403,7 +7504,7 @@ func (x *CaptureComparisonRecord) String() string {
 func (*CaptureComparisonRecord) ProtoMessage() {}
 
 func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7416,7 +7517,7 @@ func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureComparisonRecord.ProtoReflect.Descriptor instead.
 func (*CaptureComparisonRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CaptureComparisonRecord) GetRisk() RecordedRisk {
@@ -7545,7 +7646,7 @@ type OutageRecord struct {
 
 func (x *OutageRecord) Reset() {
 	*x = OutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7557,7 +7658,7 @@ func (x *OutageRecord) String() string {
 func (*OutageRecord) ProtoMessage() {}
 
 func (x *OutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7570,7 +7671,7 @@ func (x *OutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
 func (*OutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OutageRecord) GetSubject() string {
@@ -7626,7 +7727,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7638,7 +7739,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7651,7 +7752,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -7776,7 +7877,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7788,7 +7889,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7801,7 +7902,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -7828,7 +7929,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7840,7 +7941,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7853,7 +7954,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -7880,7 +7981,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7892,7 +7993,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7905,7 +8006,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -7934,7 +8035,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7946,7 +8047,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7959,7 +8060,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -8000,7 +8101,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8012,7 +8113,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8025,7 +8126,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -8101,7 +8202,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8113,7 +8214,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8126,7 +8227,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -8154,7 +8255,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8166,7 +8267,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8179,7 +8280,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -8207,7 +8308,7 @@ type LayerTimesRecord struct {
 
 func (x *LayerTimesRecord) Reset() {
 	*x = LayerTimesRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8219,7 +8320,7 @@ func (x *LayerTimesRecord) String() string {
 func (*LayerTimesRecord) ProtoMessage() {}
 
 func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8232,7 +8333,7 @@ func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *LayerTimesRecord) GetEnvironment() string {
@@ -8259,7 +8360,7 @@ type LayerTimeRecord struct {
 
 func (x *LayerTimeRecord) Reset() {
 	*x = LayerTimeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8271,7 +8372,7 @@ func (x *LayerTimeRecord) String() string {
 func (*LayerTimeRecord) ProtoMessage() {}
 
 func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8284,7 +8385,7 @@ func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *LayerTimeRecord) GetFingerprint() uint64 {
@@ -8313,7 +8414,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8325,7 +8426,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8338,7 +8439,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -8378,7 +8479,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8390,7 +8491,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8403,7 +8504,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -8467,7 +8568,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8479,7 +8580,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8492,7 +8593,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -8531,7 +8632,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8543,7 +8644,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8556,7 +8657,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -8615,7 +8716,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8627,7 +8728,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8640,7 +8741,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -8679,7 +8780,7 @@ type ServingFaultRecord struct {
 
 func (x *ServingFaultRecord) Reset() {
 	*x = ServingFaultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8691,7 +8792,7 @@ func (x *ServingFaultRecord) String() string {
 func (*ServingFaultRecord) ProtoMessage() {}
 
 func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8704,7 +8805,7 @@ func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultRecord.ProtoReflect.Descriptor instead.
 func (*ServingFaultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ServingFaultRecord) GetEnvironment() string {
@@ -8764,7 +8865,7 @@ type LayerOutageRecord struct {
 
 func (x *LayerOutageRecord) Reset() {
 	*x = LayerOutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8776,7 +8877,7 @@ func (x *LayerOutageRecord) String() string {
 func (*LayerOutageRecord) ProtoMessage() {}
 
 func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8789,7 +8890,7 @@ func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerOutageRecord.ProtoReflect.Descriptor instead.
 func (*LayerOutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *LayerOutageRecord) GetLayer() string {
@@ -8848,13 +8949,14 @@ type LayerRowsRecord struct {
 	HadRowSecurity bool                   `protobuf:"varint,42,opt,name=had_row_security,json=hadRowSecurity,proto3" json:"had_row_security,omitempty"`
 	DataVersion    string                 `protobuf:"bytes,43,opt,name=data_version,json=dataVersion,proto3" json:"data_version,omitempty"`
 	DataChangedAt  int64                  `protobuf:"varint,44,opt,name=data_changed_at,json=dataChangedAt,proto3" json:"data_changed_at,omitempty"`
+	FixedColumns   []*TableColumnsRecord  `protobuf:"bytes,45,rep,name=fixed_columns,json=fixedColumns,proto3" json:"fixed_columns,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *LayerRowsRecord) Reset() {
 	*x = LayerRowsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8866,7 +8968,7 @@ func (x *LayerRowsRecord) String() string {
 func (*LayerRowsRecord) ProtoMessage() {}
 
 func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8879,7 +8981,7 @@ func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsRecord.ProtoReflect.Descriptor instead.
 func (*LayerRowsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *LayerRowsRecord) GetEnvironment() string {
@@ -8959,6 +9061,66 @@ func (x *LayerRowsRecord) GetDataChangedAt() int64 {
 	return 0
 }
 
+func (x *LayerRowsRecord) GetFixedColumns() []*TableColumnsRecord {
+	if x != nil {
+		return x.FixedColumns
+	}
+	return nil
+}
+
+// TableColumnsRecord has the columns that a table had when a layer first read it.
+type TableColumnsRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Table         string                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	Columns       []string               `protobuf:"bytes,2,rep,name=columns,proto3" json:"columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableColumnsRecord) Reset() {
+	*x = TableColumnsRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableColumnsRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableColumnsRecord) ProtoMessage() {}
+
+func (x *TableColumnsRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableColumnsRecord.ProtoReflect.Descriptor instead.
+func (*TableColumnsRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{81}
+}
+
+func (x *TableColumnsRecord) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *TableColumnsRecord) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
 // RowFindingRecord is something that is wrong with the live rows of a layer.
 type RowFindingRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8971,7 +9133,7 @@ type RowFindingRecord struct {
 
 func (x *RowFindingRecord) Reset() {
 	*x = RowFindingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8983,7 +9145,7 @@ func (x *RowFindingRecord) String() string {
 func (*RowFindingRecord) ProtoMessage() {}
 
 func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8996,7 +9158,7 @@ func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingRecord.ProtoReflect.Descriptor instead.
 func (*RowFindingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *RowFindingRecord) GetCode() string {
@@ -9031,7 +9193,7 @@ type RemovedNodeRecord struct {
 
 func (x *RemovedNodeRecord) Reset() {
 	*x = RemovedNodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9043,7 +9205,7 @@ func (x *RemovedNodeRecord) String() string {
 func (*RemovedNodeRecord) ProtoMessage() {}
 
 func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9056,7 +9218,7 @@ func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNodeRecord.ProtoReflect.Descriptor instead.
 func (*RemovedNodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RemovedNodeRecord) GetId() string {
@@ -9191,7 +9353,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
 	"healthyFor\x12\x14\n" +
-	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xdb\r\n" +
+	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\x94\x0f\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\x1a\n" +
@@ -9241,7 +9403,13 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\fawaited_poll\x185 \x01(\x04R\vawaitedPoll\x12\x18\n" +
 	"\aremoved\x186 \x01(\bR\aremoved\x12E\n" +
 	"\fended_pauses\x187 \x01(\v2\".honua.gitops.v1.EndedPausesRecordR\vendedPauses\x12C\n" +
-	"\vwithdrawals\x188 \x03(\v2!.honua.gitops.v1.WithdrawalRecordR\vwithdrawals\"M\n" +
+	"\vwithdrawals\x188 \x03(\v2!.honua.gitops.v1.WithdrawalRecordR\vwithdrawals\x12#\n" +
+	"\rhidden_layers\x189 \x03(\tR\fhiddenLayers\x12\x1f\n" +
+	"\vawaits_head\x18: \x01(\bR\n" +
+	"awaitsHead\x120\n" +
+	"\x14private_until_resume\x18; \x01(\bR\x12privateUntilResume\x12#\n" +
+	"\rcompared_head\x18< \x01(\tR\fcomparedHead\x12\x1a\n" +
+	"\bupgraded\x18= \x01(\bR\bupgraded\"M\n" +
 	"\x10WithdrawalRecord\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x14\n" +
 	"\x05forms\x18\x02 \x01(\fR\x05forms\"N\n" +
@@ -9684,7 +9852,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\treexposed\x18\x16 \x01(\tR\treexposed\x12\x16\n" +
 	"\x06layers\x18\x1e \x01(\tR\x06layers\x12\x1d\n" +
 	"\n" +
-	"capture_id\x18\x1f \x01(\tR\tcaptureId\"\xe1\b\n" +
+	"capture_id\x18\x1f \x01(\tR\tcaptureId\"\xa5\t\n" +
 	"\x13CapturedTableRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -9725,7 +9893,11 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\vrefused_for\x18\x1f \x01(\tR\n" +
 	"refusedFor\x12 \n" +
 	"\vunrefreshed\x18  \x03(\tR\vunrefreshed\x12+\n" +
-	"\x11refresh_confirmed\x18! \x01(\bR\x10refreshConfirmed\"\x87\x01\n" +
+	"\x11refresh_confirmed\x18! \x01(\bR\x10refreshConfirmed\x12B\n" +
+	"\bevidence\x18\" \x03(\v2&.honua.gitops.v1.ErasureEvidenceRecordR\bevidence\"M\n" +
+	"\x15ErasureEvidenceRecord\x12 \n" +
+	"\vfingerprint\x18\x01 \x01(\rR\vfingerprint\x12\x12\n" +
+	"\x04rows\x18\x02 \x01(\tR\x04rows\"\x87\x01\n" +
 	"\rErasureRecord\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x03R\athrough\x12\x18\n" +
@@ -9902,7 +10074,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05ended\x18\x04 \x01(\x03R\x05ended\x12\x18\n" +
 	"\apartial\x18\x05 \x01(\bR\apartial\x12\x1c\n" +
-	"\tannounced\x18\x06 \x01(\bR\tannounced\"\x89\x03\n" +
+	"\tannounced\x18\x06 \x01(\bR\tannounced\"\xd3\x03\n" +
 	"\x0fLayerRowsRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x1e\n" +
@@ -9916,7 +10088,11 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\tkey_table\x18) \x01(\tR\bkeyTable\x12(\n" +
 	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\x12!\n" +
 	"\fdata_version\x18+ \x01(\tR\vdataVersion\x12&\n" +
-	"\x0fdata_changed_at\x18, \x01(\x03R\rdataChangedAt\"Z\n" +
+	"\x0fdata_changed_at\x18, \x01(\x03R\rdataChangedAt\x12H\n" +
+	"\rfixed_columns\x18- \x03(\v2#.honua.gitops.v1.TableColumnsRecordR\ffixedColumns\"D\n" +
+	"\x12TableColumnsRecord\x12\x14\n" +
+	"\x05table\x18\x01 \x01(\tR\x05table\x12\x18\n" +
+	"\acolumns\x18\x02 \x03(\tR\acolumns\"Z\n" +
 	"\x10RowFindingRecord\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
@@ -10048,7 +10224,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 84)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -10117,40 +10293,42 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*AuditEntryRecord)(nil),          // 64: honua.gitops.v1.AuditEntryRecord
 	(*EventRecord)(nil),               // 65: honua.gitops.v1.EventRecord
 	(*CapturedTableRecord)(nil),       // 66: honua.gitops.v1.CapturedTableRecord
-	(*ErasureRecord)(nil),             // 67: honua.gitops.v1.ErasureRecord
-	(*TableUseRecord)(nil),            // 68: honua.gitops.v1.TableUseRecord
-	(*CaptureRecord)(nil),             // 69: honua.gitops.v1.CaptureRecord
-	(*CaptureComparisonRecord)(nil),   // 70: honua.gitops.v1.CaptureComparisonRecord
-	(*OutageRecord)(nil),              // 71: honua.gitops.v1.OutageRecord
-	(*DeliveryRecord)(nil),            // 72: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 73: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 74: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 75: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 76: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 77: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 78: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 79: honua.gitops.v1.RestrictionsRecord
-	(*LayerTimesRecord)(nil),          // 80: honua.gitops.v1.LayerTimesRecord
-	(*LayerTimeRecord)(nil),           // 81: honua.gitops.v1.LayerTimeRecord
-	(*DataCopyRecord)(nil),            // 82: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 83: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 84: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 85: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 86: honua.gitops.v1.BackupDataPart
-	(*ServingFaultRecord)(nil),        // 87: honua.gitops.v1.ServingFaultRecord
-	(*LayerOutageRecord)(nil),         // 88: honua.gitops.v1.LayerOutageRecord
-	(*LayerRowsRecord)(nil),           // 89: honua.gitops.v1.LayerRowsRecord
-	(*RowFindingRecord)(nil),          // 90: honua.gitops.v1.RowFindingRecord
-	(*RemovedNodeRecord)(nil),         // 91: honua.gitops.v1.RemovedNodeRecord
-	nil,                               // 92: honua.gitops.v1.SettingsRecord.IdentitiesEntry
-	nil,                               // 93: honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	(*ErasureEvidenceRecord)(nil),     // 67: honua.gitops.v1.ErasureEvidenceRecord
+	(*ErasureRecord)(nil),             // 68: honua.gitops.v1.ErasureRecord
+	(*TableUseRecord)(nil),            // 69: honua.gitops.v1.TableUseRecord
+	(*CaptureRecord)(nil),             // 70: honua.gitops.v1.CaptureRecord
+	(*CaptureComparisonRecord)(nil),   // 71: honua.gitops.v1.CaptureComparisonRecord
+	(*OutageRecord)(nil),              // 72: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 73: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 74: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 75: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 76: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 77: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 78: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 79: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 80: honua.gitops.v1.RestrictionsRecord
+	(*LayerTimesRecord)(nil),          // 81: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 82: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 83: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 84: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 85: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 86: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 87: honua.gitops.v1.BackupDataPart
+	(*ServingFaultRecord)(nil),        // 88: honua.gitops.v1.ServingFaultRecord
+	(*LayerOutageRecord)(nil),         // 89: honua.gitops.v1.LayerOutageRecord
+	(*LayerRowsRecord)(nil),           // 90: honua.gitops.v1.LayerRowsRecord
+	(*TableColumnsRecord)(nil),        // 91: honua.gitops.v1.TableColumnsRecord
+	(*RowFindingRecord)(nil),          // 92: honua.gitops.v1.RowFindingRecord
+	(*RemovedNodeRecord)(nil),         // 93: honua.gitops.v1.RemovedNodeRecord
+	nil,                               // 94: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	nil,                               // 95: honua.gitops.v1.SettingsFileRecord.ChangesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	13, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	31, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	21, // 2: honua.gitops.v1.MetaRecord.ended_freezes:type_name -> honua.gitops.v1.EndedPausesRecord
 	15, // 3: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	92, // 4: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	94, // 4: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	14, // 5: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	17, // 6: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	16, // 7: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -10164,7 +10342,7 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	27, // 15: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
 	26, // 16: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
 	25, // 17: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
-	88, // 18: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
+	89, // 18: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
 	21, // 19: honua.gitops.v1.EnvironmentRecord.ended_pauses:type_name -> honua.gitops.v1.EndedPausesRecord
 	20, // 20: honua.gitops.v1.EnvironmentRecord.withdrawals:type_name -> honua.gitops.v1.WithdrawalRecord
 	22, // 21: honua.gitops.v1.EndedPausesRecord.pauses:type_name -> honua.gitops.v1.EndedPauseRecord
@@ -10182,7 +10360,7 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	2,  // 33: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	50, // 34: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	35, // 35: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	85, // 36: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	86, // 36: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
 	6,  // 37: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
 	6,  // 38: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
 	5,  // 39: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
@@ -10209,36 +10387,38 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	1,  // 60: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
 	2,  // 61: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	5,  // 62: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	82, // 63: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	83, // 63: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
 	59, // 64: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	87, // 65: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
-	93, // 66: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	88, // 65: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
+	95, // 66: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
 	62, // 67: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
 	63, // 68: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
 	7,  // 69: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
 	4,  // 70: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	68, // 71: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
-	68, // 72: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
-	8,  // 73: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
-	70, // 74: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
-	50, // 75: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	4,  // 76: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	73, // 77: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	65, // 78: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	74, // 79: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	75, // 80: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	65, // 81: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	78, // 82: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	9,  // 83: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	81, // 84: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	84, // 85: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	85, // 86: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	90, // 87: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
-	88, // [88:88] is the sub-list for method output_type
-	88, // [88:88] is the sub-list for method input_type
-	88, // [88:88] is the sub-list for extension type_name
-	88, // [88:88] is the sub-list for extension extendee
-	0,  // [0:88] is the sub-list for field type_name
+	69, // 71: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
+	69, // 72: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
+	67, // 73: honua.gitops.v1.CapturedTableRecord.evidence:type_name -> honua.gitops.v1.ErasureEvidenceRecord
+	8,  // 74: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
+	71, // 75: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
+	50, // 76: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	4,  // 77: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	74, // 78: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	65, // 79: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	75, // 80: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	76, // 81: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	65, // 82: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	79, // 83: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	9,  // 84: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	82, // 85: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	85, // 86: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	86, // 87: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	92, // 88: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
+	91, // 89: honua.gitops.v1.LayerRowsRecord.fixed_columns:type_name -> honua.gitops.v1.TableColumnsRecord
+	90, // [90:90] is the sub-list for method output_type
+	90, // [90:90] is the sub-list for method input_type
+	90, // [90:90] is the sub-list for extension type_name
+	90, // [90:90] is the sub-list for extension extendee
+	0,  // [0:90] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -10252,7 +10432,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   84,
+			NumMessages:   86,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

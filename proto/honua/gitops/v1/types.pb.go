@@ -1751,7 +1751,7 @@ type Environment struct {
 	Planning *Planning `protobuf:"bytes,40,opt,name=planning,proto3" json:"planning,omitempty"`
 	// The policy that decides about the next deployment.
 	Policy *EffectivePolicy `protobuf:"bytes,41,opt,name=policy,proto3" json:"policy,omitempty"`
-	// The hidden rows and columns that an automatic rollback made visible again, in words. The next activation clears it.
+	// No longer set: layers whose data a failed deployment hid stay private, and are in kept_private.
 	Reexposed string `protobuf:"bytes,42,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	// What the available voters cannot serve of the active version, by cause.
 	Faults []*ServingFault `protobuf:"bytes,50,rep,name=faults,proto3" json:"faults,omitempty"`
@@ -1762,8 +1762,13 @@ type Environment struct {
 	HeldTables     []*CapturedTable `protobuf:"bytes,61,rep,name=held_tables,json=heldTables,proto3" json:"held_tables,omitempty"`
 	// The deployment to which a rollback goes by default; empty if there is none.
 	RollbackTargetId string `protobuf:"bytes,62,opt,name=rollback_target_id,json=rollbackTargetId,proto3" json:"rollback_target_id,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Every layer is private, because the active version does not set Ogc.Access, and the environment's default is private.
+	// Only GetEnvironment and ListEnvironments set it.
+	PrivateByDefault bool `protobuf:"varint,63,opt,name=private_by_default,json=privateByDefault,proto3" json:"private_by_default,omitempty"`
+	// Every layer is private after a restore, until the leader has read a valid head or somebody resumes the environment.
+	PrivateUntilResume bool `protobuf:"varint,64,opt,name=private_until_resume,json=privateUntilResume,proto3" json:"private_until_resume,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Environment) Reset() {
@@ -2067,6 +2072,20 @@ func (x *Environment) GetRollbackTargetId() string {
 		return x.RollbackTargetId
 	}
 	return ""
+}
+
+func (x *Environment) GetPrivateByDefault() bool {
+	if x != nil {
+		return x.PrivateByDefault
+	}
+	return false
+}
+
+func (x *Environment) GetPrivateUntilResume() bool {
+	if x != nil {
+		return x.PrivateUntilResume
+	}
+	return false
 }
 
 // EffectivePolicy is the policy in effect for an environment, and where it comes from.
@@ -4120,7 +4139,7 @@ type RowFinding struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The id of the layer.
 	Layer string `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
-	// `layer_empty`, `column_appeared`, `row_security_removed`, `check_failed` or `stale`.
+	// `layer_empty`, `row_security_removed`, `check_failed` or `stale`.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// Has counts and column names, and never a value.
 	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
@@ -5065,7 +5084,7 @@ func (x *LayerBounds) GetBbox() []float64 {
 // DeploymentNotice is a fact about a waiting deployment that its plan does not show.
 type DeploymentNotice struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// already_public, still_public, contacts_unchecked or rollback_available.
+	// already_public, contacts_unchecked or rollback_available.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	// The same in words, with the remedy.
 	Message       string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
@@ -5367,7 +5386,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12.\n" +
-	"\x06others\x18\x05 \x03(\v2\x16.honua.gitops.v1.PauseR\x06others\"\xa2\x0e\n" +
+	"\x06others\x18\x05 \x03(\v2\x16.honua.gitops.v1.PauseR\x06others\"\x82\x0f\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -5411,7 +5430,9 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x0fcaptured_tables\x18< \x01(\rR\x0ecapturedTables\x12?\n" +
 	"\vheld_tables\x18= \x03(\v2\x1e.honua.gitops.v1.CapturedTableR\n" +
 	"heldTables\x12,\n" +
-	"\x12rollback_target_id\x18> \x01(\tR\x10rollbackTargetId\"~\n" +
+	"\x12rollback_target_id\x18> \x01(\tR\x10rollbackTargetId\x12,\n" +
+	"\x12private_by_default\x18? \x01(\bR\x10privateByDefault\x120\n" +
+	"\x14private_until_resume\x18@ \x01(\bR\x12privateUntilResume\"~\n" +
 	"\x0fEffectivePolicy\x12\x1f\n" +
 	"\vpolicy_json\x18\x01 \x01(\tR\n" +
 	"policyJson\x12\x16\n" +

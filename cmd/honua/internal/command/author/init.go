@@ -35,8 +35,7 @@ const reviewNote = "In production, each commit waits for your approval. In devel
 
 // NewInitCommand returns `honua init`.
 func NewInitCommand(s *cli.Session) *cobra.Command {
-	var private []string
-	command := &cobra.Command{
+	return &cobra.Command{
 		Use:   "init DIR",
 		Short: "Add a configuration to a repository, or create an example repository",
 		Long: `Create the environments development, staging and production, and a deployment policy.
@@ -44,15 +43,15 @@ func NewInitCommand(s *cli.Session) *cobra.Command {
 In a Git working tree that already has files, nothing is overwritten or committed. An empty or missing folder becomes
 a new repository with an example layer, a README and a first commit on main. GIT_AUTHOR_NAME and GIT_AUTHOR_EMAIL set
 the author.`,
-		Example: "  honua init .\n  honua init my-config --private staging\n  honua dev --repo my-config -e production",
+		Example: "  honua init .\n  honua init my-config\n  honua dev --repo my-config -e production",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			files, err := scaffold.PrivateFiles(private)
+			files, err := scaffold.Files()
 			if err != nil {
 				return err
 			}
 			if entries, _ := os.ReadDir(args[0]); len(entries) > 0 {
-				return initExisting(cmd.Context(), s, args[0], files, private)
+				return initExisting(cmd.Context(), s, args[0], files)
 			}
 			commit, err := newrepo.Create(args[0], newrepo.Author{
 				Name:  cmp.Or(s.Env("GIT_AUTHOR_NAME"), "honua"),
@@ -65,12 +64,10 @@ the author.`,
 			return s.Print(made, func(w io.Writer) error { return initNext(w, made) })
 		},
 	}
-	command.Flags().StringSliceVar(&private, "private", nil, "an environment that only signed-in readers can see, such as staging; may be repeated")
-	return command
 }
 
 // initExisting adds a configuration to a folder that has files.
-func initExisting(ctx context.Context, s *cli.Session, dir string, files []scaffold.File, private []string) error {
+func initExisting(ctx context.Context, s *cli.Session, dir string, files []scaffold.File) error {
 	root, _, err := gitsync.Locate(dir)
 	if err == nil {
 		_, err = os.Stat(filepath.Join(root, ".git")) // a bare repository has no working tree
@@ -83,7 +80,7 @@ func initExisting(ctx context.Context, s *cli.Session, dir string, files []scaff
 	}
 	made := initView{Directory: dir, Environments: scaffold.Environments()}
 	made.Branch, _ = gitsync.CheckedOutBranch(root)
-	made.Files, err = scaffold.Extend(dir, files, private)
+	made.Files, err = scaffold.Extend(dir, files)
 	if err != nil {
 		return err
 	}

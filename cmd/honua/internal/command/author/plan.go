@@ -23,6 +23,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
@@ -208,7 +209,9 @@ func planSince(ctx context.Context, s *cli.Session, local *checkout.Checkout, fr
 	if err != nil && !deleted {
 		return reviewpage.Plan{}, err
 	}
-	plan, problems := planning.Make(planning.Request{Environment: environment, Before: before, After: after, Compare: features(ctx, local)})
+	plan, problems := planning.Make(planning.Request{
+		Environment: environment, Before: before, After: after, Compare: features(ctx, local), PrivateByDefault: envname.IsPreview(environment),
+	})
 	return reviewpage.Plan{Plan: plan, Before: before.Model, After: after.Model}, refuseRevision(s, environment, to, problems)
 }
 
@@ -299,7 +302,7 @@ func normalisedPolicy(environment string, file []byte) ([]byte, []model.Problem)
 		return nil, problems
 	}
 	at := model.Position{File: policy.File, Line: 1, Column: 1}
-	resolved, err := policy.Resolve(policy.LongName(environment), document.For(environment), nil)
+	resolved, err := policy.Resolve(environment, document.For(environment), nil)
 	if err != nil {
 		return nil, append(problems, model.Problem{Position: at, Message: err.Error(), Severity: model.Error})
 	}

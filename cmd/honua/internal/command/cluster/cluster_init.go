@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterdir"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
 type initFlags struct {
@@ -52,7 +53,7 @@ consecutive ports for gRPC, Raft, gossip, HTTP and the console, instead of 7700,
 	flags.StringVar(&f.admin, "admin", "admin", "your name in approvals and the audit log")
 	flags.StringVar(&f.branch, "branch", "main", "the branch to follow")
 	flags.StringSliceVarP(&f.environments, "environment", "e", []string{"production"},
-		"an environment, as NAME or NAME=BRANCH; may be repeated, and the first is served at /ogc")
+		"an environment, as NAME or NAME=BRANCH; may be repeated; /ogc serves production, or else the first")
 	flags.StringVar(&f.publicURL, "public-url", "", "the URL of your reverse proxy; with https://, the console is served there too")
 	flags.StringSliceVar(&f.trustedProxies, "trusted-proxy", nil, "the IP address or CIDR range of your reverse proxy; may be repeated")
 	f.git.register(flags)
@@ -87,21 +88,11 @@ func initCluster(ctx context.Context, s *cli.Session, f initFlags, args []string
 	if err := clusterdir.Create(spec, connection.NewStore(s.Env), time.Now()); err != nil {
 		return err
 	}
-	warnOfPublicDrafts(s.Err, f.environments)
 	shown.DeployKey = strings.TrimSpace(string(spec.GitFiles[publicDeployKey]))
 	return s.Print(shown, func(w io.Writer) error {
 		printNextSteps(w, shown)
 		return nil
 	})
-}
-
-// warnOfPublicDrafts says that the approvals of the first environment do not protect what the others serve.
-func warnOfPublicDrafts(w io.Writer, environments []string) {
-	for _, environment := range environments[min(1, len(environments)):] {
-		name, _, _ := strings.Cut(environment, "=")
-		fmt.Fprintf(w, "warning: %[1]s is public, and may serve a commit without approval. To keep drafts private, set Ogc.Access "+
-			`in environments/%[1]s/appsettings.json: {"Ogc": {"Access": "private"}}`+"\n", name)
-	}
 }
 
 // settings returns the settings that all nodes share.
@@ -115,7 +106,7 @@ func (f initFlags) settings() nodearchive.Section {
 		if hasBranch {
 			environments[name] = section{"Branch": branch}
 		}
-		if i == 0 {
+		if i == 0 || envname.IsProduction(name) {
 			api["DefaultEnvironment"] = name
 		}
 	}

@@ -74,13 +74,13 @@ func newCaptureEraseCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "erase LAYER -e ENVIRONMENT --reason WHY",
 		Short: "Forget rows that were deleted from a layer's table",
-		Long: `Remove all earlier captures of a layer's present and former tables from every node and environment, together with those
+		Long: `Remove all earlier captures of a layer's present and former tables from every node, together with those
 of the views and tables that share their rows. The layer may be disabled or removed. Delete the rows from the database
 and refresh its materialized views first: the tables are read again. No rollback or restore serves an earlier capture
-afterwards. The command exits with 3 while one is still served.
+afterwards. If other environments would lose captures too, the command is refused without --all-environments.
 
-A new read does not prove that the rows are gone: a standby may lag, or an environment may read a copy. Name the rows
-with --where, and the command also exits with 3 if a capture of the layer's tables still has one.`,
+The command exits with 0 only with evidence that rows are gone, and otherwise with 3. Name the rows with --where: the
+filter must have matched a capture, and match none now. Without it, the layer's tables must have other rows than before.`,
 		Example: `  honua capture erase owners -e production --where "owner_no = 17" --reason "a request to be forgotten"`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if !request.GetDryRun() {
@@ -104,6 +104,7 @@ with --where, and the command also exits with 3 if a capture of the layer's tabl
 	command.Flags().StringVar(&request.Where, "where", "", "verify that no capture has the rows that this CQL2 filter selects")
 	command.Flags().BoolVar(&request.DryRun, "dry-run", false, "only show what would be erased")
 	command.Flags().BoolVar(&request.AllTables, "all-tables", false, "also erase the other captured tables of the layer's database")
+	command.Flags().BoolVar(&request.AllEnvironments, "all-environments", false, "also delete the captures of other environments with a database of the same name")
 	command.Flags().BoolVar(&request.ConfirmRefreshed, "confirm-refreshed", false,
 		"confirm that the materialized views were refreshed, although their rows are unchanged")
 	write.RequireReason(command)
@@ -134,6 +135,8 @@ func eraseCaptures(ctx context.Context, s *cli.Session, request *pb.EraseCapture
 		return fmt.Errorf("%w: the rows are still captured in %s, so the erasure must be repeated", cli.ErrUnfinished, strings.Join(found, ", "))
 	case len(shown.StillServed) > 0:
 		return fmt.Errorf("%w: the erasure completes automatically when a new capture is published", cli.ErrUnfinished)
+	case shown.lacksEvidence():
+		return fmt.Errorf("%w: earlier captures are deleted, but nothing shows that the rows are gone", cli.ErrUnfinished)
 	}
 	return nil
 }
@@ -248,6 +251,8 @@ func (v *erasureView) print(w io.Writer) error {
 		summary = strings.Join(v.warnings, "\n") + withdrawAtOnce
 	case len(v.environmentsWithRows()) > 0:
 		summary = rowsRemain + withdrawAtOnce
+	case v.lacksEvidence():
+		summary = "Earlier captures are deleted, but readers may still get the rows." + withdrawAtOnce
 	}
 	cli.PrintLines(w, title, "  ", v.Removed)
 	var others []string

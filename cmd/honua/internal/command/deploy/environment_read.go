@@ -172,7 +172,12 @@ func environmentDetails(s *cli.Session, w io.Writer, e view.Environment, why exp
 	cli.PrintField(w, "Polled", cli.UTC(e.LastUpdated))
 	cli.PrintField(w, "Poll error", e.PollError)
 	cli.PrintField(w, "Kept private", strings.Join(e.KeptPrivate, ", "))
-	cli.PrintField(w, "Visible again", e.Reexposed)
+	switch {
+	case e.PrivateByDefault:
+		cli.PrintField(w, "Access", "private, because Ogc.Access is not set")
+	case e.PrivateUntilResume:
+		cli.PrintField(w, "Access", "private after a restore, until a valid commit is read or the environment is resumed")
+	}
 	for _, pause := range e.Pauses {
 		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s\n", pauseText(pause), e.Name)
 	}

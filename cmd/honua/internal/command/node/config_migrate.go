@@ -235,15 +235,15 @@ func (m *migration) repository(ctx context.Context, dir string, c *config.Config
 	}
 }
 
-// access refuses a move that would drop the authentication of the Honua.Server without a decision. model is nil if the files
-// of the environment are not at hand.
+// access says what the move does to the authentication of readers. model is nil if the files of the environment are not at hand.
 func (m *migration) access(c *config.Config, environment string, model *model.Model) {
-	switch {
-	case c.EnforcedAt != "" && (model == nil || !model.Settings.HasAccess()):
-		m.add(isError, c.EnforcedAt, `set Ogc.Access to "private" or "public" in `+parser.AppSettingsPath(environment)+" of the clone",
-			"honua.authentication.enforce has no effect here: everybody could read the layers of %s", environment)
-	case model != nil && model.FirstPrivateLayer() != nil && !c.IdentifiesReaders():
-		m.add(isWarning, "Auth", "configure it, then: honua token create --role reader@"+environment, "the private layers of %s need it, or their deployment fails", environment)
+	enforced := c.EnforcedAt != "" && (model == nil || !model.Settings.HasAccess())
+	if enforced {
+		m.add(isInformation, c.EnforcedAt, "", "the layers of %s are private, because honua.authentication.enforce is true", environment)
+	}
+	hasPrivate := model != nil && model.FirstPrivateLayer() != nil
+	if (enforced || hasPrivate) && !c.IdentifiesReaders() {
+		m.add(isWarning, "Auth", "configure it, then: honua token create --role reader@"+environment, "nobody can read the private layers of %s without it", environment)
 	}
 }
 
@@ -255,7 +255,7 @@ func firstStep(environment string, rules []byte, settings config.DeploymentPolic
 	if required, given := settings["requiresApproval"].(bool); own == nil && given {
 		own = &policy.Override{RequiresApproval: &required}
 	}
-	if effective, err := policy.Resolve(policy.LongName(environment), own, nil); err != nil || !effective.RequiresApproval {
+	if effective, err := policy.Resolve(environment, own, nil); err != nil || !effective.RequiresApproval {
 		return ""
 	}
 	return "its first deployment waits for: honua deployment approve ID"

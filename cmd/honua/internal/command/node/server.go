@@ -25,6 +25,7 @@ as GitOps__Watcher__PollIntervalSeconds=60. honua config check FILE checks both.
 // NewServerCommand returns `honua server`.
 func NewServerCommand(s *cli.Session) *cobra.Command {
 	var file string
+	var dev bool
 	command := &cobra.Command{
 		Use: "server --config FILE", Short: "Run one node", Long: serverLong,
 		Args:    cobra.NoArgs,
@@ -33,21 +34,23 @@ func NewServerCommand(s *cli.Session) *cobra.Command {
 			if err := cli.CheckRunsNodes(cmd.CommandPath()); err != nil {
 				return err
 			}
-			return serve(cmd.Context(), s, file)
+			return serve(cmd.Context(), s, file, dev)
 		},
 	}
 	command.Flags().StringVar(&file, "config", "", "the node's appsettings.json")
 	_ = command.MarkFlagRequired("config") // the flag was defined one line before
+	command.Flags().BoolVar(&dev, "dev", false, "for 'honua dev': previews are open, and only pages on loopback can read them")
+	command.Flags().Lookup("dev").Hidden = true
 	return command
 }
 
 // serve runs a node. If the node exits with an error, serve prints the error through the non-blocking log buffer. A
 // direct write to stderr could block for ever, for example on a full pipe, and keep the process from exiting.
-func serve(ctx context.Context, s *cli.Session, file string) error {
+func serve(ctx context.Context, s *cli.Session, file string, dev bool) error {
 	log := logging.NewBuffer(s.Err)
 	defer log.Flush(server.LastWords)
 	s.Err = log
-	err := server.Serve(ctx, file, log)
+	err := server.Serve(ctx, file, dev, log)
 	if err == nil {
 		return nil
 	}

@@ -2,15 +2,17 @@ package rows
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
-// keyTimeout limits the look-up of a primary key. It is repeated at the next tick.
+// keyTimeout limits the look-up of a primary key or of columns. It is repeated at the next tick.
 const keyTimeout = 5 * time.Second
 
 // withKey returns a record with the primary key that a layer without idColumn keeps. Unlike the baseline, the key outlasts
@@ -48,4 +50,25 @@ func capturedKey(state *fsm.State, environment string, layer *model.Layer) strin
 		return ""
 	}
 	return capture.ScopeOf(state.Capture(table.Published())).Header.Key
+}
+
+// withColumns returns a record with the columns that a live layer without properties keeps (I40). They are those that this
+// node serves, so that a column which appears before they are recorded stays out too.
+func withColumns(ctx context.Context, state *fsm.State, layer *registry.Layer, record fsm.LayerRows) fsm.LayerRows {
+	if !state.FormatEnabled(format.FixedColumns) || !layer.DetectsColumns() {
+		return record
+	}
+	table := registry.ColumnsKey(layer.Definition())
+	if record.HasColumnsOf(table) {
+		return record
+	}
+	if layer.FixedColumns() == nil && !layer.Failing() {
+		ctx, cancel := context.WithTimeout(ctx, keyTimeout)
+		defer cancel()
+		_, _ = layer.Rows(ctx) // fixes the columns, if the table can be read
+	}
+	if columns := layer.FixedColumns(); columns != nil {
+		record.FixedColumns = append(slices.Clip(record.FixedColumns), fsm.TableColumns{Table: table, Columns: columns})
+	}
+	return record
 }

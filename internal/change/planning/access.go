@@ -1,0 +1,89 @@
+package planning
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
+)
+
+// AccessDefaults decide which environments are private unless their version sets Ogc.Access (I40). The zero value is the
+// rule of a cluster: a preview is private beside other environments, because it serves commits that those may reject.
+type AccessDefaults struct {
+	// OpenPreviews is for `honua dev`, which only this machine can reach.
+	OpenPreviews bool
+	// Enforced means that the node's settings have honua.authentication.enforce, which makes every environment private.
+	Enforced bool
+}
+
+// PrivateAmong reports whether an environment is private by default in a cluster with the given environments.
+func (d AccessDefaults) PrivateAmong(environment string, environments []string) bool {
+	hasOthers := slices.ContainsFunc(environments, func(name string) bool { return name != environment })
+	return d.Enforced || (!d.OpenPreviews && hasOthers && envname.IsPreview(environment))
+}
+
+// PrivateAfterUpgrade reports whether an environment is private by default once format.SafeDefaults is enabled.
+func (d AccessDefaults) PrivateAfterUpgrade(state *fsm.State, environment string) bool {
+	var names []string
+	if settings := state.Settings(); settings != nil {
+		for _, e := range settings.Environments {
+			names = append(names, e.Name)
+		}
+	}
+	return d.PrivateAmong(environment, names)
+}
+
+// Private reports whether an environment is private by default.
+func (d AccessDefaults) Private(state *fsm.State, environment string) bool {
+	return state.FormatEnabled(format.SafeDefaults) && d.PrivateAfterUpgrade(state, environment)
+}
+
+// Restrictions returns all restrictions under which nodes serve an environment. Plans use only the stored ones: the others
+// end without a decision, and so must not cause an approval.
+func (d AccessDefaults) Restrictions(state *fsm.State, environment string) []string {
+	restrictions := KeptRestrictions(state, environment)
+	if d.Private(state, environment) {
+		restrictions = append(restrictions, model.PrivateByDefault)
+	}
+	if env := state.Environment(environment); env != nil && env.PrivateUntilResume {
+		restrictions = append(restrictions, model.PrivateEnvironment)
+	}
+	return restrictions
+}
+
+// KeptRestrictions returns the stored restrictions of an environment, and those of its hidden layers.
+func KeptRestrictions(state *fsm.State, environment string) []string {
+	return append(slices.Clip(state.Restrictions(environment)), HiddenRestrictions(state.Environment(environment))...)
+}
+
+// HiddenRestrictions returns the restrictions that keep the hidden layers of an environment private. env may be nil.
+func HiddenRestrictions(env *fsm.Environment) (restrictions []string) {
+	if env == nil {
+		return nil
+	}
+	for _, id := range env.HiddenLayers {
+		if id == fsm.AllLayers {
+			return []string{model.PrivateEnvironment}
+		}
+		restrictions = append(restrictions, model.PrivateLayer(id))
+	}
+	return restrictions
+}
+
+// withAccessDefault makes the side that leaves Ogc.Access to a private default private, if the other side sets it. The plan
+// then says who gains or loses access (I19). While neither sets it, the plan rates the layers as production would.
+func (r Request) withAccessDefault() Request {
+	before, after := r.Before.Model, r.After.Model
+	if !r.PrivateByDefault || before == nil || after == nil || before.Settings.HasAccess() == after.Settings.HasAccess() {
+		return r
+	}
+	for _, m := range []**model.Model{&r.Before.Model, &r.After.Model} {
+		if !(*m).Settings.HasAccess() {
+			*m = (*m).MapLayers(func(l *model.Layer) { l.Private = true })
+			(*m).Settings.Ogc.Private = true
+		}
+	}
+	return r
+}

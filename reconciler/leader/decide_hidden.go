@@ -1,0 +1,68 @@
+package leader
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/model"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// maxHiddenBytes limits the ids of hidden layers in one command.
+const maxHiddenBytes = 64 << 10
+
+// addHiddenLayers adds to the activation of an automatic rollback the layers whose data the failed deployment hid (I40).
+func addHiddenLayers(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
+	failed, _ := versions.Stored(state, env.Name, activeDigest(env)) // if it cannot be read, it counts as hiding everything
+	target, _ := versions.Stored(state, env.Name, op.Digest)
+	m.HiddenLayers = limitHidden(plans.HiddenLayers(target.Model, failed.Model))
+	if !state.FormatEnabled(format.HiddenLayers) { // only a deployment can publish them again
+		m.Restrictions = append(m.Restrictions, planning.HiddenRestrictions(&fsm.Environment{HiddenLayers: m.GetHiddenLayers()})...)
+		m.HiddenLayers = nil
+	}
+}
+
+// decideHidden compares a valid head with the active version, if that decides which layers stay private.
+func decideHidden(in Inputs, env *fsm.Environment, d *Decisions) {
+	c := in.Candidates[env.Name]
+	if c == nil || c.model == nil || (!env.AwaitsHead && len(env.HiddenLayers) == 0) {
+		return
+	}
+	isHead := env.AwaitedPoll == 0 && c.Commit == env.LatestCommit // else the poll may be from before a restore
+	if !isHead || c.Digest == env.ComparedHead {
+		return
+	}
+	active, err := in.versions.Stored(in.State, env.Name, activeDigest(env))
+	if err != nil {
+		return
+	}
+	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Digest: c.Digest}
+	m.HiddenLayers = stillHidden(in.State, env, active.Model, c)
+	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: m}})
+}
+
+// stillHidden returns the layers that stay private. Only the first head after a restore can add any, and not if people
+// refused that head before the backup.
+func stillHidden(state *fsm.State, env *fsm.Environment, active *model.Model, head *Candidate) []string {
+	hidden := plans.HiddenLayers(active, head.model)
+	mayAdd := env.AwaitsHead && !state.Hold(env.Name, head.Digest).IsRefusal()
+	if !mayAdd && !slices.Contains(env.HiddenLayers, fsm.AllLayers) {
+		hidden = slices.DeleteFunc(hidden, func(id string) bool { return !slices.Contains(env.HiddenLayers, id) })
+	}
+	return limitHidden(hidden)
+}
+
+// limitHidden returns a list that fits into a command. If there are too many layers, all stay private.
+func limitHidden(ids []string) []string {
+	size := 0
+	for _, id := range ids {
+		size += len(id)
+	}
+	if size > maxHiddenBytes {
+		return []string{fsm.AllLayers}
+	}
+	return ids
+}
