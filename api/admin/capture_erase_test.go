@@ -128,7 +128,7 @@ func (a erasureAPI) read(environment string, table *capture.Table, owner, rows s
 }
 
 func eraseRequest(layer string) *pb.EraseCapturesRequest {
-	return &pb.EraseCapturesRequest{Environment: "development", Layer: layer, Reason: "a request"}
+	return &pb.EraseCapturesRequest{Environment: "development", Layer: layer, Reason: "a request", AllEnvironments: true}
 }
 
 func (a erasureAPI) erase(request *pb.EraseCapturesRequest) (*pb.EraseCapturesResponse, error) {
@@ -222,6 +222,30 @@ func TestErasureFindsThePresentAndFormerTablesOfALayer(t *testing.T) {
 				t.Errorf("the erasure covers %q, want %q", got, test.want)
 			}
 		})
+	}
+}
+
+func TestErasureDeletesNoCaptureOfAnotherEnvironmentByDefault(t *testing.T) {
+	a := serveErasures(t)
+	a.deployLayer("development", databaseLayer{}, "rows")
+	a.deployLayer("production", databaseLayer{}, "other rows")
+	request := eraseRequest("owners")
+	request.AllEnvironments = false
+	_, err := a.erase(request)
+	if err == nil || !strings.Contains(err.Error(), "production") || len(erasedCaptures(a.state())) > 0 {
+		t.Errorf("got %v, and %d erased captures", err, len(erasedCaptures(a.state())))
+	}
+}
+
+func TestErasureRecordsEvidenceForItsRepetition(t *testing.T) {
+	a := serveErasures(t)
+	a.deployLayer("development", databaseLayer{}, "rows")
+	request := eraseRequest("owners")
+	request.RequestId = "ticket-17"
+	must(a.erase(request))(t)
+	must(a.erase(request))(t)
+	if evidence := a.state().CapturedTable("development", "db:people").Evidence; len(evidence) != 1 {
+		t.Errorf("the state has the evidence %+v, want one entry", evidence)
 	}
 }
 

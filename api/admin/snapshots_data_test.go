@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
@@ -231,10 +232,14 @@ func TestBackupWithoutItsDataIsRefused(t *testing.T) {
 func TestRestoreNamesTheLayersThatItPublishes(t *testing.T) {
 	from := serve(t)
 	from.deploy(from.commit(t, admintest.Commit("aa"), files("Roads", "a.geojson")))
-	file, a := must(from.save(t))(t), serve(t)
-	for _, want := range [][]string{{"development/cadastre", "development/roads"}, nil} { // the second time, they are served already
-		if got := must(a.restore(t, file))(t).GetPublicLayers(); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
-			t.Errorf("%q, want %q", got, want)
-		}
+	file := must(from.save(t))(t)
+	for open, want := range map[bool][]string{true: {"development/cadastre", "development/roads"}, false: nil} {
+		t.Run(fmt.Sprint("development is open: ", open), func(t *testing.T) {
+			t.Parallel() // each restore waits for a head
+			a := serve(t, func(c *Config) { c.Access.OpenPreviews = open })
+			if got := must(a.restore(t, file))(t).GetPublicLayers(); !slices.Equal(slices.Sorted(slices.Values(got)), want) {
+				t.Errorf("%q, want %q", got, want)
+			}
+		})
 	}
 }

@@ -45,3 +45,24 @@ func TestShedRequestGetsTheCORSHeadersOfItsEnvironment(t *testing.T) {
 		}
 	}
 }
+
+// I40: while somebody runs `honua dev`, no page of another site can read the drafts, whatever the settings allow.
+func TestLoopbackOriginsReplaceThoseOfTheSettings(t *testing.T) {
+	b := townBench(t, func(c *Config) { c.LoopbackOrigins = true })
+	model := townModel()
+	model.Settings.Cors.Enabled = true
+	model.Settings.Cors.AllowedOrigins = []string{"*"}
+	b.activate("digest-2", model)
+	for origin, want := range map[string]bool{
+		"http://localhost:5173": true, "http://127.0.0.1:8000": true, "http://[::1]": true,
+		"https://example.org": false, "http://localhost.example.org": false, "http://127.0.0.1.example.org": false, "null": false,
+	} {
+		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ogc/collections/towns/items", nil)
+		r.Header.Set("Origin", origin)
+		w := httptest.NewRecorder()
+		b.handler.ServeHTTP(w, r)
+		if allowed := w.Header().Get("Access-Control-Allow-Origin"); (allowed != "") != want {
+			t.Errorf("%s: the response allows %q", origin, allowed)
+		}
+	}
+}

@@ -62,6 +62,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.Checks":         {keepsEdition, func(l *layer, _ *source) { l.Checks = []model.Check{{Every: "size > 0"}} }},
 		"Layer.Service":        {keepsEdition, func(l *layer, _ *source) { l.Service = "other" }},
 		"Layer.Pos":            {keepsEdition, func(l *layer, _ *source) { l.Pos = at }},
+		"Layer.FixedColumns":   {keepsEdition, func(l *layer, _ *source) { l.FixedColumns = []string{"name"} }},
 		"Layer.Field":          {keepsEdition, func(l *layer, _ *source) { l.Field = "layers[9]" }},
 		"Layer.Private":        {keepsEdition, func(l *layer, _ *source) { l.Private = true }},
 		"Layer.AccessFile":     {keepsEdition, func(l *layer, _ *source) { l.AccessFile = "other.json" }},

@@ -46,7 +46,7 @@ func TestPlanPageHasNoPrivateRowOrColumn(t *testing.T) {
 		"the filter and id change": {extract, layer("houses", names), newHomes, true},
 		"the filter names a row":   {extract, layer("homes", names+`, "filter": "name NOT LIKE 'Refuge%'"`), newHomes, true},
 		"the columns change":       {extract, layer("homes", filter), newHomes, true},
-		"the id column changes":    {extract, layer("homes", filter+names+`, "idColumn": "phone"`), newHomes, true},
+		"the id column changes":    {extract, layer("homes", filter+names+`, "idColumn": "name"`), newHomes, true},
 		"other coordinates":        {extract, strings.Replace(extract, `source": "homes"`, `source": "exact"`, 1), newHomes, false},
 		"a row changes its status": {extract, extract, strings.Replace(newHomes, "2,secret", "2,open", 1), true},
 	} {

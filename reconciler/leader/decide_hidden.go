@@ -27,28 +27,28 @@ func addHiddenLayers(m *pb.Activate, versions *planning.Versions, state *fsm.Sta
 
 // decideHidden compares a valid head with the active version, if that decides which layers stay private.
 func decideHidden(in Inputs, env *fsm.Environment, d *Decisions) {
-	c := in.Candidates[env.Name]
-	if c == nil || c.model == nil || (!env.AwaitsHead && len(env.HiddenLayers) == 0) {
+	isKnown := env.AwaitedPoll == 0 && env.LatestCommit == env.KnownHead() // else the poll may be from before a restore
+	if !isKnown || env.LatestDigest == env.ComparedHead || (!env.AwaitsHead && len(env.HiddenLayers) == 0) {
 		return
 	}
-	isHead := env.AwaitedPoll == 0 && c.Commit == env.LatestCommit // else the poll may be from before a restore
-	if !isHead || c.Digest == env.ComparedHead {
+	head, err := in.versions.Stored(in.State, env.Name, env.LatestDigest)
+	if err != nil || head.Model == nil {
 		return
 	}
 	active, err := in.versions.Stored(in.State, env.Name, activeDigest(env))
 	if err != nil {
 		return
 	}
-	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Digest: c.Digest}
-	m.HiddenLayers = stillHidden(in.State, env, active.Model, c)
+	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Digest: env.LatestDigest}
+	m.HiddenLayers = stillHidden(in.State, env, active.Model, head.Model)
 	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: m}})
 }
 
 // stillHidden returns the layers that stay private. Only the first head after a restore can add any, and not if people
 // refused that head before the backup.
-func stillHidden(state *fsm.State, env *fsm.Environment, active *model.Model, head *Candidate) []string {
-	hidden := plans.HiddenLayers(active, head.model)
-	mayAdd := env.AwaitsHead && !state.Hold(env.Name, head.Digest).IsRefusal()
+func stillHidden(state *fsm.State, env *fsm.Environment, active, head *model.Model) []string {
+	hidden := plans.HiddenLayers(active, head)
+	mayAdd := env.AwaitsHead && !state.Hold(env.Name, env.LatestDigest).IsRefusal()
 	if !mayAdd && !slices.Contains(env.HiddenLayers, fsm.AllLayers) {
 		hidden = slices.DeleteFunc(hidden, func(id string) bool { return !slices.Contains(env.HiddenLayers, id) })
 	}

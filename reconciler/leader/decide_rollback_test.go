@@ -36,7 +36,7 @@ func (r *reviewRig) compareHead(commit string) {
 	}}})
 	in := r.in
 	in.State = r.store.State()
-	in.Candidates = map[string]*Candidate{"prod": c}
+	in.Candidates = nil // a new leader does not read a head that is on record
 	var d Decisions
 	decideHidden(in, r.env(), &d)
 	for _, p := range d.Proposals {
@@ -65,7 +65,7 @@ func TestAutomaticRollbackKeepsHiddenLayersPrivate(t *testing.T) {
 		}
 		r.failVerification("c2", "roads", "wells")
 		expect("after the rollback", "layer parks ")
-		r.see("c3", "trees") // nobody has decided to hide the roads
+		r.record("c3", "trees") // nobody has decided to hide the roads
 		r.compareHead("c3")
 		expect("while the head hides it", "layer parks ")
 		publish(r)

@@ -153,22 +153,13 @@ func TestLayerThatStartsEmptyIsWatchedOnceItIsFilled(t *testing.T) {
 	})
 }
 
-func TestNewColumnIsAFindingOnlyIfItIsPublic(t *testing.T) {
-	for name, test := range map[string]struct {
-		layer model.Layer
-		want  string
-	}{
-		"a public layer":       {model.Layer{ID: "wells"}, "column_appeared"},
-		"a private layer":      {model.Layer{ID: "wells", Private: true}, ""},
-		"a list of properties": {model.Layer{ID: "wells", Properties: []model.Property{{Name: "name", Type: "string"}}}, ""},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			c := newCluster(t, &database{rows: 10, columns: "name"}, test.layer)
-			c.wantFindings(name, 1, "")
-			c.database.columns = "name phone"
-			c.wantFindings(name, 2, test.want)
-		})
-	}
+func TestNewColumnIsNoFinding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, &database{rows: 10, columns: "name"}, model.Layer{ID: "wells"})
+		c.wantFindings("at first", 1, "")
+		c.database.columns = "name phone"
+		c.wantFindings("after a migration", 2, "")
+	})
 }
 
 func TestLostRowSecurityIsAFindingUntilItReturnsOrIsAccepted(t *testing.T) {

@@ -83,23 +83,25 @@ func addEnvironments(t *testing.T, n *harness.Node, names ...string) {
 	}
 }
 
-// A node with the settings of a Honua.Server that demanded credentials goes on serving, and warns until Ogc.Access is set.
-func TestEnforcedAuthenticationIsReported(t *testing.T) {
+// I40: a node with the settings of a Honua.Server that demanded credentials serves nothing to strangers, until Ogc.Access is set.
+func TestEnforcedAuthenticationMakesLayersPrivate(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
 		settings["honua"] = harness.Section{"authentication": harness.Section{"enforce": true}}
 	}})
-	harness.Eventually(t, harness.DeployWithin, func() error {
-		if status := c.CLI("status").Out; !strings.Contains(status, "Ogc.Access") || !strings.Contains(c.Nodes[0].Log(), "Ogc.Access") {
-			return fmt.Errorf("the log or the status lacks the warning:\n%s", status)
-		}
-		return nil
-	})
+	await := func(want int) {
+		t.Helper()
+		harness.Eventually(t, harness.DeployWithin, func() error {
+			if r, _ := c.Nodes[0].Get(t.Context(), "/ogc/collections/cities/items"); r.Code != want {
+				return fmt.Errorf("a stranger gets %d, want %d", r.Code, want)
+			}
+			return nil
+		})
+	}
+	await(http.StatusUnauthorized)
 	c.Repo.Write("environments/development/appsettings.json", `{"Ogc":{"Access":"public"}}`)
 	c.AwaitServed("development", c.Repo.Commit("Decide"))
-	if status := c.CLI("status").Out; strings.Contains(status, "Ogc.Access") {
-		t.Errorf("the warning stays:\n%s", status)
-	}
+	await(http.StatusOK)
 }
 
 // Nobody is asked to approve a private layer that nobody could read.
