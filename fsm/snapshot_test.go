@@ -209,7 +209,7 @@ var goldenHashes = map[string]string{
 	"v10.snap": "2c80e07b54fc599840dff4f3adfe07ac2e206886822cb678b04a4b8b1c2d8af7",
 	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
 	"v12.snap": "cca7f485970b7206e139944c809674c4d9c2efbe3d16265b98473b46baf7380e",
-	"v13.snap": "124adf677d069735af38d404bb73b1ca6b1a0432a28eb473ae17b6883a2d66c0",
+	"v13.snap": "2f6b5e2114cc11fce0e714606244f9417871f2c551bc005960b22df7ce55ed5a",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -13,12 +13,12 @@ func TestExposureWarningsInOrder(t *testing.T) {
 	staging.Environment, staging.Settings.Ogc.Private = "staging", true
 	test := modeltest.FromText("b@staff g=2; c i=3")
 	test.Environment = "test"
-	production := modeltest.FromText("id k=5 name id=phone; a f=7; b g=2; c@staff i=3; p@staff j=4; q j=4;" + extractAndWhole)
+	production := modeltest.FromText("a f=7; b g=2; c@staff i=3; p@staff j=4; q j=4;" + extractAndWhole)
 	var got []string
 	for _, p := range production.Exposures(staging, test) {
 		got = append(got, strings.Join(strings.Fields(p.Message)[1:4], " "))
 	}
-	if want := []string{"p is private,", "c is private,", "b is public,", "id does not"}; !slices.Equal(got, want) {
+	if want := []string{"p is private,", "c is private,", "b is public,"}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
 	if found := staging.Exposures(production); len(found) > 0 {

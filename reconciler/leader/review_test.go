@@ -42,6 +42,7 @@ func (r *reviewRig) read(request gitsync.Request) (*gitsync.Reading, error) {
 	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: request.Commit}, ChangedFiles: 3, RelevantFiles: 2, Files: []gitsync.File{
 		{Path: parser.DataSourcesPath(request.Environment), Content: []byte(`{"datasources":[{"id":"d","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
 		{Path: parser.MetadataPath(request.Environment), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
+		{Path: parser.AppSettingsPath(request.Environment), Content: []byte(`{"Ogc":{"Access":"public"}}`)},
 	}}
 	deployed := slices.Index(r.branch, request.Deployed)
 	if request.Deployed != "" && deployed < 0 {

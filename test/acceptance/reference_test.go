@@ -55,7 +55,7 @@ func defaultsTable() string {
 		policies[i] = policy.Default(name)
 	}
 	var b strings.Builder
-	b.WriteString("| field | production | staging, others | development |\n|---|---|---|---|\n")
+	b.WriteString("| field | production, others | staging | development |\n|---|---|---|---|\n")
 	row := func(field string, value func(policy.Policy) any) {
 		fmt.Fprintf(&b, "| `%s` |", field)
 		for _, p := range policies {

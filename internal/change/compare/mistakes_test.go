@@ -23,7 +23,7 @@ func sites(count int, extra ...string) string {
 
 // sitesModel publishes the names and notes of sites.
 func (s store) sitesModel(dialect model.Dialect, content string) *model.Model {
-	layer := listing("name", "note")
+	layer := listing("id", "name", "note")
 	layer.IDColumn = "id"
 	layer.Filter = "id LIKE 's%'"
 	m := s.model(layer, content)

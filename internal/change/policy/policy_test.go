@@ -21,8 +21,8 @@ func TestDefaults(t *testing.T) {
 		},
 		"staging":     staging,
 		"development": {ApprovalTimeout: time.Hour, AfterRollback: Auto, ForcePush: Allow, MinimumRiskLevelForApproval: model.RiskCritical},
-		"qa-1":        staging,
 	}
+	cases["qa-1"] = cases["production"]
 	for environment, want := range cases {
 		want.MinimumApprovers = 1
 		want.HealthCheckTimeout = time.Minute

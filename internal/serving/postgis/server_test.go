@@ -213,9 +213,9 @@ func (s *server) reply(sql, values string) reply {
 	case sql == selectColumns:
 		const point = "1107460" // the type modifier of geometry(Point,4326)
 		return reply{rows: [][][]byte{
-			texts("id", "int4", "N", "pg_catalog.int4", "integer", "t", "-1", "t", "t", "t", "f"),
-			texts("geom", "geometry", "U", "public.geometry", "geometry(Point,4326)", "t", point, "f", "f", "t", "t"),
-			texts("name", "text", "S", "pg_catalog.text", "text", "f", "-1", "f", "f", "t", "f"),
+			texts("id", "int4", "N", "pg_catalog.int4", "integer", "t", "-1", "t", "t", "t", "f", "f"),
+			texts("geom", "geometry", "U", "public.geometry", "geometry(Point,4326)", "t", point, "f", "f", "t", "t", "f"),
+			texts("name", "text", "S", "pg_catalog.text", "text", "f", "-1", "f", "f", "t", "f", "f"),
 		}}
 	case sql == indexHoldsAll:
 		return reply{rows: [][][]byte{texts("f")}}

@@ -46,7 +46,7 @@ func TestHiddenColumnWarnsOnceAnUpdatePublishesIt(t *testing.T) {
 func TestAddWarnsOfContactDetailsInIDsAndNestedValues(t *testing.T) {
 	const file = `{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"type":"Point","coordinates":[8,47]},
 		"properties":{"login":"a@example.org","contact":{"home":"(555) 123-4567"}}}]}`
-	got := newRepository(t).add("people.geojson", file, Options{IDColumn: "login", Columns: []string{"contact"}})
+	got := newRepository(t).add("people.geojson", file, Options{IDColumn: "login", Columns: []string{"login", "contact"}})
 	slices.Sort(got.Warnings)
 	wantContactWarnings(t, got, `"contact" is published, and seems to contain a phone number`, "choose another id column")
 }
