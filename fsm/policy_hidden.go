@@ -43,7 +43,7 @@ func (c *change) compareHead(command *pb.CompareHead) (Result, error) {
 	env.AwaitsHead = false
 	env.PrivateUntilResume = false
 	env.ComparedHead = command.GetDigest()
-	c.decide(env)
+	c.touch(env)
 	return result(env, ""), nil
 }
 

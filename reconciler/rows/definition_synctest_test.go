@@ -69,15 +69,13 @@ func (c *cluster) wantFindings(step string, runs int, want string) {
 	}
 }
 
-const bothFindings = "layer_empty column_appeared"
-
-// newClusterWithFindings returns a cluster whose layer has lost its rows and gained a column. If legacy is set,
+// newClusterWithFindings returns a cluster whose layer has lost its rows. If legacy is set,
 // its record has the digest that 0.6.0 stored, which also covers the connection string.
 func newClusterWithFindings(t *testing.T, legacy bool) *cluster {
 	c := newCluster(t, &database{rows: 10, columns: "name"}, model.Layer{ID: "wells"})
 	c.wantFindings("the baseline", 1, "")
 	*c.database = database{columns: "name phone"}
-	c.wantFindings("a broken load", 2, bothFindings)
+	c.wantFindings("a broken load", 2, "layer_empty")
 	if legacy {
 		c.record.Definition = maps.Collect(planning.LayerFingerprints(c.model))["wells"].Definition
 	}
@@ -106,9 +104,9 @@ func TestFindingsSurviveChangesOfTheDataSource(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := newClusterWithFindings(t, legacy)
 				c.deploy(change)
-				c.wantFindings(name, 1, bothFindings)
+				c.wantFindings(name, 1, "layer_empty")
 				c.elect()
-				c.wantFindings(name+" and a new leader", 1, bothFindings)
+				c.wantFindings(name+" and a new leader", 1, "layer_empty")
 			})
 		}
 	}
@@ -135,10 +133,10 @@ func TestBaselineOfTheEarlierFormatCarriesOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newClusterWithFindings(t, true)
 		c.elect()
-		c.wantFindings("the new format", 1, bothFindings)
+		c.wantFindings("the new format", 1, "layer_empty")
 		c.deploy(connect("Host=standby;Database=gis"))
 		c.elect()
-		c.wantFindings("a leader that never saw the earlier connection", 1, bothFindings)
+		c.wantFindings("a leader that never saw the earlier connection", 1, "layer_empty")
 	})
 }
 

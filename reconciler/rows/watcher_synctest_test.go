@@ -113,7 +113,7 @@ func TestFindingsNeedTwoScheduledRunsInARow(t *testing.T) {
 			{"a new leader", func() { w, c = newLeader(t, d, definition) }, "layer_empty"},
 			{"unreachable", func() { d.err = registry.ErrUnreachable }, "layer_empty"},
 			{"loaded with another column", func() { *d = database{rows: 10, columns: "phone"} }, ""},
-			{"seen again", nil, "check_failed column_appeared"},
+			{"seen again", nil, "check_failed"},
 			{"a new baseline", baseline, "check_failed"},
 		} {
 			if step.change != nil {

@@ -66,6 +66,8 @@ func kindOf(p *pb.Payload) string {
 		return "ReplanDeployment"
 	case *pb.Payload_StoreManifest:
 		return "StoreManifest"
+	case *pb.Payload_CompareHead:
+		return "CompareHead"
 	case *pb.Payload_ObserveAncestry:
 		return "ObserveAncestry"
 	case *pb.Payload_ObserveHead:
