@@ -39,8 +39,8 @@ func TestAutomaticRollbackKeepsLayerPrivate(t *testing.T) {
 func TestDefaultEnvironmentStays(t *testing.T) {
 	t.Parallel()
 	free := harness.Section{"RequiresApproval": false}
-	c := harness.Start(t, harness.Options{Environments: []string{"live", "test"}, Policies: map[string]harness.Section{"live": free, "test": free, "draft": free}})
-	c.AwaitServed("live", c.Repo.Commits()[0])
+	c := harness.Start(t, harness.Options{Environments: []string{"prod", "test"}, Policies: map[string]harness.Section{"prod": free, "test": free, "draft": free}})
+	c.AwaitServed("prod", c.Repo.Commits()[0])
 	c.Repo.WriteMetadata("draft", harness.Layer{ID: "cities", Title: "Cities", Source: "files"})
 	c.Repo.WriteSources("draft", "cities.geojson")
 	commit := c.Repo.Commit("Add an environment")
@@ -58,9 +58,9 @@ func TestDefaultEnvironmentStays(t *testing.T) {
 		n.Start()
 		n.AwaitReady()
 	}
-	c.AwaitServed("live", c.Repo.Commits()[0])
+	c.AwaitServed("prod", c.Repo.Commits()[0])
 	for _, n := range c.Nodes {
-		if r, err := n.Get(t.Context(), "/ogc"); !strings.Contains(string(r.Body), "Honua: live") {
+		if r, err := n.Get(t.Context(), "/ogc"); !strings.Contains(string(r.Body), "Honua: prod") {
 			t.Errorf("%s serves %.80s at /ogc, %v", n.ID, r.Body, err)
 		}
 	}
@@ -136,6 +136,7 @@ func TestPeopleLearnWhatIsPublic(t *testing.T) {
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	empty := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{production}, Unready: true})
 	await(t, empty, production, empty.Repo.Commits()[0], awaiting)
+	empty.Repo.Hide() // so that the restore lists what a resume will publish
 	if out := empty.CLI("cluster", "snapshot", "restore", backup, "--reason", "a test", "--yes").Expect(t, 0).Out; !strings.Contains(out, "test/cities") || strings.Contains(out, "prod/") {
 		t.Error(out)
 	}

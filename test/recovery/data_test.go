@@ -71,6 +71,7 @@ func restoreToNewCluster(t *testing.T, backup string) *harness.Cluster {
 		t.Fatal(err)
 	}
 	other.CLI("cluster", "snapshot", "restore", backup, "--reason", "the machines are gone", "--force", "--yes").Expect(t, 0)
+	other.CLI("environment", "resume", "--all").Expect(t, 0) // without a head, the layers are private until then
 	return other
 }
 

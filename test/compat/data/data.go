@@ -183,7 +183,15 @@ func Open(t testing.TB, cluster string) *harness.Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := harness.Start(t, Options(cluster))
+	options := Options(cluster)
+	// The recorded clusters have no Auth. Their previews stay readable only as `honua dev` runs them (I40).
+	options.Launch = func(_ *harness.Node, command *exec.Cmd) *exec.Cmd {
+		if command.Path == harness.Binary(t) {
+			command.Args = append(command.Args, "--dev")
+		}
+		return command
+	}
+	c := harness.Start(t, options)
 	Unpack(t, cluster, c.Dir)
 	if cluster == Extended || cluster == Narrowed {
 		LinkRepository(t, cluster, c.Repo.Dir)

@@ -47,6 +47,7 @@ func TestBackupsServeTheReleasedFeatures(t *testing.T) {
 				t.Fatal(err)
 			}
 			c.CLI("cluster", "snapshot", "restore", backup, "--reason", "a test", "--force", "--yes").Expect(t, 0)
+			c.CLI("environment", "resume", "--all").Expect(t, 0) // without a head, the layers are private until then
 			wantReleasedFeatures(t, c, name)
 		})
 	}

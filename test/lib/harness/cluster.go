@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"os/exec"
 	"path/filepath"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/scaffold"
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -190,12 +192,13 @@ func (c *Cluster) settings(node *Node) Section {
 	for _, name := range c.Environments {
 		environments[name] = Section{}
 	}
+	policies := c.policies()
 	settings := Section{
 		"GitOps": Section{
 			"RepositoryUrl": repository, "StateDirectory": filepath.Join(node.Dir, "state"),
 			"Watcher":            Section{"Branch": "main", "PollIntervalSeconds": c.options.PollSeconds},
 			"Environments":       environments,
-			"DeploymentPolicies": c.options.Policies,
+			"DeploymentPolicies": policies,
 		},
 		"Registry": Section{"DataDirectory": c.DataDirectory()},
 		"Cluster": Section{
@@ -205,7 +208,10 @@ func (c *Cluster) settings(node *Node) Section {
 		"Api":     Section{"GrpcAddress": node.GRPC, "HttpAddress": node.HTTP},
 		"Serilog": Section{"MinimumLevel": Section{"Default": "Debug"}},
 	}
-	if c.options.Policies == nil {
+	if len(c.Environments) > 1 && !slices.ContainsFunc(c.Environments, envname.IsProduction) {
+		settings["Api"].(Section)["DefaultEnvironment"] = slices.Min(c.Environments)
+	}
+	if len(policies) == 0 {
 		delete(settings["GitOps"].(Section), "DeploymentPolicies")
 	}
 	if c.options.Secure {
@@ -488,4 +494,17 @@ func (c *Cluster) AwaitEqualStates() {
 	if differ != nil {
 		c.t.Fatal(differ)
 	}
+}
+
+// policies returns Options.Policies. An environment with an unknown name gets staging's rules for approval where those have none.
+func (c *Cluster) policies() map[string]Section {
+	policies := map[string]Section{}
+	maps.Copy(policies, c.options.Policies)
+	for _, name := range c.Environments {
+		if !envname.IsProduction(name) && !envname.IsPreview(name) {
+			policies[name] = Section{"RequiresApproval": false, "MinimumRiskLevelForApproval": "High"}
+			maps.Copy(policies[name], c.options.Policies[name])
+		}
+	}
+	return policies
 }

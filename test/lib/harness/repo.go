@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
 // Layer is one layer of a test configuration.
@@ -40,7 +42,7 @@ type table struct{ layer, source map[string]any }
 // Author is the author of all commits of a Repo.
 const Author = "Ada Lovelace"
 
-// NewRepo makes a repository with a valid configuration of each environment: one layer, cities.
+// NewRepo makes a repository with a valid configuration of each environment: one public layer, cities.
 func NewRepo(t testing.TB, dir string, environments ...string) *Repo {
 	t.Helper()
 	r := &Repo{Dir: dir, t: t, layers: map[string][]Layer{}, tables: map[string]table{}}
@@ -51,6 +53,9 @@ func NewRepo(t testing.TB, dir string, environments ...string) *Repo {
 		r.layers[environment] = []Layer{{ID: "cities", Title: "World Cities", Source: "files"}}
 		r.WriteMetadata(environment)
 		r.WriteSources(environment, "cities.geojson")
+		if len(environments) > 1 && envname.IsPreview(environment) {
+			r.Write("environments/"+environment+"/appsettings.json", `{"Ogc": {"Access": "public"}}`)
+		}
 	}
 	r.Commit("Begin")
 	return r
