@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/honua-io/honua-gitops/internal/serving/postgis"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
@@ -61,7 +62,7 @@ func redactValue(secret bool, value string) string {
 
 // redactFile returns the text of a file without secrets.
 func redactFile(name string, text []byte) []byte {
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+	text = charset.DecodeUnchecked(text)
 	switch strings.ToLower(path.Ext(name)) {
 	case ".json":
 		return redactJSON("", text)

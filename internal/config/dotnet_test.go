@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf16"
@@ -62,26 +63,33 @@ func TestSectionsThatAreThereTwice(t *testing.T) {
 	}
 }
 
-// A file in another encoding is refused, and the message names the encoding. Read as UTF-8, its passwords would be
-// wrong.
+// A byte order mark decides, and any other file must be UTF-8. In a guessed encoding, a password could be wrong.
 func TestEncodings(t *testing.T) {
 	text := `{ "GitOps": { "Credentials": { "Password": "Grüße" } } }`
 	var little, big []byte
 	for _, unit := range utf16.Encode([]rune(text)) {
 		little, big = append(little, byte(unit), byte(unit>>8)), append(big, byte(unit>>8), byte(unit))
 	}
-	for name, test := range map[string]struct{ content, want string }{
-		"code page":             {strings.NewReplacer("ü", "\xfc", "ß", "\xdf").Replace(text), "Windows-1252"},
-		"UTF-16":                {"\xff\xfe" + string(little), "UTF-16"},
-		"UTF-16, big end first": {"\xfe\xff" + string(big), "UTF-16"},
-		"UTF-16 without a mark": {string(little), "UTF-16"},
+	want, err := ReadKeys("app.json", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, content := range map[string]string{
+		"UTF-8":                 "\xef\xbb\xbf" + text,
+		"UTF-16":                "\xff\xfe" + string(little),
+		"UTF-16, big end first": "\xfe\xff" + string(big),
 	} {
-		_, err := Parse("app.json", []byte(test.content), nil)
-		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Count(err.Error(), "\n") > 0 {
-			t.Errorf("%s: %v", name, err)
+		if got, err := ReadKeys("app.json", []byte(content)); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, %v", name, got, err)
 		}
 	}
-	if _, err := Parse("app.json", []byte("\xef\xbb\xbf"+text), nil); err == nil || strings.Contains(err.Error(), "UTF") {
-		t.Errorf("UTF-8 with a byte order mark: %v", err)
+	for name, content := range map[string]string{
+		"code page":             strings.NewReplacer("ü", "\xfc", "ß", "\xdf").Replace(text),
+		"UTF-16 without a mark": string(little),
+	} {
+		_, err := Parse("app.json", []byte(content), nil)
+		if err == nil || err.Error() != "app.json: line 1 is not UTF-8; save the file as UTF-8" {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }

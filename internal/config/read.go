@@ -1,13 +1,11 @@
 package config
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"sort"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/tailscale/hujson"
 
@@ -24,39 +22,21 @@ type reader struct {
 // readTree parses JSON with comments and trailing commas. The root is never nil.
 func readTree(name string, data []byte) (*node, Problems) {
 	r := &reader{name: name}
-	if why := misread(data); why != "" {
-		return &node{kind: object, source: name}, Problems{{Source: name, Message: why}}
+	empty := &node{kind: object, source: name}
+	value, err := jsonc.ParseFile(data)
+	if err != nil {
+		return empty, Problems{{Source: name, Message: err.Error()}}
 	}
-	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf")) // .NET's tools write a byte order mark
-	for i, b := range data {
+	for i, b := range value.Pack() { // the decoded text
 		if b == '\n' {
 			r.newlines = append(r.newlines, i)
 		}
-	}
-	empty := &node{kind: object, source: name}
-	value, err := jsonc.Parse(data)
-	if err != nil {
-		return empty, Problems{{Source: name, Message: "not JSON: " + strings.TrimPrefix(err.Error(), "hujson: ")}}
 	}
 	root := r.node(value, "")
 	if root.kind != object {
 		return empty, Problems{{Source: name, Message: "must be one JSON object: { … }"}}
 	}
 	return root, r.problems
-}
-
-// misread returns a message if a file is not UTF-8. Its letters beyond ASCII would otherwise be misread, and a password
-// with such a letter would fail without an apparent reason.
-func misread(data []byte) string {
-	const remedy = "; save it as UTF-8, for example with: iconv -f %s -t UTF-8"
-	switch {
-	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")), bytes.IndexByte(data[:min(len(data), 4)], 0) >= 0:
-		return "is saved as UTF-16" + fmt.Sprintf(remedy, "UTF-16")
-	case !utf8.Valid(data):
-		return "is not saved as UTF-8 but in a code page, such as Windows-1252" + fmt.Sprintf(remedy, "WINDOWS-1252")
-	default:
-		return ""
-	}
 }
 
 func (r *reader) source(offset int) string {

@@ -33,6 +33,8 @@ var ErrKilled = errors.New("the import was killed")
 // FileError says why a file was not imported.
 type FileError struct {
 	Path, Reason string
+	// Choices are lines that may follow the Reason. They quote the file, so only local commands show them.
+	Choices string
 	// Invalid makes the error match ErrInvalid.
 	Invalid bool
 	// killed makes it match ErrKilled.
@@ -219,7 +221,11 @@ func (j *job) readInput(ctx context.Context, read reader.Func, in reader.Input, 
 		if j.Spec.Dialect >= dialects.FileFormats { // the advice names types that other files cannot have
 			reason = cmp.Or(reader.Advice(in.File, j.Spec.Type), reason)
 		}
-		return &FileError{Path: in.Path, Reason: reason, Invalid: true, noGeometry: errors.Is(err, reader.ErrNoGeometry)}
+		failure := &FileError{Path: in.Path, Reason: reason, Invalid: true, noGeometry: errors.Is(err, reader.ErrNoGeometry)}
+		if reason == err.Error() {
+			failure.Choices = reader.EncodingChoices(err)
+		}
+		return failure
 	}
 	return nil
 }

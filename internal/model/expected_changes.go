@@ -15,7 +15,7 @@ const (
 	SignCountDropped     = "count-dropped"      // the layer shrinks
 	SignDuplicates       = "duplicates"         // exact copies appear
 	SignMostMoved        = "most-moved"         // most features move, or values are shuffled against geometries
-	SignGarbledText      = "garbled-text"       // text is encoded twice, or loses letters
+	SignGarbledText      = "garbled-text"       // text is read in a wrong encoding, or loses letters
 	SignColumnUniform    = "column-uniform"     // a column of mostly distinct values collapses to a few
 	SignColumnEmptied    = "column-emptied"     // a column loses many of its values
 	SignMostReplaced     = "most-replaced"      // most features are replaced by others

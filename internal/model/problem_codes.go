@@ -3,7 +3,7 @@ package model
 // The codes of problems, for tools and tests.
 const (
 	CodeSyntax          = "syntax"           // not strict JSON
-	CodeEncoding        = "encoding"         // a byte order mark, or not UTF-8
+	CodeEncoding        = "encoding"         // not text in Unicode
 	CodeTooLarge        = "too_large"        // a file beyond what is read
 	CodeDuplicateKey    = "duplicate_key"    // a property given twice
 	CodeWrongType       = "wrong_type"       // a value of another JSON type

@@ -12,7 +12,7 @@ import (
 func TestCacheChangesNoResult(t *testing.T) {
 	cache := NewCache(nil)
 	for _, content := range []string{
-		`{"services": []}`, byteOrderMark + `{"services": []}`, `{"services": [], /* why */}`, `{"services": [] /`,
+		`{"services": []}`, "\ufeff" + `{"services": []}`, `{"services": [], /* why */}`, `{"services": [] /`,
 		`{"services": [], "services": []}`, "services: []", "services: [", "", `{"include": ["a/*"]}`, `{"include": ["b/*"]}`,
 	} {
 		for _, name := range []string{"a/metadata.json", "a/metadata.yaml", "b/metadata.json"} {

@@ -124,7 +124,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 	marked := layerFile(`, "idColumn": "gid"`)
 	for i := range marked {
-		marked[i].Content = append([]byte(byteOrderMark), marked[i].Content...)
+		marked[i].Content = append([]byte("\ufeff"), marked[i].Content...)
 	}
 	for name, files := range map[string][]File{
 		"byte order mark": marked,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // maxFile is the size in bytes beyond which a file is refused unread.
@@ -14,9 +15,6 @@ const maxFile = 64 << 20
 
 // invalidJSON begins every message about a file that is not strict JSON; the runbook greps for it.
 const invalidJSON = "Invalid JSON in configuration file"
-
-// byteOrderMark is at the beginning of files that Notepad, Visual Studio and PowerShell save as UTF-8.
-const byteOrderMark = "\xef\xbb\xbf"
 
 // load parses a file as JSON. If that fails, it reports the problem and ok is false. It first removes what the dialect
 // allows beside strict JSON, such as comments.
@@ -29,13 +27,7 @@ func load(cache *Cache, file File, problems *problems) (doc *document, ok bool) 
 		})
 		return nil, false
 	}
-	if content, marked := bytes.CutPrefix(file.Content, []byte(byteOrderMark)); marked && problems.dialect >= dialects.Lenient {
-		doc.content = content
-		problems.need(model.Position{File: file.Path, Line: 1, Column: 1}, "", "a byte order mark")
-	}
-	doc.lines = lineStarts(doc.content)
-	if offset, message := encoding(doc.content); message != "" {
-		doc.refuse(offset, model.CodeEncoding, message)
+	if !doc.decode() {
 		return nil, false
 	}
 	if isYAML(file.Path) {
@@ -74,21 +66,25 @@ func (d *document) refuse(offset int, code, message string) {
 	d.problems.add(model.Problem{Position: d.position(int32(offset)), Message: invalidJSON + ": " + message, Code: code})
 }
 
-// encoding says where and why content is not UTF-8 without a byte order mark; the message is empty if it is.
-func encoding(content []byte) (int, string) {
-	switch {
-	case bytes.HasPrefix(content, []byte(byteOrderMark)):
-		return 0, "it begins with a byte order mark; save it as UTF-8 without BOM"
-	case bytes.HasPrefix(content, []byte("\xff\xfe")), bytes.HasPrefix(content, []byte("\xfe\xff")):
-		return 0, "it is UTF-16; save it as UTF-8"
-	case utf8.Valid(content):
-		return 0, ""
+// decode converts the content to UTF-8 without a byte order mark. It reports why that fails, and returns false then.
+func (d *document) decode() bool {
+	since, form, remedy := model.Dialect(dialects.Lenient), "a byte order mark", "it begins with a byte order mark; save it as UTF-8 without BOM"
+	if charset.ValidPrefix(d.content[:min(len(d.content), utf8.UTFMax)]) == 0 { // unlike the mark of UTF-8, those of UTF-16 are no UTF-8
+		since, form, remedy = dialects.DeclaredText, "a file in UTF-16", "it is UTF-16; save it as UTF-8"
 	}
-	for offset := 0; ; {
-		r, size := utf8.DecodeRune(content[offset:])
-		if r == utf8.RuneError && size <= 1 {
-			return offset, "it is not UTF-8 but in another encoding, such as a Windows code page; save it as UTF-8"
-		}
-		offset += size
+	isMarked := !charset.IsVerbatim(bytes.NewReader(d.content), "")
+	if isMarked {
+		d.content = charset.DecodeUnchecked(d.content)
+		d.problems.needFrom(min(since, d.problems.dialect), model.Position{File: d.file, Line: 1, Column: 1}, "", form)
 	}
+	d.lines = lineStarts(d.content)
+	if isMarked && d.problems.dialect < since {
+		d.refuse(0, model.CodeEncoding, remedy)
+		return false
+	}
+	valid := charset.ValidPrefix(d.content)
+	if valid < len(d.content) {
+		d.refuse(valid, model.CodeEncoding, "it is not UTF-8 but in another encoding, such as a Windows code page; save it as UTF-8")
+	}
+	return valid == len(d.content)
 }

@@ -92,7 +92,12 @@ func (p *parser) FileOption(name string, v value) string {
 			v.fail(model.CodeInvalid, `%s cannot separate columns; write one character, such as ";", or tab`, excerpt.Quote(text))
 		}
 	case "encoding":
-		if _, known := charset.Lookup(text); !known {
+		_, known := charset.LookupStored(text)
+		if !known && p.problems.dialect >= dialects.DeclaredText {
+			_, known = charset.Lookup(text)
+			v.needDialect(dialects.DeclaredText, "the encoding "+excerpt.Quote(text))
+		}
+		if !known {
 			v.fail(model.CodeUnknownValue, "unknown encoding %s; write it like utf-8, windows-1252, iso-8859-2 or shift_jis", excerpt.Quote(text))
 		}
 	default:

@@ -109,7 +109,7 @@ const noBreakSpace = "\u00a0"
 // only its consequences, often on another line.
 func pasteHint(content []byte) string {
 	number := 0
-	for line := range strings.Lines(strings.TrimPrefix(string(content), "\ufeff")) {
+	for line := range strings.Lines(string(content)) {
 		number++
 		text := strings.TrimLeft(line, " -\t"+noBreakSpace)
 		indentation := line[:len(line)-len(text)]

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // replace replaces a state file. If the old file has a history that nothing else has, it is kept under another name.
@@ -37,7 +38,7 @@ func (v *views) archiveForeign(ctx context.Context, path string) error {
 	if err := errors.Join(v.node.files.Rename(path, kept), v.node.files.SyncDirectory(filepath.Dir(path))); err != nil {
 		return fmt.Errorf("it holds a history that this cluster does not know, and cannot be archived: %w", err)
 	}
-	if len(found) > 0 && !json.Valid(bytes.TrimPrefix(found, []byte("\uFEFF"))) {
+	if len(found) > 0 && !json.Valid(charset.DecodeUnchecked(found)) {
 		v.node.config.Logger.WarnContext(ctx, msgGarbled, "file", path, "kept_as", kept)
 		return nil
 	}

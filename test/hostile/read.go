@@ -65,7 +65,7 @@ func parseCases() []Case {
 		parsed(Oversized, "a hundred thousand mistakes", `{"services": [`+strings.Repeat("0,", 100_000)+`0]}`),
 		in(Special, Parse, "settings of the node itself", "validation_failed", "appsettings.json", gitserver.File{Content: `{"Cluster": {"NodeId": "mine"}}`}),
 		parsed(Names, "direction character in an id", inService("a\u202eb")),
-		parsed(Foreign, "UTF-16", "\xff\xfe{\x00}\x00"),
+		parsed(Foreign, "UTF-16 without a byte order mark", "{\x00}\x00"),
 	}
 }
 

@@ -108,7 +108,6 @@ b.save("a.xls")'`
 		{"new-type", `printf 'zip,lat,lon\n10115,39.9,116.4\n' > a.csv; $ADD a.csv; sed -i s/10115/01067/ a.csv`, "", next, ""},
 		{"new-delimiter", table + `$ADD a.csv; sed -i 's/,/;/g; s/\./,/g' a.csv`, "", next, ""},
 		{"new-crs", "ogr2ogr a.shp town.geojson; $ADD a.shp; ogr2ogr -overwrite -t_srs EPSG:32650 a.shp town.geojson", "", next, ""},
-		{"new-page", `sed s/Beijing/Plzeň/ town.geojson > b.geojson; ogr2ogr -lco ENCODING=CP1250 a.shp b.geojson; mv a.cpg b.cpg; $ADD a.shp; mv b.cpg a.cpg`, "", next, ""},
 	}
 }
 

@@ -13,6 +13,9 @@ func feedSigns() []string { return []string{model.SignMostMoved, model.SignCount
 // signHints returns the hints that are printed after the risk reasons of a plan. If the plan found a sign of a broken
 // export, the hints explain how to allow such a change with the layer's expectedChanges.
 func (p Plan) signHints() (hints []string) {
+	if slices.ContainsFunc(p.Reasons, func(r Reason) bool { return r.Code == model.SignGarbledText }) {
+		hints = append(hints, "If the file was saved in another encoding, the data source's encoding is stale: change or remove it.")
+	}
 	if slices.ContainsFunc(p.Reasons, p.mayBeExpected) {
 		hints = append(hints, "If a layer does this on purpose, list the code in its expectedChanges.")
 	}

@@ -66,6 +66,7 @@ type metadata struct {
 	// SystemName names the first of the Systems that has no code.
 	SystemName string `json:",omitempty"`
 	Detected   map[string]string
+	CodePage   string   `json:",omitempty"` // see reader.Schema
 	AssumedUTC []string `json:",omitempty"` // see reader.Feature
 	// GeometryDialect is as in Options.
 	GeometryDialect model.Dialect `json:",omitempty"`

@@ -284,5 +284,8 @@ func (x *Index) SystemName() string {
 // Detected returns the options that the reader found out, as far as they are the same for all files.
 func (x *Index) Detected() map[string]string { return maps.Clone(x.meta.Detected) }
 
+// CodePage returns the encoding that a Shapefile is read in, or "" for UTF-8.
+func (x *Index) CodePage() string { return x.meta.CodePage }
+
 // Incomplete reports whether a file says that it lacks features.
 func (x *Index) Incomplete() bool { return x.meta.Incomplete }

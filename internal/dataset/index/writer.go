@@ -1,6 +1,7 @@
 package index
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -114,6 +115,7 @@ func (w *Writer) Begin(schema reader.Schema) error {
 	if schema.Traits != nil {
 		w.meta.Traits = *schema.Traits
 	}
+	w.meta.CodePage = cmp.Or(w.meta.CodePage, schema.CodePage)
 	if w.files <= 1 {
 		w.meta.Detected = maps.Clone(schema.Detected)
 	}

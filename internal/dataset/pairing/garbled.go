@@ -11,9 +11,10 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
-// garbledText finds values that are newly encoded twice, or that have lost letters. The tally has those of the pairs.
+// garbledText finds values that are newly encoded twice or read in a wrong code page, or that have lost letters. The tally has those of the pairs.
 func (r *Result) garbledText(t *tally) Evidence {
 	m := r.matcher
 	unpaired := make([]int, len(m.columns)) // in added features, beyond those in removed ones
@@ -40,8 +41,11 @@ func (r *Result) garbledText(t *tally) Evidence {
 	if total == 0 {
 		return Evidence{}
 	}
-	message := fmt.Sprintf("%s garbled by a wrong encoding, in %s", english.Plural(total, "value is", "values are"), listColumns(names))
-	return Evidence{Code: model.SignGarbledText, Message: message, Rows: m.rowsWhere(m.isGarbled)}
+	return Evidence{Code: model.SignGarbledText, Message: garbledMessage(total, names), Rows: m.rowsWhere(m.isGarbled)}
+}
+
+func garbledMessage(values int, columns []string) string {
+	return fmt.Sprintf("%s garbled by a wrong encoding, in %s", english.Plural(values, "value is", "values are"), listColumns(columns))
 }
 
 // isGarbled reports whether a new feature has a newly garbled value. i may be none.
@@ -67,7 +71,7 @@ func garbles(was, is []byte) bool {
 	switch {
 	case bytes.Count(is, replacement) > bytes.Count(was, replacement):
 		return true
-	case losesLetters(was, is), encodesTwice(was, is):
+	case losesLetters(was, is), encodesTwice(was, is), readsUTF8AsEastAsian(was, is), changesCodePage(was, is):
 		return true
 	}
 	return isMojibake(is) && !isMojibake(was)
@@ -112,6 +116,46 @@ func encodesTwice(was, is []byte) bool {
 		page, ok := encoding.(*charmap.Charmap)
 		if ok && slices.EqualFunc(was, misread, func(b byte, r rune) bool { return page.DecodeByte(b) == r || rune(b) == r }) {
 			return true
+		}
+	}
+	return false
+}
+
+// readsUTF8AsEastAsian is encodesTwice for the code pages with several bytes for a character.
+func readsUTF8AsEastAsian(was, is []byte) bool {
+	count := countNonASCII(was)
+	if count == 0 || countNonASCII(is) < count { // their characters are no longer than those of UTF-8
+		return false
+	}
+	return slices.ContainsFunc([]string{"shift_jis", "gbk", "big5", "euc-kr"}, func(name string) bool {
+		page, _ := charset.Lookup(name)
+		misread, err := page.NewDecoder().Bytes(was)
+		return err == nil && bytes.Equal(misread, is)
+	})
+}
+
+// confusedPages are the code pages in which Windows, DOS and Unix save European text.
+var confusedPages = []*charmap.Charmap{
+	charmap.Windows1250, charmap.Windows1251, charmap.Windows1252, charmap.Windows1253, charmap.Windows1254, charmap.Windows1257,
+	charmap.CodePage850, charmap.CodePage852, charmap.CodePage866, charmap.ISO8859_2, charmap.KOI8R, charmap.Macintosh,
+}
+
+// changesCodePage reports whether the new text is the old one, saved in one code page and read in another, as "Plzeò" is.
+func changesCodePage(was, is []byte) bool {
+	count := countNonASCII(was)
+	if count == 0 || count != countNonASCII(is) || utf8.RuneCount(was) != utf8.RuneCount(is) || bytes.Equal(was, is) {
+		return false
+	}
+	original, misread := bytes.Runes(was), bytes.Runes(is)
+	for _, saved := range confusedPages {
+		for _, read := range confusedPages {
+			isMisread := func(a, b rune) bool {
+				c, ok := saved.EncodeRune(a)
+				return ok && read.DecodeByte(c) == b
+			}
+			if slices.EqualFunc(original, misread, isMisread) {
+				return true
+			}
 		}
 	}
 	return false

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // Identify returns the type of data source that reads a file, by its content and its name. For a file that none reads, it
@@ -78,7 +79,7 @@ func Identify(f File) (sourceType, advice string) {
 
 // normalizedText returns the start of a file in lower case, without leading spaces. The ASCII of UTF-16 becomes readable.
 func normalizedText(start []byte) []byte {
-	return bytes.ToLower(bytes.TrimLeft(bytes.ReplaceAll(start, []byte{0}, nil), "\ufeff\xff\xfe\x1e \t\r\n"))
+	return bytes.ToLower(bytes.TrimLeft(bytes.ReplaceAll(charset.DecodeUnchecked(start), []byte{0}, nil), "\x1e \t\r\n"))
 }
 
 // Advice says why the reader for a type of data source fails on a file of another format, and what helps. It is empty if the

@@ -100,6 +100,9 @@ type Epoch struct {
 // dialects misread.
 func (o Options) StrictImport() bool { return o.Dialect >= dialects.StrictImport }
 
+// DeclaredText reports whether the rules of dialects.DeclaredText apply, by which no encoding is guessed.
+func (o Options) DeclaredText() bool { return o.Dialect >= dialects.DeclaredText }
+
 // Sink takes what a reader finds.
 type Sink interface {
 	// Begin describes the features that follow.
@@ -138,6 +141,8 @@ type Schema struct {
 	System System
 	// Detected has the options that the reader found out, by their names in the configuration, such as "delimiter".
 	Detected map[string]string
+	// CodePage is the encoding of the file's text, if it is no form of Unicode.
+	CodePage string
 	// GDALArguments are Source.Arguments for the file.
 	GDALArguments []string
 	// Traits is nil unless the file is a capture of version 2.

@@ -103,5 +103,6 @@ const (
 
 // Dialect 13, since 0.13.0.
 const (
-	DayUnit = 13 // a duration can have days, as in 90d
+	DayUnit      = 13 // a duration can have days, as in 90d
+	DeclaredText = 13 // text is Unicode unless its encoding is declared, and configuration files may be UTF-16
 )

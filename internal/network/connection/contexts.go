@@ -22,6 +22,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/login"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // EnvContextsFile names the file of the contexts, instead of honua/contexts.json in the user's folder for settings.
@@ -109,7 +110,7 @@ func (s Store) Load() (*Contexts, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
-	content = bytes.TrimSpace(bytes.TrimPrefix(content, []byte("\ufeff")))
+	content = bytes.TrimSpace(charset.DecodeUnchecked(content))
 	if len(content) > 0 {
 		if err := json.Unmarshal(content, all); err != nil {
 			return nil, fmt.Errorf("%w: %s: %w; correct the file, or delete it and sign in again", ErrConfig, s.path, err)

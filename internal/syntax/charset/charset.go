@@ -1,4 +1,4 @@
-// Package charset looks up character encodings by the names that users and GIS software give them.
+// Package charset decodes text files, and looks up encodings by the names that users and GIS software give them.
 package charset
 
 import (
@@ -29,6 +29,18 @@ type Charset struct {
 // As in browsers, ISO 8859-1 means windows-1252.
 func Lookup(name string) (Charset, bool) {
 	name = strings.ToLower(strings.TrimSpace(name))
+	if name == "ms949" || name == "ms950" { // as Java calls them
+		name = strings.TrimPrefix(name, "ms")
+	}
+	return LookupStored(name)
+}
+
+// LookupStored is Lookup with the names that the releases up to 0.12 know.
+func LookupStored(name string) (Charset, bool) {
+	name = strings.ToLower(strings.TrimSpace(name))
+	if name == "" { // the usual case
+		return Charset{}, false
+	}
 	page := name
 	for _, prefix := range []string{"ansi", "oem", "cp", "windows", "iso"} {
 		page = strings.TrimLeft(strings.TrimPrefix(page, prefix), " -_")
@@ -62,10 +74,4 @@ func NameOfPage(page string) string {
 		return "iso-8859-" + strconv.Itoa(number-28590)
 	}
 	return cmp.Or(map[int]string{20866: "koi8-r", 21866: "koi8-u", 20932: "euc-jp", 51932: "euc-jp", 20936: "gbk", 51949: "euc-kr", 54936: "gb18030"}[number], page)
-}
-
-// Overrides reports whether a text was found to be UTF-8 although an option names another encoding.
-func Overrides(found, option string) bool {
-	named, known := Lookup(option)
-	return known && found == UTF8 && named.Name != UTF8
 }

@@ -3,9 +3,13 @@ package jsonc
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/tailscale/hujson"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // maxDepth bounds the recursion of the parser, which has no limit of its own.
@@ -13,6 +17,19 @@ const maxDepth = 1000
 
 // errTooDeep means that a document exceeds the limit on nesting.
 var errTooDeep = fmt.Errorf("objects and arrays are nested more than %d levels deep", maxDepth)
+
+// ParseFile decodes a file, and returns its syntax tree. Its errors are worded for the person who wrote the file.
+func ParseFile(content []byte) (hujson.Value, error) {
+	text, err := charset.Decode(content)
+	if err != nil {
+		return hujson.Value{}, fmt.Errorf("%w; save the file as UTF-8", err)
+	}
+	tree, err := Parse(text)
+	if err != nil {
+		return tree, errors.New("not JSON: " + strings.TrimPrefix(err.Error(), "hujson: "))
+	}
+	return tree, nil
+}
 
 // Parse returns the syntax tree of a document. The tree aliases the text.
 func Parse(text []byte) (hujson.Value, error) {

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // maxLine exceeds the length of the largest record, even if every character of its strings is escaped.
@@ -25,7 +27,7 @@ func parse(line []byte) (Record, error) {
 		"source": &r.Source, "action": &r.Action, "environment": &r.Environment, "object": &r.Object, "reason": &r.Reason,
 		"detail": &r.Detail, "requestId": &r.RequestID, "hash": &r.Hash, "previousHash": &r.PreviousHash,
 	}
-	line = bytes.TrimPrefix(line, []byte("\ufeff"))
+	line = charset.DecodeUnchecked(line)
 	decoder := json.NewDecoder(bytes.NewReader(line))
 	if open, _ := decoder.Token(); open != json.Delim('{') || !json.Valid(line) {
 		return Record{}, fmt.Errorf("%w: it is not a JSON object in UTF-8", errSyntax)

@@ -88,7 +88,7 @@ func (d *Dir) loadNodes() error {
 }
 
 func parseNodes(content []byte) (nodes []nodearchive.Node, err error) {
-	tree, err := jsonc.Parse(bytes.TrimPrefix(content, []byte("\ufeff")))
+	tree, err := jsonc.ParseFile(content)
 	if err != nil {
 		return nil, err
 	}

@@ -75,7 +75,7 @@ func (s *side) open(ctx context.Context, spec dataset.Spec) {
 	s.machineFailed = s.err != nil && !errors.Is(s.err, dataset.ErrInvalid)
 	s.lacksCRS = false
 	if failure, ok := errors.AsType[*dataset.FileError](s.err); ok {
-		s.err = errors.New(failure.Reason) // the report names the file
+		s.err = errors.New(failure.Reason + failure.Choices) // the report names the file
 		if errors.Is(failure, reader.ErrNoGeometry) {
 			s.err = reader.NoGeometryError(failure.Reason)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -139,7 +140,7 @@ func (s *staged) unknownFormatAdvice() string {
 		start, err = io.ReadAll(io.LimitReader(file.Stream(), maxBytes))
 		return err
 	})
-	lines := strings.SplitN(strings.TrimLeft(string(start), "\ufeff \t\r\n"), "\n", 3)
+	lines := strings.SplitN(strings.TrimLeft(string(charset.DecodeUnchecked(start)), " \t\r\n"), "\n", 3)
 	isDelimiter := func(delimiter rune) bool {
 		count := strings.Count(lines[0], string(delimiter))
 		return count > 0 && len(lines) > 1 && strings.Count(lines[1], string(delimiter)) >= count

@@ -17,6 +17,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
@@ -58,8 +59,8 @@ func (s *staged) structure() (f structure) {
 		start, err = io.ReadAll(io.LimitReader(file.Stream(), maxBytes))
 		return err
 	})
-	start = bytes.ReplaceAll(start, []byte{0}, nil) // drop the NUL bytes of UTF-16 text
-	start = bytes.TrimLeft(start, "\ufeff\xff\xfe \t\r\n")
+	start = bytes.ReplaceAll(charset.DecodeUnchecked(start), []byte{0}, nil) // UTF-16 without a byte order mark has NUL bytes
+	start = bytes.TrimLeft(start, " \t\r\n")
 	f.names = map[string]bool{}
 	switch {
 	case bytes.HasPrefix(start, []byte("{")), bytes.HasPrefix(start, []byte("[")):

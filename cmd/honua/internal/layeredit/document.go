@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // document is a configuration file that people wrote. Each method returns its text with one change, or nil if it needs none.
@@ -54,9 +56,12 @@ func (e *Editor) edit(files map[string][]byte, name string, change func(document
 	return nil
 }
 
-// editText keeps the byte order mark and the line ends of Windows.
+// editText keeps the line ends of Windows, and the byte order mark of UTF-8. A file in UTF-16 becomes UTF-8.
 func editText(name string, old []byte, change func(document) ([]byte, error)) ([]byte, error) {
-	body := bytes.TrimPrefix(old, []byte("\ufeff"))
+	body, err := charset.Decode(old)
+	if err != nil {
+		return nil, err
+	}
 	parse := parseYAML
 	if strings.EqualFold(path.Ext(name), ".json") {
 		parse = parseJSON
@@ -72,5 +77,8 @@ func editText(name string, old []byte, change func(document) ([]byte, error)) ([
 	if bytes.Contains(body, []byte("\r\n")) {
 		text = bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
 	}
-	return slices.Concat(old[:len(old)-len(body)], text), nil
+	if mark, isUTF8 := bytes.CutSuffix(old, body); isUTF8 {
+		text = slices.Concat(mark, text)
+	}
+	return text, nil
 }

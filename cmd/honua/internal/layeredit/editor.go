@@ -46,7 +46,7 @@ type Result struct {
 	Unlisted []string `json:"unlisted"`
 	// Listable are those of Unlisted that an update can add.
 	Listable []string `json:"-"`
-	// Samples are words as they will be served, if the data have an encoding that was guessed or stated.
+	// Samples are words as they will be served, if the data are read in a code page.
 	Samples []string `json:"samples,omitempty"`
 	// Changes are those of an update, as sentences.
 	Changes  []string `json:"changes,omitempty"`

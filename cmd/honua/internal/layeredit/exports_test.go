@@ -62,8 +62,9 @@ func (s *sheet) edit(random *rand.Rand) {
 	}
 }
 
-// export saves the sheet in a random locale and encoding. It returns the file, and the text of each cell.
-func (s *sheet) export(t *testing.T, random *rand.Rand) (file string, texts [][]string) {
+// export saves the sheet in a random locale and encoding. It returns the file, the encoding that its owner has to declare,
+// and the text of each cell.
+func (s *sheet) export(t *testing.T, random *rand.Rand) (file, declared string, texts [][]string) {
 	t.Helper()
 	locale := pick(random, [3]string{",", ".", ","}, [3]string{";", ",", "."}, [3]string{"\t", ",", " "}, [3]string{";", ".", "'"})
 	grouped := random.IntN(2) == 0
@@ -92,7 +93,10 @@ func (s *sheet) export(t *testing.T, random *rand.Rand) (file string, texts [][]
 	if err != nil || encodeErr != nil {
 		t.Fatal(err, encodeErr)
 	}
-	return file, texts
+	if saved == charmap.Windows1252 {
+		declared = "windows-1252"
+	}
+	return file, declared, texts
 }
 
 // expect checks that each value is the text of its cell, or the number that the cell stands for.
@@ -126,13 +130,16 @@ func TestSecondExport(t *testing.T) {
 			for range 2 + random.IntN(4) {
 				s.addRow(random)
 			}
-			first, _ := s.export(t, random)
-			r.add("places.csv", first, Options{})
+			first, before, _ := s.export(t, random)
+			r.add("places.csv", first, Options{FileOptions: model.FileOptions{Encoding: before}})
 			for range 1 + random.IntN(2) {
 				s.edit(random)
 			}
-			second, texts := s.export(t, random)
+			second, after, texts := s.export(t, random)
 			r.write("places.csv", second)
+			if after != before {
+				r.update("places", Settings{"encoding": after})
+			}
 			served, refusal := r.served("places")
 			if refusal == nil {
 				accepted++
@@ -154,10 +161,11 @@ func TestSecondExport(t *testing.T) {
 	}
 }
 
-func TestGuessedEncodingIsShown(t *testing.T) {
+func TestWordsInACodePageAreShown(t *testing.T) {
 	t.Parallel()
 	r := newRepository(t)
-	added := r.add("towns.csv", "name;lat;lon\nPlze\xf2;49,7;13,4\nStar\xe1 P\xf8erov;49,5;17,5\nPlze\xf2ka;49,7;13,4\n", Options{})
+	added := r.add("towns.csv", "name;lat;lon\nPlze\xf2;49,7;13,4\nStar\xe1 P\xf8erov;49,5;17,5\nPlze\xf2ka;49,7;13,4\n",
+		Options{FileOptions: model.FileOptions{Encoding: "windows-1252"}})
 	if want := []string{"Plzeò", "Stará", "Pøerov"}; !slices.Equal(added.Samples, want) {
 		t.Errorf("the samples are %q, want %q", added.Samples, want)
 	}
@@ -166,7 +174,7 @@ func TestGuessedEncodingIsShown(t *testing.T) {
 	}
 }
 
-func TestUpdateFollowsAFileToUTF8(t *testing.T) {
+func TestUpdateRemovesAStaleEncoding(t *testing.T) {
 	t.Parallel()
 	const text = "name,lat,lon\n北京,39.9,116.4\n"
 	legacy, err := simplifiedchinese.GBK.NewEncoder().String(text)
@@ -174,10 +182,8 @@ func TestUpdateFollowsAFileToUTF8(t *testing.T) {
 	r.must(err)
 	r.add("towns.csv", legacy, Options{FileOptions: model.FileOptions{Encoding: "gbk"}})
 	r.write("towns.csv", text)
+	r.update("towns", Settings{"encoding": ""})
 	if served, err := r.served("towns"); err != nil || served[0]["name"] != "北京" {
 		t.Errorf("%v, %v", served, err)
-	}
-	if got := r.update("towns", nil); !slices.Equal(got.Changes, []string{"encoding changes from gbk to utf-8"}) {
-		t.Errorf("the changes are %q", got.Changes)
 	}
 }

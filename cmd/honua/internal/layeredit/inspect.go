@@ -3,6 +3,7 @@ package layeredit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ type inspection struct {
 
 	options map[string]string // of the data source, as far as they were detected
 	keys    []key             // the columns that would be better ids than the features have, the best first
-	samples []string          // words as they will be served, if the encoding is in doubt
+	samples []string          // words as they will be served, if the text is in a code page
 	// geometryType is the one that fits the data, whatever the layer says.
 	geometryType string
 	// doubtfulDates are the columns that look like dates on too little evidence.
@@ -61,12 +62,15 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		return inspection{}, fmt.Errorf("the data source %q is a file on the nodes; only files of the repository and tables of PostgreSQL can be read from here", source.ID)
 	}
 	x, err := e.indexes.Open(ctx, dataset.SpecOf(source, &layer))
+	if failure, ok := errors.AsType[*dataset.FileError](err); ok {
+		return inspection{}, fmt.Errorf("%w%s", err, failure.Choices)
+	}
 	if err != nil {
 		return inspection{}, err
 	}
 	defer x.Close()
 	found := inspection{options: x.Detected(), geometryType: x.GeometryType(), assumedUTC: x.AssumedUTC()}
-	if cmp.Or(found.options["encoding"], source.Options.Encoding) != "" {
+	if cmp.Or(source.Options.Encoding, x.CodePage()) != "" {
 		found.samples = sampleWords(x)
 	}
 	layer.Table, layer.SRID = cmp.Or(layer.Table, found.options["table"]), cmp.Or(layer.SRID, x.SRID())

@@ -9,7 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 )
 
-// sampleWords returns a few words as they will be served, so that people can judge an encoding that was guessed. Each
+// sampleWords returns a few words as they will be served, so that people can judge the encoding. Each
 // has a character beyond ASCII that those before it lack.
 func sampleWords(x *index.Index) (samples []string) {
 	const maxSamples, maxWordBytes = 8, 60

@@ -1,7 +1,6 @@
 package nodearchive
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -185,7 +184,7 @@ func (n Node) listen(host string, port int) string {
 
 // parseSettings accepts a BOM, comments and trailing commas, as nodes do.
 func parseSettings(content []byte) (Section, error) {
-	tree, err := jsonc.Parse(bytes.Clone(bytes.TrimPrefix(content, []byte("\ufeff"))))
+	tree, err := jsonc.ParseFile(content)
 	if err != nil {
 		return nil, err
 	}

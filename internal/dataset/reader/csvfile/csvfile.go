@@ -15,7 +15,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // table is a file, and what is known about it so far.
@@ -28,9 +27,8 @@ type table struct {
 	detected  map[string]string
 	zones     cell.Zones
 
-	charset charset.Charset
-	offset  int64 // of the text, after a byte order mark
-	at      location
+	encoding string // empty for Unicode
+	at       location
 	// headerEnd is the last line before the data.
 	headerEnd int
 	eastFirst bool // in a column with both coordinates

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/readertest"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 func read(t testing.TB, text string, options reader.Options) *readertest.Result {
@@ -148,11 +149,11 @@ func TestGeometriesAndRefusals(t *testing.T) {
 		{"x,y,n\n1,2,\"a\n3,4,b", o{}, "", "error: line 2: a quote is never closed"},
 		{"x,y,n\n1,2,\"a\n3,4,\"b\"", o{}, "", "error: line 2: a quote is not closed"},
 		{"x,y\n<<<<<<< HEAD\n1,2", o{}, "", "error: line 2 has a mark of an unfinished merge"},
-		{"x,y,n\n1,2,\x93\x8c\x8b\x9e", o{}, "", "error: line 2 is not UTF-8; set encoding"},
+		{"x,y,n\n1,2,\x93\x8c\x8b\x9e", o{Dialect: dialects.Newest}, "", "error: line 2 is not UTF-8"},
 		{"x,y,n\n1,2,\x93\x8c\x8b\x9e", o{Encoding: "cp932"}, "Point [1,2]", ""},
 		{"x,y,n\n1,2,\xff", o{Encoding: "cp932"}, "", "error: line 2 is not shift_jis"},
-		{"x,y,n\n1,2,Wroc\xb3aw", o{}, "", "error: set encoding"},
-		{"x,y,n\n1,2,ü\n1,2,\xfc", o{}, "", "error: line 3 is not UTF-8"},
+		{"x,y,n\n1,2,Wroc\xb3aw", o{Dialect: dialects.Newest}, "", "error: set encoding"},
+		{"x,y,n\n1,2,ü\n1,2,\xfc", o{Dialect: dialects.Newest}, "", "error: line 3 is not UTF-8"},
 		{"x,y,n\n1,2,\xfc", o{Encoding: "utf-8"}, "", "error: line 2 is not UTF-8"},
 		{"x,y,n\n1,2,ü", o{Encoding: "latin1"}, "Point [1,2]", "read as UTF-8"},
 		{"x,y" + strings.Repeat(",a", 2000), o{}, "", "error: the limit is 2000"},

@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // readCSVT returns the type of each column in the .csvt beside the file, as GDAL and QGIS write it: in lower case, and
@@ -24,7 +25,7 @@ func (t *table) readCSVT() ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	line := strings.NewReplacer("\ufeff", "", `"`, "", " ", "").Replace(strings.ToLower(string(content)))
+	line := strings.NewReplacer(`"`, "", " ", "").Replace(strings.ToLower(string(charset.DecodeUnchecked(content))))
 	var types []string
 	for word := range strings.FieldsFuncSeq(line, func(r rune) bool { return strings.ContainsRune(",;\t\r\n", r) }) {
 		if name, width, _ := strings.Cut(word, "("); strings.Trim(width, "0123456789.)") == "" {

@@ -1,12 +1,15 @@
 package csvfile
 
 import (
+	"encoding/binary"
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/readertest"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 func readStrictly(t *testing.T, text, csvt string, options reader.Options) *readertest.Result {
@@ -137,15 +140,15 @@ func TestOrdinaryLayouts(t *testing.T) {
 	}
 }
 
-func TestUTF8WinsOverTheOption(t *testing.T) {
+func TestUTF8WinsOverTheOptionInStoredVersions(t *testing.T) {
 	for _, test := range []struct{ value, encoding, want, says string }{
 		{"北京", "gbk", "北京", "read as UTF-8"},
 		{"Zürich", "shift_jis", "Zürich", "read as UTF-8"},
 		{"Москва", "euc-kr", "Москва", "read as UTF-8"},
 		{"北京", "utf-16le", "北京", "not UTF-16"},
 		{"\xb1\xb1\xbe\xa9", "gbk", "北京", ""},
-		{"\xc4\xa3\xca\xbd", "gbk", "模式", "also valid UTF-8"},
-		{"\xcc\xee\xf1\xea\xe2\xe0", "windows-1252", "Ìîñêâà", "does not look like it"},
+		{"\xc4\xa3\xca\xbd", "gbk", "模式", ""},
+		{"\xcc\xee\xf1\xea\xe2\xe0", "windows-1252", "Ìîñêâà", ""},
 	} {
 		got := readStrictly(t, "v,lat,lon\n"+test.value+",1.5,2.5\n", "", reader.Options{Encoding: test.encoding})
 		got.Says(test.says)
@@ -172,6 +175,23 @@ func TestRowOfDashesIsNoFeatureFromDialect6(t *testing.T) {
 		in := reader.Input{File: readertest.File("a.csv", "v,lat,lon\n-,--,--\na,48.1,11.5\n"), Options: reader.Options{Dialect: dialect}}
 		if got := valuesOf(readertest.Read(t, Read, in)); got != want {
 			t.Errorf("dialect %d: got %s, want %s", dialect, got, want)
+		}
+	}
+}
+
+func TestEncodingIsNeverGuessed(t *testing.T) {
+	for _, test := range []struct{ text, encoding, want, says string }{
+		{"v,lat,lon\nAjdov\x9a\xe8ina,1,2\n", "", "", "error: line 2 is not UTF-8; save the file as UTF-8, or set encoding"},
+		{"v,lat,lon\nAjdov\x9a\xe8ina,1,2\n", "windows-1250", `"Ajdovščina"`, ""},
+		{"\ufeffv,lat,lon\nAjdovščina,1,2\n", "windows-1250", `"Ajdovščina"`, ""},
+		{"v,lat,lon\nZürich,1,2\n", "windows-1252", `"ZÃ¼rich"`, ""},
+		{inUTF16(binary.BigEndian, "v,lat,lon\na,1,2\n"), "", "", "error: utf-16be"},
+		{inUTF16(binary.BigEndian, "v,lat,lon\na,1,2\n"), "utf-16be", `"a"`, ""},
+	} {
+		got := read(t, test.text, reader.Options{Dialect: dialects.DeclaredText, Encoding: test.encoding})
+		got.Says(test.says)
+		if valuesOf(got) != test.want || strings.Contains(fmt.Sprint(got.Err), "Ajdov") {
+			t.Errorf("%q as %q: got %s, %v", test.text, test.encoding, valuesOf(got), got.Err)
 		}
 	}
 }

@@ -39,12 +39,12 @@ type survey struct {
 func (t *table) survey(ctx context.Context) error {
 	var s survey
 	var total tally
-	decoded := t.charset.Name != charset.UTF8
+	unchecked := t.hasStoredCodePage()
 	odd, err := t.eachRow(ctx, nil, func(r row) error {
 		cells, line := r.cells, r.line
 		for i := range t.columns {
-			if decoded && bytes.Contains(cells[i], []byte("\ufffd")) {
-				return fmt.Errorf("line %d is not %s; %s", line, t.charset.Name, charset.Hint)
+			if unchecked && bytes.Contains(cells[i], []byte("\ufffd")) {
+				return reader.EncodingError(&charset.Error{Place: fmt.Sprintf("line %d", line), Encoding: t.encoding})
 			}
 			t.columns[i].observe(cells[i], line)
 		}

@@ -14,14 +14,13 @@ import (
 	"hash"
 	"io"
 
-	"golang.org/x/text/encoding/unicode"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // ErrFormat says that a file is not GeoJSON.
@@ -64,27 +63,11 @@ func newBuffer(file reader.File) []byte {
 
 // textOf returns a file in UTF-8, without a byte order mark.
 func textOf(file reader.File) io.Reader {
-	if isUTF16(file) {
-		return unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder().Reader(io.NewSectionReader(file, 0, file.Size&^1))
+	first := make([]byte, 4)
+	if n, _ := file.ReadAt(first, 0); bytes.Contains(first[:n], []byte{0}) { // the reader of the text meets any error too
+		file.Size &^= 1 // tools that do not know UTF-16 append a line break of one byte
 	}
-	start := byteOrderMarkSize(file)
-	return io.NewSectionReader(file, start, file.Size-start)
-}
-
-func isUTF16(file reader.File) bool {
-	var mark [2]byte
-	_, _ = file.ReadAt(mark[:], 0) // the reader of the text meets the same error
-	return string(mark[:]) == "\xff\xfe" || string(mark[:]) == "\xfe\xff"
-}
-
-// byteOrderMarkSize returns the length of the UTF-8 byte order mark at the start of file, or 0 if there is none.
-func byteOrderMarkSize(file reader.File) int64 {
-	var mark [3]byte
-	_, _ = file.ReadAt(mark[:], 0) // a read error is reported later, when the text is read
-	if string(mark[:]) == "\ufeff" {
-		return int64(len(mark))
-	}
-	return 0
+	return charset.NewReader(file.Stream(), "")
 }
 
 // document is the state of reading one file.

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // WholeFile is the value of Options.Records (--records) that selects the top level of the file instead of a nested list.
@@ -39,7 +40,7 @@ type Outline struct {
 	// `offsets` maps the path of each list to its byte offsets in the text. A path has several offsets if an object
 	// repeats the list's key.
 	offsets map[string][]int64
-	// decoded holds the whole text as UTF-8 if the file is in UTF-16, because offsets in the text then do not match
+	// decoded holds the whole text as UTF-8 if the file has a byte order mark, because offsets in the text then do not match
 	// offsets in the file.
 	decoded []byte
 }
@@ -48,7 +49,7 @@ type Outline struct {
 // `in.Records` is set. Everything else in the file is added to `in.Remainder`. `paths` must not contain WholeFile.
 func NewOutline(in reader.Input, paths []string) (*Outline, error) {
 	o := &Outline{offsets: map[string][]int64{}}
-	if isUTF16(in.File) {
+	if !charset.IsVerbatim(in, "") {
 		decoded, err := io.ReadAll(textOf(in.File))
 		if err != nil {
 			return nil, err
@@ -74,8 +75,7 @@ func (o *Outline) textAt(file reader.File, offset int64) io.Reader {
 	if o.decoded != nil {
 		return bytes.NewReader(o.decoded[offset:])
 	}
-	start := byteOrderMarkSize(file) + offset
-	return io.NewSectionReader(file, start, file.Size-start)
+	return io.NewSectionReader(file, offset, file.Size-offset)
 }
 
 // Read is like ReadRecords, but seeks directly to the list that in.Records names. in.File must be the file from which the

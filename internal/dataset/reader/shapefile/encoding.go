@@ -18,17 +18,19 @@ import (
 // nameWidth is the number of bytes after which programs cut off the name of a column.
 const nameWidth = 10
 
-// declaredEncoding returns the encoding that the option, the .cpg or the language byte of the .dbf names, or "". A .cpg that
-// says "System" names none, and neither does the byte 87, which means the same.
-func declaredEncoding(p parts, option string, language byte) (string, error) {
-	if option != "" {
-		return option, nil
+// findDecoder returns the decoder for the option, or else the .cpg, or else the header of the .dbf, or else UTF-8.
+func findDecoder(p parts, in reader.Input, language byte) (*decoder, error) {
+	declared, err := findDeclaration(p, language)
+	if err != nil {
+		return nil, err
 	}
-	name, err := p.text(".cpg")
-	if _, known := charset.Lookup(name); known || err != nil {
-		return name, err
+	name := cmp.Or(in.Encoding, declared.page, charset.UTF8)
+	if _, known := charset.Lookup(name); !known {
+		return &decoder{unsupported: declared.unsupported(p.source(in.Path))}, nil
 	}
-	return pageOfLanguage(language), nil
+	d := newDecoder(name)
+	d.isAssumed = in.Encoding == "" && declared.page == ""
+	return d, nil
 }
 
 // pageOfLanguage returns the code page for the language byte of a .dbf, or "".
@@ -66,90 +68,9 @@ func findDeclaration(p parts, language byte) (declaration, error) {
 	return declaration{page: cmp.Or(pageOfLanguage(language), unsupported[language]), place: "the header of the .dbf"}, err
 }
 
-// checkDeclaration replaces declaredEncoding from dialects.StrictImport on. Unless the text is UTF-8, a code page that the
-// file declares is used or refused. The option is often a guess from an earlier export, so it does not override a .cpg.
-func (s *textSurvey) checkDeclaration(p parts, in reader.Input, language byte, warn func(reader.Warning)) (string, error) {
-	declared, err := findDeclaration(p, language)
-	own, known := charset.Lookup(declared.page)
-	option, _ := charset.Lookup(in.Encoding)
-	disproved := own.Name == charset.UTF8 && s.invalid
-	switch {
-	case err != nil, declared.page == "":
-		return in.Encoding, err
-	case s.isUTF8() && !known, disproved && in.Encoding != "":
-		return in.Encoding, nil
-	case !known:
-		return "", fmt.Errorf("%s declares the code page %.20q, which is not read here; convert the file with %s, and publish the result",
-			declared.place, declared.page, p.source(in.Path).Command())
-	case in.Encoding == "", own.Name == option.Name, own.Name == charset.UTF8:
-		return declared.page, nil
-	case s.isUTF8():
-	case declared.inCPG:
-		return "", fmt.Errorf("the .cpg declares %s, but encoding is %s; if the .cpg is right, leave encoding out, or run %s; otherwise correct the .cpg",
-			own.Name, option.Name, reader.UpdateCommand)
-	default: // programs often leave a default there
-		warn(reader.Warning{
-			Code: "encoding_overruled",
-			Message: fmt.Sprintf("%s declares %s, but the text is read as %s, as encoding says; leave it out if letters look wrong",
-				declared.place, own.Name, option.Name),
-		})
-	}
-	return in.Encoding, nil
-}
-
-// textSurvey collects what the texts of a table say about their encoding. Programs cut texts at the width of the column, also
-// within a character, so it looks at each text twice: whole, and without what may be the beginning of a character of UTF-8.
-type textSurvey struct {
-	whole      charset.Detector
-	uncut      charset.Detector
-	invalid    bool  // a text is not UTF-8, even if it was cut off
-	invalidRow int64 // the first such row; 0 for the header
-	multibyte  bool  // a text has a whole character of UTF-8 beyond ASCII
-}
-
-func (s *textSurvey) add(text []byte, width int, row int64) {
-	if isASCII(text) {
-		return
-	}
-	s.whole.Add(text)
-	text = withoutCutRune(text, width)
-	s.uncut.Add(text)
-	switch {
-	case utf8.Valid(text):
-		s.multibyte = s.multibyte || !isASCII(text)
-	case !s.invalid:
-		s.invalid, s.invalidRow = true, row
-	}
-}
-
-// isUTF8 reports whether all texts are UTF-8, which includes ASCII.
-func (s *textSurvey) isUTF8() bool { return s.whole.IsUTF8() || (!s.invalid && s.multibyte) }
-
-func (s *textSurvey) decoder(declared string, strict bool, warn func(reader.Warning)) (*decoder, error) {
-	named, _ := charset.Lookup(declared)
-	undeclaredUTF8 := declared == "" && s.multibyte
-	if !s.invalid && (named.Name == charset.UTF8 || undeclaredUTF8) {
-		return &decoder{name: charset.UTF8}, nil
-	}
-	detector := &s.whole
-	if strict && !s.invalid && s.multibyte { // UTF-8, but for characters that were cut off
-		detector = &s.uncut
-	}
-	chosen, warning, ok := detector.Choose(declared, strict)
-	if !ok {
-		return nil, notEncodedAs("UTF-8", s.invalidRow)
-	}
-	if warning != "" {
-		warn(reader.Warning{Code: "encoding_guessed", Message: warning})
-	}
-	return &decoder{name: chosen.Name, transformer: chosen.NewDecoder()}, nil
-}
-
-func notEncodedAs(name string, row int64) error {
-	if row == 0 {
-		return fmt.Errorf("the names of the columns in the .dbf are not %s; %s", name, charset.Hint)
-	}
-	return fmt.Errorf("row %d of the .dbf is not %s; %s", row, name, charset.Hint)
+func (d declaration) unsupported(source reader.Source) error {
+	return fmt.Errorf("%s declares the code page %.20q, which is not read here; set encoding (--encoding), or convert the file with %s, and publish the result",
+		d.place, d.page, source.Command())
 }
 
 func isASCII(text []byte) bool {
@@ -170,25 +91,56 @@ func withoutCutRune(text []byte, width int) []byte {
 	return text
 }
 
-// decoder converts the texts of a table that was surveyed to UTF-8.
+// decoder converts the texts of a table to UTF-8.
 type decoder struct {
 	name        string
 	transformer transform.Transformer
+	// isAssumed means that nothing declares the encoding, so that only the texts can show that they are UTF-8.
+	isAssumed bool
+	// unsupported is set if the table declares an unknown code page, which does no harm while all texts are ASCII.
+	unsupported error
 	buffer      []byte
 }
 
-// decode returns a text that is valid until the next call, and whether all its characters exist in the encoding.
-func (d *decoder) decode(text []byte, width int) ([]byte, bool) {
-	if d.name == charset.UTF8 {
-		return withoutCutRune(text, width), true
-	}
-	if isASCII(text) {
-		return text, true
+// newDecoder takes a name that charset.Lookup knows.
+func newDecoder(name string) *decoder {
+	named, _ := charset.Lookup(name)
+	return &decoder{name: named.Name, transformer: named.NewDecoder()}
+}
+
+// decode returns a text that is valid until the next call. `row` is 0 for the name of a column. Programs cut texts at the
+// width of the column, also within a character.
+func (d *decoder) decode(text []byte, width int, row int64) ([]byte, error) {
+	switch {
+	case isASCII(text):
+		return text, nil
+	case d.unsupported != nil:
+		return nil, d.unsupported
+	case d.name == charset.UTF8:
+		uncut := withoutCutRune(text, width)
+		if d.isAssumed && isASCII(uncut) { // the last byte of "Café" in windows-1252 looks like a cut character
+			uncut = text
+		}
+		if valid := charset.ValidPrefix(uncut); valid < len(uncut) {
+			return nil, d.refusal(row, charset.WordAt(text, valid))
+		}
+		return uncut, nil
 	}
 	var err error
 	d.buffer, _, err = transform.Append(d.transformer, d.buffer[:0], text)
 	if len(text) >= width {
 		d.buffer = bytes.TrimSuffix(d.buffer, []byte("\ufffd"))
 	}
-	return d.buffer, err == nil && !bytes.Contains(d.buffer, []byte("\ufffd"))
+	if err != nil || bytes.Contains(d.buffer, []byte("\ufffd")) {
+		return nil, d.refusal(row, charset.WordAt(text, 0))
+	}
+	return d.buffer, nil
+}
+
+func (d *decoder) refusal(row int64, word []byte) error {
+	place := fmt.Sprintf("row %d of the .dbf", row)
+	if row == 0 {
+		place = "the header of the .dbf"
+	}
+	return reader.EncodingError(&charset.Error{Place: place, Encoding: d.name, Word: word})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 // An archive may unpack to maxRatio times its size, within these bounds. Tables with wide, blank columns reach 1 to 200.
@@ -61,7 +62,7 @@ func (p parts) text(ending string) (string, error) {
 	if err != nil {
 		return "", corruptPartError(ending, err)
 	}
-	return strings.Trim(strings.ToValidUTF8(string(text), "?"), "\ufeff\x00 \t\r\n"), nil
+	return strings.Trim(strings.ToValidUTF8(string(charset.DecodeUnchecked(text)), "?"), "\x00 \t\r\n"), nil
 }
 
 // drain reads the rest of a part, because an archive compares the checksum at the end.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 func clockwise(a, b float64) []float64 { return []float64{a, a, a, b, b, b, b, a, a, a} }
@@ -67,6 +68,7 @@ func TestFilesLooseAndPacked(t *testing.T) {
 	bessel := func(f files) { f[".prj"] = []byte(strings.ReplaceAll(wgs84, "WGS_1984", "Bessel_1841")) }
 	strict := o{Dialect: model.Dialect(5)}
 	strictWith := func(encoding string) o { return o{Dialect: model.Dialect(5), Encoding: encoding} }
+	newest := func(encoding string) o { return o{Dialect: dialects.Newest, Encoding: encoding} }
 	declares := func(page, text string) func(files) {
 		return func(f files) { f[".dbf"], f[".cpg"] = dbf('C', text, "b"), []byte(page) }
 	}
@@ -97,7 +99,7 @@ func TestFilesLooseAndPacked(t *testing.T) {
 		"size of a shape":  {func(f files) { delete(f, ".shx"); copy(f[".shp"][104:], words(nil, 60<<20)) }, o{}, "", "error: .shp is cut off"},
 		"huge shape":       {func(f files) { delete(f, ".shx"); f[".shp"][104] = 0xff }, o{}, "", "error: larger than 64 MiB"},
 		"solids":           {func(f files) { f[".shp"][32] = 31 }, o{}, "", "error: ogr2ogr"},
-		"unmarked":         {korean, o{}, "", "error: row 1 of the .dbf is not UTF-8; set encoding"},
+		"unmarked":         {korean, newest(""), "", "error: row 1 of the .dbf is not UTF-8"},
 		"language byte":    {func(f files) { korean(f); f[".dbf"][29], f[".cpg"] = 78, []byte("System") }, o{}, `"서울" 1,2 "b" 3,4`, ""},
 		"code page":        {func(f files) { korean(f); f[".dbf"][29], f[".cpg"] = 3, []byte("ANSI 949\r\n") }, o{}, `"서울" 1,2 "b" 3,4`, ""},
 		"option":           {func(f files) { korean(f); f[".cpg"] = []byte("UTF-8") }, o{Encoding: "euc-kr"}, `"서울" 1,2 "b" 3,4`, ""},
@@ -124,6 +126,15 @@ func TestFilesLooseAndPacked(t *testing.T) {
 		"now UTF-8":              {declares("UTF-8", "北京"), strictWith("gbk"), `"北京" 1,2 "b" 3,4`, ""},
 		"now UTF-8, cut off":     {declares("", "서울시"), strictWith("euc-kr"), `"서울" 1,2 "b" 3,4`, "read as UTF-8"},
 		"UTF-8 in 0.4.0":         {declares("UTF-8", "北京"), o{Dialect: model.Dialect(4), Encoding: "gbk"}, `"鍖椾含" 1,2 "b" 3,4`, ""},
+
+		"no guess":               {values('C', "Old Caf\xe9", ""), newest(""), "", "error: row 1 of the .dbf is not UTF-8"},
+		"option before .cpg":     {declares("1252", "Plze\xf2"), newest("windows-1250"), `"Plzeň" 1,2 "b" 3,4`, ""},
+		".cpg before header":     {func(f files) { declares("MS949", "\xbc\xad\xbf\xef")(f); f[".dbf"][29] = 3 }, newest(""), `"서울" 1,2 "b" 3,4`, ""},
+		"header":                 {func(f files) { korean(f); f[".dbf"][29] = 78 }, newest(""), `"서울" 1,2 "b" 3,4`, ""},
+		"UTF-8, cut off":         {values('C', "서울시", "b"), newest(""), `"서울" 1,2 "b" 3,4`, ""},
+		"unsupported, ASCII":     {declares("857", "a"), newest(""), both, ""},
+		"unsupported":            {declares("857", "\x98zmir"), newest(""), "", `error: declares the code page "857"`},
+		"unsupported, overruled": {declares("857", "\xddzmir"), newest("windows-1254"), `"İzmir" 1,2 "b" 3,4`, ""},
 
 		"misfit": {values('C', "7", "1,234"), o{Types: map[string]string{"v": "number"}}, "", "error: row 2: the value of"},
 	} {

@@ -10,13 +10,12 @@ import (
 	"strings"
 
 	"github.com/spf13/pflag"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/sshkeys"
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 )
 
 const publicDeployKey = nodearchive.DeployKey + ".pub"
@@ -77,11 +76,7 @@ func (f *gitFlags) httpsFiles() (map[string][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		// PowerShell writes files with a BOM, or as UTF-16.
-		content, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), content)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
+		content = charset.DecodeUnchecked(content) // PowerShell writes files with a BOM, or as UTF-16
 		if len(bytes.TrimSpace(content)) == 0 {
 			return nil, fmt.Errorf("%s is empty", path)
 		}
