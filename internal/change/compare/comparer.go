@@ -175,6 +175,9 @@ func (c *Comparer) layer(ctx context.Context, from *files, p plans.DataPair, mod
 	default:
 		data.Change = datachange.Summary{Before: new(old.count()), Reason: "those after are not in the repository"}
 	}
+	if old == nil && next != nil && err == nil && !c.SkipChecks {
+		addFirstSigns(&data, next)
+	}
 	if err := addLoads(&data, old, next); err != nil {
 		data.Failure = err.Error()
 	}

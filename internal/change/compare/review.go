@@ -103,6 +103,10 @@ func (r *Review) compare(ctx context.Context) (err error) {
 		change.Signs = signsOf(r.signs, r.old, r.next)
 	} else {
 		change.Columns = &datachange.ColumnChanges{}
+		if r.next != nil {
+			r.signs = firstSigns(r.next)
+			change.Signs = signsOf(r.signs, nil, r.next)
+		}
 		columns, err := pairing.ContactColumns(ctx, r.next.shown())
 		if err != nil {
 			return err

@@ -55,7 +55,7 @@ func countDropped(old, next *view) (found []pairing.Evidence) {
 	return found
 }
 
-// signsOf returns the signs as a plan stores them.
+// signsOf returns the signs as a plan stores them. old is nil for a first version.
 func signsOf(found []pairing.Evidence, old, next *view) (signs []datachange.Sign) {
 	for _, e := range found {
 		for _, column := range e.Columns { // without rows, whose number a plan must not reveal
@@ -78,9 +78,11 @@ func firstRows(e pairing.Evidence, old, next *view) string {
 			break
 		}
 	}
-	skippedBefore, _ := old.index.Skipped()
-	if skipped, lines := next.index.Skipped(); e.Code == model.SignNewDefects && skipped > skippedBefore {
-		origins = append(origins, lines...)
+	if e.Code == model.SignNewDefects {
+		skippedBefore, _ := old.index.Skipped()
+		if skipped, lines := next.index.Skipped(); skipped > skippedBefore {
+			origins = append(origins, lines...)
+		}
 	}
 	if len(origins) > index.MaxNamedRows {
 		return index.DescribeOrigins(origins[:index.MaxNamedRows], next.fileName) + ", and more"
@@ -128,8 +130,8 @@ func completeSigns(ctx context.Context, data *plans.LayerData, p plans.DataPair,
 
 // expectedSigns returns the entries of the layer's expectedChanges setting, which exempt signs of a broken export from
 // review. An entry counts only if the layer has it both before and after the change, so that a commit cannot exempt its
-// own data. The exception is a new layer, whose contact-details entries count at once. Otherwise a layer with phone
-// numbers could not be added in a single commit.
+// own data. The exception is a new layer, whose entries for the signs of a first version count at once. Otherwise a
+// layer with phone numbers, or with an island overseas, could not be added in a single commit.
 func expectedSigns(p plans.DataPair) []string {
 	switch {
 	case p.After == nil:
@@ -137,7 +139,7 @@ func expectedSigns(p plans.DataPair) []string {
 	case p.Before == nil:
 		return slices.DeleteFunc(p.After.ExpectedChanges(), func(entry string) bool {
 			_, isContact := model.ContactColumn(entry)
-			return !isContact
+			return !isContact && entry != model.SignOutliers && entry != model.SignGarbledText
 		})
 	}
 	before := p.Before.ExpectedChanges()

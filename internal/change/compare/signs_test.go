@@ -336,3 +336,24 @@ func TestChangedFilterRaisesNoSign(t *testing.T) {
 		}
 	}
 }
+
+func TestNewLayerGetsTheSignsThatNeedNoEarlierVersion(t *testing.T) {
+	for title, test := range map[string]struct{ file, want string }{
+		"sound":           {homes(40, nil), ""},
+		"at 0,0":          {homes(40, first(1, toOrigin)), "outliers: 1 of 40 features is at 0,0, 5,300 km outside the layer"},
+		"900 km away":     {homes(40, first(1, north(900_000))), ""},
+		"2,000 km away":   {homes(40, first(1, north(2_000_000))), "outliers: 1 of 40 features is far outside the layer, up to 2,000 km"},
+		"a second region": {homes(40, first(5, north(2_000_000))), ""},
+		"too few to tell": {homes(19, first(1, north(2_000_000))), ""},
+		"encoded twice":   {homes(40, named("MÃ¼ller")), "garbled-text: 1 value is garbled by a wrong encoding, in name"},
+	} {
+		files := store{}
+		var got []string
+		for _, sign := range new(Comparer).Models(t.Context(), nil, files.model(model.Layer{}, test.file), files.open)[0].Change.Signs {
+			got = append(got, sign.Code+": "+sign.Message)
+		}
+		if strings.Join(got, "; ") != test.want {
+			t.Errorf("%s: got %q, want %q", title, got, test.want)
+		}
+	}
+}

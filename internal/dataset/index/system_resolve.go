@@ -30,6 +30,7 @@ type audit struct {
 	// These count features without a transformation: those where the datum is in use, those far from there, and those so
 	// near to the area of a transformation that it was used.
 	uncovered, foreign, bordering int
+	swapped                       int // features without a position that would be where the datum is in use if x and y were swapped
 	firstUncovered                string
 	accuracy                      float64 // the worst one that was used, in metres
 }
@@ -203,7 +204,11 @@ func (s *system) notePlaced(at orb.Point) {
 
 // noteUnconvertible records why the present feature has no position, and returns that as a flaw.
 func (s *system) noteUnconvertible(feature string) error {
-	switch s.known.PlaceOf(s.failedAt[0], s.failedAt[1]) {
+	place := s.known.PlaceOf(s.failedAt[0], s.failedAt[1])
+	if place != projection.WithinDatum && s.known.PlaceOf(s.failedAt[1], s.failedAt[0]) == projection.WithinDatum {
+		s.audit.swapped++
+	}
+	switch place {
 	case projection.WithinDatum:
 		s.audit.uncovered++
 		s.audit.firstUncovered = cmp.Or(s.audit.firstUncovered, feature)
@@ -261,6 +266,8 @@ func (s *system) refusal(rules projection.Rules) string {
 		return s.conflict()
 	case s.assumed && s.read > 0 && s.degrees == s.read && !s.known.IsGeographic(): // the srid is wrong, not the datum
 		return fmt.Sprintf("%s has metres or feet, but all positions look like degrees; if they are, leave srid out, or run %s", s.name, reader.UpdateCommand)
+	case 2*a.swapped > total:
+		return fmt.Sprintf("x and y seem to be swapped: only then are the positions in the area of %s; x (--x) is the easting, and y (--y) the northing", s.name)
 	case a.uncovered > 0:
 		return noTransformation(a.uncovered, ", such as "+a.firstUncovered)
 	case 2*a.bordering > s.placed:

@@ -62,8 +62,7 @@ func (m *matcher) isGarbled(i, j int32) bool {
 
 // garbles reports whether a change of a JSON value damages its text. The old value may be nil.
 func garbles(was, is []byte) bool {
-	suspect := func(c byte) bool { return c >= utf8.RuneSelf || c == '?' || c == '\\' }
-	if !slices.ContainsFunc(is, suspect) {
+	if !slices.ContainsFunc(is, mayBeGarbled) {
 		return false
 	}
 	was, is = textOf(was), textOf(is)
@@ -76,6 +75,8 @@ func garbles(was, is []byte) bool {
 	}
 	return isMojibake(is) && !isMojibake(was)
 }
+
+func mayBeGarbled(c byte) bool { return c >= utf8.RuneSelf || c == '?' || c == '\\' }
 
 func textOf(value []byte) []byte {
 	if rawjson.IsString(value) {

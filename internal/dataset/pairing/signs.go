@@ -28,7 +28,7 @@ type Evidence struct {
 // not read the features again.
 func (r *Result) findSigns(t *tally) []Evidence {
 	if *r.Change.Before == 0 { // there is nothing to compare with
-		return nil
+		return FirstSigns(r.matcher.next.Side, 0)
 	}
 	found := []Evidence{
 		r.outliers(t), r.duplicates(), r.mostMoved(t), r.garbledText(t), r.uniformColumn(t), r.shiftedColumns(t),

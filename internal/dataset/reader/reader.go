@@ -103,6 +103,9 @@ func (o Options) StrictImport() bool { return o.Dialect >= dialects.StrictImport
 // DeclaredText reports whether the rules of dialects.DeclaredText apply, by which no encoding is guessed.
 func (o Options) DeclaredText() bool { return o.Dialect >= dialects.DeclaredText }
 
+// StatedAxes reports whether a file is refused if it leaves its axes open. A review publishes nothing, so it may assume them.
+func (o Options) StatedAxes() bool { return o.Dialect >= dialects.StatedAxes && !o.ForReview }
+
 // Sink takes what a reader finds.
 type Sink interface {
 	// Begin describes the features that follow.

@@ -145,8 +145,10 @@ func (d datums) ofSystem(geographic int) int {
 }
 
 // definitions reads the table of systems at the first use.
-var definitions = sync.OnceValue(func() string {
-	unzipped, err := gzip.NewReader(bytes.NewReader(systemTable))
+var definitions = sync.OnceValue(func() string { return unzip(systemTable) })
+
+func unzip(table []byte) string {
+	unzipped, err := gzip.NewReader(bytes.NewReader(table))
 	if err != nil {
 		panic(err) // not reached: the table is embedded in the program
 	}
@@ -155,7 +157,7 @@ var definitions = sync.OnceValue(func() string {
 		panic(err) // as above
 	}
 	return string(text)
-})
+}
 
 // Definition returns the well-known text (OGC 01-009) of the geographic or projected system with an EPSG code, or false if
 // the code is not known.

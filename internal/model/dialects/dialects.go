@@ -105,4 +105,5 @@ const (
 const (
 	DayUnit      = 13 // a duration can have days, as in 90d
 	DeclaredText = 13 // text is Unicode unless its encoding is declared, and configuration files may be UTF-16
+	StatedAxes   = 13 // the order of a pair of coordinates is never assumed, and eastings are never read as degrees
 )

@@ -55,6 +55,9 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 			return nil, fmt.Errorf("%s: two layers would have the id %s; add this one alone, with --id", argument, d.ID)
 		}
 		found, err := e.complete(ctx, d, source)
+		if err == nil {
+			err = e.judgeFirstVersion(ctx, source, &found)
+		}
 		if err != nil {
 			return nil, about(argument, err)
 		}

@@ -1,7 +1,6 @@
 package layeredit
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -9,9 +8,8 @@ import (
 
 func TestPairInAJSONStringCanBeSwapped(t *testing.T) {
 	const villages = `[{"name": "a", "geo": "23.07,42.1"}, {"name": "b", "geo": null}, {"name": "c", "geo": "24, 43"}]`
-	detected := newRepository(t).add("villages.json", villages, Options{})
-	if !strings.Contains(fmt.Sprint(detected.Warnings), "--x geo.0 --y geo.1") {
-		t.Errorf("got the warnings %q", detected.Warnings)
+	if got := newRepository(t).refusal("villages.json", villages, Options{}); !strings.Contains(got, "--x geo.0 --y geo.1") {
+		t.Errorf("got the refusal %q", got)
 	}
 	for x, want := range map[[2]string][]float64{{"geo.0", "geo.1"}: {23.07, 42.1, 24, 43}, {"geo.1", "geo.0"}: {42.1, 23.07, 43, 24}} {
 		var stated Options

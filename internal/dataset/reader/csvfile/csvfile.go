@@ -32,9 +32,11 @@ type table struct {
 	// headerEnd is the last line before the data.
 	headerEnd int
 	eastFirst bool // in a column with both coordinates
-	columns   []column
-	mark      byte // the decimal mark; 0 if no value shows it
-	srid      int  // that the geometries name, or 0
+	// lacksOrder means that nothing settles eastFirst, so that a pair among the geometries of a column is unreadable.
+	lacksOrder bool
+	columns    []column
+	mark       byte // the decimal mark; 0 if no value shows it
+	srid       int  // that the geometries name, or 0
 }
 
 // Read is the reader.Func for CSV. Columns with coordinates are properties too; one with geometries is not.
@@ -73,6 +75,9 @@ func (t *table) findColumns(names []string) error {
 		return err
 	}
 	if err := t.findLocation(names, declared); err != nil {
+		return err
+	}
+	if err := locate.CheckGridNames(t.in.Options, t.at.names(names)...); err != nil {
 		return err
 	}
 	for i, name := range names {

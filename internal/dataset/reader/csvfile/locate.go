@@ -29,7 +29,11 @@ func (t *table) findLocation(names, declared []string) error {
 	if err := t.chooseLocation(names, declared); err != nil || t.at.wkt < 0 {
 		return err
 	}
-	t.eastFirst, _ = locate.PairOrder(names[t.at.wkt], t.projected)
+	var named bool
+	t.eastFirst, named = locate.PairOrder(names[t.at.wkt], t.projected)
+	if t.in.StatedAxes() && !named {
+		return t.settlePairOrder(names[t.at.wkt])
+	}
 	if t.at.pair {
 		t.explainPair(names[t.at.wkt])
 	}
@@ -125,6 +129,14 @@ func (t *table) rank(l location) int {
 		return 1
 	}
 	return 2
+}
+
+// names returns the names of the columns.
+func (l location) names(all []string) []string {
+	if l.wkt >= 0 {
+		return []string{all[l.wkt]}
+	}
+	return []string{all[l.x], all[l.y]}
 }
 
 func (l location) describe(names []string) string {

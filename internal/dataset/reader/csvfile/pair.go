@@ -11,7 +11,7 @@ import (
 
 // isPair reports whether the geometry column of a row has two coordinates.
 func (t *table) isPair(cells [][]byte) bool {
-	if !t.in.StrictImport() || t.at.wkt < 0 {
+	if !t.in.StrictImport() || t.at.wkt < 0 || t.lacksOrder {
 		return false
 	}
 	_, _, ok := locate.SplitPair(cells[t.at.wkt])
@@ -30,7 +30,8 @@ func (t *table) pairColumns() (found []location) {
 			first, second, _ := locate.SplitPair(text)
 			eastFirst, _ := locate.PairOrder(t.names[i], t.projected)
 			precise := bytes.ContainsAny(first, ".,°") && bytes.ContainsAny(second, ".,°")
-			if precise && t.readPair(&x, &y, first, second, eastFirst) {
+			readable := t.readPair(&x, &y, first, second, eastFirst) || (t.in.StatedAxes() && t.readPair(&x, &y, first, second, !eastFirst))
+			if precise && readable {
 				votes[i] += 2
 			} else {
 				votes[i]--
@@ -52,7 +53,51 @@ func (t *table) readPair(x, y *locate.Coordinate, first, second []byte, eastFirs
 	return t.readCoordinates(x, y, second, first)
 }
 
-// explainPair says in which order a column with both coordinates is read, unless its name does.
+// settlePairOrder lets the values decide the order of the pairs in the geometry column. It reads all rows, so that their
+// order does not matter, unless the column begins with a geometry.
+func (t *table) settlePairOrder(name string) (err error) {
+	var sample locate.PairSample
+	var x, y locate.Coordinate
+	var lettered [2]int // pairs whose hemispheres fit only with the easting first, and only with the northing first
+	hasPairs := false
+	for s := t.scanner(t.delimiter); s.scan(); { // the survey reports errors
+		if s.line <= t.line || t.at.wkt >= len(s.cells) {
+			continue
+		}
+		text := s.cells[t.at.wkt]
+		if !hasPairs && locate.IsGeometry(text) {
+			break
+		}
+		first, second, isPair := locate.SplitPair(text)
+		hasPairs = hasPairs || isPair
+		northFirst := t.readCoordinates(&x, &y, second, first)
+		eastFirst := t.readCoordinates(&x, &y, first, second)
+		switch {
+		case eastFirst && northFirst:
+			sample.Add(x.Value, y.Value)
+		case eastFirst:
+			lettered[0]++
+		case northFirst:
+			lettered[1]++
+		}
+	}
+	switch {
+	case sample.Pairs+lettered[0]+lettered[1] == 0:
+		t.lacksOrder = true
+		return nil
+	case lettered[0]+lettered[1] > sample.Pairs:
+		t.eastFirst = lettered[0] > lettered[1]
+	default:
+		t.eastFirst, err = sample.Order(name, t.projected)
+	}
+	if t.detected["wkt"] != "" {
+		delete(t.detected, "wkt")
+		t.detected["x"], t.detected["y"] = locate.PairOptions(name, t.eastFirst)
+	}
+	return err
+}
+
+// explainPair says in which order a column with both coordinates is assumed to be, unless its name does.
 func (t *table) explainPair(name string) {
 	eastFirst, named := locate.PairOrder(name, t.projected)
 	switch {

@@ -39,7 +39,7 @@ type location struct {
 	pair string
 	// eastFirst is the order of a pair in wkt, or of a string in pair.
 	eastFirst bool
-	// assumption says in which order a pair is read, unless its name does.
+	// assumption says in which order a review or a stored version reads a pair, unless its name does.
 	assumption string
 
 	rank    int
@@ -308,7 +308,7 @@ func (s *sample) find(path string) *member {
 // choose returns the location to read.
 func (s *sample) choose(o reader.Options, warn func(reader.Warning)) (location, error) {
 	if o.X != "" || o.WKT != "" {
-		return s.named(o), nil // the first records may lack it
+		return s.settleAxes(s.named(o), o) // the first records may lack it
 	}
 	if len(s.locations) == 0 {
 		return location{}, fmt.Errorf("%w: %s; %s", reader.ErrNoGeometry, locationOptions, s.describe())
@@ -324,10 +324,32 @@ func (s *sample) choose(o reader.Options, warn func(reader.Warning)) (location, 
 			Message: fmt.Sprintf("the geometry is read from %s, not from %s; to choose, %s", at, other, locationOptions),
 		})
 	}
-	if at.assumption != "" {
+	if at.assumption != "" && !o.StatedAxes() {
 		warn(reader.Warning{Code: "pair_order", Column: at.String(), Message: at.assumption})
 	}
-	return at, nil
+	return s.settleAxes(at, o)
+}
+
+// settleAxes refuses a location whose axes would be a guess. If the values decide the order of a pair, the result states it.
+func (s *sample) settleAxes(at location, o reader.Options) (location, error) {
+	if err := locate.CheckGridNames(o, at.x, at.y, at.wkt); err != nil {
+		return at, err
+	}
+	path := at.wkt
+	if at.assumption != "" && path == "" {
+		path, _, _ = locate.StatedPair(at.x, at.y)
+	}
+	m := s.find(path)
+	if _, named := s.pairOrder(m); named || m.pairs() == 0 || !o.StatedAxes() {
+		return at, nil
+	}
+	eastFirst, err := locate.PairSample{Pairs: m.pairs(), BeyondPole: m.beyondPole}.Order(path, s.projected)
+	at.eastFirst = eastFirst
+	if o.WKT == "" {
+		at.wkt, at.pair = "", path
+		at.x, at.y = locate.PairOptions(path, eastFirst)
+	}
+	return at, err
 }
 
 func (s *sample) describe() string {

@@ -1,6 +1,7 @@
 package jsonfile
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -9,10 +10,11 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/readertest"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 func readText(t testing.TB, text string, options reader.Options) *readertest.Result {
-	options.Dialect = model.NewestDialect
+	options.Dialect = cmp.Or(options.Dialect, model.NewestDialect)
 	return readertest.Read(t, ReadRecords, reader.Input{File: readertest.File("a.json", text), Options: options})
 }
 
@@ -28,6 +30,7 @@ func recordCases() map[string]recordCase {
 	const stop = `{"n":1,"lon":4.5,"lat":52}`
 	const point = `Point [4.5,52] `
 	const axes, inStops = "map[x:lon y:lat]", "map[records:stops x:lon y:lat]"
+	stored := o{Dialect: dialects.StatedAxes - 1}
 	return map[string]recordCase{
 		"array":             {"[ " + stop + " ]", o{}, point + stop, axes, ""},
 		"byte order mark":   {"\ufeff[" + stop + "]", o{}, point + stop, axes, ""},
@@ -46,11 +49,11 @@ func recordCases() map[string]recordCase {
 		"nested":          {`[{"at":{"Lng":"4,5","Lat":"52"}}]`, o{}, point + `{"at":{"Lng":"4,5","Lat":"52"}}`, "map[x:at.Lng y:at.Lat]", ""},
 		"wkt":             {`[{"n":1,"wkt":"POINT(4.5 52)"}]`, o{}, point + `{"n":1}`, "map[wkt:wkt]", ""},
 		"named pair":      {`[{"latLng":[52,4.5]}]`, o{}, point + `{"latLng":[52,4.5]}`, "map[x:latLng.1 y:latLng.0]", ""},
-		"coordinates":     {`[{"coordinates":[4.5,52]}]`, o{}, point + `{"coordinates":[4.5,52]}`, "map[x:coordinates.0 y:coordinates.1]", "x before y"},
-		"pair in Asia":    {`[{"loc":[139.5,35]}]`, o{}, `Point [139.5,35] {"loc":[139.5,35]}`, "map[x:loc.0 y:loc.1]", "x before y"},
-		"text pair":       {`[{"gps":"52, 4.5"}]`, o{}, point + `{}`, "map[wkt:gps]", "y before x"},
+		"stored array":    {`[{"coordinates":[4.5,52]}]`, stored, point + `{"coordinates":[4.5,52]}`, "map[x:coordinates.0 y:coordinates.1]", "x before y"},
+		"pair in Asia":    {`[{"loc":[139.5,35]}]`, o{}, `Point [139.5,35] {"loc":[139.5,35]}`, "map[x:loc.0 y:loc.1]", ""},
+		"stored text":     {`[{"gps":"52, 4.5"}]`, stored, point + `{}`, "map[wkt:gps]", "y before x"},
 		"options":         {`{"s":[{"a":4.5,"b":52}]}`, o{Records: "s", X: "A", Y: "b"}, point + `{"a":4.5,"b":52}`, "map[]", ""},
-		"pair option":     {`[{"p":[52,4.5]}]`, o{WKT: "p"}, point + `{}`, "map[]", ""},
+		"stored option":   {`[{"p":[52,4.5]}]`, o{WKT: "p", Dialect: stored.Dialect}, point + `{}`, "map[]", ""},
 		"element option":  {`[{"p":[52,4.5]}]`, o{X: "p.1", Y: "p.0"}, point + `{"p":[52,4.5]}`, "map[]", ""},
 		"named and empty": {`{"stops":[]}`, o{Records: "stops", X: "lon", Y: "lat"}, "", "map[]", ""},
 		"no position":     {"[" + stop + `,{"lon":null}]`, o{}, point + stop + `|{"lon":null}`, axes, "1 record has no position"},
@@ -59,6 +62,9 @@ func recordCases() map[string]recordCase {
 
 		"several lists":   {text: `{"b":[` + stop + `],"a":{"c":[` + stop + `]}}`, says: `error: set records (--records) to one of "a.c", "b"`},
 		"two geometries":  {text: `[{"a_lon":1,"a_lat":2,"b_lon":3,"b_lat":4}]`, says: `error: can be in "a_lon" and "a_lat", or in "b_lon"`},
+		"open array":      {text: `[{"coordinates":[4.5,52]}]`, says: "error: --x coordinates.0 --y coordinates.1 reads the longitude first"},
+		"open text":       {text: `[{"gps":"52, 4.5"}]`, says: "error: --x gps.1 --y gps.0 the latitude"},
+		"open option":     {text: `[{"p":[52,4.5]}]`, options: o{WKT: "p"}, says: "error: say which coordinate comes first"},
 		"pixels":          {text: `[{"x":10,"y":20}]`, says: "error: no records with coordinates"},
 		"translations":    {text: `{"lat":"Latitude","lon":"Longitude"}`, says: "error: no records with coordinates"},
 		"wrong path":      {text: `{"a":[` + stop + `]}`, options: o{Records: "b"}, says: `error: no records at "b"`},

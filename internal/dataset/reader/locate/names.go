@@ -4,9 +4,12 @@
 package locate
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -62,6 +65,22 @@ func FindAxes(names []string) (found []Axes) {
 		}
 	}
 	return found
+}
+
+const setSRID = "set srid (--srid) to the EPSG code of their CRS"
+
+// CheckGridNames refuses columns that are named like the axes of a grid if the layer names no CRS. The metres of a building
+// site are small enough to pass for degrees.
+func CheckGridNames(o reader.Options, names ...string) error {
+	isGridAxis := func(word string) bool {
+		return slices.Contains([]string{"easting", "eastings", "northing", "northings", "rechtswert", "hochwert", "ostwert", "nordwert"}, word)
+	}
+	for _, name := range names {
+		if o.StatedAxes() && o.SRID == 0 && slices.ContainsFunc(words(name), isGridAxis) {
+			return reader.NoGeometryError(fmt.Sprintf("by its name, %.100q has the coordinates of a grid, and no degrees; %s", name, setSRID))
+		}
+	}
+	return nil
 }
 
 type axis int

@@ -30,9 +30,9 @@ var (
 	northFirstName = lazyregexp.New(`lat(itude)?(lon|lng)|north(ing)?east`)
 )
 
-// PairOrder says which coordinate comes first in a column, and whether its name says so. Otherwise degrees begin with the
-// latitude, as in ISO 6709 and on web maps, and projected coordinates with the easting. The values do not count, because
-// then a new row could move all others.
+// PairOrder says which coordinate comes first in a column, and whether its name says so. Otherwise it returns what reviews
+// and the dialects before dialects.StatedAxes assume: degrees begin with the latitude, as in ISO 6709 and on web maps, and
+// projected coordinates with the easting.
 func PairOrder(name string, projected bool) (eastFirst, named bool) {
 	joined := strings.Join(words(name), "")
 	switch {
