@@ -126,6 +126,7 @@ func (s *suite) oasImplementation() {
 		"f": "json", "limit": "5", "offset": "1", "bbox": "0,0,1,1", "datetime": "2020-01-01", "crs": crs84, "bbox-crs": crs84,
 		"filter": "true", "filter-lang": langText, "filter-crs": crs84, "name": "x", "mark": "a", "size": "1", "share": "1.5", "port": "true", "founded": "2000-01-01",
 		"uid": "00000000-0000-0000-0000-000000000001", "kind": "x", "seen": "2020-01-01T00:00:00Z", "q": "towns", "v": "1",
+		"skipGeometry": "true",
 	}
 	for template, path := range concrete() {
 		for _, parameter := range s.openAPI().Paths.Value(template).Get.Parameters {

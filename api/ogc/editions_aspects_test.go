@@ -77,6 +77,8 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.Info":           {keepsEdition, func(l *layer, _ *source) { l.Info.Contact = &datasetinfo.Contact{Name: "Other"} }},
 		"Layer.Time":           {changesFeatures, func(l *layer, _ *source) { l.Time = &datasetinfo.Time{Start: "closed", End: "closed"} }},
 		"Layer.CRS":            {keepsEdition, func(l *layer, _ *source) { l.CRS = []int{25832} }},
+		"Layer.ExplicitTimes":  {eitherWay, func(l *layer, _ *source) { l.ExplicitTimes = true }},
+		"Layer.OnlyMulti":      {changesFeatures, func(l *layer, _ *source) { l.OnlyMulti = true }},
 		"Layer.VisibleIDs":     {eitherWay, func(l *layer, _ *source) { l.VisibleIDs = true }},
 
 		"Layer.Properties":             {changesFeatures, func(l *layer, _ *source) { l.Properties = l.Properties[1:] }},
@@ -84,6 +86,8 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.Properties.Name":        {changesFeatures, func(l *layer, _ *source) { l.Properties[0].Name = "east" }},
 		"Layer.Properties.Type":        {changesFeatures, func(l *layer, _ *source) { l.Properties[1].Type = "string" }},
 		"Layer.Properties.Epoch":       {changesFeatures, func(l *layer, _ *source) { l.Properties[5].Epoch = model.EpochSeconds }},
+		"Layer.Properties.Format":      {eitherWay, func(l *layer, _ *source) { l.Properties[5].Format = "DD/MM/YYYY" }},
+		"Layer.Properties.TimeZone":    {eitherWay, func(l *layer, _ *source) { l.Properties[5].TimeZone = "Asia/Tokyo" }},
 		"Layer.Properties.Extra":       {keepsEdition, func(l *layer, _ *source) { l.Properties[0].Extra = extra }},
 		"Layer.Properties.Description": {keepsEdition, func(l *layer, _ *source) { l.Properties[0].Description = "Other" }},
 

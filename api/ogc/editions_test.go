@@ -116,7 +116,7 @@ func TestPinnedPagesExpireWithTheirEdition(t *testing.T) {
 	}
 }
 
-func TestPagesAreNotPinnedByDefault(t *testing.T) {
+func TestPagesAreNotPinnedWithoutConsistentPaging(t *testing.T) {
 	b := newBench(t, nil)
 	b.publish(towns(30, "a"))
 	first := b.get(townItems).expect(t, http.StatusOK, cacheable)

@@ -14,7 +14,7 @@ import (
 )
 
 // A file's key is a hash of everything that its bytes depend on. Like the checksum, it names one file on all nodes, but it
-// is known without building the file. The portal links to URLs with a key, so that a resumed download cannot continue in
+// is known without building the file. Collections link to URLs with a key, so that a resumed download cannot continue in
 // another file (I31).
 
 // keyPrefix tells a key from a checksum.

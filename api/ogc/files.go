@@ -26,14 +26,15 @@ var fileHeaders = []string{"Content-Disposition", "Content-Location", "Last-Modi
 // offersFiles reports whether responses may link to the GeoPackage and GeoParquet files of editions.
 func (x *exchange) offersFiles() bool { return x.h.config.Files != nil }
 
-// fileLinks returns the links to the files of a layer's edition, if it has one.
+// fileLinks returns the links to the files of a layer's edition, if it has one. They have the files' keys, so that a
+// download cannot be resumed in another edition.
 func (x *exchange) fileLinks(layer *registry.Layer) []link {
 	if !x.offersFiles() || layer.Edition() == "" {
 		return nil
 	}
 	var links []link
 	for _, f := range downloadsOf(routeFile) {
-		links = append(links, f.enclosure(fileURL(x.base, layer.Definition().ID, "", f.extension)))
+		links = append(links, f.enclosure(x.resumableURL(layer, f, false)))
 	}
 	return links
 }

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -359,18 +360,19 @@ func TestErasureAbortsTheTransferOfAnEarlierEdition(t *testing.T) {
 func TestFilesAreLinkedAndExplained(t *testing.T) {
 	b := fileBench(t, nil)
 	b.publish(towns(3, "a"))
+	fileKeyPattern := regexp.MustCompile(`key-[0-9a-f]+`)
 	var enclosures []string
 	titles := map[string]bool{}
 	for _, l := range decode[collection](t, b.get("/ogc/collections/towns")).Links {
 		if l.Rel == "enclosure" {
 			titles[l.Title] = true
-			enclosures = append(enclosures, strings.TrimPrefix(l.Href, b.server.URL+"/ogc/collections/towns/"))
+			enclosures = append(enclosures, fileKeyPattern.ReplaceAllString(strings.TrimPrefix(l.Href, b.server.URL+"/ogc/collections/towns/"), "KEY"))
 			if got := b.get(strings.TrimPrefix(l.Href, b.server.URL)); got.Header.Get("Content-Type") != l.Type {
 				t.Errorf("%+v: %s %v", l, got.Status, got.Header)
 			}
 		}
 	}
-	const want = "files/towns.gpkg files/towns.parquet items?f=csv items?f=gpkg items?f=geojson-file"
+	const want = "files/KEY/towns.gpkg files/KEY/towns.parquet items?f=csv items?f=gpkg items?f=geojson-file"
 	if got := strings.Join(enclosures, " "); got != want || len(titles) != len(enclosures) {
 		t.Errorf("the enclosures are %s, with the titles %v", got, titles)
 	}
@@ -384,7 +386,7 @@ func TestFilesAreLinkedAndExplained(t *testing.T) {
 		t.Error("a layer without editions links to files")
 	}
 	odd := "/ogc/collections/odd%20id%2F%C3%A4"
-	b.get(odd).shows(t, odd+"/files/odd%20id%2F%C3%A4.gpkg")
+	b.get(odd).shows(t, odd+"/files/key-", "/odd%20id%2F%C3%A4.gpkg")
 	b.get(odd+"/files/odd%20id%2F%C3%A4.gpkg").expect(t, http.StatusOK, cacheable)
 	b.get("/v1/ogc/gis-service/collections/towns/files/towns.gpkg").expect(t, http.StatusOK, cacheable)
 }

@@ -59,10 +59,12 @@ func newFileJob(
 		Name: definition.ID, Title: titleOf(definition), Description: definition.Description, Terms: definition.Terms,
 		Properties:   withTexts(description.Properties, definition),
 		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Updated: lastChange(layer), NarrowExtent: true,
+		LocalTimes: definition.ExplicitTimes,
 	}
 	if index, _ := indexed.IndexOf(ctx, layer); index != nil { // the query will report an error
 		content.Compact = true // the import has validated the features
-		content.LocalTimes = index.HasLocalTimes()
+		content.LocalTimes = content.LocalTimes || index.HasLocalTimes()
+		content.OmitsCrossingBBox = index.OmitsCrossingBBox()
 		content.NarrowExtent = index.HasNarrowExtent() || !layer.Committed() // the files of an edition keep their bytes
 		index.Close()
 	}

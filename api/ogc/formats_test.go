@@ -2,6 +2,7 @@ package ogc
 
 import (
 	"net/http"
+	"path"
 	"testing"
 )
 
@@ -22,7 +23,7 @@ func TestEveryDownloadFormatIsServedLinkedAndDescribed(t *testing.T) {
 			if string(got.body[:len(signature)]) != signature || got.Header.Get("Content-Type") != f.mediaType {
 				t.Errorf("%s begins with %.30q, and has the headers %v", paths[route], got.body, got.Header)
 			}
-			b.get("/ogc/collections/towns").shows(t, paths[route])
+			b.get("/ogc/collections/towns").shows(t, path.Base(paths[route]))
 		}
 		b.get("/ogc/collections/towns?f=html").shows(t, "Download as "+f.title)
 		b.get("/ogc/api").shows(t, f.mediaType)

@@ -66,7 +66,9 @@ type exchange struct {
 	collection string
 	title      string          // of the collection
 	columns    map[string]bool // the properties that features have in the response; nil: all
-	pin        pinning
+	// skipsGeometry is the parameter skipGeometry.
+	skipsGeometry bool
+	pin           pinning
 	// foreignVersion means that the URL names another version of the layer than this node serves.
 	foreignVersion bool
 	cards          []card // the layers that an HTML page describes

@@ -202,6 +202,9 @@ func (d pageData) Enclosures() (found []crumb) {
 			seen[mediaType] = true
 			href = cmp.Or(d.Edition.resumable[href], href)
 			found = append(found, crumb{cellText(one["title"]), localPath(href)})
+			if items, isCSV := strings.CutSuffix(href, "f=csv"); isCSV {
+				found = append(found, crumb{"Download as " + tableTitle, localPath(items + tableQuery)})
+			}
 		}
 	}
 	return found
@@ -432,6 +435,9 @@ func (d *pageData) complete(query url.Values, properties []model.Property) {
 		selected.Set("f", f.name)
 		d.Downloads = append(d.Downloads, crumb{f.title, collection + "/items?" + selected.Encode()})
 	}
+	selected.Del("f")
+	table := strings.TrimPrefix(selected.Encode()+"&"+tableQuery, "&")
+	d.Downloads = append(d.Downloads, crumb{tableTitle, collection + "/items?" + table})
 }
 
 // layerFacts is what a page says about a layer beside its document.

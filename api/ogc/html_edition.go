@@ -11,7 +11,7 @@ import (
 // pageEdition is what a layer's page says about its edition. It is zero for a layer without editions.
 type pageEdition struct {
 	ID, Citation string
-	// resumable maps the stable URL of each file to the URL for its download button.
+	// resumable maps the link to each file to the URL for its download button.
 	resumable map[string]string
 }
 
@@ -21,7 +21,7 @@ func (x *exchange) pageEdition(layer *registry.Layer) pageEdition {
 	}
 	edition := pageEdition{ID: layer.Edition(), Citation: x.citation(layer), resumable: map[string]string{}}
 	for _, f := range downloadsOf(routeFile) {
-		edition.resumable[fileURL(x.base, layer.Definition().ID, "", f.extension)] = x.resumableURL(layer, f, true)
+		edition.resumable[x.resumableURL(layer, f, false)] = x.resumableURL(layer, f, true)
 	}
 	return edition
 }

@@ -31,7 +31,7 @@ const cursorParameter = "page-cursor"
 // filtered by a parameter of its name.
 func reserved() []string {
 	return []string{"f", "limit", "offset", cursorParameter, pageVersionParameter, "bbox", "datetime", "crs", "bbox-crs",
-		"filter", "filter-lang", "filter-crs", sortParameter, shownParameter}
+		"filter", "filter-lang", "filter-crs", sortParameter, shownParameter, skipGeometryParameter}
 }
 
 // filterable returns the properties that a request can filter by with a parameter of the same name.
@@ -97,6 +97,10 @@ func itemQuery(p params, layer *model.Layer, settings model.OgcSettings) (geo.Qu
 		interval, err := parseInterval(text)
 		if err != nil {
 			return q, err
+		}
+		if choices := geo.TimeChoices(layer, layer.Properties); layer.ExplicitTimes && len(choices) > 0 {
+			return q, fmt.Errorf("%w: datetime cannot be used, because the collection does not say which of %s is its time; "+
+				"select by one of them with filter", errParameter, strings.Join(choices, ", "))
 		}
 		also(&q, during(interval, geo.TimeColumns(layer, layer.Properties))...)
 	}

@@ -38,7 +38,7 @@ func (x *exchange) apiDocument() any {
 		"/collections/{collectionId}/items": get("items", "Features of a collection",
 			append(append(references("collectionId"), itemReferences()...), anyFilter()), itemsReply()),
 		"/collections/{collectionId}/items/{featureId}": get("item", "One feature",
-			references("collectionId", "featureId", "crs", "format"), featuresReply("feature")),
+			references("collectionId", "featureId", "crs", skipGeometryParameter, "format"), featuresReply("feature")),
 	}
 	maps.Copy(paths, tilePaths())
 	if x.offersFiles() {
@@ -164,7 +164,7 @@ func get(id, summary string, parameters []object, answer object) object {
 func itemReferences() []object {
 	return references(
 		"limit", "offset", cursorParameter, pageVersionParameter, "bbox", "bbox-crs", "datetime",
-		"filter", "filter-lang", "filter-crs", sortParameter, shownParameter, "crs", "itemsFormat",
+		"filter", "filter-lang", "filter-crs", sortParameter, shownParameter, skipGeometryParameter, "crs", "itemsFormat",
 	)
 }
 

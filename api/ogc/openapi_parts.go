@@ -40,7 +40,7 @@ func apiParameters(settings model.OgcSettings, layers []*registry.Layer) object 
 		"crs": query("crs", "CRS of the coordinates in the response: one of the collection's list crs; CRS84 if it is not given.", object{
 			"type": "string", "format": "uri", "default": crs84}),
 		"datetime": query("datetime", "Only features of this time: a date, a date-time, or an interval start/end with .. for an open side. "+
-			"Collections without a temporal property are not limited by it.", object{"type": "string"}),
+			"Collections without a temporal property are not limited by it. Those with several refuse it, unless one is their time.", object{"type": "string"}),
 		"filter": query("filter", "Only features that meet this condition in CQL2, such as name LIKE 'San%' AND population > 1000000.",
 			object{"type": "string"}),
 		"filter-lang": query("filter-lang", "Language of filter.", object{"type": "string", "enum": []string{langText, langJSON}, "default": langText}),
@@ -51,7 +51,8 @@ func apiParameters(settings model.OgcSettings, layers []*registry.Layer) object 
 			"type": "array", "minItems": 1, "maxItems": maxSortKeys, "items": object{"type": "string", "minLength": 1}}),
 		shownParameter: query(shownParameter, "Properties that the features have in the response, separated by commas. Without the parameter, "+
 			"features have all properties; with an empty one, none.", object{"type": "array", "items": object{"type": "string"}}),
-		"documentFormat": query("f", "Format of the response.", object{"type": "string", "enum": []string{"json"}}),
+		skipGeometryParameter: query(skipGeometryParameter, "Leaves the geometries out of the response.", object{"type": "boolean", "default": false}),
+		"documentFormat":      query("f", "Format of the response.", object{"type": "string", "enum": []string{"json"}}),
 		"format": query("f", "Format of the response; the header Accept decides otherwise.", object{
 			"type": "string", "enum": []string{"geojson", "json"}}),
 		"itemsFormat": query("f", "Format of the response; the header Accept decides otherwise. "+

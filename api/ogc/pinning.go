@@ -35,7 +35,7 @@ type pinning struct {
 
 // pinnedLayers reports, by layer id, whether the setting Ogc.ConsistentPaging pins the layer's paging links.
 func pinnedLayers(m *model.Model) map[string]bool {
-	if !m.Settings.Ogc.ConsistentPaging {
+	if !m.Settings.Ogc.PinsPages() {
 		return nil
 	}
 	captures := make(map[string]*model.Capture, len(m.DataSources))

@@ -77,14 +77,11 @@ func (x *exchange) isForPage() bool {
 	return buffered
 }
 
-// forPage returns a feature without its geometry if the response is for an HTML page, whose map loads geometries itself.
-func (x *exchange) forPage(feature []byte) []byte {
-	if !x.isForPage() {
-		return feature
+// forResponse returns a feature without its geometry if the request asks for that, or is for an HTML page, whose map loads
+// geometries itself.
+func (x *exchange) forResponse(feature []byte) []byte {
+	if x.skipsGeometry || x.isForPage() {
+		return withoutGeometry(feature)
 	}
-	shown := struct{ ID, Properties json.RawMessage }{[]byte("null"), []byte("null")}
-	if json.Unmarshal(feature, &shown) != nil {
-		return feature // decode reports it
-	}
-	return fmt.Appendf(nil, `{"type":"Feature","id":%s,"geometry":null,"properties":%s}`, shown.ID, shown.Properties)
+	return feature
 }

@@ -54,7 +54,7 @@ func (p *pipeline) Add(f *reader.Feature) error {
 	b.features = append(b.features, reader.Feature{
 		ID: b.copy(f.ID), Properties: b.copy(f.Properties), WKB: b.copy(f.WKB), GeoJSON: b.copy(f.GeoJSON),
 		StorageWKB: b.copy(f.StorageWKB), Line: f.Line, Flaws: slices.Clone(f.Flaws), Defects: f.Defects,
-		Leftovers: b.copyLeftovers(f.Leftovers), AssumedUTC: slices.Clone(f.AssumedUTC),
+		Leftovers: b.copyLeftovers(f.Leftovers),
 	})
 	if len(b.memory) < batchBytes && len(b.features) < batchFeatures {
 		return nil

@@ -61,13 +61,13 @@ func SpecOf(source model.DataSource, layer *model.Layer) Spec {
 	convertsDates := isJSON && source.Dialect >= dialects.StandardDates
 	for _, p := range layer.Properties {
 		isConvertedDate := convertsDates && (p.Type == "date" || p.Type == "datetime")
-		if p.Epoch == "" && !isConvertedDate {
+		if p.Epoch == "" && p.Format == "" && p.TimeZone == "" && !isConvertedDate {
 			continue
 		}
 		if spec.Epochs == nil {
 			spec.Epochs = map[string]reader.Epoch{}
 		}
-		spec.Epochs[p.Name] = reader.Epoch{Unit: p.Epoch, Type: p.Type}
+		spec.Epochs[p.Name] = reader.Epoch{Unit: p.Epoch, Type: p.Type, Format: p.Format, TimeZone: p.TimeZone}
 		if spec.Types != nil {
 			spec.Types[p.Name] = "string" // it holds both a number and a date as they are written
 		}

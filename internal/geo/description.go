@@ -26,6 +26,10 @@ type Description struct {
 	Bits map[string]int
 	// TextLists are the properties whose values are all lists of texts.
 	TextLists []string
+	// Zoneless are the datetime properties of a database whose column may have times without a zone.
+	Zoneless []string
+	// MultiColumn means that the type of a database's geometry column allows only multi geometries.
+	MultiColumn bool
 }
 
 // NeedBits records how many bits the values of an integer property need.

@@ -88,15 +88,6 @@ func ProblemAt(f Finding, definition *model.Layer, service, layer int) model.Pro
 	}
 }
 
-// CodeAssumedUTC is the code of the Finding that AssumedUTC returns.
-const CodeAssumedUTC = "assumed_utc"
-
-// AssumedUTC returns the warning about a column whose times have no zone. Its Topic is the name of the column.
-func AssumedUTC(column string) Finding {
-	const message = "%q has times without a zone, which are published as UTC; if they are local times, set its type to string"
-	return Finding{Field: "properties", Code: CodeAssumedUTC, Topic: column, Warning: true, Message: fmt.Sprintf(message, column)}
-}
-
 // PublicID returns the finding that a layer's ids publish a column which its properties omit, or nothing.
 func PublicID(layer *model.Layer, id model.IDColumn) []Finding {
 	message := layer.PublicID(id)

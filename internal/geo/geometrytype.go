@@ -15,3 +15,11 @@ func FitsType(found, declared string) bool {
 	}
 	return false
 }
+
+// IsSingleType reports whether a GeoJSON type has a multi type.
+func IsSingleType(name string) bool {
+	return name == "Point" || name == "LineString" || name == "Polygon"
+}
+
+// IsMultiType reports whether a geometry type is MultiPoint, MultiLineString or MultiPolygon, in any case.
+func IsMultiType(name string) bool { return strings.HasPrefix(strings.ToLower(name), "multi") }

@@ -9,7 +9,8 @@ import (
 )
 
 // TimeColumns returns the columns by which the parameter datetime selects, given the properties that a layer publishes. They
-// are those that the layer names, as far as they are published dates, or else its first date-time, or else its first date.
+// are those that the layer names, as far as they are published dates, or else its only date column. Without Layer.ExplicitTimes,
+// its first date-time stands for several, or else its first date.
 func TimeColumns(layer *model.Layer, published []model.Property) datasetinfo.Time {
 	if layer.Time != nil {
 		var usable datasetinfo.Time
@@ -23,6 +24,9 @@ func TimeColumns(layer *model.Layer, published []model.Property) datasetinfo.Tim
 			return usable
 		}
 	}
+	if layer.ExplicitTimes && len(TimeChoices(layer, published)) > 0 {
+		return datasetinfo.Time{}
+	}
 	for _, wanted := range []string{"datetime", "date"} {
 		for _, p := range published {
 			if p.Type == wanted {
@@ -31,6 +35,22 @@ func TimeColumns(layer *model.Layer, published []model.Property) datasetinfo.Tim
 		}
 	}
 	return datasetinfo.Time{}
+}
+
+// TimeChoices returns the date columns of a layer that publishes several, and does not say which of them is its time.
+func TimeChoices(layer *model.Layer, published []model.Property) (names []string) {
+	if layer.Time != nil && (!layer.Time.Optional || isTimeColumn(layer.Time.Start, published)) {
+		return nil
+	}
+	for _, p := range published {
+		if datasetinfo.IsTimeType(p.Type) {
+			names = append(names, p.Name)
+		}
+	}
+	if len(names) < 2 {
+		return nil
+	}
+	return names
 }
 
 // CheckTimeColumns compares the time columns of a layer with the columns of its data. It finds nothing if the layer lists its

@@ -50,6 +50,12 @@ type Layer struct {
 	// FixedColumns limits a live layer without Properties to the columns that its table had at first, unless it is nil. No
 	// file states it: the registry sets it in the definition that it passes to a source.
 	FixedColumns []string `json:",omitempty"`
+	// ExplicitTimes means that times without a zone are served without one, and that the parameter datetime does not choose
+	// among several date columns. OnlyMulti means that single geometries are served as multi geometries of one part. The
+	// parser sets them where they can matter, from the dialects of the same names on. They are in no digest, so that a gate
+	// finds a layer unchanged in an environment that has deployed it before an upgrade.
+	ExplicitTimes bool `json:",omitempty" digest:"-"`
+	OnlyMulti     bool `json:",omitempty" digest:"-"`
 	// RefinedSigns, BarePhones and SignDialect decide nothing. Dialects 10 to 12 set them for a captured layer, and the
 	// digests that clusters have stored cover them.
 	RefinedSigns bool    `json:",omitempty"`
@@ -68,6 +74,10 @@ type Property struct {
 	Description string `json:",omitempty"`
 	// Epoch is set if the file stores this date or datetime column as Unix timestamps. It is their unit: seconds or milliseconds.
 	Epoch string `json:",omitempty"`
+	// Format says how a file writes the dates of this column, as in DD/MM/YYYY; see package dateformat.
+	Format string `json:",omitempty"`
+	// TimeZone is the zone of the times that name none: UTC, or a name such as Asia/Tokyo.
+	TimeZone string `json:",omitempty"`
 }
 
 // The values of Property.Epoch.

@@ -29,7 +29,13 @@ type OgcSettings struct {
 	// ConsistentPaging makes paging links name the state of the layer's data (its edition) from which the first page
 	// came, so that all pages come from that state.
 	ConsistentPaging bool `json:",omitempty"`
+	// PinnedByDefault means that no file sets ConsistentPaging, and that the dialect then pins pages. It is in no digest, so
+	// that a gate finds the settings unchanged after an upgrade.
+	PinnedByDefault bool `json:",omitempty" digest:"-"`
 }
+
+// PinsPages reports whether paging links name their edition.
+func (s OgcSettings) PinsPages() bool { return s.ConsistentPaging || s.PinnedByDefault }
 
 // CorsSettings say which pages of other origins may read.
 type CorsSettings struct {

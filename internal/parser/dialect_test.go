@@ -114,7 +114,7 @@ func TestWhatHidesDataIsObeyed(t *testing.T) {
 // Files in the forms that Visual Studio, PowerShell and .NET write or accept mean the same as strict JSON.
 func TestFilesAsPeopleSaveThem(t *testing.T) {
 	clean := layerFile(`, "idColumn": "gid"`)
-	want := mustParse(t, clean)
+	want := ParseIn(model.Dialect(2), "production", clean).Model
 	change := func(old, new string) []File {
 		files := layerFile(`, "idColumn": "gid"`)
 		for i := range files {

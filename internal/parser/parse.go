@@ -72,6 +72,7 @@ func (p *parser) parse(files []File, data []model.DataFile) Parsed {
 	p.readCatalogInfo()
 	p.inheritAccess()
 	p.applyPageLimit()
+	p.pinByDefault()
 	p.checkLimits()
 	p.checkCors()
 	p.reportEffectless()

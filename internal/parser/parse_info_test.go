@@ -53,7 +53,7 @@ func TestLayersInheritTheirDescription(t *testing.T) {
 
 func TestKeysWithoutEffectKeepTheEarlierDialect(t *testing.T) {
 	const members = `crs: ["EPSG:4326", 3857], contact: null, links: [], translations: {}, storage: {temporalColumn: hidden}`
-	parsed := permitsWith(model.NewestDialect, "", "", members)
+	parsed := permitsWith(dialects.ExplicitTimes-1, "", "", members) // later, its dates need a dialect
 	if parsed.Dialect != model.Dialect(2) {
 		t.Fatalf("%+v", parsed)
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
@@ -83,7 +84,7 @@ func (p *parser) layer(v value, of *serviceParts) (l model.Layer, hidden bool) {
 		p.checks(checks, &l)
 	}
 	p.changeLimits(limits, &l)
-	p.setDialectRules(&l)
+	p.setDialectRules(v, &l)
 	p.adviseOnMissingFile(&l)
 	if hidden {
 		p.disabled = append(p.disabled, l)
@@ -92,7 +93,7 @@ func (p *parser) layer(v value, of *serviceParts) (l model.Layer, hidden bool) {
 }
 
 // setDialectRules sets the fields of a layer that follow from the dialect and the kind of its data source.
-func (p *parser) setDialectRules(l *model.Layer) {
+func (p *parser) setDialectRules(v value, l *model.Layer) {
 	i, found := p.sources[model.Fold(l.DataSource)]
 	if !found {
 		return
@@ -100,6 +101,12 @@ func (p *parser) setDialectRules(l *model.Layer) {
 	source := &p.model.DataSources[i]
 	dialect := p.problems.dialect
 	l.VisibleIDs = dialect >= dialects.VisibleIDs && l.Filter != "" && (source.Capture != nil || source.Path != "")
+	l.ExplicitTimes = dialect >= dialects.ExplicitTimes && mayAssumeTimes(l, source)
+	l.OnlyMulti = dialect >= dialects.OnlyMulti && geo.IsMultiType(l.GeometryType)
+	if l.ExplicitTimes || l.OnlyMulti {
+		// From DataFiles on, a version gets the newest dialect that the cluster can read, and waits for no upgrade.
+		v.needDialect(dialects.DataFiles, "a layer whose features depend on the dialect")
+	}
 	if source.Capture == nil {
 		return
 	}
@@ -137,6 +144,9 @@ func (p *parser) columns(v value, l *model.Layer, properties, fields value) {
 		requireText(v, "geometryColumn", l.GeometryColumn)
 	}
 	rules := columnRules{freeNames: !isTable, geometry: l.GeometryColumn, inRepository: p.readsRepository(l.DataSource)}
+	if i, found := p.sources[model.Fold(l.DataSource)]; found {
+		rules.sourceType = p.model.DataSources[i].Type
+	}
 	if properties.doc != nil {
 		l.Properties = p.properties(properties, rules)
 	}

@@ -22,6 +22,8 @@ type columnRules struct {
 	fields   bool
 	// inRepository means that the layer's data source is a file in the Git repository.
 	inRepository bool
+	// sourceType is the type of that data source, or empty if it is unknown.
+	sourceType string
 }
 
 // properties reads a layer's properties.
@@ -66,6 +68,7 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 		v.require("type")
 	}
 	var kind, dataType, epoch value
+	var dateOptions []value
 	for name, member := range v.fields(p.known.property) {
 		switch {
 		case name == "name" && rules.freeNames:
@@ -80,6 +83,8 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 			property.Extra = keepLabel(member, property.Extra, kindString)
 		case p.isEpoch(member):
 			epoch = member
+		case p.dateKey(member) != "":
+			dateOptions = append(dateOptions, member)
 		case p.readsKey(member, "description"):
 			describeProperty(&property, member)
 		default:
@@ -97,6 +102,9 @@ func (p *parser) property(v value, rules columnRules) model.Property {
 		property.Type = p.propertyType(dataType, rules.fields)
 	}
 	property.Epoch = p.epoch(epoch, property, rules)
+	for _, option := range dateOptions {
+		p.dateOption(option, &property, rules)
+	}
 	return property
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
@@ -135,6 +136,14 @@ func (p *parser) caching(v value) {
 			s.Extra = member.keep(s.Extra, p.known.caching)
 		}
 	}
+}
+
+// pinByDefault pins the pages of an environment whose layers can have editions, unless a file decides that.
+func (p *parser) pinByDefault() {
+	s := &p.model.Settings
+	_, given := s.Sources["Ogc.ConsistentPaging"]
+	hasEditions := func(source model.DataSource) bool { return source.Path != "" || source.Capture != nil }
+	s.Ogc.PinnedByDefault = !given && p.problems.dialect >= dialects.PinnedPages && slices.ContainsFunc(p.model.DataSources, hasEditions)
 }
 
 // checkLimits keeps Ogc.DefaultLimit within Ogc.MaxLimit. It lowers a default limit that no file has, and a shared one

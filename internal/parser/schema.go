@@ -35,7 +35,7 @@ func object(names []string, types Schema, required ...string) Schema {
 // MetadataSchema describes metadata.json.
 func MetadataSchema() Schema {
 	n := namesOf(model.NewestDialect)
-	property := object(append(n.property, "alias", "description", epochKey), Schema{
+	property := object(append(n.property, "alias", "description", epochKey, formatKey, timeZoneKey), Schema{
 		"type": suggested(model.PropertyTypes()), "dataType": suggested(model.PropertyTypes()), epochKey: suggested(model.EpochUnits()),
 	}, "name")
 	license := Schema{"type": []string{"string", "object"}}

@@ -27,13 +27,13 @@ services:
 
 // A file means the same in YAML and in JSON.
 func TestYAMLMeansTheSame(t *testing.T) {
-	want := mustParse(t, []File{
+	want := ParseIn(model.Dialect(2), "production", []File{
 		{MetadataPath("production"), []byte(`{"defaults": {"datasource": "pg", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326},
 "services": [{"id": "s", "title": "S", "layers": [{"id": "cities", "title": "Städte", "datasource": "pg", "table": "cities",
 "geometryColumn": "geom", "geometryType": "Point", "srid": 4326, "idColumn": "gid"}]}]}`)},
 		{DataSourcesPath("production"), []byte(`{"datasources": [{"id": "pg", "type": "PostgreSQL", "connectionString": "${DB}"}]}`)},
 		{AppSettingsPath("production"), []byte(`{"Ogc": {"MaxLimit": 500}}`)},
-	})
+	}).Model
 	parsed := ParseIn(model.Dialect(2), "production", []File{
 		{"environments/production/metadata.yaml", []byte(metadataYAML)},
 		{"environments/production/datasources.yml", []byte("datasources:\r\n- {id: pg, type: PostgreSQL, connectionString: '${DB}'}\r\n")},

@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -61,7 +62,7 @@ func TestExistingRepositoryGetsTheSettingsOfANewOne(t *testing.T) {
 	for _, environment := range Environments() {
 		want, _ := parser.Parse(environment, fresh)
 		got, problems := parser.Parse(environment, extended)
-		if got == nil || !got.Settings.Ogc.ConsistentPaging || !reflect.DeepEqual(got.Settings, want.Settings) {
+		if got == nil || !maps.EqualFunc(got.Settings.Values(), want.Settings.Values(), reflect.DeepEqual) {
 			t.Errorf("%s: got %+v, want the settings %+v: %v", environment, got, want.Settings, problems)
 		}
 	}

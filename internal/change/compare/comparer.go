@@ -107,6 +107,7 @@ func (c *Comparer) Models(ctx context.Context, before, after *model.Model, open 
 		found = append(found, checkUnchanged(ctx, from, after, pairs)...)
 	}
 	found = c.addTables(ctx, before, after, found)
+	found = c.addNewRules(ctx, from, before, after, found)
 	return c.addCaptureDifferences(ctx, before, after, found)
 }
 

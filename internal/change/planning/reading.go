@@ -101,6 +101,7 @@ func dataDifferences(data plans.LayerData) ([]*pb.ReadingDifference, error) {
 	if change.ReassignedIDs > 0 {
 		clauses = append(clauses, reassignedIDs(change.ReassignedIDs))
 	}
+	clauses = append(clauses, data.NewRules...)
 	if len(clauses) == 0 {
 		return nil, nil
 	}

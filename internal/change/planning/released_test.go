@@ -17,7 +17,12 @@ import (
 
 // fieldsAfterTheRelease lists the fields of the model that 0.12.0 lacks, such as "Layer.Title". The versions that it
 // stored leave them zero, and so does fullModel.
-func fieldsAfterTheRelease() []string { return []string{"Layer.FixedColumns"} }
+func fieldsAfterTheRelease() []string {
+	return []string{
+		"Layer.FixedColumns", "Layer.ExplicitTimes", "Layer.OnlyMulti", "Property.Format", "Property.TimeZone",
+		"FileOptions.HiddenRows", "OgcSettings.PinnedByDefault",
+	}
+}
 
 // Gates, rollback targets, rolled-back layers and captures store digests, which cover the Go names of the model's fields, their
 // order, and the String methods of their types. 2893526f (0.12.0) wrote the golden file, which is never recorded again.

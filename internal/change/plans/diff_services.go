@@ -189,7 +189,7 @@ func sameProperty(a, b model.Property) bool {
 
 // sameButLabels is sameProperty without keywords, aliases and descriptions.
 func sameButLabels(a, b model.Property) bool {
-	return a.Name == b.Name && a.Type == b.Type && a.Epoch == b.Epoch && len(slices.DeleteFunc(changedNames(a.Extra, b.Extra), isLabel)) == 0
+	return a.Name == b.Name && typeText(a) == typeText(b) && len(slices.DeleteFunc(changedNames(a.Extra, b.Extra), isLabel)) == 0
 }
 
 func serviceID(s *model.Service) string { return s.ID }

@@ -46,6 +46,8 @@ type LayerData struct {
 	Unlimited bool
 	// Table is set if the layer reads a database.
 	Table *TableData
+	// NewRules say what readers get differently because of a newer dialect, beside what Change shows.
+	NewRules []string
 	// ImportError is why this machine could not import the new data, although they may be valid.
 	ImportError error
 }

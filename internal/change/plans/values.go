@@ -2,6 +2,7 @@ package plans
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -217,8 +218,12 @@ func changedProperties(before, after []model.Property) (old, next string) {
 }
 
 func typeText(p model.Property) string {
-	if p.Epoch == "" {
-		return p.Type
+	text := p.Type
+	if form := cmp.Or(p.Epoch, p.Format); form != "" {
+		text += " from " + form
 	}
-	return p.Type + " from " + p.Epoch
+	if p.TimeZone != "" {
+		text += " in " + p.TimeZone
+	}
+	return text
 }

@@ -40,12 +40,16 @@ func (w *Writer) convertEpochs(object []byte) []byte {
 			out = append(out, ',')
 		}
 		out = append(cell.AppendString(out, name), ':')
-		if epoch, found := w.options.Epochs[string(name)]; found {
+		epoch, isDate := w.options.Epochs[string(name)]
+		stated := w.statedDates[string(name)]
+		switch {
+		case stated != nil:
+			out = stated.append(out, value)
+		case isDate && w.meta.hasLocalTimes():
+			out = trimAssumedZone(appendDate(out, value, epoch), value)
+		case isDate:
 			out = appendDate(out, value, epoch)
-			if w.meta.hasLocalTimes() {
-				out = trimAssumedZone(out, value)
-			}
-		} else {
+		default:
 			out = append(out, value...)
 		}
 	}
@@ -54,20 +58,19 @@ func (w *Writer) convertEpochs(object []byte) []byte {
 }
 
 // hasLocalTimes reports whether times without a zone stay so. The schemaless formats are GeoJSON and JSON.
-func (m *metadata) hasLocalTimes() bool { return m.Schemaless && m.Dialect >= dialects.LocalTimes }
+func (m *metadata) hasLocalTimes() bool {
+	return m.Dialect >= dialects.ExplicitTimes || (m.Schemaless && m.Dialect >= dialects.LocalTimes)
+}
 
 // HasLocalTimes reports whether a time without a zone is a local time, which must not be served as UTC.
 func (x *Index) HasLocalTimes() bool { return x.meta.hasLocalTimes() }
-
-// AssumedUTC returns the columns in which times without a zone were read as UTC.
-func (x *Index) AssumedUTC() []string { return x.meta.AssumedUTC }
 
 // trimAssumedZone removes the Z from the converted time at the end of `out`, if the original is a time without a zone.
 func trimAssumedZone(out, original []byte) []byte {
 	text := bytes.TrimSpace(rawjson.Plain(original))
 	isLocal := bytes.ContainsRune(text, ':') && instant.LacksZone(text) // a Unix timestamp has no colon
-	if local, found := bytes.CutSuffix(out, []byte(`Z"`)); found && isLocal {
-		return append(local, '"')
+	if isLocal {
+		return instant.ReplaceAssumedUTC(out, nil)
 	}
 	return out
 }

@@ -234,6 +234,9 @@ func (x *Index) Extent() *geo.BBox {
 // HasNarrowExtent reports whether the files were read in a dialect in which a download's extent may cross the antimeridian.
 func (x *Index) HasNarrowExtent() bool { return x.meta.Dialect >= dialects.NarrowExtents }
 
+// OmitsCrossingBBox reports whether the GeoParquet file of the index has no bbox if that would cross the antimeridian.
+func (x *Index) OmitsCrossingBBox() bool { return x.meta.Dialect >= dialects.PlainParquetBBox }
+
 // findExtent reads the boxes of the features only if the stored extent is wider than a hemisphere.
 func (x *Index) findExtent() *geo.BBox {
 	usual := x.meta.Extent
@@ -263,6 +266,11 @@ func (x *Index) GeometryType() string {
 		return found[0]
 	}
 	return "Geometry"
+}
+
+// HasSingleGeometries reports whether some feature is a Point, a LineString or a Polygon.
+func (x *Index) HasSingleGeometries() bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(x.meta.Types)), geo.IsSingleType)
 }
 
 // SRID returns the EPSG code of the system from which the files were converted, or 0 if they have none or several.

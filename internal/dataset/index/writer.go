@@ -57,6 +57,7 @@ type Writer struct {
 	keepsEmptyMembers bool
 	out               output
 	meta              metadata
+	statedDates       map[string]*statedDate // by column
 
 	block           []entry
 	boxes           [][]box32 // by block
@@ -86,6 +87,7 @@ func NewWriter(to io.Writer, options Options) *Writer {
 		options: options, repairs: options.Dialect >= dialects.FileFormats, out: output{to: to}, extent: nowhere(), systems: map[reader.System]*system{},
 		meta: metadata{Dialect: options.Dialect, GeometryDialect: options.GeometryDialect, IDColumn: options.IDColumn, Types: map[string]int{}},
 	}
+	w.statedDates = statedDates(options.Epochs)
 	if options.Dialect >= dialects.Defects {
 		w.defective = map[reader.Defect][]uint32{}
 		w.meta.Defects = &defectTable{Features: map[reader.Defect]span{}}
@@ -183,11 +185,6 @@ func (w *Writer) Add(f *reader.Feature) error {
 	w.line = f.Line
 	for _, flaw := range f.Flaws {
 		w.note(&w.meta.Flaws, flaw)
-	}
-	for _, column := range f.AssumedUTC {
-		if !slices.Contains(w.meta.AssumedUTC, column) { // each file of a pattern reports it
-			w.meta.AssumedUTC = append(w.meta.AssumedUTC, column)
-		}
 	}
 	repairs := w.meta.Repairs.Count
 	geometry, bounds, err := w.geometry(f)

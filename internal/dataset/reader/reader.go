@@ -11,6 +11,7 @@ import (
 	"io"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
@@ -79,7 +80,7 @@ type Options struct {
 	SRID int
 	// Types are the types that the layer lists, by column. They win over detected ones, if the values fit.
 	Types map[string]string
-	// Epochs describes the columns that hold Unix timestamps, keyed by column name. File parsers leave these values as
+	// Epochs describes the date columns that need a conversion, such as Unix timestamps, keyed by column name. File parsers leave these values as
 	// they are, and index.Writer converts them to dates.
 	Epochs map[string]Epoch `json:",omitempty"`
 	// Records is the path of the records in a JSON file.
@@ -89,11 +90,13 @@ type Options struct {
 	ForReview bool `json:",omitempty"`
 }
 
-// Epoch describes a column that holds Unix timestamps.
+// Epoch describes how a column of dates is written.
 type Epoch struct {
 	// Unit is model.EpochSeconds or model.EpochMilliseconds. Type is the type after the conversion: date or datetime.
 	// Without a Unit, the column holds formatted dates, which are converted to RFC 3339.
 	Unit, Type string
+	// Format and TimeZone are those of model.Property.
+	Format, TimeZone string `json:",omitempty"`
 }
 
 // StrictImport reports whether the rules of dialects.StrictImport apply. They refuse, or read differently, some files that earlier
@@ -105,6 +108,15 @@ func (o Options) DeclaredText() bool { return o.Dialect >= dialects.DeclaredText
 
 // StatedAxes reports whether a file is refused if it leaves its axes open. A review publishes nothing, so it may assume them.
 func (o Options) StatedAxes() bool { return o.Dialect >= dialects.StatedAxes && !o.ForReview }
+
+// DropAssumedZone takes JSON that ends with the value of `text` as a property of some type. If that is a time to which the
+// conversion has added UTC, it removes the zone again, from dialects.ExplicitTimes on.
+func (o Options) DropAssumedZone(out []byte, kind string, text []byte) []byte {
+	if kind != "datetime" || o.Dialect < dialects.ExplicitTimes || instant.HasZone(text) {
+		return out
+	}
+	return instant.ReplaceAssumedUTC(out, nil)
+}
 
 // Sink takes what a reader finds.
 type Sink interface {
@@ -184,8 +196,6 @@ type Feature struct {
 	Line int
 	// Flaws say which parts the reader left out, and why. They hold no value of the feature.
 	Flaws []string
-	// AssumedUTC names the columns in which this is the file's first time without a zone that is read as UTC.
-	AssumedUTC []string
 	// Defects are those that the reader found.
 	Defects Defect
 	// Leftovers are the values of this feature that the file's parser left out. They are ignored unless Input.Remainder is set.

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"iter"
 	"math/bits"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
@@ -162,6 +163,16 @@ func Member(object []byte, name string) []byte {
 		}
 	}
 	return nil
+}
+
+// WithMember returns a copy of an object in which a property has another value. An object that lacks it is returned as it is.
+func WithMember(object []byte, name string, value []byte) []byte {
+	old := Member(object, name)
+	if old == nil {
+		return object
+	}
+	begin := cap(object) - cap(old) // old is a part of object; a search could find an equal value in another place
+	return slices.Concat(object[:begin], value, object[begin+len(old):])
 }
 
 // Shorten quotes a value of the file in a message.

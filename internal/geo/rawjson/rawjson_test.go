@@ -18,3 +18,12 @@ func TestMembersWithEscapes(t *testing.T) {
 		}
 	}
 }
+
+func TestWithMemberLeavesAnEqualValueAlone(t *testing.T) {
+	const object = `{"properties":{"copy":[1,2]},"geometry":[1,2],"id":3}`
+	for name, want := range map[string]string{"geometry": `{"properties":{"copy":[1,2]},"geometry":null,"id":3}`, "copy": object} {
+		if got := WithMember([]byte(object), name, []byte("null")); string(got) != want {
+			t.Errorf("%s: got %s", name, got)
+		}
+	}
+}

@@ -103,7 +103,12 @@ const (
 
 // Dialect 13, since 0.13.0.
 const (
-	DayUnit      = 13 // a duration can have days, as in 90d
-	DeclaredText = 13 // text is Unicode unless its encoding is declared, and configuration files may be UTF-16
-	StatedAxes   = 13 // the order of a pair of coordinates is never assumed, and eastings are never read as degrees
+	DayUnit          = 13 // a duration can have days, as in 90d
+	DeclaredText     = 13 // text is Unicode unless its encoding is declared, and configuration files may be UTF-16
+	StatedAxes       = 13 // the order of a pair of coordinates is never assumed, and eastings are never read as degrees
+	ExplicitTimes    = 13 // no time zone and no time column is assumed; the keys format and timeZone
+	ExactDecimals    = 13 // a decimal in a CSV file keeps its digits
+	OnlyMulti        = 13 // a layer of a multi type serves only multi geometries
+	PinnedPages      = 13 // Ogc.ConsistentPaging is the default
+	PlainParquetBBox = 13 // a GeoParquet file has no bbox that crosses the antimeridian
 )

@@ -28,7 +28,8 @@ const byteOrderMark = "\ufeff"
 // NewCSV writes the header line of a table. For a spreadsheet the file begins with a byte order mark, which can confuse
 // other programs.
 func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
-	c := &CSV{layer: layer, out: out, row: newRow(layer), points: strings.EqualFold(layer.GeometryType, "Point")}
+	c := &CSV{layer: layer, out: out, row: newRow(layer)}
+	c.points = strings.EqualFold(layer.GeometryType, "Point") && !layer.SkipGeometry
 	c.ids = layer.Key == "" && layer.IDs == ""
 	if spreadsheet {
 		c.line = append(c.line, byteOrderMark...)
@@ -47,7 +48,9 @@ func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
 		}
 		names = append(names, layer.free(x), layer.free(y))
 	}
-	names = append(names, layer.free("WKT"))
+	if !layer.SkipGeometry {
+		names = append(names, layer.free("WKT"))
+	}
 	for i, name := range names {
 		if i > 0 {
 			c.line = append(c.line, ',')
@@ -79,6 +82,10 @@ func (c *CSV) Add(_ context.Context, text []byte) error {
 	}
 	for _, value := range c.row.values {
 		c.line = append(appendValue(c.line, value), ',')
+	}
+	if c.layer.SkipGeometry {
+		c.line = bytes.TrimSuffix(c.line, []byte{','})
+		return c.end()
 	}
 	if c.points {
 		x, y := pointCoordinates(shape)

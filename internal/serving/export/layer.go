@@ -39,6 +39,11 @@ type Layer struct {
 	LocalTimes bool
 	// NarrowExtent lets the extent of a GeoParquet file cross the antimeridian. That of a GeoPackage cannot.
 	NarrowExtent bool
+	// OmitsCrossingBBox leaves such an extent out instead. GeoParquet allows it, but Apache Sedona reads it as the rest of the
+	// globe, and then skips the file.
+	OmitsCrossingBBox bool
+	// SkipGeometry means that the features have no geometries, so that a CSV file needs no columns for them.
+	SkipGeometry bool
 	// TextIDs means that some ids are not integers.
 	TextIDs bool
 	// Updated is when the features last changed. If it is zero, a GeoPackage records the time at which it was written instead.

@@ -303,8 +303,10 @@ func (p *Parquet) metadata() map[string]any {
 		covering[name] = []string{p.box, name}
 	}
 	column := map[string]any{"encoding": "WKB", "geometry_types": types, "covering": map[string]any{"bbox": covering}}
-	if !p.bound.IsEmpty() {
-		column["bbox"] = sidesOf(p.bbox())
+	box := p.bbox()
+	isOmitted := p.layer.OmitsCrossingBBox && box.Left() > box.Right()
+	if !p.bound.IsEmpty() && !isOmitted {
+		column["bbox"] = sidesOf(box)
 	}
 	return map[string]any{"version": "1.1.0", "primary_column": p.geometry, "columns": map[string]any{p.geometry: column}}
 }

@@ -13,3 +13,13 @@ func TestParquetExtentCrossesTheAntimeridian(t *testing.T) {
 		}
 	}
 }
+
+func TestParquetOmitsOnlyABBoxThatCrossesTheAntimeridian(t *testing.T) {
+	for east, want := range map[string]bool{"-178.5": false, "179.5": true} {
+		points := `{"type":"Feature","geometry":{"type":"MultiPoint","coordinates":[[177,-18],[` + east + `,-17]]}}`
+		got, _ := madeParquet(t, Layer{NarrowExtent: true, OmitsCrossingBBox: true}, points).Lookup("geo")
+		if strings.Contains(got, `"bbox":[`) != want {
+			t.Errorf("up to %s: got %s", east, got)
+		}
+	}
+}

@@ -209,6 +209,7 @@ func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []
 	types := map[string][]string{} // the property types of each column
 	natural := slices.Clone(request.Optional)
 	r.header.All = slices.ContainsFunc(layers, func(layer *model.Layer) bool { return len(layer.Properties) == 0 })
+	explicitTimes := slices.ContainsFunc(layers, func(layer *model.Layer) bool { return layer.ExplicitTimes })
 	for i, layer := range layers {
 		p, err := t.newMapping(layer)
 		if err != nil {
@@ -246,7 +247,11 @@ func (r *captureRead) chooseColumns(ctx context.Context, q rowQuerier, layers []
 				stored.Padded = true
 				r.header.Version = capturefile.Version2
 			}
-			r.add(stored, c, c.form(propertyType))
+			f := c.form(propertyType)
+			if explicitTimes && c.lacksZone(propertyType) { // each layer adds its own timeZone when it reads the capture
+				f = f.withoutZone()
+			}
+			r.add(stored, c, f)
 		}
 	}
 	return nil

@@ -21,12 +21,10 @@ const maxCounted = 1_000_000
 // Discover implements registry.Discoverer.
 func (s *source) Discover(ctx context.Context, layer model.Layer) (registry.Discovery, error) {
 	d := registry.Discovery{Layer: layer}
-	var zoneless []geo.Finding
 	err := s.borrow(ctx, layer.Table, func(conn *session) error {
 		t, err := s.tables.load(ctx, conn, layer.Table)
 		if err == nil && t != nil && t.readable && t.usable { // otherwise Check says what is wrong
 			err = t.discover(ctx, conn, &d)
-			zoneless = t.zoneWarnings()
 		}
 		if err != nil {
 			return failed(ctx, s.where, err)
@@ -40,20 +38,9 @@ func (s *source) Discover(ctx context.Context, layer model.Layer) (registry.Disc
 	if err != nil || slices.ContainsFunc(d.Findings, isError) {
 		return d, err
 	}
-	d.Findings = append(d.Findings, zoneless...)
 	d.Extent, _ = s.Extent(ctx, &d.Layer) // a layer works without it
 	d.Table, err = s.Table(ctx, &d.Layer)
 	return d, err
-}
-
-// zoneWarnings returns a warning for each column of the type timestamp without time zone.
-func (t *table) zoneWarnings() (warnings []geo.Finding) {
-	for _, c := range t.columns {
-		if c.hasType("timestamp") {
-			warnings = append(warnings, geo.AssumedUTC(c.name))
-		}
-	}
-	return warnings
 }
 
 func (t *table) discover(ctx context.Context, conn *session, d *registry.Discovery) error {

@@ -66,7 +66,7 @@ func (t *table) newMapping(layer *model.Layer) (*mapping, error) {
 	if len(layer.Properties) == 0 {
 		for i := range t.columns {
 			if c := &t.columns[i]; c.natural() != "" && c != p.geometry && layer.ShowsColumn(c.name) {
-				p.show(c, c.natural())
+				p.show(c, model.Property{Type: c.natural()}, layer)
 			}
 		}
 	}
@@ -75,7 +75,7 @@ func (t *table) newMapping(layer *model.Layer) (*mapping, error) {
 		if c == nil || !c.holds(declared.Type) {
 			return nil, changed(layer, fmt.Sprintf("column %q is gone or of another type", declared.Name))
 		}
-		p.show(c, declared.Type)
+		p.show(c, declared, layer)
 	}
 	for _, name := range geo.UnlistedInFilter(layer) {
 		if c := t.column(name); c != nil && c != p.geometry && c.natural() != "" { // else the filter cannot be read
@@ -89,10 +89,14 @@ func changed(layer *model.Layer, what string) error {
 	return fmt.Errorf("%w: table %s: %s", geo.ErrUnavailable, layer.Table, what)
 }
 
-func (p *mapping) show(c *column, propertyType string) {
+func (p *mapping) show(c *column, declared model.Property, layer *model.Layer) {
 	// Marshalling a string cannot fail.
 	key, _ := json.Marshal(c.name)
-	p.properties = append(p.properties, property{column: c, declared: propertyType, form: c.form(propertyType), key: append(key, ':')})
+	shown := property{column: c, declared: declared.Type, form: c.form(declared.Type), key: append(key, ':')}
+	if layer.ExplicitTimes && c.lacksZone(declared.Type) {
+		shown.setZone(declared.TimeZone)
+	}
+	p.properties = append(p.properties, shown)
 }
 
 // column returns the column of a property that features show.

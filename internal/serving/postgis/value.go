@@ -111,8 +111,10 @@ func dayOf(raw []byte) (time.Time, bool) {
 	return inYears(epoch().AddDate(0, 0, int(int32(binary.BigEndian.Uint32(raw))))) // infinity is in no year
 }
 
-// appendTimestamp writes a timestamp. One without a time zone is read as UTC.
-func appendTimestamp(out, raw []byte) []byte {
+// appendTimestamp writes a timestamp in UTC. One without a time zone is read as UTC.
+func appendTimestamp(out, raw []byte) []byte { return appendTimestampIn(out, raw, time.UTC) }
+
+func appendTimestampIn(out, raw []byte, zone *time.Location) []byte {
 	if len(raw) != 8 {
 		return appendNull(out)
 	}
@@ -120,7 +122,7 @@ func appendTimestamp(out, raw []byte) []byte {
 	if micros == math.MaxInt64 || micros == math.MinInt64 { // infinity
 		return appendNull(out)
 	}
-	at, ok := inYears(time.UnixMicro(epoch().UnixMicro() + micros).UTC())
+	at, ok := inYears(time.UnixMicro(epoch().UnixMicro() + micros).In(zone))
 	if !ok {
 		return appendNull(out)
 	}

@@ -98,10 +98,13 @@ func (t *table) lookForWide(ctx context.Context, q rowQuerier) ([]string, error)
 // describe returns what a layer's features look like, given the columns with large numbers.
 func (p *mapping) describe(large []string) *geo.Description {
 	description := &geo.Description{Key: p.key(), TextIDs: !p.id.hasType("int2", "int4", "int8")}
+	description.MultiColumn = geo.IsMultiType(p.geometry.geometry)
 	for _, shown := range p.properties {
 		name := shown.column.name
 		description.Properties = append(description.Properties, model.Property{Name: name, Type: shown.declared})
 		switch {
+		case shown.column.lacksZone(shown.declared):
+			description.Zoneless = append(description.Zoneless, name)
 		case shown.declared == "integer" && shown.column.hasType("int2", "int4"):
 			description.NeedBits(name, 32)
 		case shown.declared == "integer" && (slices.Contains(large, name) || shown.column.digits > 15):

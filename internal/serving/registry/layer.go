@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
@@ -124,7 +125,7 @@ func (l *Layer) read(ctx context.Context, q geo.Query, emit func([]byte) error, 
 	q.Where = geo.Restrict(fixed, q.Where)
 	var emitErr error
 	err = do(open.entry.source, q, func(feature []byte) error {
-		emitErr = emit(feature)
+		emitErr = emit(l.asDeclared(feature))
 		return emitErr
 	})
 	if err != nil && (emitErr == nil || !errors.Is(err, emitErr)) {
@@ -147,7 +148,7 @@ func (l *Layer) Get(ctx context.Context, id string, crs geo.CRS) ([]byte, error)
 	if err != nil {
 		return nil, l.binding.fail(open, err)
 	}
-	return feature, nil
+	return l.asDeclared(feature), nil
 }
 
 // selectFeature returns a feature if the filter selects it. The source decides that, as it does for pages. A source that

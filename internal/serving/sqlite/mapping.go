@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/instant"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/geo/wkb"
@@ -28,6 +29,8 @@ type property struct {
 	name     string // as the layer spells it
 	declared string
 	key      []byte // its name as JSON, followed by a colon
+	// keepsLocal means that a time without a zone is shown without one, and not as UTC.
+	keepsLocal bool
 }
 
 // mappingFor returns the mapping with which a layer reads the table. If the table no longer fits the layer, the error wraps
@@ -40,7 +43,7 @@ func (t *table) mappingFor(layer *model.Layer) (*mapping, error) {
 	if len(layer.Properties) == 0 {
 		for i := range t.columns {
 			if c := &t.columns[i]; c.shows != "" && c.name != t.geometry {
-				p.read(c, c.name, c.shows)
+				p.read(c, model.Property{Name: c.name, Type: c.shows}, layer)
 			}
 		}
 		p.shown = p.properties
@@ -51,21 +54,24 @@ func (t *table) mappingFor(layer *model.Layer) (*mapping, error) {
 		if c == nil || !c.holds(declared.Type) {
 			return nil, fmt.Errorf("%w: table %q: column %q is gone or of another type", geo.ErrUnavailable, layer.Table, declared.Name)
 		}
-		p.read(c, declared.Name, declared.Type)
+		p.read(c, declared, layer)
 	}
 	p.shown = p.properties
 	for _, name := range geo.UnlistedInFilter(layer) {
 		if c := t.column(name); c != nil && c.name != t.geometry && c.shows != "" { // else the filter cannot be read
-			p.read(c, name, c.shows)
+			p.read(c, model.Property{Name: name, Type: c.shows}, layer)
 		}
 	}
 	return p, nil
 }
 
-func (p *mapping) read(c *column, name, declared string) {
+func (p *mapping) read(c *column, declared model.Property, layer *model.Layer) {
 	// Marshalling a string cannot fail.
-	key, _ := json.Marshal(name)
-	p.properties = append(p.properties, property{column: c, name: name, declared: declared, key: append(key, ':')})
+	key, _ := json.Marshal(declared.Name)
+	p.properties = append(p.properties, property{
+		column: c, name: declared.Name, declared: declared.Type, key: append(key, ':'),
+		keepsLocal: layer.ExplicitTimes && declared.Type == "datetime" && declared.TimeZone == "",
+	})
 }
 
 func (p *mapping) property(name string) (int, bool) {
@@ -143,8 +149,16 @@ func (p *mapping) append(out []byte, row []any, o wkb.Options, note func(row []a
 		if altered != nil {
 			note(row, shown.name, altered)
 		}
+		if text, isText := row[i+2].(string); isText && shown.keepsLocal && isLocalTime(text) {
+			out = instant.ReplaceAssumedUTC(out, nil)
+		}
 	}
 	return append(out, "}}"...), problem
+}
+
+func isLocalTime(text string) bool {
+	_, _, isTime := instant.Parse(text)
+	return isTime && !instant.HasZone([]byte(text))
 }
 
 func (t *table) appendGeometry(out []byte, value any, o wkb.Options) ([]byte, error) {

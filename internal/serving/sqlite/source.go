@@ -193,6 +193,9 @@ func (s *source) Describe(ctx context.Context, layer *model.Layer) (*geo.Descrip
 		}
 		for _, shown := range p.shown {
 			description.Properties = append(description.Properties, model.Property{Name: shown.name, Type: shown.declared})
+			if shown.declared == "datetime" { // only a scan could tell
+				description.Zoneless = append(description.Zoneless, shown.name)
+			}
 			if shown.declared == "integer" && shown.column.narrow() {
 				description.NeedBits(shown.name, 32)
 			}

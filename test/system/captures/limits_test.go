@@ -182,14 +182,3 @@ func TestLayerAddPrefersAStableColumnToARowNumber(t *testing.T) {
 		}
 	}
 }
-
-func TestLayerAddWarnsOfPublishedTimestampsWithoutAZone(t *testing.T) {
-	t.Parallel()
-	m := newScenario(t, harness.Options{Nodes: 1})
-	m.SQL("CALL fill('events', 3); ALTER TABLE events ADD starts timestamp, ADD ends timestamptz, ADD edited timestamp")
-	r := m.CLI("layer", "add", "--dir", m.Repo.Dir, "-e", production, "--datasource", "gis", "--table", "events",
-		"--column", "starts", "--column", "ends").Expect(t, 0)
-	if out := r.Out + r.Err; !strings.Contains(out, `"starts" has times without a zone`) || strings.Count(out, "without a zone") != 1 {
-		t.Errorf("want a warning about starts alone: %s", out)
-	}
-}

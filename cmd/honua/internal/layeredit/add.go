@@ -66,7 +66,7 @@ func (e *Editor) Add(ctx context.Context, arguments []string, o Options) ([]Resu
 		if err != nil {
 			return nil, err
 		}
-		result.Warnings = append(result.Warnings, contacts...)
+		result.Warnings = slices.Concat(result.Warnings, contacts, found.timeAdvice())
 		if ignored := e.firstIgnored(ctx, source.Files); ignored != "" {
 			result.Warnings = append(result.Warnings, "Git ignores "+ignored+", and a cluster gets only what is committed; change .gitignore, or use `git add --force`")
 		}

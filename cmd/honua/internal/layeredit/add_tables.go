@@ -280,7 +280,7 @@ func (b *tableBatch) add(ctx context.Context, table string) error {
 	if err != nil {
 		return err
 	}
-	result.Warnings = append(result.Warnings, contacts...)
+	result.Warnings = slices.Concat(result.Warnings, contacts, found.timeAdvice())
 	result.Warnings = append(result.Warnings, d.takeComments(&found.Discovery)...)
 	b.files[file] = d.yaml()
 	if e.IsLive(b.source.ID) {

@@ -1,14 +1,19 @@
 package layeredit
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/dateformat"
 )
 
 // minDates is how many values prove that a column has dates, if most features have no value in it.
@@ -22,7 +27,7 @@ func guessesTypes(source model.DataSource) bool {
 
 // doubtfulDates returns the sparse columns whose few values are all dates. The next one may be "1998" or "spring".
 func doubtfulDates(x *index.Index) (names []string) {
-	needed := min(minDates, x.Len()/2+1)
+	needed := enoughDates(x)
 	for _, column := range x.Columns() {
 		if column.Type != "date" && column.Type != "datetime" {
 			continue
@@ -40,18 +45,53 @@ func doubtfulDates(x *index.Index) (names []string) {
 	return names
 }
 
-// deferZoneWarnings moves a database's warnings about times without a zone to assumedUTC. As for files, forListing then
-// warns only about the columns that become published.
-func (i *inspection) deferZoneWarnings() {
-	var others []geo.Finding
-	for _, f := range i.Findings {
-		if f.Code == geo.CodeAssumedUTC {
-			i.assumedUTC = append(i.assumedUTC, f.Topic)
-		} else {
-			others = append(others, f)
+func enoughDates(x *index.Index) int { return min(minDates, x.Len()/2+1) }
+
+// findDateFormats returns, for each column of strings that has dates, the common formats that fit all its values.
+func findDateFormats(x *index.Index) map[string][]string {
+	layouts := map[string]string{}
+	for _, format := range dateformat.Common() {
+		layouts[format], _ = dateformat.Layout(format) // they are valid
+	}
+	found := map[string][]string{}
+	for _, column := range x.Columns() {
+		if column.Type != "string" {
+			continue
+		}
+		formats, count := dateformat.Common(), 0
+		for i := 0; i < x.Len() && len(formats) > 0; i++ {
+			text := bytes.TrimSpace(rawjson.Plain(rawjson.Member(x.Properties(i), column.Name)))
+			if cell.IsMissing(text) {
+				continue
+			}
+			count++
+			formats = slices.DeleteFunc(formats, func(format string) bool {
+				_, err := time.Parse(layouts[format], string(text))
+				return err != nil
+			})
+		}
+		if len(formats) > 0 && count >= enoughDates(x) {
+			found[column.Name] = formats
 		}
 	}
-	i.Findings = others
+	return found
+}
+
+func typeOfFormat(format string) string {
+	if dateformat.HasTime(format) {
+		return "datetime"
+	}
+	return "date"
+}
+
+// timeAdvice says how to make the parameter datetime work for a layer with several date columns.
+func (i *inspection) timeAdvice() []string {
+	choices := geo.TimeChoices(&i.Layer, i.Layer.Properties)
+	if len(choices) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("readers cannot filter by datetime until the layer says which of %s is its time, as in time: { column: %s }",
+		cell.List(choices), scalar(choices[0]))}
 }
 
 // forListing returns a column with the type to list, which every later export has to fit.
@@ -59,8 +99,17 @@ func (i *inspection) forListing(column model.Property) model.Property {
 	if slices.Contains(i.doubtfulDates, column.Name) {
 		column.Type = "string"
 	}
-	if column.Type == "datetime" && slices.Contains(i.assumedUTC, column.Name) {
-		i.Findings = append(i.Findings, geo.AssumedUTC(column.Name))
+	formats := i.dateFormats[column.Name]
+	switch {
+	case len(formats) == 1:
+		column.Type = typeOfFormat(formats[0])
+		column.Format = formats[0]
+	case len(formats) > 1:
+		i.Findings = append(i.Findings, geo.Finding{
+			Field: "properties", Warning: true,
+			Message: fmt.Sprintf("%q is published as a string, because its dates fit both %s; to publish dates, give it the type %s and one of these as its format",
+				column.Name, strings.Join(formats, " and "), typeOfFormat(formats[0])),
+		})
 	}
 	if epoch := i.epochs[column.Name]; epoch.Named {
 		column.Type = epoch.Type

@@ -38,11 +38,13 @@ func (d *jsonDocument) editColumns(id string, edit columnEdit) ([]byte, error) {
 	}
 	list := jsonList(&layers.Elements[at], "properties", "fields")
 	for _, p := range edit.added {
-		epoch := ""
-		if p.Epoch != "" {
-			epoch = `, "epoch": "` + p.Epoch + `"`
+		options := ""
+		for _, option := range dateOptions(p) {
+			if option.value != "" {
+				options += `, "` + option.key + `": ` + string(hujson.String(option.value))
+			}
 		}
-		appendElement(list, hujson.Literal(`{ "name": `+string(hujson.String(p.Name))+`, "type": "`+p.Type+`"`+epoch+` }`))
+		appendElement(list, hujson.Literal(`{ "name": `+string(hujson.String(p.Name))+`, "type": "`+p.Type+`"`+options+` }`))
 	}
 	for i, v := range slices.Backward(list.Elements) {
 		name := jsonText(jsonMember(&v, "name"))

@@ -75,10 +75,20 @@ func (d *draft) yaml() []byte {
 	return out.Bytes()
 }
 
+// columnOption is a key of a property, with its value.
+type columnOption struct{ key, value string }
+
+// dateOptions returns the keys that say how the dates of a column are written, also those that are empty.
+func dateOptions(p model.Property) []columnOption {
+	return []columnOption{{"epoch", p.Epoch}, {"format", p.Format}, {"timeZone", p.TimeZone}}
+}
+
 func yamlProperty(p model.Property) string {
 	members := "name: " + scalar(p.Name) + ", type: " + p.Type
-	if p.Epoch != "" {
-		members += ", epoch: " + p.Epoch
+	for _, option := range dateOptions(p) {
+		if option.value != "" {
+			members += ", " + option.key + ": " + scalar(option.value)
+		}
 	}
 	if p.Description != "" {
 		members += ", description: " + scalar(p.Description)

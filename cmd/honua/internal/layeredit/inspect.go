@@ -28,7 +28,8 @@ type inspection struct {
 	geometryType string
 	// doubtfulDates are the columns that look like dates on too little evidence.
 	doubtfulDates []string
-	assumedUTC    []string // the columns whose times have no zone, and are read as UTC
+	// dateFormats has the formats that fit all values of a column of strings. It is set only if the layer has no column list.
+	dateFormats map[string][]string
 	// uniqueColumns could have the ids, although their names do not say so.
 	uniqueColumns []string
 	// epochs is keyed by the columns whose values look like Unix times, and gives the unit: seconds or milliseconds.
@@ -47,7 +48,6 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		}
 		var found inspection
 		found.Discovery, err = bound.Discover(ctx)
-		found.deferZoneWarnings()
 		choosesID := layer.IDColumn == "" && len(layer.Properties) == 0 && found.Layer.IDColumn != ""
 		if err == nil && choosesID && found.refusal() == nil {
 			found.keys, err = findTableKeys(ctx, bound, &found.Discovery)
@@ -69,7 +69,7 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		return inspection{}, err
 	}
 	defer x.Close()
-	found := inspection{options: x.Detected(), geometryType: x.GeometryType(), assumedUTC: x.AssumedUTC()}
+	found := inspection{options: x.Detected(), geometryType: x.GeometryType()}
 	if cmp.Or(source.Options.Encoding, x.CodePage()) != "" {
 		found.samples = sampleWords(x)
 	}
@@ -84,6 +84,7 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	}
 	if len(layer.Properties) == 0 && guessesTypes(source) {
 		found.doubtfulDates = doubtfulDates(x)
+		found.dateFormats = findDateFormats(x)
 	}
 	if len(layer.Properties) == 0 {
 		found.epochs = likelyEpochs(x)

@@ -21,9 +21,8 @@ type columnEdit struct {
 	renamed map[string]string
 	removed map[string]bool
 	retyped map[string]string
-	// epochs has the columns whose epoch setting changes, each with the new value: "seconds" or "milliseconds" for a
-	// column of Unix times, or "" to remove the setting.
-	epochs    map[string]string
+	// options has the dateOptions that change, with their new values. An empty value removes the key.
+	options   map[string][]columnOption
 	added     []model.Property
 	sentences []string
 }
@@ -195,8 +194,10 @@ func (c columnEdit) edits(layer string) (edits []func(document) ([]byte, error))
 	if len(c.sentences) > 0 {
 		edits = append(edits, func(d document) ([]byte, error) { return d.editColumns(layer, c) })
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.epochs)) {
-		edits = append(edits, func(d document) ([]byte, error) { return d.setInColumn(layer, name, "epoch", c.epochs[name]) })
+	for _, name := range slices.Sorted(maps.Keys(c.options)) {
+		for _, option := range c.options[name] {
+			edits = append(edits, func(d document) ([]byte, error) { return d.setInColumn(layer, name, option.key, option.value) })
+		}
 	}
 	return edits
 }
@@ -217,8 +218,13 @@ func (c *columnEdit) record(listed, now model.Property) {
 		c.retyped[now.Name] = now.Type
 		say("%s changes from %s to %s", now.Name, listed.Type, now.Type)
 	}
-	if now.Epoch != listed.Epoch {
-		c.epochs[now.Name] = now.Epoch
+	for i, option := range dateOptions(now) {
+		if option != dateOptions(listed)[i] {
+			c.options[now.Name] = append(c.options[now.Name], option)
+		}
+	}
+	if now.Format != listed.Format {
+		say("the format of %s changes from %s to %s", now.Name, cmp.Or(listed.Format, "none"), cmp.Or(now.Format, "none"))
 	}
 	if now.Epoch != listed.Epoch && now.Epoch != "" {
 		say("%s is read from %s since 1970", now.Name, now.Epoch)
@@ -229,7 +235,7 @@ func (c *columnEdit) record(listed, now model.Property) {
 func (e *Editor) compare(
 	ctx context.Context, source model.DataSource, found inspection, listed []model.Property, wanted []string, renames map[string]string,
 ) (inspection, columnEdit, error) {
-	edit := columnEdit{renamed: renames, removed: map[string]bool{}, retyped: map[string]string{}, epochs: map[string]string{}}
+	edit := columnEdit{renamed: renames, removed: map[string]bool{}, retyped: map[string]string{}, options: map[string][]columnOption{}}
 	layer := found.Layer
 	layer.Properties = nil
 	for _, p := range listed {
@@ -283,6 +289,8 @@ func (e *Editor) fitColumn(ctx context.Context, source model.DataSource, layer m
 		return listed, nil
 	case looksLikeEpoch && datasetinfo.IsTimeType(listed.Type): // keep a date column a date, read from Unix times
 		now.Epoch = epoch.Unit
+		now.Format = ""
+		now.TimeZone = ""
 		if listed.Epoch == "" && listed.Type == "date" {
 			now.Type = epoch.Type
 		}
@@ -293,6 +301,10 @@ func (e *Editor) fitColumn(ctx context.Context, source model.DataSource, layer m
 		fitting := found.forListing(detected)
 		now.Type = fitting.Type
 		now.Epoch = fitting.Epoch
+		now.Format = fitting.Format
+		if now.Type != "datetime" || now.Epoch != "" {
+			now.TimeZone = ""
+		}
 		return now, nil
 	}
 	return now, err

@@ -31,10 +31,37 @@ func countDigits(text []byte) int {
 // AppendNumber adds a trimmed text as a JSON number, without needless zeros. mark is the decimal mark, '.' or ','; the other
 // one may separate thousands. If the text is no number, out is returned as it was.
 func AppendNumber(out, text []byte, mark byte) ([]byte, Form) {
+	begin := len(out)
+	out, form, hasExponent := appendDigits(out, text, mark)
+	if hasExponent || len(out)-begin > exactLength {
+		return round(out, begin, form)
+	}
+	return out, form
+}
+
+// exactLength is the length up to which a number is written as it is.
+const exactLength = 17
+
+// AppendDecimal is Append for the type number, but keeps the digits that a float64 lacks.
+func AppendDecimal(out, text []byte, mark byte) ([]byte, bool) {
+	begin := len(out)
+	out, fits := Append(out, "number", text, mark)
+	if !fits || len(text) < exactLength {
+		return out, fits
+	}
+	exact, form, _ := appendDigits(nil, bytes.TrimSpace(text), mark)
+	if form == 0 || len(exact) <= exactLength {
+		return out, true
+	}
+	return append(out[:begin], exact...), true
+}
+
+// appendDigits is AppendNumber without rounding.
+func appendDigits(out, text []byte, mark byte) (_ []byte, _ Form, hasExponent bool) {
 	begin, form, plus := len(out), Valid|Whole, false
 	switch {
 	case len(text) == 0:
-		return out, 0
+		return out, 0, false
 	case text[0] == '-':
 		out, text = append(out, '-'), text[1:]
 	case text[0] == '+':
@@ -63,18 +90,15 @@ func AppendNumber(out, text []byte, mark byte) ([]byte, Form) {
 		text, count, form = text[1+n:], count+n, form|Decimal
 	}
 	if count == 0 || (len(text) > 0 && !isExponent(text)) {
-		return out[:begin], 0
+		return out[:begin], 0, false
 	}
 	if form&Decimal == 0 && (plus || (len(text) > 0 && isDigit(text[1]))) {
 		form |= Code
 	}
 	if len(text) > 0 {
-		return round(append(out, text...), begin, form&^Whole|Decimal)
+		return append(out, text...), form&^Whole | Decimal, true
 	}
-	if len(out)-begin > 17 {
-		return round(out, begin, form)
-	}
-	return out, form
+	return out, form, false
 }
 
 // separator returns the length of the separator of thousands with which a text begins, or 0.

@@ -15,6 +15,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // table is a file, and what is known about it so far.
@@ -25,7 +26,6 @@ type table struct {
 	out       reader.Sink
 	projected bool // the layer's system is not in degrees
 	detected  map[string]string
-	zones     cell.Zones
 
 	encoding string // empty for Unicode
 	at       location
@@ -218,16 +218,27 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 				text, mark = y.JSON, '.'
 			}
 			var fits bool
-			f.Properties, fits = cell.Append(append(f.Properties, c.key...), c.kind, text, mark)
+			f.Properties, fits = t.appendValue(append(f.Properties, c.key...), c.kind, text, mark)
 			if !fits {
 				return c.misfit(r.line)
 			}
-			t.zones.Note(&f, c.name, c.kind, text)
 		}
 		f.Properties = append(f.Properties, '}')
 		return t.out.Add(&f)
 	})
 	return err
+}
+
+// appendValue is cell.Append by the rules of the file's dialect.
+func (t *table) appendValue(out []byte, kind string, text []byte, mark byte) ([]byte, bool) {
+	switch {
+	case kind == "number" && t.in.Dialect >= dialects.ExactDecimals:
+		return cell.AppendDecimal(out, text, mark)
+	case kind == "datetime":
+		out, fits := cell.Append(out, kind, text, mark)
+		return t.in.DropAssumedZone(out, kind, text), fits
+	}
+	return cell.Append(out, kind, text, mark)
 }
 
 // readPoint reads the coordinates of a row, and reports whether it has both.

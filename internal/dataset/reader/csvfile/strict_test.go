@@ -195,3 +195,15 @@ func TestEncodingIsNeverGuessed(t *testing.T) {
 		}
 	}
 }
+
+func TestDecimalsKeepTheirDigitsFromDialect13(t *testing.T) {
+	const text = "v,lat,lon\n12345678901234567.89,1,2\n0.1000000000000000055511,1,2\n2.500000000000000000000,1,2\n1e-3,1,2\n"
+	for dialect, want := range map[model.Dialect]string{
+		12: "12345678901234568 0.1 2.5 0.001",
+		13: "12345678901234567.89 0.1000000000000000055511 2.5 0.001",
+	} {
+		if got := valuesOf(read(t, text, reader.Options{Dialect: dialect})); got != want {
+			t.Errorf("dialect %d: got %s, want %s", dialect, got, want)
+		}
+	}
+}

@@ -158,9 +158,6 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 			out = cell.AppendString(out, text)
 			continue
 		}
-		if isText {
-			t.zones.Note(f, c.name, c.kind, []byte(text))
-		}
 		begin, kind := len(out), c.stored
 		if !isText && strings.HasPrefix(c.kind, "date") { // SQLite also stores times as numbers
 			kind = c.kind
@@ -173,6 +170,9 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 		if _, isBinary := v.([]byte); err != nil || isBinary || (isText && !utf8.ValidString(text)) {
 			f.LeaveOut(c.name, rawValue(v))
 		}
+		if isText && kind == "datetime" {
+			out = t.options.DropAssumedZone(out, kind, []byte(text))
+		}
 		if (c.kind == kind && kind != "json") || v == nil {
 			continue
 		}
@@ -180,10 +180,11 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 			text = string(bytes.Trim(out[begin:], `"`))
 		}
 		var fits bool
-		out, fits = cell.Convert(out[:begin], c.kind, []byte(strings.ToValidUTF8(text, "\ufffd")), t.strict && isText)
+		out, fits = cell.Convert(out[:begin], c.kind, []byte(strings.ToValidUTF8(text, "\ufffd")), t.options.StrictImport() && isText)
 		if !fits {
 			return cell.Misfit("row "+strconv.FormatInt(number, 10), c.name, c.kind)
 		}
+		out = t.options.DropAssumedZone(out, c.kind, []byte(text))
 	}
 	f.Properties = append(out, '}')
 	return nil

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
+	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
@@ -75,7 +75,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestTimesWithoutAZoneAreReportedOnce(t *testing.T) {
+func TestTimeWithoutAZoneIsUTCOnlyInStoredVersions(t *testing.T) {
 	file := reader.File{DiskPath: filepath.Join(t.TempDir(), "a.gpkg"), Size: 1 << 14}
 	db, err := sql.Open("sqlite", file.DiskPath)
 	if err != nil {
@@ -89,9 +89,13 @@ ALTER TABLE "we""lls" ADD listed TEXT DEFAULT '2030-06-01 19:00'`)
 	if err := errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}
-	options := reader.Options{Types: map[string]string{"kept": "string", "listed": "datetime", "seen": "datetime"}}
-	got := readertest.Read(t, Read, reader.Input{File: file, Options: options})
-	if !slices.Equal(got.AssumedUTC, []string{"local", "listed"}) {
-		t.Errorf("got %q, %v", got.AssumedUTC, got.Err)
+	for dialect, zone := range map[model.Dialect]string{12: "Z", 13: ""} {
+		options := reader.Options{Dialect: dialect, Types: map[string]string{"kept": "string", "listed": "datetime", "seen": "datetime"}}
+		got := readertest.Read(t, Read, reader.Input{File: file, Options: options})
+		want := `"local":"2030-06-01T19:00:00` + zone + `","zoned":"2030-06-01T19:00:00.000Z",` +
+			`"kept":"2030-06-01T19:00:00.000","listed":"2030-06-01T19:00:00` + zone + `"}`
+		if got.Err != nil || !strings.HasSuffix(got.Properties[0], want) {
+			t.Errorf("dialect %d: got %q, %v", dialect, got.Properties, got.Err)
+		}
 	}
 }

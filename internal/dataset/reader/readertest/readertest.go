@@ -20,8 +20,7 @@ type Result struct {
 
 	IDs, Properties []string
 	Geometries      []string // like Point [1,2]; empty for none
-	AssumedUTC      []string
-	Warnings        string // with the flaws of features, each on a line
+	Warnings        string   // with the flaws of features, each on a line
 	Err             error
 
 	t     testing.TB
@@ -93,7 +92,6 @@ func (r *Result) Add(f *reader.Feature) error {
 		geometry = strings.Replace(strings.TrimSuffix(strings.TrimPrefix(string(text), `{"type":"`), "}"), `","coordinates":`, " ", 1)
 	}
 	r.IDs, r.Properties, r.Geometries = append(r.IDs, string(f.ID)), append(r.Properties, string(f.Properties)), append(r.Geometries, geometry)
-	r.AssumedUTC = append(r.AssumedUTC, f.AssumedUTC...)
 	for _, flaw := range f.Flaws {
 		r.Warn(reader.Warning{Message: fmt.Sprintf("line %d: %s", f.Line, flaw)})
 	}

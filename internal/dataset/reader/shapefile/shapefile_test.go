@@ -211,13 +211,14 @@ func FuzzShape(f *testing.F) {
 	})
 }
 
-func TestTextThatIsListedAsATimeReportsItsMissingZone(t *testing.T) {
+func TestTimeWithoutAZoneIsUTCOnlyInStoredVersions(t *testing.T) {
 	const local = "2030-06-01 19:00"
 	table := little(3, 1, uint16(65), uint16(17), [20]byte{}, [32]byte{0: 'v', 11: 'C', 16: 16}, byte('\r'))
 	events := shapefile(append(table, " "+local...), little(1, 1.0, 2.0))
-	for kind, want := range map[string]int{"datetime": 1, "string": 0} {
-		if got := events.read(t, reader.Options{Types: map[string]string{"v": kind}}); got.Err != nil || len(got.AssumedUTC) != want {
-			t.Errorf("as a %s: %q, %v", kind, got.AssumedUTC, got.Err)
+	for dialect, want := range map[model.Dialect]string{12: `{"v":"2030-06-01T19:00:00Z"}`, 13: `{"v":"2030-06-01T19:00:00"}`} {
+		got := events.read(t, reader.Options{Dialect: dialect, Types: map[string]string{"v": "datetime"}})
+		if got.Err != nil || got.Properties[0] != want {
+			t.Errorf("dialect %d: %q, %v", dialect, got.Properties, got.Err)
 		}
 	}
 }

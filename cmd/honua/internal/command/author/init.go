@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -83,10 +82,6 @@ func initExisting(ctx context.Context, s *cli.Session, dir string, files []scaff
 	made.Files, err = scaffold.Extend(dir, files)
 	if err != nil {
 		return err
-	}
-	if !slices.Contains(made.Files, scaffold.SharedSettingsPath) {
-		fmt.Fprintf(s.Err, "note: the shared settings were left as they are. To keep paged copies from mixing old and new data, "+
-			"enable Ogc.ConsistentPaging in %s.\n", scaffold.SharedSettingsPath)
 	}
 	flag := ""
 	if filepath.Clean(dir) != "." {
