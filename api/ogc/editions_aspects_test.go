@@ -110,6 +110,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"DataSource.Pos":         {keepsEdition, func(_ *layer, s *source) { s.Pos = at }},
 		"DataSource.Field":       {keepsEdition, func(_ *layer, s *source) { s.Field = "dataSources[9]" }},
 
+		"DataSource.Options.HiddenRows": {eitherWay, func(_ *layer, s *source) { s.Options.HiddenRows = model.HiddenRowsSkip }},
 		"DataSource.Options.X":          {changesFeatures, func(_ *layer, s *source) { s.Options.X = "east" }},
 		"DataSource.Options.Y":          {changesFeatures, func(_ *layer, s *source) { s.Options.Y = "east" }},
 		"DataSource.Options.WKT":        {changesFeatures, func(_ *layer, s *source) { s.Options = model.FileOptions{WKT: "shape", FileColumn: "file"} }},

@@ -19,6 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/xlsx"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
@@ -63,6 +64,8 @@ func readerOf(sourceType string) reader.Func {
 		return gpkg.Read
 	case fileformat.JSON:
 		return jsonfile.ReadRecords
+	case fileformat.Excel:
+		return xlsx.Read
 	}
 	return nil
 }

@@ -94,7 +94,8 @@ func specWithoutEpochs(source model.DataSource, layer *model.Layer) Spec {
 	}
 	spec.Options = reader.Options{
 		Dialect: max(source.Dialect, dialects.FileFormats), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
-		Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),
+		HiddenRows: o.HiddenRows,
+		Table:      layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),
 	}
 	for _, p := range layer.Properties {
 		spec.Types[p.Name] = p.Type

@@ -55,13 +55,20 @@ type DataFile struct {
 
 // FileOptions say how the files of a data source are read. What is empty is detected.
 type FileOptions struct {
-	X, Y       string // CSV and JSON: the columns with longitude and latitude, or with easting and northing
-	WKT        string // CSV and JSON: the column with geometries as well-known text
+	X, Y       string // CSV, Excel and JSON: the columns with longitude and latitude, or with easting and northing
+	WKT        string // CSV, Excel and JSON: the column with geometries as well-known text
 	Delimiter  string // CSV: one character of ASCII
 	Encoding   string // CSV and Shapefile: a name such as windows-1252
 	FileColumn string // a further column, with the path of the file that each feature comes from
 	Records    string `json:",omitempty"` // JSON: the path of the records, such as data.stops
+	HiddenRows string `json:",omitempty"` // Excel: HiddenRowsPublish or HiddenRowsSkip; without it, a sheet with such rows is refused
 }
+
+// The values of FileOptions.HiddenRows.
+const (
+	HiddenRowsPublish = "publish"
+	HiddenRowsSkip    = "skip"
+)
 
 // committed reports whether the data are in the repository.
 func (s *DataSource) committed() bool { return s.Data.SHA256 != "" }

@@ -60,6 +60,9 @@ func namesOf(dialect model.Dialect) names {
 	if dialect >= dialects.JSONRecords {
 		n.dataSource = append(n.dataSource, "records")
 	}
+	if dialect >= dialects.Workbooks {
+		n.dataSource = append(n.dataSource, "hiddenRows")
+	}
 	if dialect >= dialects.ZoomRange {
 		n.layer = append(n.layer, "minZoom", "maxZoom")
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
@@ -28,7 +30,14 @@ func FileOptionsOf(o *model.FileOptions) []FileOption {
 		{"encoding", &o.Encoding},
 		{"fileColumn", &o.FileColumn},
 		{"records", &o.Records},
+		{"hiddenRows", &o.HiddenRows},
 	}
+}
+
+// laterOwner returns the format with which an option came, if that is later than dialects.FileFormats.
+func laterOwner(option string) (fileformat.Format, bool) {
+	owner, found := fileformat.ByName(fileformat.WithOption(option)[0])
+	return owner, found && owner.Since > dialects.FileFormats
 }
 
 // fileOptions reads the options of a data source whose type is known.
@@ -48,18 +57,19 @@ func (p *parser) fileOptions(v value, s *model.DataSource) {
 	}
 	for _, option := range FileOptionsOf(&s.Options) {
 		member := v.get(option.Name)
+		owner, isLater := laterOwner(option.Name)
 		switch {
 		case member.doc == nil:
-		case option.Name == "records" && p.problems.dialect < dialects.JSONRecords: // it is an unknown key
-		case option.Name == "records" && s.Type != fileformat.JSON: // earlier dialects accept it with any value
-			member.warn(model.CodeNoEffect, "has no effect: it is an option of JSON, not of %s", s.Type)
+		case isLater && int(p.problems.dialect) < owner.Since: // it is an unknown key
+		case isLater && s.Type != owner.Name: // earlier dialects accept it with any value
+			member.warn(model.CodeNoEffect, "has no effect: it is an option of %s, not of %s", owner.Name, s.Type)
 			s.Extra = member.store(s.Extra)
 		case inRepository && slices.Contains(fileFormat.Options, option.Name):
 			member.needDialect(dialects.FileFormats, option.Name)
 			p.problems.must = true // an earlier dialect would serve other columns
 			*option.Value = p.FileOption(option.Name, member)
 		case knowsOptions:
-			member.fail(model.CodeInvalid, "is an option of %s, not of %s", strings.Join(fileformat.WithOption(option.Name), " and "), s.Type)
+			member.fail(model.CodeInvalid, "is an option of %s, not of %s", english.WordSeries(fileformat.WithOption(option.Name), "and"), s.Type)
 		default: // earlier dialects accept such a data source
 			s.Extra = p.keep(member, s.Extra, nil)
 		}
@@ -91,6 +101,8 @@ func (p *parser) FileOption(name string, v value) string {
 		if len(text) != 1 || isLetter(text[0]) || isDigit(text[0]) || strings.ContainsAny(text, "\"\r\n\x00") {
 			v.fail(model.CodeInvalid, `%s cannot separate columns; write one character, such as ";", or tab`, excerpt.Quote(text))
 		}
+	case "hiddenRows":
+		return p.word(v, "value", hiddenRowsValues())
 	case "encoding":
 		_, known := charset.LookupStored(text)
 		if !known && p.problems.dialect >= dialects.DeclaredText {
@@ -105,6 +117,8 @@ func (p *parser) FileOption(name string, v value) string {
 	}
 	return text
 }
+
+func hiddenRowsValues() []string { return []string{model.HiddenRowsPublish, model.HiddenRowsSkip} }
 
 // describesItself reports whether a data source tells the table, geometry and system of its layers.
 func (p *parser) describesItself(source string) bool { return p.selfDescribing[model.Fold(source)] }

@@ -75,7 +75,7 @@ func dataSourceSchema(n names) Schema {
 	return object(n.dataSource, Schema{
 		"capture": object(captureKeys(), Schema{"approval": suggested(captureApprovals())}),
 		"type":    suggested(dataSourceTypes()), "delimiter": suggested([]string{",", ";", "tab", "|"}),
-		"encoding": suggested([]string{"utf-8", "utf-16le", "windows-1252"}),
+		"encoding": suggested([]string{"utf-8", "utf-16le", "windows-1252"}), "hiddenRows": suggested(hiddenRowsValues()),
 	}, "id")
 }
 

@@ -36,7 +36,7 @@ func imports(ctx context.Context, b *bench) (err error) {
 	} {
 		err = errors.Join(err, format.measure(ctx, b), os.RemoveAll(b.scratch))
 	}
-	return err
+	return errors.Join(err, importWorkbook(ctx, b), os.RemoveAll(b.scratch))
 }
 
 func (f importFormat) measure(ctx context.Context, b *bench) error {
@@ -77,19 +77,25 @@ func (f importFormat) measure(ctx context.Context, b *bench) error {
 // importBesideRelease measures `honua validate` in a repository whose only layer has these files. That command imports them as
 // a node does, in each build's own dialect, and its arguments are stable between releases.
 func importBesideRelease(ctx context.Context, b *bench, name string, spec dataset.Spec) error {
+	repository, err := writeRepositoryFor(spec)
+	if err != nil {
+		return err
+	}
+	return cpuBesideRelease(ctx, b, name, "validate", repository, "-e", "production")
+}
+
+// writeRepositoryFor makes the folder of some files a repository with one layer.
+func writeRepositoryFor(spec dataset.Spec) (repository string, err error) {
 	file := spec.Files[0].Path
-	repository := filepath.Dir(file)
+	repository = filepath.Dir(file)
 	environment := filepath.Join(repository, "environments", "production")
 	metadata := fmt.Sprintf(`{"datasources": [{"id": "areas", "type": %q, "path": "/%s"}],
 "services": [{"id": "land", "title": "Land", "layers": [{"id": "areas", "title": "Areas", "datasource": "areas"}]}]}`,
 		spec.Type, filepath.Base(file))
 	if err := os.MkdirAll(environment, 0o700); err != nil {
-		return err
+		return "", err
 	}
-	if err := os.WriteFile(filepath.Join(environment, "metadata.json"), []byte(metadata), 0o600); err != nil {
-		return err
-	}
-	return cpuBesideRelease(ctx, b, name, "validate", repository, "-e", "production")
+	return repository, os.WriteFile(filepath.Join(environment, "metadata.json"), []byte(metadata), 0o600)
 }
 
 // importOnce returns the milliseconds until the index is open, and the megabytes of the child at its peak.

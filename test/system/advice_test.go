@@ -80,7 +80,6 @@ b.save("a.xls")'`
 		{"kml", "ogr2ogr a.kml town.geojson", "a.kml", "ogr2ogr", "a.gpkg"},
 		{"flatgeobuf", "ogr2ogr a.fgb town.geojson", "a.fgb", "ogr2ogr", "a.gpkg"},
 		{"sqlite", "ogr2ogr a.sqlite town.geojson", "a.sqlite", "ogr2ogr", "a.gpkg"},
-		{"spreadsheet", table + "ogr2ogr a.xlsx a.csv; rm a.csv", "a.xlsx", "ogr2ogr", "a.csv"},
 		{"zip", table + "python3 -m zipfile -c a.zip a.csv; rm a.csv", "a.zip", "unzip", "a.csv"},
 		{"kmz", "ogr2ogr -f LIBKML a.kmz town.geojson", "a.kmz", "ogr2ogr", "a.gpkg"},
 		{"gpx", "ogr2ogr a.gpx town.geojson", "a.gpx", "ogr2ogr", "a.gpkg --table waypoints"},

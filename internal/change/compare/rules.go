@@ -8,6 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/aspect"
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
 )
 

@@ -7,17 +7,26 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
-
-	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
+
+// TopicHiddenColumns marks the finding that a layer would publish the hidden columns of a workbook without naming them.
+const TopicHiddenColumns = "hidden_columns"
 
 // Check returns what is wrong with a layer of these data.
 func (x *Index) Check(layer *model.Layer) []geo.Finding {
 	findings := x.check(layer)
+	if len(layer.Properties) == 0 && len(x.meta.Hidden) > 0 {
+		findings = append(findings, geo.Finding{
+			Field: "properties", Code: geo.CodeProperty, Topic: TopicHiddenColumns,
+			Message: "the sheet has the hidden columns " + cell.List(x.meta.Hidden) + "; list the columns to publish",
+		})
+	}
 	if ids := x.LayerIDs(layer); x.Len() > 0 && !ids.given && layer.IDColumn == "" {
 		findings = append(findings, geo.Finding{Field: "idColumn", Code: geo.CodeOrder, Warning: true,
 			Message: "the features have no ids of their own: their positions in the file are their ids, so these change when features " +

@@ -66,7 +66,8 @@ type metadata struct {
 	// SystemName names the first of the Systems that has no code.
 	SystemName string `json:",omitempty"`
 	Detected   map[string]string
-	CodePage   string `json:",omitempty"` // see reader.Schema
+	Hidden     []string `json:",omitempty"` // see reader.Schema
+	CodePage   string   `json:",omitempty"` // see reader.Schema
 	// GeometryDialect is as in Options.
 	GeometryDialect model.Dialect `json:",omitempty"`
 

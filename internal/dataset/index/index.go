@@ -292,6 +292,9 @@ func (x *Index) SystemName() string {
 // Detected returns the options that the reader found out, as far as they are the same for all files.
 func (x *Index) Detected() map[string]string { return maps.Clone(x.meta.Detected) }
 
+// HiddenColumns returns the columns that a workbook hides from people who open it.
+func (x *Index) HiddenColumns() []string { return x.meta.Hidden }
+
 // CodePage returns the encoding that a Shapefile is read in, or "" for UTF-8.
 func (x *Index) CodePage() string { return x.meta.CodePage }
 

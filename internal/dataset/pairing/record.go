@@ -53,10 +53,13 @@ func (r *record) read(properties []byte) {
 // blank reports whether a value says nothing. Exports of tables write an empty text for a lost value.
 func blank(value []byte) bool { return value == nil || string(value) == `""` }
 
-// untyped returns a value in the form in which it is compared with one of another type. Midnight in UTC equals its date.
+// untyped returns a value in the form in which it is compared with one of another type. Midnight in UTC, or without a zone,
+// equals its date.
 func untyped(value []byte) []byte {
-	if date, isMidnight := bytes.CutSuffix(value, []byte(`T00:00:00Z"`)); isMidnight {
-		return append(slices.Clip(date), '"')
+	for _, midnight := range [...]string{`T00:00:00Z"`, `T00:00:00"`} {
+		if date, isMidnight := bytes.CutSuffix(value, []byte(midnight)); isMidnight {
+			return append(slices.Clip(date), '"')
+		}
 	}
 	return unquoted(value)
 }

@@ -43,7 +43,7 @@ func Identify(f File) (sourceType, advice string) {
 	case magic("7z\xbc\xaf"), magic("Rar!\x1a"):
 		return "", "it is an archive, but not ZIP; unpack it with `7z x " + name + "`"
 	case magic("\xd0\xcf\x11\xe0"):
-		return "", spreadsheet(f)
+		return "", compoundFileAdvice(f)
 	case magic("fgb\x03"):
 		return "", convert(f, "FlatGeobuf")
 	case magic("PAR1\x15"):
@@ -107,7 +107,10 @@ func PointerAdvice(f File) string {
 }
 
 func identifyArchive(f File) (sourceType, advice string) {
-	archive, _ := zip.NewReader(f, f.Size) // the reader of Shapefiles reports the error
+	archive, _ := zip.NewReader(f, f.Size) // the file's reader reports the error
+	if archive == nil && fileformat.Extension(f.Path) == ".xlsx" {
+		return fileformat.Excel, ""
+	}
 	if archive == nil {
 		return fileformat.Shapefile, ""
 	}
@@ -120,7 +123,9 @@ func identifyArchive(f File) (sourceType, advice string) {
 		switch {
 		case strings.HasSuffix(name, ".shp"):
 			return fileformat.Shapefile, ""
-		case name == "xl/workbook.xml", name == "content.xml":
+		case name == "xl/workbook.xml":
+			return fileformat.Excel, ""
+		case name == "xl/workbook.bin", name == "content.xml":
 			advice = spreadsheet(f)
 		case strings.HasSuffix(name, ".kml") && strings.EqualFold(path.Ext(f.Path), ".kmz"):
 			advice = convert(f, "KMZ")
@@ -133,8 +138,16 @@ func convert(f File, what string) string {
 	return "it is " + what + "; convert it with `ogr2ogr " + withEnding(f.Path, ".gpkg") + " " + ShellPath(f.Path) + "`"
 }
 
+// compoundFileAdvice is for the container in which Excel saves both its old format and encrypted workbooks.
+func compoundFileAdvice(f File) string {
+	if fileformat.Extension(f.Path) == ".xlsx" {
+		return "it is encrypted, or an .xls file under another name; open it in Excel, and save it as .xlsx without a password"
+	}
+	return spreadsheet(f)
+}
+
 func spreadsheet(f File) string {
-	return "it is a spreadsheet; save it as CSV, or convert it with `ogr2ogr " + withEnding(f.Path, ".csv") + " " + ShellPath(f.Path) + "`"
+	return "it is a spreadsheet in a format that is not read here; save it as .xlsx or as CSV, or convert it with `ogr2ogr " + withEnding(f.Path, ".csv") + " " + ShellPath(f.Path) + "`"
 }
 
 func withEnding(name, ending string) string {

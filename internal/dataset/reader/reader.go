@@ -85,6 +85,8 @@ type Options struct {
 	Epochs map[string]Epoch `json:",omitempty"`
 	// Records is the path of the records in a JSON file.
 	Records string `json:",omitempty"`
+	// HiddenRows is that of model.FileOptions.
+	HiddenRows string `json:",omitempty"`
 	// ForReview accepts what can be compared, although it could not be served: a table without geometries, and one with
 	// several that are equally likely, of which the first is read.
 	ForReview bool `json:",omitempty"`
@@ -156,6 +158,8 @@ type Schema struct {
 	System System
 	// Detected has the options that the reader found out, by their names in the configuration, such as "delimiter".
 	Detected map[string]string
+	// Hidden names the Columns that the file hides from people who open it.
+	Hidden []string
 	// CodePage is the encoding of the file's text, if it is no form of Unicode.
 	CodePage string
 	// GDALArguments are Source.Arguments for the file.

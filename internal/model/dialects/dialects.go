@@ -111,4 +111,5 @@ const (
 	OnlyMulti        = 13 // a layer of a multi type serves only multi geometries
 	PinnedPages      = 13 // Ogc.ConsistentPaging is the default
 	PlainParquetBBox = 13 // a GeoParquet file has no bbox that crosses the antimeridian
+	Workbooks        = 13 // the file format Excel, and its option hiddenRows
 )

@@ -9,6 +9,7 @@ const (
 	Shapefile  = "Shapefile"
 	GeoPackage = "GeoPackage"
 	JSON       = "JSON"
+	Excel      = "Excel"
 )
 
 // Capture is the type of the data sources that stand for captured tables. No configuration can name it, so it has no Format.
@@ -73,5 +74,13 @@ var formats = []Format{
 		Options:       []string{"records", "x", "y", "wkt", "fileColumn"},
 		HasOwnIDs:     true,
 		HasJSONValues: true,
+	},
+	{
+		Name:       Excel,
+		Noun:       "workbook",
+		Since:      dialects.Workbooks,
+		Extensions: []string{".xlsx"},
+		Options:    []string{"x", "y", "wkt", "hiddenRows", "fileColumn"},
+		HasTables:  true,
 	},
 }

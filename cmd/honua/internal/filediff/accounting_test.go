@@ -59,6 +59,9 @@ func fileKinds(t *testing.T) []fileKind {
 		{path: "e.gpkg", tables: []string{"benches", "notes", "stops"}, write: func(tables map[string][]place) map[string]string {
 			return map[string]string{"e.gpkg": asGeoPackage(t, tables, "")}
 		}},
+		{path: "book.xlsx", tables: []string{"Ponds", "Trees"}, write: func(tables map[string][]place) map[string]string {
+			return map[string]string{"book.xlsx": asWorkbook(tables)}
+		}},
 		skipped(template("f.kml", "<kml>", "<Placemark><name>%s</name><coordinates>%f,%f</coordinates></Placemark>", "", "</kml>")),
 		skipped(template("g.gpx", "<gpx>", `<wpt name=%q lon="%f" lat="%f"/>`, "", "</gpx>")),
 		skipped(template("topology.json", `{"type":"Topology","objects":[`, `{"id":%q,"coordinates":[%f,%f]}`, ",", "]}")),
@@ -67,7 +70,7 @@ func fileKinds(t *testing.T) []fileKind {
 		skipped(template("h.js", "const stops = [", `{name: %q, at: [%f, %f]}`, ",", "];")),
 		skipped(template("i.yaml", "", "- name: %s\n  lon: %f\n  lat: %f\n", "", "")),
 		skipped(template("j.rda", "\x00", "%x%x%x", "", "")),
-		skipped(template("k.xlsx", "PK", "%x%x%x", "", "")),
+		skipped(template("k.ods", "PK", "%x%x%x", "", "")),
 		skipped(template("alone.dbf", "\x03", "%x%x%x", "", "")),
 		skipped(template("prices.csv", "name,a,b\n", "%s,%f,%f\n", "", "")),
 		other("README.md", "# %s"),

@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
+	"github.com/honua-io/honua-gitops/test/lib/workbook"
 )
 
 // place is a named point.
@@ -52,6 +53,19 @@ func asCSV(all []place) string { return "name,lon,lat\n" + each(all, "%s,%.4f,%.
 
 func asRecords(all []place) string {
 	return "[" + each(all, `{"name":%q,"lng":%.4f,"lat":%.4f}`, ",") + "]"
+}
+
+// asWorkbook writes a sheet for each table. All but the first are hidden, which must not keep them from a review.
+func asWorkbook(tables map[string][]place) string {
+	var book workbook.Book
+	for i, name := range slices.Sorted(maps.Keys(tables)) {
+		rows := [][]any{{"name", "lon", "lat"}}
+		for _, p := range tables[name] {
+			rows = append(rows, []any{p.name, p.lon, p.lat})
+		}
+		book.Sheets = append(book.Sheets, workbook.Sheet{Name: name, Rows: rows, Hidden: i > 0})
+	}
+	return string(book.Bytes())
 }
 
 func must(t *testing.T, err error) {

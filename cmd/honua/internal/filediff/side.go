@@ -103,10 +103,11 @@ func (s *side) hasFeatures() bool {
 	return s.index != nil && (s.index.Len() > 0 || s.source.Type != fileformat.JSON)
 }
 
-// readStringsLike reads those columns of a CSV file as strings that are strings on the other side. A layer lists one type
+// readStringsLike reads those columns of a table as strings that are strings on the other side. A layer lists one type
 // for both versions. Without that, one odd cell would seem to change every date or NA of its column.
 func (s *side) readStringsLike(ctx context.Context, other *side) {
-	if s.source.Type != fileformat.CSV || s.index == nil || other.index == nil {
+	infersTypes := s.source.Type == fileformat.CSV || s.source.Type == fileformat.Excel
+	if !infersTypes || s.index == nil || other.index == nil {
 		return
 	}
 	isString := map[string]bool{}

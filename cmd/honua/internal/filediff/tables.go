@@ -11,11 +11,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/xlsx"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
-// tables returns the datasets in a GeoPackage or an archive. It returns nil for other formats, and for a damaged file, whose
+// tables returns the datasets in a GeoPackage, a workbook or an archive. It returns nil for other formats, and for a damaged file, whose
 // error is reported later, when the file is read.
 func (s *staged) tables(ctx context.Context, o Options) (tables []reader.Table) {
 	if !s.exists() {
@@ -27,6 +29,8 @@ func (s *staged) tables(ctx context.Context, o Options) (tables []reader.Table) 
 			tables, err = s.workspace.packages.Tables(ctx, file)
 		case fileformat.Shapefile:
 			tables, err = shapefile.Tables(file)
+		case fileformat.Excel:
+			tables, err = xlsx.Tables(ctx, reader.Input{File: file, Options: o.headerOptions()})
 		}
 		if err != nil {
 			tables = nil
@@ -34,6 +38,11 @@ func (s *staged) tables(ctx context.Context, o Options) (tables []reader.Table) 
 		return nil
 	})
 	return tables
+}
+
+// headerOptions returns what a reader needs to find the coordinates in a header.
+func (o Options) headerOptions() reader.Options {
+	return reader.Options{X: o.X, Y: o.Y, WKT: o.WKT, SRID: o.SRID, Dialect: model.NewestDialect, ForReview: true}
 }
 
 // format returns the name of the format in which the file is read, or "".

@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-const noFiles = "No GeoJSON, JSON, CSV, Shapefile or GeoPackage features change."
+const noFiles = "No GeoJSON, JSON, CSV, Excel, Shapefile or GeoPackage features change."
 
 // maxUncompared is the maximum number of names shown after "Not compared:".
 const maxUncompared = 50

@@ -37,7 +37,7 @@ var otherFormats = []otherFormat{
 	{"MapInfo data", ".tab .mif", ".gpkg"},
 	{"a CAD drawing", ".dxf .dgn", ".gpkg"},
 	{"a set of map tiles", ".mbtiles .pmtiles .mvt", ".gpkg"},
-	{"a spreadsheet", ".xlsx .xls .ods", ".csv"},
+	{"a spreadsheet", ".xls .ods", ".csv"},
 	{"a raster", ".tif .tiff .asc .nc .grib .jp2", ""},
 }
 
@@ -151,7 +151,7 @@ func (s *staged) unknownFormatAdvice() string {
 	case strings.ContainsFunc(",;\t|", isDelimiter):
 		return "its format is not recognized; if it is CSV, say so with --type CSV"
 	}
-	return "it is not GeoJSON, JSON, CSV, a Shapefile or a GeoPackage; convert it to one of them"
+	return "it is not GeoJSON, JSON, CSV, a workbook, a Shapefile or a GeoPackage; convert it to one of them"
 }
 
 // followsFromFeatures reports whether changes to a file in a Shapefile archive can be ignored. That is true of a spatial

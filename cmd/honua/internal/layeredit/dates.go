@@ -22,7 +22,7 @@ const minDates = 50
 // guessesTypes reports whether the types of a source are inferred from its values.
 func guessesTypes(source model.DataSource) bool {
 	declared := slices.ContainsFunc(source.Files, func(f model.DataFile) bool { return fileformat.Extension(f.Path) == ".csvt" })
-	return source.Type == model.TypeGeoJSON || source.Type == fileformat.JSON || (source.Type == model.TypeCSV && !declared)
+	return !declared && slices.Contains([]string{fileformat.GeoJSON, fileformat.JSON, fileformat.CSV, fileformat.Excel}, source.Type)
 }
 
 // doubtfulDates returns the sparse columns whose few values are all dates. The next one may be "1998" or "spring".

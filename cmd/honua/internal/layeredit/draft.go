@@ -45,6 +45,7 @@ func (d *draft) yaml() []byte {
 		set("wkt", d.WKT)
 		set("delimiter", d.Delimiter)
 		set("encoding", d.Encoding)
+		set("hiddenRows", d.HiddenRows)
 		set("fileColumn", d.FileColumn)
 		out.WriteByte('\n')
 		indent = ""

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
@@ -36,6 +37,8 @@ type inspection struct {
 	// It is set only if the layer has no column list.
 	epochs     map[string]index.EpochGuess
 	rowNumbers rowNumbers
+	// hidden are the columns that a workbook hides. Only --column lists them.
+	hidden []string
 }
 
 // inspect reads the data of a layer, and completes its definition.
@@ -76,6 +79,7 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	layer.Table, layer.SRID = cmp.Or(layer.Table, found.options["table"]), cmp.Or(layer.SRID, x.SRID())
 	layer.GeometryType = cmp.Or(layer.GeometryType, x.GeometryType())
 	found.Discovery = registry.Discovery{Layer: layer, Columns: slices.Clone(x.Columns()), Count: x.Len(), Extent: x.Extent(), Findings: x.Check(&layer)}
+	found.leaveOutHidden(x.HiddenColumns())
 	format, _ := fileformat.ByName(source.Type)
 	for i, column := range found.Columns {
 		if column.Type == "json" && !format.HasJSONValues { // the files of a pattern differ
@@ -97,6 +101,17 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		}
 	}
 	return found, nil
+}
+
+// leaveOutHidden replaces the refusal of a layer that lists no columns, because the editor is about to list them.
+func (i *inspection) leaveOutHidden(columns []string) {
+	i.hidden = columns
+	for at, f := range i.Findings {
+		if f.Topic == index.TopicHiddenColumns {
+			i.Findings[at].Warning = true
+			i.Findings[at].Message = "hidden columns are left out, unless --column names them: " + cell.List(columns)
+		}
+	}
 }
 
 // refusal returns the first finding for which a node would refuse the layer, or nil.
@@ -176,7 +191,7 @@ func (i *inspection) listable() []model.Property {
 	return slices.DeleteFunc(slices.Clone(i.Columns), func(p model.Property) bool {
 		repeated := seen[strings.ToLower(p.Name)]
 		seen[strings.ToLower(p.Name)] = true
-		return repeated || !model.ValidColumn(p.Name)
+		return repeated || !model.ValidColumn(p.Name) || slices.Contains(i.hidden, p.Name)
 	})
 }
 

@@ -3,6 +3,7 @@ package layeredit
 import (
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"unicode/utf8"

@@ -142,7 +142,7 @@ func (t *table) findCollisions(ctx context.Context, numeric []*column) (map[*col
 	decimals, collisions := map[value]int{}, map[*column]int{}
 	var scratch []byte
 	_, err := t.eachRow(ctx, nil, func(r row) error {
-		cells, line := r.cells, r.line
+		cells, line := r.Cells, r.Line
 		for _, c := range suspects {
 			text := bytes.TrimSpace(cells[c.index])
 			length := len(fractionOf(text))

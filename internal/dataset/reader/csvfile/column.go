@@ -19,6 +19,7 @@ type column struct {
 	declared  string // the type in the .csvt, or empty
 	fractions fractions
 
+	hasText                          bool // a cell states that it is text
 	filled, hasInteger               bool
 	notBoolean, notDate, notDateTime bool
 	point, comma                     reading
@@ -52,19 +53,23 @@ func (r *reading) add(form cell.Form, line int) {
 func (r *reading) fits() bool { return r.failedLine == 0 }
 
 // observe looks at one value.
-func (c *column) observe(text []byte, line int) {
+func (c *column) observe(text []byte, stated CellType, line int) {
 	text = bytes.TrimSpace(text)
 	if cell.IsMissing(text) {
 		return
 	}
 	c.filled = true
+	c.hasText = c.hasText || stated == TextCell
 	if c.point.fits() || c.comma.fits() {
 		var scratch [40]byte
 		_, withPoint := cell.AppendNumber(scratch[:0], text, '.')
 		withComma := withPoint
-		if withPoint == cell.Valid|cell.Whole {
+		switch {
+		case withPoint == cell.Valid|cell.Whole:
 			c.hasInteger = true
-		} else {
+		case stated == NumberCell: // 1.234 is never a thousand
+			withComma = 0
+		default:
 			_, withComma = cell.AppendNumber(scratch[:0], text, ',')
 		}
 		c.point.add(withPoint, line)
@@ -110,7 +115,7 @@ func (c *column) decide(fileMark, delimiter byte, strict bool, warn func(reader.
 		return fmt.Errorf("line %d: the separator in column %q can stand before thousands or decimals; write all its numbers with a decimal point, or list it as integer or string",
 			c.ambiguousLine, c.name)
 	case c.kind != "":
-	case !c.filled:
+	case !c.filled, c.hasText:
 		c.kind = "string"
 	case !c.notBoolean:
 		c.kind = "boolean"

@@ -24,7 +24,8 @@ type table struct {
 
 	in        reader.Input
 	out       reader.Sink
-	projected bool // the layer's system is not in degrees
+	sheet     *Sheet // nil for a text file
+	projected bool   // the layer's system is not in degrees
 	detected  map[string]string
 
 	encoding string // empty for Unicode
@@ -41,19 +42,27 @@ type table struct {
 
 // Read is the reader.Func for CSV. Columns with coordinates are properties too; one with geometries is not.
 func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
-	t := &table{in: in, out: out, detected: map[string]string{}, projected: locate.IsProjected(in.Options)}
+	t := newTable(in, out)
 	if err := t.findEncoding(); err != nil {
 		return err
 	}
+	return t.read(ctx)
+}
+
+func newTable(in reader.Input, out reader.Sink) *table {
+	return &table{in: in, out: out, detected: map[string]string{}, projected: locate.IsProjected(in.Options)}
+}
+
+func (t *table) read(ctx context.Context) error {
 	if err := t.findHeader(); err != nil {
 		return err
 	}
-	names, err := cell.Names(t.names, out.Warn)
+	names, err := cell.Names(t.names, t.out.Warn)
 	if err != nil {
 		return fmt.Errorf("line %d: %w", t.line, err)
 	}
-	if in.X == "" && in.WKT == "" && find(names, in.GeometryColumn) >= 0 {
-		t.in.WKT = in.GeometryColumn
+	if t.in.X == "" && t.in.WKT == "" && find(names, t.in.GeometryColumn) >= 0 {
+		t.in.WKT = t.in.GeometryColumn
 	}
 	if err := t.findColumns(names); err != nil {
 		return err
@@ -100,6 +109,9 @@ func (t *table) findColumns(names []string) error {
 
 // gdalArguments returns what GDAL needs to read the same geometries.
 func (t *table) gdalArguments() []string {
+	if t.sheet != nil { // GDAL reads no geometries from a workbook
+		return nil
+	}
 	if t.at.wkt >= 0 {
 		return []string{"CSV:" + t.in.Path, "-oo", "GEOM_POSSIBLE_NAMES=" + t.names[t.at.wkt], "-oo", "KEEP_GEOM_COLUMNS=NO"}
 	}
@@ -131,6 +143,9 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 	}
 	for _, c := range properties {
 		schema.Columns = append(schema.Columns, model.Property{Name: c.name, Type: c.kind})
+		if t.isHidden(c.index) {
+			schema.Hidden = append(schema.Hidden, c.name)
+		}
 	}
 	return properties, t.out.Begin(schema)
 }
@@ -140,51 +155,59 @@ type oddRows struct{ notes, short, long tally }
 
 // row is a row of data.
 type row struct {
-	cells   [][]byte // at least one for each column
-	line    int
+	Row // with at least one cell for each column
+
 	defects reader.Defect
 }
 
 // eachRow calls `visit` for each data row. It calls `skip`, which may be nil, for every other row except the header.
 func (t *table) eachRow(ctx context.Context, skip func(row), visit func(row) error) (odd oddRows, err error) {
-	s := t.scanner(t.delimiter)
-	for err == nil && s.scan() {
+	s := t.rows(t.delimiter)
+	for err == nil && s.Scan() {
+		r := s.Row()
 		var defects reader.Defect
 		switch {
-		case bytes.HasPrefix(s.cells[0], []byte("<<<<<<< ")):
-			return odd, fmt.Errorf("line %d has a mark of an unfinished merge; finish it, and commit the file again", s.line)
-		case s.line == t.line, t.isRepeated(s.cells):
+		case bytes.HasPrefix(r.Cells[0], []byte("<<<<<<< ")):
+			return odd, fmt.Errorf("line %d has a mark of an unfinished merge; finish it, and commit the file again", r.Line)
+		case r.Line == t.line, t.isRepeated(r.Cells):
 			continue
-		case s.line <= t.headerEnd:
+		case r.Line <= t.headerEnd:
 			if skip != nil {
-				skip(row{cells: s.cells, line: s.line})
+				skip(row{Row: r})
 			}
 			continue
-		case len(s.cells) > len(t.names) && width(s.cells) > len(t.names):
-			return odd, fmt.Errorf("line %d has %d cells, but line %d names %d columns; name each column, put values with %q into quotes, or set delimiter (--delimiter)",
-				s.line, width(s.cells), t.line, len(t.names), string(t.delimiter))
-		case len(s.cells) == 1 && len(t.names) > 1 && !locate.IsGeometry(s.cells[0]):
-			odd.notes.add(s.line)
+		case len(r.Cells) > len(t.names) && width(r.Cells) > len(t.names):
+			return odd, t.unnamedCellsError(r)
+		case len(r.Cells) == 1 && len(t.names) > 1 && !locate.IsGeometry(r.Cells[0]):
+			odd.notes.add(r.Line)
 			if skip != nil {
-				skip(row{cells: s.cells, line: s.line})
+				skip(row{Row: r})
 			}
 			continue
-		case len(s.cells) < len(t.names):
-			odd.short.add(s.line)
-			s.cells = append(s.cells, make([][]byte, len(t.names)-len(s.cells))...)
+		case len(r.Cells) < len(t.names):
+			odd.short.add(r.Line)
+			r.Cells = append(r.Cells, make([][]byte, len(t.names)-len(r.Cells))...)
 			defects = reader.ShortRow
-		case len(s.cells) > t.cellCount:
-			odd.long.add(s.line)
+		case len(r.Cells) > t.cellCount:
+			odd.long.add(r.Line)
 			defects = reader.LongRow
 		}
-		for i := 0; t.padded && i < len(s.cells); i++ {
-			s.cells[i] = bytes.TrimSpace(s.cells[i])
+		for i := 0; t.padded && i < len(r.Cells); i++ {
+			r.Cells[i] = bytes.TrimSpace(r.Cells[i])
 		}
 		if err = ctx.Err(); err == nil {
-			err = visit(row{s.cells, s.line, defects})
+			err = visit(row{r, defects})
 		}
 	}
-	return odd, cmp.Or(err, s.err)
+	return odd, cmp.Or(err, s.Err())
+}
+
+func (t *table) unnamedCellsError(r Row) error {
+	remedy := "name each column"
+	if t.sheet == nil {
+		remedy += fmt.Sprintf(", put values with %q into quotes, or set delimiter (--delimiter)", string(t.delimiter))
+	}
+	return fmt.Errorf("line %d has %d cells, but line %d names %d columns; %s", r.Line, width(r.Cells), t.line, len(t.names), remedy)
 }
 
 // emit hands over the features.
@@ -192,8 +215,8 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 	var f reader.Feature
 	var x, y locate.Coordinate
 	_, err := t.eachRow(ctx, t.skipRow, func(r row) error {
-		cells := r.cells
-		f = reader.Feature{Line: r.line, Defects: r.defects, WKB: f.WKB[:0], Properties: append(f.Properties[:0], '{')}
+		cells := r.Cells
+		f = reader.Feature{Line: r.Line, Defects: r.defects, WKB: f.WKB[:0], Properties: append(f.Properties[:0], '{')}
 		if t.at.wkt >= 0 && !t.isPair(cells) {
 			if geometry, err := stored.GeometryIn(cmp.Or(t.srid, t.in.SRID, geo.WGS84), string(cells[t.at.wkt])); err == nil {
 				f.WKB = geometry.WKB
@@ -220,7 +243,7 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			var fits bool
 			f.Properties, fits = t.appendValue(append(f.Properties, c.key...), c.kind, text, mark)
 			if !fits {
-				return c.misfit(r.line)
+				return c.misfit(r.Line)
 			}
 		}
 		f.Properties = append(f.Properties, '}')

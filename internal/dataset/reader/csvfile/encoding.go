@@ -68,8 +68,3 @@ func (t *table) storedEncoding() string {
 
 // bufferSize is small for small files, of which a layer can have thousands.
 func (t *table) bufferSize() int { return int(min(t.in.Size+16, 64<<10)) }
-
-// scanner returns the rows of the file in UTF-8.
-func (t *table) scanner(delimiter byte) *scanner {
-	return newScanner(charset.NewReader(t.in.Stream(), t.encoding), delimiter, t.bufferSize())
-}

@@ -69,10 +69,11 @@ func (t *table) findHeader() error {
 
 // headerWith returns the best row before the data. Titles and notes above a table have fewer cells, and name no coordinates.
 func (t *table) headerWith(delimiter byte) (best header, err error) {
-	s := t.scanner(delimiter)
-	for above := 0; above < sampleRows && s.scan(); above++ {
-		cells := s.cells[:width(s.cells)]
-		h := header{delimiter: delimiter, line: s.line, above: above, cellCount: len(s.cells), padded: len(cells) > 1}
+	s := t.rows(delimiter)
+	for above := 0; above < sampleRows && s.Scan(); above++ {
+		r := s.Row()
+		cells := r.Cells[:width(r.Cells)]
+		h := header{delimiter: delimiter, line: r.Line, above: above, cellCount: len(r.Cells), padded: len(cells) > 1 && t.sheet == nil}
 		for i, text := range cells {
 			text = text[:min(len(text), 1024)] // too long for a name anyway
 			h.hasValues = h.hasValues || isNumber(text) || locate.IsGeometry(text)
@@ -92,7 +93,7 @@ func (t *table) headerWith(delimiter byte) (best header, err error) {
 			best = h
 		}
 	}
-	return best, s.err
+	return best, s.Err()
 }
 
 func (t *table) namesGeometry(names []string) bool {
@@ -122,10 +123,12 @@ func (h *header) isRepeated(cells [][]byte) bool {
 }
 
 // describe names the columns for a message, unless they may be values of a feature.
-func (h *header) describe() string {
+func (t *table) describe() string {
+	h := &t.header
 	switch {
 	case h.hasValues, h.hasCoordinates():
 		return "the first row must have the names of the columns"
+	case t.sheet != nil:
 	case len(h.names) == 1:
 		return fmt.Sprintf("with the delimiter %q it has only one column: set delimiter (--delimiter)", string(h.delimiter))
 	case h.above > 0 && !h.locates && len(axisColumns(h.names)) == 0:

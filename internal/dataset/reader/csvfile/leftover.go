@@ -12,15 +12,15 @@ import (
 func (t *table) skipRow(r row) {
 	name := "notes between the rows"
 	switch {
-	case r.line < t.line:
+	case r.Line < t.line:
 		name = "lines above the header"
-	case r.line <= t.headerEnd:
+	case r.Line <= t.headerEnd:
 		name = "lines below the header"
-	case !bytes.HasPrefix(r.cells[0], []byte("#")): // it is not a comment, so it may be a damaged data row
-		t.out.Skip(r.line)
+	case !bytes.HasPrefix(r.Cells[0], []byte("#")): // it is not a comment, so it may be a damaged data row
+		t.out.Skip(r.Line)
 	}
 	if t.in.Remainder != nil {
-		text := bytes.Join(r.cells[:width(r.cells)], []byte(","))
+		text := bytes.Join(r.Cells[:width(r.Cells)], []byte(","))
 		t.in.Remainder.AddToFile(name, reader.TextValue(bytes.TrimSpace(text)))
 	}
 }

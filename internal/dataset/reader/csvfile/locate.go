@@ -94,14 +94,15 @@ func (t *table) optionsMayHelp() bool {
 	}
 	numeric := map[int]bool{}
 	var c locate.Coordinate
-	for s, n := t.scanner(t.delimiter), 0; n <= t.above+sampleRows && s.scan(); n++ { // errors are reported by the survey
-		for i, text := range s.cells {
-			if _, _, isPair := locate.SplitPair(text); isPair && s.line > t.line {
+	for s, n := t.rows(t.delimiter), 0; n <= t.above+sampleRows && s.Scan(); n++ { // errors are reported by the survey
+		r := s.Row()
+		for i, text := range r.Cells {
+			if _, _, isPair := locate.SplitPair(text); isPair && r.Line > t.line {
 				return true
 			}
 			for _, hemispheres := range []string{"EW", "NS"} {
 				c.Read(text, 0, hemispheres)
-				if len(c.JSON) > 0 && s.line > t.line {
+				if len(c.JSON) > 0 && r.Line > t.line {
 					numeric[i] = true
 				}
 			}
@@ -155,9 +156,10 @@ func find(names []string, name string) int {
 // geometryColumns returns the columns whose first values are geometries, and empty ones that are called so.
 func (t *table) geometryColumns() (found []location) {
 	geometries, filled := make([]bool, len(t.names)), make([]bool, len(t.names))
-	for s, n := t.scanner(t.delimiter), 0; n <= t.above+sampleRows && s.scan(); n++ { // the survey reports errors
-		for i, text := range s.cells[:min(len(s.cells), len(t.names))] {
-			if s.line > t.line && !cell.IsMissing(text) {
+	for s, n := t.rows(t.delimiter), 0; n <= t.above+sampleRows && s.Scan(); n++ { // the survey reports errors
+		r := s.Row()
+		for i, text := range r.Cells[:min(len(r.Cells), len(t.names))] {
+			if r.Line > t.line && !cell.IsMissing(text) {
 				geometries[i], filled[i] = geometries[i] || locate.IsGeometry(text), true
 			}
 		}

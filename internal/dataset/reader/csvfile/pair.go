@@ -22,9 +22,10 @@ func (t *table) isPair(cells [][]byte) bool {
 func (t *table) pairColumns() (found []location) {
 	votes := make([]int, len(t.names))
 	var x, y locate.Coordinate
-	for s, n := t.scanner(t.delimiter), 0; n <= t.above+sampleRows && s.scan(); n++ { // the survey reports errors
-		for i, text := range s.cells[:min(len(s.cells), len(t.names))] {
-			if s.line <= t.line || cell.IsMissing(bytes.TrimSpace(text)) {
+	for s, n := t.rows(t.delimiter), 0; n <= t.above+sampleRows && s.Scan(); n++ { // the survey reports errors
+		r := s.Row()
+		for i, text := range r.Cells[:min(len(r.Cells), len(t.names))] {
+			if r.Line <= t.line || cell.IsMissing(bytes.TrimSpace(text)) {
 				continue
 			}
 			first, second, _ := locate.SplitPair(text)
@@ -60,11 +61,12 @@ func (t *table) settlePairOrder(name string) (err error) {
 	var x, y locate.Coordinate
 	var lettered [2]int // pairs whose hemispheres fit only with the easting first, and only with the northing first
 	hasPairs := false
-	for s := t.scanner(t.delimiter); s.scan(); { // the survey reports errors
-		if s.line <= t.line || t.at.wkt >= len(s.cells) {
+	for s := t.rows(t.delimiter); s.Scan(); { // the survey reports errors
+		r := s.Row()
+		if r.Line <= t.line || t.at.wkt >= len(r.Cells) {
 			continue
 		}
-		text := s.cells[t.at.wkt]
+		text := r.Cells[t.at.wkt]
 		if !hasPairs && locate.IsGeometry(text) {
 			break
 		}

@@ -24,7 +24,7 @@ type scanner struct {
 	unescaped    []byte
 	linesDone    int
 
-	cells [][]byte // of the current row; valid until the next call of scan
+	cells [][]byte // of the current row; valid until the next call of Scan
 	line  int      // on which it begins
 	err   error
 }
@@ -35,8 +35,12 @@ func newScanner(from io.Reader, delimiter byte, bufferSize int) *scanner {
 	return s
 }
 
-// scan goes to the next row that has a value. It returns false at the end, or after an error.
-func (s *scanner) scan() bool {
+func (s *scanner) Row() Row { return Row{Cells: s.cells, Line: s.line} }
+
+func (s *scanner) Err() error { return s.err }
+
+// Scan goes to the next row that has a value. It returns false at the end, or after an error.
+func (s *scanner) Scan() bool {
 	for s.err == nil && (len(s.rest) > 0 || !s.eof) {
 		s.line = s.linesDone + 1
 		if !s.split() {

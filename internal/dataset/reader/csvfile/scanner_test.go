@@ -18,7 +18,7 @@ func FuzzScanner(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, size byte) {
 		var got, want []string
 		s := newScanner(strings.NewReader(text), ',', int(size)+1)
-		for s.scan() {
+		for s.Scan() {
 			got = append(got, fmt.Sprintf("%d %q", s.line, s.cells))
 		}
 		if strings.ContainsAny(strings.ReplaceAll(text, "\r\n", ""), "\r\x1a") || len(text) > maxCells {

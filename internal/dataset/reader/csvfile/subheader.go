@@ -24,15 +24,16 @@ var annotation = lazyregexp.New(`(?i)^(#[a-z].*|\[[^\d\]][^\]]*\]|\([^\d)][^)]*\
 func (t *table) skipSubheaders() {
 	var rows [][][]byte
 	var lines []int
-	for s := t.scanner(t.delimiter); len(rows) < sampleRows && s.scan(); { // the survey reports errors
-		if s.line <= t.line {
+	for s := t.rows(t.delimiter); len(rows) < sampleRows && s.Scan(); { // the survey reports errors
+		r := s.Row()
+		if r.Line <= t.line {
 			continue
 		}
 		row := make([][]byte, len(t.names))
-		for i, text := range s.cells[:min(len(s.cells), len(row))] {
+		for i, text := range r.Cells[:min(len(r.Cells), len(row))] {
 			row[i] = bytes.Clone(bytes.TrimSpace(text[:min(len(text), 100)]))
 		}
-		rows, lines = append(rows, row), append(lines, s.line)
+		rows, lines = append(rows, row), append(lines, r.Line)
 	}
 	for i := 0; i < min(len(rows), maxSubheaders) && t.isSubheader(rows[i], rows[i+1:]); i++ {
 		t.headerEnd = lines[i]

@@ -41,12 +41,12 @@ func (t *table) survey(ctx context.Context) error {
 	var total tally
 	unchecked := t.hasStoredCodePage()
 	odd, err := t.eachRow(ctx, nil, func(r row) error {
-		cells, line := r.cells, r.line
+		cells, line := r.Cells, r.Line
 		for i := range t.columns {
 			if unchecked && bytes.Contains(cells[i], []byte("\ufffd")) {
 				return reader.EncodingError(&charset.Error{Place: fmt.Sprintf("line %d", line), Encoding: t.encoding})
 			}
-			t.columns[i].observe(cells[i], line)
+			t.columns[i].observe(cells[i], r.typeOf(i), line)
 		}
 		total = (tally{})
 		if isTotal(cells[0]) {

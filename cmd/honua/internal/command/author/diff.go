@@ -35,7 +35,7 @@ func NewDiffCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "diff [OLD NEW | [--from REV [--to REV]] [PATH...]]",
 		Short: "Show which features of data files change; needs no configuration",
-		Long: `Compare GeoJSON, JSON, CSV, Shapefile and GeoPackage files feature by feature, and look for signs of a
+		Long: `Compare GeoJSON, JSON, CSV, Excel, Shapefile and GeoPackage files feature by feature, and look for signs of a
 broken export. Features need no ids, and the options of a file are detected as by "honua layer add".
 
 Two arguments without --from are the old and the new file. Otherwise, compare the working tree with HEAD,
@@ -67,7 +67,7 @@ including rows and columns that a layer keeps private. For public data only, use
 	flags.BoolVar(&o.failOnSigns, "fail-on-signs", false, "exit with 2 if there is a sign of a broken export")
 	flags.StringSliceVar(&o.Expected, "expect", nil, "accept the sign with this code: it is shown, but does not fail the command; can be repeated")
 	flags.StringArrayVar(&o.Columns, "column", nil, "compare only this column; can be repeated")
-	flags.Var((*repeatedString)(&o.Tables), "table", "compare only this table of a GeoPackage, or this Shapefile in an archive; can be repeated")
+	flags.Var((*repeatedString)(&o.Tables), "table", "compare only this table of a GeoPackage, this sheet of a workbook, or this Shapefile in an archive; can be repeated")
 	registerFileFlags(flags, &o.Options.Options)
 	return command
 }

@@ -45,9 +45,10 @@ func newLayerAddCommand(s *cli.Session) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "add FILE|PATTERN...",
 		Short: "Write a layer for a file of the repository, or for a table",
-		Long: `Write environments/common/layers/ID.yaml for each GeoJSON, JSON, CSV, Shapefile (.shp or .zip) or
-GeoPackage file, or for tables of PostGIS. All files of a pattern in quotes are one layer. The files stay
-where they are, nothing is committed, and no cluster is needed. What no flag says is detected.
+		Long: `Write environments/common/layers/ID.yaml for each GeoJSON, JSON, CSV, Excel (.xlsx), Shapefile
+(.shp or .zip) or GeoPackage file, or for tables of PostGIS. All files of a pattern in quotes are one layer.
+The files stay where they are, nothing is committed, and no cluster is needed. What no flag says is
+detected. If the file does not decide its encoding or the order of its axes, the command names the choices.
 
 With --datasource, --table can be repeated, and * in it matches any characters. Tables that have a layer
 are skipped, and so are matches that cannot be published, each with the reason.
@@ -85,7 +86,7 @@ run "honua layer update".`,
 	flags.StringVar(&o.License, "license", "", "an SPDX id, or the URL of a licence")
 	flags.StringVar(&o.Attribution, "attribution", "", "who has to be credited")
 	flags.StringVar(&o.DataSource, "datasource", "", "the id of the database that has --table")
-	flags.Var((*repeatedString)(&o.tables), "table", "a table or pattern of a database (can be repeated), the table of a GeoPackage, or the Shapefile in an archive")
+	flags.Var((*repeatedString)(&o.tables), "table", "a table or pattern of a database (can be repeated), the table of a GeoPackage, the sheet of a workbook, or the Shapefile in an archive")
 	registerFileFlags(flags, &o.Options)
 	flags.StringVar(&o.FileColumn, "file-column", "", "add a column of this name with the path of each feature's file")
 	return command
@@ -99,7 +100,7 @@ func newLayerUpdateCommand(s *cli.Session) *cobra.Command {
 		Short: "Adapt a layer to its changed data, or change its settings",
 		Long: `Follow renamed columns with their texts, remove those that are gone, correct types, and add the columns
 that you name with --column. Dates that have become numbers since 1970 stay dates. The delimiter,
-coordinates, encoding and srid are detected again if the old ones no longer work.
+coordinates, encoding and srid are left out or detected again if the old ones no longer work.
 
 Any other flag changes that setting, an empty value removes it, and a FILE replaces the layer's data.
 If other layers or environments would change too, the command names them or refuses.`,
@@ -131,13 +132,14 @@ func registerFileFlags(flags *pflag.FlagSet, o *layeredit.Options) {
 	flags.StringVar(&o.GeometryColumn, "geometry-column", "", "the column with the geometries, if a table has several")
 	flags.StringVar(&o.IDColumn, "id-column", "", "the column with the ids")
 	flags.IntVar(&o.SRID, "srid", 0, "the EPSG code of data that do not declare their CRS")
-	flags.StringVar(&o.Type, "type", "", "GeoJSON, JSON, CSV, Shapefile or GeoPackage")
+	flags.StringVar(&o.Type, "type", "", "GeoJSON, JSON, CSV, Excel, Shapefile or GeoPackage")
 	flags.StringVar(&o.Records, "records", "", "JSON: the path of the records, such as data.stops")
-	flags.StringVar(&o.X, "x", "", "CSV and JSON: the column with the longitude or easting")
-	flags.StringVar(&o.Y, "y", "", "CSV and JSON: the column with the latitude or northing")
-	flags.StringVar(&o.WKT, "wkt", "", "CSV and JSON: the column with geometries as well-known text")
+	flags.StringVar(&o.X, "x", "", "CSV, Excel and JSON: the column with the longitude or easting")
+	flags.StringVar(&o.Y, "y", "", "CSV, Excel and JSON: the column with the latitude or northing")
+	flags.StringVar(&o.WKT, "wkt", "", "CSV, Excel and JSON: the column with geometries as well-known text")
 	flags.StringVar(&o.Delimiter, "delimiter", "", "CSV: one character, or tab")
 	flags.StringVar(&o.Encoding, "encoding", "", "CSV and Shapefile: a name such as windows-1252 or shift_jis")
+	flags.StringVar(&o.HiddenRows, "hidden-rows", "", "Excel: publish or skip the rows that the sheet hides")
 }
 
 // check refuses flags that would have no effect.
@@ -172,7 +174,7 @@ func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.S
 	keys := map[string]string{
 		"id": "id", "title": "title", "service": "service", "license": "license", "attribution": "attribution", "datasource": "datasource",
 		"geometry-column": "geometryColumn", "id-column": "idColumn",
-		"type": "type", "records": "records",
+		"type": "type", "records": "records", "hidden-rows": "hiddenRows",
 		"x": "x", "y": "y", "wkt": "wkt", "delimiter": "delimiter", "encoding": "encoding", "file-column": "fileColumn",
 	}
 	given := layeredit.Settings{}

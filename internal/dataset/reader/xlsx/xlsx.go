@@ -1,0 +1,151 @@
+// Package xlsx reads a sheet of an Excel workbook (ECMA-376, SpreadsheetML). It only decodes cells; package csvfile finds
+// the header, the coordinates and the types, so that a sheet and its CSV export give the same features.
+//
+// Rows are streamed from the archive. Only the shared strings, the number formats and the merged ranges are in memory. No
+// formula is evaluated, and no link to another file is followed.
+//
+// The package does not use excelize, whose row iterator tells neither the type nor the format of a cell, and ends without
+// an error where a sheet is damaged. Its other functions load a whole sheet.
+package xlsx
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
+	"github.com/honua-io/honua-gitops/internal/model"
+)
+
+// Read is the reader.Func for workbooks.
+func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
+	book, err := openWorkbook(in.File)
+	if err != nil {
+		return err
+	}
+	if err := book.readValues(); err != nil {
+		return err
+	}
+	s, err := book.chooseSheet(ctx, in, out.Warn)
+	if err != nil {
+		return err
+	}
+	if err := s.review(in, out.Warn); err != nil {
+		return err
+	}
+	table := s.table()
+	if in.ForReview { // a review compares all of a file
+		table.HiddenColumns = nil
+	}
+	if err := csvfile.ReadSheet(ctx, in, out, table); err != nil {
+		return fmt.Errorf("sheet %.100q: %w", s.name, err)
+	}
+	return nil
+}
+
+// Tables lists the sheets of a workbook that have values, also the hidden ones. Beside a sheet with coordinates, those
+// without, such as a page of notes, are unreadable.
+func Tables(ctx context.Context, in reader.Input) (tables []reader.Table, err error) {
+	book, err := openWorkbook(in.File)
+	if err != nil {
+		return nil, err
+	}
+	if err := book.readValues(); err != nil {
+		return nil, err
+	}
+	located, others, err := surveySheets(ctx, in, book.sheets)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range located {
+		tables = append(tables, reader.Table{Name: s.name})
+	}
+	for _, s := range others {
+		tables = append(tables, reader.Table{Name: s.name, Unreadable: "the sheet has no columns with coordinates", Checksum: s.checksum()})
+	}
+	return tables, nil
+}
+
+// surveySheets returns the sheets with values. If some of them name coordinates, only those are candidates for a layer.
+func surveySheets(ctx context.Context, in reader.Input, sheets []*sheet) (candidates, others []*sheet, err error) {
+	for _, s := range sheets {
+		if err := s.survey(ctx); err != nil {
+			return nil, nil, err
+		}
+		switch {
+		case s.width == 0:
+		case csvfile.NamesGeometry(in, s.table()):
+			candidates = append(candidates, s)
+		default:
+			others = append(others, s)
+		}
+	}
+	if len(candidates) == 0 {
+		return others, nil, nil
+	}
+	return candidates, others, nil
+}
+
+// chooseSheet returns the surveyed sheet that the layer names. Without a name, it returns the only visible sheet with
+// values, or else the only one that names coordinates.
+func (w *openBook) chooseSheet(ctx context.Context, in reader.Input, warn func(reader.Warning)) (*sheet, error) {
+	if in.Table != "" {
+		at := slices.IndexFunc(w.sheets, func(s *sheet) bool { return strings.EqualFold(s.name, in.Table) })
+		if at < 0 {
+			return nil, fmt.Errorf("it has no sheet %.100q; set table (--table) to one of %s", in.Table, namesOf(w.sheets))
+		}
+		return w.sheets[at], w.sheets[at].survey(ctx)
+	}
+	hidden := slices.DeleteFunc(slices.Clone(w.sheets), func(s *sheet) bool { return !s.hidden })
+	visible := slices.DeleteFunc(slices.Clone(w.sheets), func(s *sheet) bool { return s.hidden })
+	located, others, err := surveySheets(ctx, in, visible)
+	if err != nil {
+		return nil, err
+	}
+	switch {
+	case len(located) > 1:
+		return nil, fmt.Errorf("it has several sheets; set table (--table) to one of %s", namesOf(located))
+	case len(located) == 0 && len(hidden) > 0:
+		return nil, fmt.Errorf("its visible sheets are empty; to publish a hidden one, set table (--table) to one of %s", namesOf(hidden))
+	case len(located) == 0:
+		return nil, reader.NoGeometryError("it is empty")
+	}
+	if len(hidden) > 0 {
+		warn(reader.Warning{Code: "hidden_sheets", Message: "hidden sheets are left out: " + namesOf(hidden)})
+	}
+	if len(others) > 0 {
+		warn(reader.Warning{Code: "other_sheets", Message: "sheets without coordinates are left out: " + namesOf(others)})
+	}
+	return located[0], nil
+}
+
+func namesOf(sheets []*sheet) string {
+	names := make([]string, len(sheets))
+	for i, s := range sheets {
+		names[i] = s.name
+	}
+	return cell.List(names)
+}
+
+// review deals with what people see differently in Excel than readers would get it.
+func (s *sheet) review(in reader.Input, warn func(reader.Warning)) error {
+	s.skipsHiddenRows = in.HiddenRows == model.HiddenRowsSkip
+	if s.hiddenRows > 0 && in.HiddenRows == "" && !in.ForReview {
+		// A forgotten filter hides rows that belong to the data, and an author hides those that do not.
+		return fmt.Errorf("sheet %.100q has %s, beginning with row %d; clear its filter, or set hiddenRows (--hidden-rows) to publish or skip",
+			s.name, english.Plural(s.hiddenRows, "hidden row", "hidden rows"), s.firstHiddenRow)
+	}
+	tall := slices.DeleteFunc(slices.Clone(s.merged), func(r cellRange) bool { return r.top == r.bottom })
+	if len(tall) > 0 {
+		warn(reader.Warning{
+			Code: "merged_cells", Count: len(tall),
+			Message: fmt.Sprintf("cells are merged across rows, beginning with row %d; as in a CSV export, only the first of these rows has the value", tall[0].top),
+		})
+	}
+	return nil
+}
