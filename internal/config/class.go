@@ -1,6 +1,7 @@
 package config
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -82,7 +83,8 @@ type Key struct {
 	Name  string
 	Class Class
 	// value may be a secret, so it is only compared.
-	value Secret
+	value  Secret
+	source string // as in Problem
 }
 
 // NeedsRestart reports whether a running node has to restart after the key has changed in its file.
@@ -111,12 +113,29 @@ func ReadKeys(name string, data []byte) (Keys, error) {
 	return keys, nil
 }
 
+// Locate gives the problems of a file that was generated from these keys the places at which a person wrote the keys. It
+// returns any other error as it is.
+func (keys Keys) Locate(err error) error {
+	problems, ok := errors.AsType[Problems](err)
+	if !ok {
+		return err
+	}
+	for i, problem := range problems {
+		for _, key := range keys {
+			if strings.HasPrefix(strings.ToLower(problem.Key)+".", strings.ToLower(key.Name)+".") {
+				problems[i].Source = key.source
+			}
+		}
+	}
+	return problems
+}
+
 // collectKeys returns the keys at or below a path. patterns has the keys of the Reference that begin with the path.
 func collectKeys(n *node, path []string, patterns [][]string) (keys Keys) {
 	if n.kind == null {
 		return nil
 	}
-	key := Key{Name: strings.Join(path, "."), Class: ClassUnknown, value: Secret(n.canonical())}
+	key := Key{Name: strings.Join(path, "."), Class: ClassUnknown, source: n.source, value: Secret(n.canonical())}
 	if len(patterns) == 0 {
 		return Keys{key}
 	}

@@ -116,9 +116,12 @@ func (v value) expectKind(wanted kind) bool {
 	return false
 }
 
-// quoteHint suggests quotes if YAML may have read a text as another type.
+// quoteHint suggests quotes if YAML may have read a text as another type. It also explains a number in quotes, which a
+// node's settings accept, because they may come from environment variables.
 func (v value) quoteHint(wanted kind) string {
 	switch {
+	case wanted == kindNumber && v.kind() == kindString && isNumeric(v.text()):
+		return "; remove the quotes"
 	case v.doc.marks == nil:
 	case wanted == kindString && (v.kind() == kindNumber || v.kind() == kindBoolean):
 		return "; put it in quotes"
@@ -126,6 +129,11 @@ func (v value) quoteHint(wanted kind) string {
 		return "; write true or false"
 	}
 	return ""
+}
+
+func isNumeric(text string) bool {
+	_, err := strconv.ParseFloat(text, 64)
+	return err == nil
 }
 
 // text returns a string, and reports a value that is none.

@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/tailscale/hujson"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/network/connection"
@@ -93,10 +96,15 @@ func parseNodes(content []byte) (nodes []nodearchive.Node, err error) {
 		return nil, err
 	}
 	tree.Standardize()
+	for v := range tree.All() { // encoding/json would leave the key at its default
+		if literal, ok := v.Value.(hujson.Literal); ok && literal.Kind() == 'n' {
+			return nil, fmt.Errorf("line %d: null is no value; leave the key out for its default", 1+bytes.Count(tree.Pack()[:v.StartOffset], []byte("\n")))
+		}
+	}
 	decoder := json.NewDecoder(bytes.NewReader(tree.Pack()))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&nodes); err != nil {
-		return nil, fmt.Errorf("%w; a node has the keys name, host, port, httpPort and replica", err)
+		return nil, explainNodes(err)
 	}
 	for i := range nodes {
 		nodes[i], err = nodes[i].Normalize()
@@ -105,6 +113,19 @@ func parseNodes(content []byte) (nodes []nodearchive.Node, err error) {
 		}
 	}
 	return nodes, validateNodes(nodes)
+}
+
+// explainNodes rewords an error of encoding/json, which names the types of Go.
+func explainNodes(err error) error {
+	mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	if !ok {
+		return fmt.Errorf("%s; a node has the keys name, host, port, httpPort and replica", strings.TrimPrefix(err.Error(), "json: "))
+	}
+	wanted := map[reflect.Kind]string{reflect.Int: "an integer without quotes", reflect.Bool: "true or false", reflect.String: "a string"}
+	if want := wanted[mismatch.Type.Kind()]; want != "" {
+		return fmt.Errorf("%s must be %s", mismatch.Field, want)
+	}
+	return errors.New(`it must be a list of nodes, such as [{"name": "node1", "host": "10.0.0.1"}]`)
 }
 
 // HasNode reports whether AddNode would replace a node of this name.

@@ -99,7 +99,8 @@ func (a *Archive) encode(settings Section) ([]byte, error) {
 		return nil, err
 	}
 	if _, err := config.Parse("the settings of "+a.Node.Name, content, nil); err != nil {
-		return nil, err
+		written, _ := config.ReadKeys(SharedSettings, a.Files[SharedSettings]) // without them, the places stay as they are
+		return nil, written.Locate(err)
 	}
 	return append(content, '\n'), nil
 }
