@@ -86,7 +86,7 @@ func dataChange(c *pb.DataChange) *datachange.Summary {
 		Before: count(c.Before), After: count(c.After), Compared: c.GetCompared(), Reason: c.GetReason(),
 		ExtentBefore: c.GetExtentBefore(), ExtentAfter: c.GetExtentAfter(), Risk: riskOf(c.GetRisk()),
 		Edited: int(c.GetEdited()), Renumbered: int(c.GetRenumbered()), Rounded: int(c.GetRounded()), LostGeometry: int(c.GetLostGeometry()),
-		Columns: columnChanges(c.GetColumns()), MatchedBy: c.GetMatchedBy(),
+		GainedGeometry: int(c.GetGainedGeometry()), Columns: columnChanges(c.GetColumns()), MatchedBy: c.GetMatchedBy(),
 		Displaced: int(c.GetDisplaced()), Distance: c.GetDistance(), Replaced: int(c.GetReplaced()), Incomplete: c.GetIncomplete(),
 		Reshaped: int(c.GetReshaped()), MedianMove: c.GetMedianMove(), LargestMove: c.GetLargestMove(), Revealed: int(c.GetRevealed()),
 		StableIDColumn: c.GetStableIdColumn(), StableIDGaps: int(c.GetStableIdGaps()),

@@ -357,3 +357,12 @@ func TestNewLayerGetsTheSignsThatNeedNoEarlierVersion(t *testing.T) {
 		}
 	}
 }
+
+func TestFeaturesThatGetAGeometryHaveNotMoved(t *testing.T) {
+	before := edit(homes(3, nil), `\{"type":"Point","coordinates":\[7\.00[12][^}]*\}`, "null")
+	files := store{}
+	changes := new(Comparer).Models(t.Context(), files.model(model.Layer{}, before), files.model(model.Layer{}, homes(3, first(1, north(50)))), files.open)
+	if got, want := changes[0].Change.String(), "2 get a geometry, 1 moved (50 m)"; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

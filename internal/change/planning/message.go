@@ -72,7 +72,7 @@ func dataMessage(c *datachange.Summary) *pb.DataChange {
 		Before: known(c.Before), After: known(c.After), Compared: c.Compared, Reason: c.Reason,
 		ExtentBefore: c.ExtentBefore, ExtentAfter: c.ExtentAfter, Risk: pb.RiskLevel(c.Risk), Summary: c.String(),
 		Edited: uint64(edited), Renumbered: uint64(c.Renumbered), Rounded: uint64(c.Rounded), LostGeometry: uint64(c.LostGeometry),
-		Columns: columnsMessage(c.Columns), MatchedBy: c.MatchedBy,
+		GainedGeometry: uint64(c.GainedGeometry), Columns: columnsMessage(c.Columns), MatchedBy: c.MatchedBy,
 		Displaced: uint64(c.Displaced), Distance: c.Distance, Replaced: uint64(c.Replaced), Incomplete: c.Incomplete,
 		Reshaped: uint64(c.Reshaped), MedianMove: c.MedianMove, LargestMove: c.LargestMove, Revealed: uint64(c.Revealed), Signs: signMessages(c.Signs),
 		StableIdColumn: c.StableIDColumn, StableIdGaps: uint64(c.StableIDGaps),

@@ -92,10 +92,12 @@ func (r *Result) countMove(t *tally, i, j int32, differing []int) {
 	c.Moved++
 	t.moved = append(t.moved, j)
 	a, b := m.old.geometry(i), m.next.geometry(j)
-	if b.empty() {
+	switch {
+	case b.empty():
 		c.LostGeometry++
-	}
-	if a.empty() || b.empty() {
+		return
+	case a.empty():
+		c.GainedGeometry++
 		return
 	}
 	move := float32(distance(a.centre(), b.centre()))

@@ -18,6 +18,8 @@ type Summary struct {
 	Renumbered   int `json:"renumbered"`   // they get another id
 	Rounded      int `json:"rounded"`      // their geometry or a number is written differently, but is the same within the tolerance
 	LostGeometry int `json:"lostGeometry"` // those of Moved that have no geometry any more
+	// GainedGeometry counts those of Moved that had no geometry before.
+	GainedGeometry int `json:"gainedGeometry,omitempty"`
 	// Columns is nil if the columns are not known.
 	Columns *ColumnChanges `json:"columns,omitempty"`
 	// MatchedBy says how the features were paired: MatchedByID or MatchedByContent.

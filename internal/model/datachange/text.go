@@ -68,7 +68,7 @@ func appendCount(list []string, count int, singular, plural string) []string {
 // between centres. An outline can grow around its centre, so a short distance says nothing about a reshape.
 func (c Summary) geometryCounts() []string {
 	const notableMetres = 10
-	shifted := c.Moved - c.LostGeometry - c.Reshaped
+	shifted := c.Moved - c.LostGeometry - c.GainedGeometry - c.Reshaped
 	moved, reshaped := "moved", "reshaped"
 	if c.Reshaped == 0 && c.LargestMove != 0 {
 		moved += Distances(shifted, c.MedianMove, c.LargestMove)
@@ -77,6 +77,7 @@ func (c Summary) geometryCounts() []string {
 		reshaped += " (centres move up to " + quantity.Distance(c.LargestMove) + ")"
 	}
 	parts := appendCount(nil, c.LostGeometry, "loses its geometry", "lose their geometry")
+	parts = appendCount(parts, c.GainedGeometry, "gets a geometry", "get a geometry")
 	parts = appendCount(parts, shifted, moved, moved)
 	return appendCount(parts, c.Reshaped, reshaped, reshaped)
 }

@@ -7,7 +7,7 @@ import { count, number } from '../text.js';
 /**
  * @typedef {{code: string, message: string, status?: string}} Sign
  * @typedef {{summary: string, edited?: string, added?: string, removed?: string, moved?: string, reshaped?: string, before?: string,
- *   lostGeometry?: string, rounded?: string, signs?: Sign[], columns?: {changed?: Record<string, string>}}} DataChange
+ *   lostGeometry?: string, gainedGeometry?: string, rounded?: string, signs?: Sign[], columns?: {changed?: Record<string, string>}}} DataChange
  */
 
 const NAMED = 3; // columns that the summary names
@@ -34,10 +34,12 @@ export function movedText(moved, reshaped) {
 function countsOf(data) {
   if (!Number(data.reshaped ?? 0)) return clausesOf(data)[0];
   const [added, removed, moved, lost, edited, rounded] = [data.added, data.removed, data.moved, data.lostGeometry, data.edited, data.rounded].map((n) => Number(n ?? 0));
+  const gained = Number(data.gainedGeometry ?? 0);
   const some = (/** @type {number} */ n, /** @type {string} */ kind) => n > 0 && `${number(n)} ${kind}`;
   const counts = [
     some(added, 'added'), some(removed, 'removed'), lost > 0 && count(lost, 'loses its geometry', 'lose their geometry'),
-    movedText(moved - lost, Number(data.reshaped)), some(edited - added - removed - moved, 'changed'), some(rounded, 'rounded'),
+    gained > 0 && count(gained, 'gets a geometry', 'get a geometry'),
+    movedText(moved - lost - gained, Number(data.reshaped)), some(edited - added - removed - moved, 'changed'), some(rounded, 'rounded'),
   ];
   return [...counts, data.before && `of ${number(data.before)}`].filter(Boolean).join(', ');
 }

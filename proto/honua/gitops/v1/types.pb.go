@@ -3007,9 +3007,11 @@ type DataChange struct {
 	// One of them is the database's estimate.
 	Estimated bool `protobuf:"varint,31,opt,name=estimated,proto3" json:"estimated,omitempty"`
 	// Those of moved whose line or polygon gets another shape.
-	Reshaped      uint64 `protobuf:"varint,50,opt,name=reshaped,proto3" json:"reshaped,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Reshaped uint64 `protobuf:"varint,50,opt,name=reshaped,proto3" json:"reshaped,omitempty"`
+	// Those of moved that had no geometry before.
+	GainedGeometry uint64 `protobuf:"varint,51,opt,name=gained_geometry,json=gainedGeometry,proto3" json:"gained_geometry,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DataChange) Reset() {
@@ -3262,6 +3264,13 @@ func (x *DataChange) GetEstimated() bool {
 func (x *DataChange) GetReshaped() uint64 {
 	if x != nil {
 		return x.Reshaped
+	}
+	return 0
+}
+
+func (x *DataChange) GetGainedGeometry() uint64 {
+	if x != nil {
+		return x.GainedGeometry
 	}
 	return 0
 }
@@ -5521,7 +5530,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x02to\x18\x03 \x01(\tR\x02to\x1a:\n" +
 	"\fChangedEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xc0\b\n" +
+	"\x05value\x18\x02 \x01(\x04R\x05value:\x028\x01\"\xe9\b\n" +
 	"\n" +
 	"DataChange\x12\x14\n" +
 	"\x05added\x18\x01 \x01(\x04R\x05added\x12\x18\n" +
@@ -5564,7 +5573,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\vwhole_table\x18\x1e \x01(\bR\n" +
 	"wholeTable\x12\x1c\n" +
 	"\testimated\x18\x1f \x01(\bR\testimated\x12\x1a\n" +
-	"\breshaped\x182 \x01(\x04R\breshapedB\t\n" +
+	"\breshaped\x182 \x01(\x04R\breshaped\x12'\n" +
+	"\x0fgained_geometry\x183 \x01(\x04R\x0egainedGeometryB\t\n" +
 	"\a_beforeB\b\n" +
 	"\x06_after\"~\n" +
 	"\n" +
