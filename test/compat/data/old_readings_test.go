@@ -32,6 +32,7 @@ func TestUpgradeNamesExactlyTheLayersThatItWouldChange(t *testing.T) {
 	want := map[string][]string{
 		data.Lenient: {"hidden", "quoted", "ruled", "tagged"},
 		data.Pacific: {"boundary", "events", "zones"},
+		data.Refused: {"departures", "markets"},
 	}
 	changed := regexp.MustCompile(`would change Layer (\S+):`)
 	for _, name := range data.Clusters() {
@@ -50,6 +51,9 @@ func TestUpgradeNamesExactlyTheLayersThatItWouldChange(t *testing.T) {
 			}
 			if name == data.Lenient && !strings.Contains(warnings, "minZoom") {
 				t.Errorf("the warnings lack what is refused: %s", warnings)
+			}
+			if name == data.Refused && !strings.Contains(warnings, "data/stops.csv: line 2 is not UTF-8") {
+				t.Errorf("the warnings lack the file whose encoding was guessed: %s", warnings)
 			}
 		})
 	}

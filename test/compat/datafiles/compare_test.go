@@ -105,7 +105,11 @@ func observe(t *testing.T, program, clean, damaged string) (observations, map[st
 			}
 		}
 	}
+	accepted := slices.DeleteFunc(edgeCases(), func(e edgeCase) bool { return !s.addEdgeCase(seen, e) })
 	s.publish()
+	for _, e := range accepted {
+		s.observeEdgeCase(seen, e)
+	}
 	polygons := map[string]json.RawMessage{}
 	for _, id := range layers {
 		s.observeLayer(seen, polygons, id)
@@ -137,6 +141,8 @@ func (s *site) observeAdd(seen observations, id, file string, flags []string) (a
 		switch {
 		case strings.Contains(warning, "UTC"):
 			topic = "warning about UTC"
+		case strings.Contains(warning, "weak choice"):
+			topic = "warning about weak ids"
 		case strings.Contains(warning, "datum"):
 			topic = "warning about the datum"
 		}

@@ -33,6 +33,7 @@ func newSite(t *testing.T, program string) *site {
 	if _, err := s.run("init", "."); err != nil {
 		t.Fatal(err)
 	}
+	s.Repo.Write("environments/common/shared-config.json", "{}") // the defaults are compared, and not what `init` writes
 	return s
 }
 
