@@ -32,6 +32,7 @@ type sheet struct {
 	hiddenColumns              []bool
 	hiddenRows, firstHiddenRow int         // of those with values
 	merged                     []cellRange // sorted by top
+	cache                      rowCache
 
 	skipsHiddenRows bool
 }
@@ -60,16 +61,16 @@ func (s *sheet) checksum() string {
 
 // survey reads the whole sheet once, because its merged ranges follow its rows.
 func (s *sheet) survey(ctx context.Context) error {
-	e := newElements(s.part)
+	parser := newRowParser(s)
+	e := parser.elements
 	s.hiddenColumns = make([]bool, cell.MaxColumns)
-	var row rowHeader
 	for e.within(0) && ctx.Err() == nil {
 		switch {
 		case e.is("col"):
 			s.noteColumns(e)
 		case e.is("row"):
-			row = readRowHeader(e, row)
-			s.noteRow(e, row)
+			parser.readRow()
+			s.noteRow(&parser.row, parser.width)
 		case e.is("mergeCell"):
 			s.noteMerged(e)
 		}
@@ -101,16 +102,8 @@ func (s *sheet) noteColumns(e *elements) {
 	}
 }
 
-func (s *sheet) noteRow(e *elements, row rowHeader) {
-	c, width := cellHeader{column: -1}, 0
-	for depth := e.depth; e.within(depth); {
-		switch {
-		case e.is("c"):
-			c = readCellHeader(e, c)
-		case e.is("v"), e.is("is"), e.is("f"):
-			width = c.column + 1
-		}
-	}
+func (s *sheet) noteRow(row *storedRow, width int) {
+	s.cache.add(row, &s.book.cacheRoom)
 	s.width = max(s.width, width)
 	if row.hidden && width > 0 {
 		s.hiddenRows++

@@ -33,6 +33,8 @@ type openBook struct {
 	// These are set by readValues.
 	formats []numberFormat // by style
 	strings sharedStrings
+
+	cacheRoom int // see rowCache
 }
 
 func openWorkbook(file reader.File) (*openBook, error) {
@@ -40,7 +42,7 @@ func openWorkbook(file reader.File) (*openBook, error) {
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, damaged(err)
 	}
-	w := &openBook{parts: map[string]*zip.File{}}
+	w := &openBook{parts: map[string]*zip.File{}, cacheRoom: maxCached}
 	limit := uint64(min(max(maxRatio*file.Size, minUnpacked), maxUnpacked))
 	room := limit
 	for _, part := range archive.File {

@@ -1,8 +1,8 @@
 // Package xlsx reads a sheet of an Excel workbook (ECMA-376, SpreadsheetML). It only decodes cells; package csvfile finds
 // the header, the coordinates and the types, so that a sheet and its CSV export give the same features.
 //
-// Rows are streamed from the archive. Only the shared strings, the number formats and the merged ranges are in memory. No
-// formula is evaluated, and no link to another file is followed.
+// Rows are streamed from the archive. Only the shared strings, the number formats, the merged ranges and a cache of limited
+// size are in memory. No formula is evaluated, and no link to another file is followed.
 //
 // The package does not use excelize, whose row iterator tells neither the type nor the format of a cell, and ends without
 // an error where a sheet is damaged. Its other functions load a whole sheet.
