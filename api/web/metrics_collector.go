@@ -38,6 +38,8 @@ type series struct {
 	desc *prometheus.Desc
 	// labels are the subject's label values.
 	labels []string
+	// start is when counters and histograms began to count. If it is zero, they began with the process.
+	start time.Time
 }
 
 func (s series) gauge(value float64, labels ...string) {
@@ -45,11 +47,21 @@ func (s series) gauge(value float64, labels ...string) {
 }
 
 func (s series) counter(value float64, labels ...string) {
-	s.out <- prometheus.MustNewConstMetric(s.desc, prometheus.CounterValue, value, slices.Concat(s.labels, labels)...)
+	labels = slices.Concat(s.labels, labels)
+	if s.start.IsZero() {
+		s.out <- prometheus.MustNewConstMetric(s.desc, prometheus.CounterValue, value, labels...)
+		return
+	}
+	s.out <- prometheus.MustNewConstMetricWithCreatedTimestamp(s.desc, prometheus.CounterValue, value, s.start, labels...)
 }
 
 func (s series) histogram(count uint64, sum float64, buckets map[float64]uint64, labels ...string) {
-	s.out <- prometheus.MustNewConstHistogram(s.desc, count, sum, buckets, slices.Concat(s.labels, labels)...)
+	labels = slices.Concat(s.labels, labels)
+	if s.start.IsZero() {
+		s.out <- prometheus.MustNewConstHistogram(s.desc, count, sum, buckets, labels...)
+		return
+	}
+	s.out <- prometheus.MustNewConstHistogramWithCreatedTimestamp(s.desc, count, sum, buckets, s.start, labels...)
 }
 
 // subjects visits the subjects of one scrape, each with its label values.
@@ -65,14 +77,32 @@ type collector[T any] struct {
 	subjects subjects[T]
 	metrics  []metric[T]
 	descs    []*prometheus.Desc // in the order of metrics
+	start    time.Time          // as in series
 }
 
 // newCollector returns the collector of some metrics. labels names the labels that identify a subject.
-func newCollector[T any](all subjects[T], labels []string, metrics ...metric[T]) prometheus.Collector {
+func newCollector[T any](all subjects[T], labels []string, metrics ...metric[T]) *collector[T] {
 	c := &collector[T]{subjects: all, metrics: metrics}
 	for _, m := range metrics {
 		c.descs = append(c.descs, prometheus.NewDesc(m.name, m.help, slices.Concat(labels, m.labels), nil))
 	}
+	return c
+}
+
+// newReplicatedCollector is like newCollector, for counters of the replicated state. They outlive the process, so a restart
+// must look neither like a reset nor like a burst of events:
+//
+//   - They are hidden until the node has caught up, because it starts from its last snapshot.
+//   - They have a fixed start time, which OTLP would otherwise take from the process. The state does not record when a
+//     cluster was created, so the time is one that precedes every cluster.
+func newReplicatedCollector[T any](node Node, all subjects[T], labels []string, metrics ...metric[T]) *collector[T] {
+	onceCaughtUp := func(visit func(T, ...string)) {
+		if node.Contact().CaughtUp {
+			all(visit)
+		}
+	}
+	c := newCollector(onceCaughtUp, labels, metrics...)
+	c.start = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 	return c
 }
 
@@ -87,7 +117,7 @@ func (c *collector[T]) Describe(out chan<- *prometheus.Desc) {
 func (c *collector[T]) Collect(out chan<- prometheus.Metric) {
 	c.subjects(func(subject T, labels ...string) {
 		for i, m := range c.metrics {
-			m.collect(subject, series{out: out, desc: c.descs[i], labels: labels})
+			m.collect(subject, series{out: out, desc: c.descs[i], labels: labels, start: c.start})
 		}
 	})
 }

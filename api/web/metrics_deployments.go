@@ -27,20 +27,10 @@ func liveEnvironments(node Node) subjects[environmentState] {
 	}
 }
 
-// onceCaughtUp hides subjects until the node has caught up. Replicated counters need that: a node starts from its last
-// snapshot, and Prometheus takes a counter that falls for one that was reset.
-func onceCaughtUp[T any](node Node, all subjects[T]) subjects[T] {
-	return func(visit func(T, ...string)) {
-		if node.Contact().CaughtUp {
-			all(visit)
-		}
-	}
-}
-
 // newDeploymentCounters reads the counters of the replicated state. Some names have no unit, because existing alert rules
 // use them.
 func newDeploymentCounters(node Node) prometheus.Collector {
-	return newCollector(onceCaughtUp(node, liveEnvironments(node)), []string{"environment"},
+	return newReplicatedCollector(node, liveEnvironments(node), []string{"environment"},
 		counter("honua_gitops_reconciliations_total",
 			"Reconciliation attempts, including successful polls that find no new commit.",
 			func(e environmentState) uint64 { return e.Counters.Total }),

@@ -23,7 +23,7 @@ func newNotificationCollector(node Node, now func() time.Time) prometheus.Collec
 			visit(deliveryState{d, state}, d.Target)
 		}
 	}
-	return newCollector(onceCaughtUp(node, targets), []string{"target"},
+	return newReplicatedCollector(node, targets, []string{"target"},
 		family("honua_notifications_total",
 			"Notifications by target and result: delivered, refused, skipped, or dropped because the queue was full.",
 			func(d deliveryState, s series) {

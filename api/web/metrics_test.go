@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -110,6 +111,33 @@ func TestReplicatedCountersWaitUntilTheNodeHasCaughtUp(t *testing.T) {
 	}
 	if got := counters(cluster.Store().State(), true); len(got) != len(local)+7 {
 		t.Errorf("after catching up: got %v, want seven more than %v", got, local)
+	}
+}
+
+// OTLP takes a counter without a start time for one that began with the process.
+func TestReplicatedCountersStartBeforeTheProcess(t *testing.T) {
+	node, cluster := serving(t)
+	cluster.Notify(&pb.NotificationValue{Name: "chat", Type: "teams", Url: "${HOOK}"})
+	node.state = cluster.Store().State()
+	_, metrics := newTestServer(t, node, after(time.Minute))
+	families, err := metrics.gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var fixed []string
+	for _, f := range families {
+		first := f.GetMetric()[0]
+		start := cmp.Or(first.GetCounter().GetCreatedTimestamp(), first.GetHistogram().GetCreatedTimestamp())
+		if start != nil && start.AsTime().Format(time.DateOnly) == "2026-01-01" {
+			fixed = append(fixed, strings.TrimPrefix(f.GetName(), "honua_"))
+		}
+	}
+	want := []string{
+		"gitops_approval_timeout", "gitops_reconciliation_duration", "gitops_reconciliations_failure", "gitops_reconciliations_success",
+		"gitops_reconciliations_total", "gitops_rollbacks_total", "notifications_total",
+	}
+	if !slices.Equal(fixed, want) {
+		t.Errorf("these have a fixed start: %v; want %v", fixed, want)
 	}
 }
 

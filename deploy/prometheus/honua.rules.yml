@@ -4,12 +4,15 @@
 # nodes and never their sum. `job` tells clusters apart; each is scraped as a job of its own.
 #
 # The first group has the names and thresholds of the operators' runbook. Where its expression cannot work, it is
-# corrected here, and a comment says how.
+# corrected here, and a comment says how. Over OTLP, Prometheus appends _total to the counters that lack it.
 groups:
   - name: honua-gitops
     rules:
       - alert: GitOpsReconciliationFailed
-        expr: max by (job, environment) (increase(honua_gitops_reconciliations_failure[5m])) > 2
+        expr: |-
+          max by (job, environment) (
+            increase(honua_gitops_reconciliations_failure[5m]) or increase(honua_gitops_reconciliations_failure_total[5m])
+          ) > 2
         for: 5m
         labels:
           severity: critical
@@ -54,7 +57,10 @@ groups:
 
       # The runbook tests the counter itself, which would fire for ever after the first timeout.
       - alert: GitOpsApprovalTimeout
-        expr: max by (job, environment) (increase(honua_gitops_approval_timeout[1h])) > 0
+        expr: |-
+          max by (job, environment) (
+            increase(honua_gitops_approval_timeout[1h]) or increase(honua_gitops_approval_timeout_total[1h])
+          ) > 0
         for: 1m
         labels:
           severity: warning

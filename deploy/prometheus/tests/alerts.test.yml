@@ -19,6 +19,29 @@ tests:
               description: '5 reconciliation failures in the last 5 minutes in environment production'
               remedy: 'honua deployment list -e production; honua deployment show ID says why'
 
+  - name: the runbook's counters fire under the names that they have over OTLP
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_reconciliations_failure_total{job="c1/honua",instance="node1",environment="production"}', values: '0+1x30'}
+      - {series: 'honua_gitops_approval_timeout_total{job="c1/honua",instance="node1",environment="production"}', values: '0x5 1x25'}
+    alert_rule_test:
+      - alertname: GitOpsReconciliationFailed
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: 'critical', job: 'c1/honua', environment: 'production'}
+            exp_annotations:
+              summary: 'GitOps reconciliation failing repeatedly'
+              description: '5 reconciliation failures in the last 5 minutes in environment production'
+              remedy: 'honua deployment list -e production; honua deployment show ID says why'
+      - alertname: GitOpsApprovalTimeout
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: 'warning', job: 'c1/honua', environment: 'production'}
+            exp_annotations:
+              summary: 'Deployment approval timed out'
+              description: 'A deployment approval has timed out in environment production'
+              remedy: 'honua deployment retry ID asks for approval again'
+
   - name: GitOpsReconciliationFailed does not fire, one failure is told by the deployment itself
     interval: 1m
     input_series:

@@ -3,8 +3,6 @@ package otlp
 import (
 	"context"
 	"log/slog"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -34,20 +32,20 @@ var runbookNames = map[string]string{
 // ExportMetrics sends the metrics of a gatherer at intervals, and once more when the context ends. It returns at once unless
 // OTEL_METRICS_EXPORTER lists otlp. An error means that the other variables are invalid; a failed export is only logged.
 func ExportMetrics(ctx context.Context, c Config, source prometheus.Gatherer) error {
-	if !c.exportsMetrics() {
+	if !c.Exports(Metrics, false) {
 		return nil
 	}
-	node, err := c.Resource(ctx)
-	if err != nil {
-		return err
+	const temporality = "OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE"
+	if preference := c.keyword(temporality); preference != "" && preference != "cumulative" {
+		c.ignore(temporality, preference, "cumulative")
 	}
 	exporter, err := c.newMetricExporter(ctx)
 	if err != nil {
 		return err
 	}
 	producer := bridge.NewMetricProducer(bridge.WithGatherer(renamingGatherer{source, c.Logger}))
-	reader := metric.NewPeriodicReader(loggingExporter{exporter, c.Logger}, metric.WithProducer(producer))
-	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(node))
+	reader := metric.NewPeriodicReader(clusterExporter{exporter, c}, metric.WithProducer(producer))
+	provider := metric.NewMeterProvider(metric.WithReader(reader), metric.WithResource(c.Resource(ctx)))
 	<-ctx.Done()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastExportTimeout)
 	defer cancel()
@@ -57,21 +55,8 @@ func ExportMetrics(ctx context.Context, c Config, source prometheus.Gatherer) er
 	return nil
 }
 
-func (c Config) exportsMetrics() bool {
-	if disabled, _ := c.LookupEnv("OTEL_SDK_DISABLED"); strings.EqualFold(disabled, "true") {
-		return false
-	}
-	exporters, _ := c.LookupEnv("OTEL_METRICS_EXPORTER")
-	isOTLP := func(name string) bool { return strings.EqualFold(strings.TrimSpace(name), "otlp") }
-	return slices.ContainsFunc(strings.Split(exporters, ","), isOTLP)
-}
-
 func (c Config) newMetricExporter(ctx context.Context) (metric.Exporter, error) {
-	usesGRPC, err := c.UsesGRPC(Metrics)
-	switch {
-	case err != nil:
-		return nil, err
-	case usesGRPC:
+	if c.UsesGRPC(Metrics) {
 		return otlpmetricgrpc.New(ctx)
 	}
 	return otlpmetrichttp.New(ctx)
@@ -97,16 +82,21 @@ func (g renamingGatherer) Gather() ([]*dto.MetricFamily, error) {
 	return families, nil
 }
 
-// loggingExporter logs its own failures. The library would pass them to the process's one handler, which is that of traces.
-type loggingExporter struct {
+// clusterExporter names the cluster in each export. It also logs its own failures, because the library would pass them to
+// the process's one handler, which is that of traces.
+type clusterExporter struct {
 	metric.Exporter
-	logger *slog.Logger
+	config Config
 }
 
 // Export implements metric.Exporter.
-func (e loggingExporter) Export(ctx context.Context, metrics *metricdata.ResourceMetrics) error {
-	if err := e.Exporter.Export(ctx, metrics); err != nil {
-		e.logger.WarnContext(ctx, "metrics were not sent", "error", err)
+func (e clusterExporter) Export(ctx context.Context, metrics *metricdata.ResourceMetrics) error {
+	if e.config.ClusterID() == "" { // the node would be a cluster of its own, whose end is an outage
+		return nil
+	}
+	named := &metricdata.ResourceMetrics{Resource: e.config.InCluster(metrics.Resource), ScopeMetrics: metrics.ScopeMetrics}
+	if err := e.Exporter.Export(ctx, named); err != nil {
+		e.config.Logger.WarnContext(ctx, "metrics were not sent", "error", err)
 	}
 	return nil
 }

@@ -84,6 +84,11 @@ func serveGRPC(t *testing.T, r *receiver) {
 // exportOnce runs an export that has only its last round, from a registry with one broken collector. It returns the log.
 func exportOnce(t *testing.T) (string, error) {
 	t.Helper()
+	return exportOnceIn(t, "cluster1")
+}
+
+func exportOnceIn(t *testing.T, clusterID string) (string, error) {
+	t.Helper()
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "honua_gitops_reconciliations_total"}, func() float64 { return 7 }),
@@ -96,7 +101,7 @@ func exportOnce(t *testing.T) (string, error) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var log strings.Builder
-	c := Config{NodeID: "node1", LookupEnv: os.LookupEnv, Logger: slog.New(slog.NewTextHandler(&log, nil))}
+	c := Config{NodeID: "node1", ClusterID: func() string { return clusterID }, Getenv: os.Getenv, Logger: slog.New(slog.NewTextHandler(&log, nil))}
 	err := ExportMetrics(ctx, c, source)
 	return log.String(), err
 }
@@ -109,6 +114,11 @@ func TestMetricsAreExportedWithTheRunbooksNames(t *testing.T) {
 			t.Setenv("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf")
 		},
 		"grpc": serveGRPC,
+		"an empty variable is unset": func(t *testing.T, r *receiver) {
+			serveGRPC(t, r)
+			t.Setenv("OTEL_EXPORTER_OTLP_METRICS_PROTOCOL", "")
+			t.Setenv("OTEL_EXPORTER_OTLP_PROTOCOL", "GRPC")
+		},
 	} {
 		t.Run(protocol, func(t *testing.T) {
 			r := newReceiver()
@@ -144,11 +154,48 @@ func TestFailedExportIsLogged(t *testing.T) {
 	}
 }
 
-func TestUnknownProtocolIsRefused(t *testing.T) {
-	serveHTTP(t, newReceiver())
-	t.Setenv("OTEL_METRICS_EXPORTER", "otlp")
-	t.Setenv("OTEL_EXPORTER_OTLP_PROTOCOL", "http/json")
-	if _, err := exportOnce(t); !errors.Is(err, ErrProtocol) {
-		t.Errorf("got %v", err)
+func TestInvalidVariableIsLoggedAndIgnored(t *testing.T) {
+	for variable, value := range map[string]string{
+		"OTEL_EXPORTER_OTLP_PROTOCOL":                       "http/json",
+		"OTEL_RESOURCE_ATTRIBUTES":                          "region=eu,",
+		"OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE": "delta",
+		"OTEL_METRICS_EXPORTER":                             "console,otlp",
+	} {
+		t.Run(variable, func(t *testing.T) {
+			r := newReceiver()
+			serveHTTP(t, r)
+			t.Setenv("OTEL_METRICS_EXPORTER", "otlp")
+			t.Setenv(variable, value)
+			if log, err := exportOnce(t); err != nil || !strings.Contains(log, variable) || len(r.values()) != 2 {
+				t.Errorf("%v; the log is %q", err, log)
+			}
+		})
+	}
+}
+
+func TestEachClusterIsASourceOfItsOwn(t *testing.T) {
+	for _, test := range []struct{ clusterID, attributes, want string }{
+		{"cluster1", "", "cluster1"},
+		{"cluster2", "", "cluster2"},
+		{"cluster2", "service.namespace=staging", "staging"},
+		{"cluster2", "service.namespace=", ""},
+		{"", "", "no export"},
+	} {
+		r := newReceiver()
+		serveHTTP(t, r)
+		t.Setenv("OTEL_METRICS_EXPORTER", "otlp")
+		t.Setenv("OTEL_RESOURCE_ATTRIBUTES", test.attributes)
+		_, err := exportOnceIn(t, test.clusterID)
+		got := "no export"
+		for len(r.requests) > 0 {
+			for _, a := range (<-r.requests).GetResourceMetrics()[0].GetResource().GetAttributes() {
+				if a.GetKey() == "service.namespace" {
+					got = a.GetValue().GetStringValue()
+				}
+			}
+		}
+		if err != nil || got != test.want {
+			t.Errorf("%+v: got %q, %v", test, got, err)
+		}
 	}
 }

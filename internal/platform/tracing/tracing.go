@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	"go.opentelemetry.io/otel/propagation"
+	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
@@ -29,31 +30,54 @@ type Traces struct {
 }
 
 // New prepares to send traces, without a connection. If the receiver cannot be reached later, its spans are lost, and
-// the log says so.
+// the log says so. If the variables turn traces off, the result creates no spans.
 func New(ctx context.Context, c otlp.Config) (*Traces, error) {
-	exporter, err := newExporter(ctx, c)
-	if err != nil {
-		return nil, err
+	if !c.Exports(otlp.Traces, true) {
+		return &Traces{}, nil
 	}
-	about, err := c.Resource(ctx)
+	exporter, err := newExporter(ctx, c)
 	if err != nil {
 		return nil, err
 	}
 	// The library reports errors while it sends through this handler, which belongs to the whole process.
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { c.Logger.Warn("traces were not sent", "error", err) }))
-	return &Traces{provider: sdk.NewTracerProvider(sdk.WithBatcher(exporter), sdk.WithResource(about), sdk.WithIDGenerator(identifiers{}))}, nil
+	batcher := sdk.WithBatcher(clusterExporter{exporter, c})
+	return &Traces{provider: sdk.NewTracerProvider(batcher, sdk.WithResource(c.Resource(ctx)), sdk.WithIDGenerator(identifiers{}))}, nil
 }
 
 func newExporter(ctx context.Context, c otlp.Config) (sdk.SpanExporter, error) {
-	usesGRPC, err := c.UsesGRPC(otlp.Traces)
-	switch {
-	case err != nil:
-		return nil, err
-	case usesGRPC:
+	if c.UsesGRPC(otlp.Traces) {
 		return otlptracegrpc.New(ctx)
 	}
 	return otlptracehttp.New(ctx)
 }
+
+// clusterExporter names the cluster in each export, so that a node is the same source for traces as for metrics.
+type clusterExporter struct {
+	sdk.SpanExporter
+	config otlp.Config
+}
+
+// ExportSpans implements sdk.SpanExporter.
+func (e clusterExporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
+	if len(spans) == 0 {
+		return nil
+	}
+	source := e.config.InCluster(spans[0].Resource()) // all spans are from one provider
+	named := make([]sdk.ReadOnlySpan, len(spans))
+	for i, span := range spans {
+		named[i] = clusterSpan{span, source}
+	}
+	return e.SpanExporter.ExportSpans(ctx, named)
+}
+
+type clusterSpan struct {
+	sdk.ReadOnlySpan
+	source *resource.Resource
+}
+
+// Resource implements sdk.ReadOnlySpan.
+func (s clusterSpan) Resource() *resource.Resource { return s.source }
 
 func (t *Traces) tracers() trace.TracerProvider {
 	if t == nil || t.provider == nil {

@@ -56,7 +56,8 @@ func listen(t *testing.T) *receiver {
 }
 
 func config() otlp.Config {
-	return otlp.Config{NodeID: "node1", Version: "1", LookupEnv: os.LookupEnv, Logger: slog.New(slog.DiscardHandler)}
+	clusterID := func() string { return "c" }
+	return otlp.Config{NodeID: "node1", Version: "1", ClusterID: clusterID, Getenv: os.Getenv, Logger: slog.New(slog.DiscardHandler)}
 }
 
 // The spans that two nodes create for one commit belong to one trace with one root, although the nodes do not tell each
@@ -110,10 +111,25 @@ func TestSubjectsAreToldApart(t *testing.T) {
 	}
 }
 
-func TestProtocolIsChecked(t *testing.T) {
-	t.Setenv("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "http/json")
-	if _, err := New(t.Context(), config()); !errors.Is(err, otlp.ErrProtocol) {
-		t.Errorf("%v", err)
+func TestVariablesTurnTracesOffButNeverFail(t *testing.T) {
+	for _, test := range []struct {
+		variable, value string
+		enabled         bool
+	}{
+		{"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "http/json", true},
+		{"OTEL_EXPORTER_OTLP_PROTOCOL", "HTTP/PROTOBUF", true},
+		{"OTEL_RESOURCE_ATTRIBUTES", "region=eu,", true},
+		{"OTEL_TRACES_EXPORTER", "", true},
+		{"OTEL_TRACES_EXPORTER", "None", false},
+		{"OTEL_SDK_DISABLED", "true", false},
+	} {
+		t.Run(test.variable, func(t *testing.T) {
+			t.Setenv(test.variable, test.value)
+			traces, err := New(t.Context(), config())
+			if err := errors.Join(err, traces.Close(t.Context())); err != nil || traces.Enabled() != test.enabled {
+				t.Errorf("%q: enabled is %v, %v", test.value, traces.Enabled(), err)
+			}
+		})
 	}
 }
 

@@ -32,7 +32,8 @@ func (srv *Server) exportMetrics(ctx context.Context) error {
 
 func (srv *Server) otlpConfig(component string) otlp.Config {
 	return otlp.Config{
-		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Version, LookupEnv: os.LookupEnv, Logger: srv.component(component),
+		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Version, Getenv: os.Getenv, Logger: srv.component(component),
+		ClusterID: func() string { return srv.cluster.Status().ClusterID },
 	}
 }
 
