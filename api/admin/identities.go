@@ -31,5 +31,7 @@ func (s *identities) GetIdentity(ctx context.Context, _ *pb.GetIdentityRequest) 
 		roles = append(roles, strings.TrimSuffix(scope, "@"+AllEnvironments))
 	}
 	slices.Sort(roles)
-	return &pb.GetIdentityResponse{Name: i.Name, Authentication: i.Authentication, Roles: roles, Groups: i.Groups}, nil
+	return &pb.GetIdentityResponse{
+		Name: i.Name, Authentication: i.Authentication, Roles: roles, Groups: i.Groups, UnmatchedGroups: i.UnmatchedGroups,
+	}, nil
 }

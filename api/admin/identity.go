@@ -56,6 +56,8 @@ type Identity struct {
 	TokenID string
 	// Groups are the groups in the credential, which give roles.
 	Groups []string
+	// UnmatchedGroups has the first few groups in the credential if none of them gives a role.
+	UnmatchedGroups []string
 	// RolesIncomplete means that the caller's groups could not be fetched, so that Roles may lack some.
 	RolesIncomplete bool
 }

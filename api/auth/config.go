@@ -81,8 +81,8 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// adminIdentity is the name of callers with Config.AdminToken.
-const adminIdentity = "admin-token"
+// AdminTokenIdentity is the name of callers with Config.AdminToken.
+const AdminTokenIdentity = "admin-token"
 
 // Authenticator identifies callers. It implements admin.Authenticator.
 type Authenticator struct {

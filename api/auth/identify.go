@@ -30,6 +30,9 @@ var (
 // maxBearer is the greatest length of a token, bytes. A JWT with a thousand groups has about fifty thousand.
 const maxBearer = 60 << 10
 
+// maxUnmatchedGroups is enough to show how an issuer spells its groups.
+const maxUnmatchedGroups = 10
+
 // lookupWait limits how long a call waits for a current state if this node does not know its token.
 const lookupWait = time.Second
 
@@ -93,7 +96,7 @@ func parseBearer(values []string) (string, error) {
 
 func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Identity) error {
 	if a.isAdminToken(token) {
-		to.Name, to.Authentication = adminIdentity, ByToken
+		to.Name, to.Authentication = AdminTokenIdentity, ByToken
 		to.Roles = Grants{admin.AllEnvironments: admin.Admin}
 		return nil
 	}
@@ -118,6 +121,9 @@ func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Ide
 	}
 	to.Name, to.Authentication, to.Groups = claims.Identity, ByOIDC, a.configured(claims.Groups)
 	to.Roles = a.grouped(claims.Identity, claims.Groups)
+	if len(to.Groups) == 0 {
+		to.UnmatchedGroups = claims.Groups[:min(len(claims.Groups), maxUnmatchedGroups)]
+	}
 	to.RolesIncomplete = claims.GroupsUnavailable && len(a.config.Groups) > 0
 	if to.RolesIncomplete && len(to.Roles) == 0 {
 		return fmt.Errorf("the groups of %s cannot be fetched from the issuer's UserInfo endpoint; %w", claims.Identity, ErrIssuerUnavailable)

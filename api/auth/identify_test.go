@@ -288,7 +288,7 @@ func TestOnlyConfiguredWaysIdentify(t *testing.T) {
 		t.Errorf("a JWT without an issuer: %v", err)
 	}
 	for name, caller := range map[string]*pb.Caller{
-		"the admin token": {Identity: adminIdentity, Authentication: ByToken},
+		"the admin token": {Identity: AdminTokenIdentity, Authentication: ByToken},
 		"a JWT":           {Identity: "olga@example.org", Authentication: ByOIDC, Groups: []string{"gis-approvers"}},
 	} {
 		if got, err := r.Again(caller); !errors.Is(err, errUnknownToken) || len(got.Roles) > 0 {

@@ -367,6 +367,14 @@ func TestOIDCManyGroups(t *testing.T) {
 	if err != nil || identity.RoleIn("production") != admin.Approver || !slices.Equal(identity.Groups, []string{"last"}) {
 		t.Errorf("%+v, %v", identity, err)
 	}
+	if identity.UnmatchedGroups != nil {
+		t.Errorf("a group has matched, but these are reported: %v", identity.UnmatchedGroups)
+	}
+	token = p.sign(key, p.claims(func(c map[string]any) { c["groups"] = append([]any{"/last"}, groups...) }))
+	identity, err = r.Identify(shown(token, nil))
+	if err != nil || len(identity.Groups) > 0 || len(identity.UnmatchedGroups) != 10 || identity.UnmatchedGroups[0] != "/last" {
+		t.Errorf("with Keycloak's full group path: %+v, %v", identity, err)
+	}
 	for name, value := range map[string]any{"_claim_names": map[string]string{"groups": "src1"}, "hasgroups": true} {
 		token := p.sign(key, p.claims(func(c map[string]any) {
 			delete(c, "groups")

@@ -192,9 +192,11 @@ type GetIdentityResponse struct {
 	// Such as viewer or approver@production, sorted.
 	Roles []string `protobuf:"bytes,3,rep,name=roles,proto3" json:"roles,omitempty"`
 	// The groups, or the entries of Auth.Workloads, that give roles.
-	Groups        []string `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Groups []string `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
+	// If no group gives a role: the first few groups that the issuer sent.
+	UnmatchedGroups []string `protobuf:"bytes,5,rep,name=unmatched_groups,json=unmatchedGroups,proto3" json:"unmatched_groups,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GetIdentityResponse) Reset() {
@@ -255,6 +257,13 @@ func (x *GetIdentityResponse) GetGroups() []string {
 	return nil
 }
 
+func (x *GetIdentityResponse) GetUnmatchedGroups() []string {
+	if x != nil {
+		return x.UnmatchedGroups
+	}
+	return nil
+}
+
 var File_honua_gitops_v1_identity_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_identity_service_proto_rawDesc = "" +
@@ -268,12 +277,13 @@ const file_honua_gitops_v1_identity_service_proto_rawDesc = "" +
 	"\x06scopes\x18\x04 \x03(\tR\x06scopes\x12\x16\n" +
 	"\x06claims\x18\x05 \x03(\tR\x06claims\x12#\n" +
 	"\rcallback_port\x18\x06 \x01(\rR\fcallbackPort\"\x14\n" +
-	"\x12GetIdentityRequest\"\x7f\n" +
+	"\x12GetIdentityRequest\"\xaa\x01\n" +
 	"\x13GetIdentityResponse\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12&\n" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x14\n" +
 	"\x05roles\x18\x03 \x03(\tR\x05roles\x12\x16\n" +
-	"\x06groups\x18\x04 \x03(\tR\x06groups2\xce\x01\n" +
+	"\x06groups\x18\x04 \x03(\tR\x06groups\x12)\n" +
+	"\x10unmatched_groups\x18\x05 \x03(\tR\x0funmatchedGroups2\xce\x01\n" +
 	"\x0fIdentityService\x12a\n" +
 	"\x0eGetLoginConfig\x12&.honua.gitops.v1.GetLoginConfigRequest\x1a'.honua.gitops.v1.GetLoginConfigResponse\x12X\n" +
 	"\vGetIdentity\x12#.honua.gitops.v1.GetIdentityRequest\x1a$.honua.gitops.v1.GetIdentityResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"

@@ -34,8 +34,10 @@ type identityView struct {
 	Authentication string   `json:"authentication"`
 	Roles          []string `json:"roles"`
 	Groups         []string `json:"groups"`
-	Context        string   `json:"context"`
-	Addresses      []string `json:"addresses"`
+	// UnmatchedGroups has the first few groups that the issuer sent, if none of them gives a role.
+	UnmatchedGroups []string `json:"unmatchedGroups,omitempty"`
+	Context         string   `json:"context"`
+	Addresses       []string `json:"addresses"`
 }
 
 func getIdentity(ctx context.Context, s *cli.Session) (who identityView, err error) {
@@ -47,6 +49,7 @@ func getIdentity(ctx context.Context, s *cli.Session) (who identityView, err err
 	who = identityView{
 		Name: answer.GetName(), Authentication: answer.GetAuthentication(), Context: target.Context, Addresses: target.Addresses,
 		Roles: append([]string{}, answer.GetRoles()...), Groups: append([]string{}, answer.GetGroups()...),
+		UnmatchedGroups: answer.GetUnmatchedGroups(),
 	}
 	return who, err
 }
@@ -55,5 +58,8 @@ func (v identityView) print(w io.Writer) error {
 	_, err := fmt.Fprintf(w, "Name:     %s (authentication: %s)\nRoles:    %s\nContext:  %s (%s)\n",
 		terminal.Sanitize(cmp.Or(v.Name, "anonymous")), terminal.Sanitize(v.Authentication), terminal.Sanitize(cmp.Or(strings.Join(v.Roles, ", "), "none; an administrator can give you one")),
 		cmp.Or(v.Context, "none"), strings.Join(v.Addresses, ","))
+	if err == nil && len(v.UnmatchedGroups) > 0 {
+		_, err = fmt.Fprintf(w, "Groups:   none has a role in Auth.Oidc.Groups; the issuer sent groups such as %q\n", v.UnmatchedGroups)
+	}
 	return err
 }
