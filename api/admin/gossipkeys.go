@@ -32,7 +32,11 @@ func (s *clusters) ListGossipKeys(ctx context.Context, _ *pb.ListGossipKeysReque
 	if s.GossipKeys == nil {
 		return nil, errNoGossipKeys()
 	}
-	return &pb.ListGossipKeysResponse{Nodes: nodeKeys(s.GossipKeys.List(ctx))}, nil
+	nodes := s.GossipKeys.List(ctx)
+	if len(nodes) == 0 { // as after a full disk has taken this node out of Raft; the client then calls another node
+		return nil, &problem{failure: NoQuorum, message: "this node does not know the members of the cluster at the moment"}
+	}
+	return &pb.ListGossipKeysResponse{Nodes: nodeKeys(nodes)}, nil
 }
 
 func errNoGossipKeys() error {

@@ -35,6 +35,18 @@ func serveKeyrings(t *testing.T, failure error) *api {
 	})
 }
 
+// noMembers is the keyring of a node that has left Raft, as on a full disk.
+type noMembers struct{ twoKeyrings }
+
+func (noMembers) List(context.Context) []NodeKeys { return nil }
+
+func TestNodeThatKnowsNoMembersListsNoKeys(t *testing.T) {
+	a := serve(t, func(c *Config) { c.GossipKeys, c.GossipFingerprint = noMembers{}, func([]byte) string { return "" } })
+	if got, err := a.clusters.ListGossipKeys(t.Context(), &pb.ListGossipKeysRequest{}); status.Code(err) != codes.Unavailable {
+		t.Errorf("got %v, %v; want an error after which a client calls another node", got, err)
+	}
+}
+
 func TestWhichKeysAChangeTakes(t *testing.T) {
 	const install, use = pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL, pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE
 	const nodes = `nodes { node_id: "n1" primary: "k1" } nodes { node_id: "n2" primary: "k2" }`
