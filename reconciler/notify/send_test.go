@@ -219,7 +219,7 @@ func TestCommitStatus(t *testing.T) {
 		"github":  {"Bearer token", "/repos/example/config/commits/C/status?per_page=100", "/repos/example/config/statuses/C", `{"statuses":[{"state":"pending","context":"honua/production","description":"D","target_url":"U"}]}`},
 		"gitea":   {"token token", "/repos/example/config/commits/C/status?limit=50", "/repos/example/config/statuses/C", `{"statuses":[{"status":"pending","context":"honua/production","description":"D","target_url":"U"}]}`},
 		"forgejo": {"token token", "/repos/example/config/commits/C/status?limit=50", "/repos/example/config/statuses/C", `{"statuses":[{"status":"pending","context":"honua/production","description":"D","target_url":"U"}]}`},
-		"gitlab":  {"", "/projects/example%2Fconfig/repository/commits/C/statuses?per_page=100", "/projects/example%2Fconfig/statuses/C", `[{"status":"pending","name":"honua/production","description":"D","target_url":"U"}]`},
+		"gitlab":  {"", "/projects/example%2Fconfig/repository/commits/C/statuses?per_page=100&name=honua%2Fproduction", "/projects/example%2Fconfig/statuses/C", `[{"status":"pending","name":"honua/production","description":"D","target_url":"U"}]`},
 	} {
 		t.Run(provider, func(t *testing.T) {
 			r := newRig(t, &pb.NotificationValue{Name: "status", Type: "commit-status", Provider: provider, Url: "${URL}", Token: "${TOKEN}"})

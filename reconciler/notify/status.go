@@ -29,10 +29,11 @@ type commitStatus struct {
 
 // statusHost describes the API for statuses of one kind of Git host.
 type statusHost struct {
-	// list and create are the paths for a repository and a commit.
-	list, create func(repository, commit string) string
-	token        func(token string) (header, value string)
-	states       map[string]string
+	// list is the path of a commit's statuses, which include those of a context, and create the path for a new one.
+	list   func(repository, commit, context string) string
+	create func(repository, commit string) string
+	token  func(token string) (header, value string)
+	states map[string]string
 	// parse reads the answer of list, and body writes a status.
 	parse func(answer []byte) ([]hostStatus, error)
 	body  func(commitStatus, pipeline) any
@@ -51,7 +52,7 @@ const (
 
 func statusHosts() map[string]statusHost {
 	github := statusHost{
-		list:   func(r, c string) string { return "/repos/" + r + "/commits/" + c + "/status?per_page=100" },
+		list:   func(r, c, _ string) string { return "/repos/" + r + "/commits/" + c + "/status?per_page=100" },
 		create: func(r, c string) string { return "/repos/" + r + "/statuses/" + c },
 		token:  func(t string) (string, string) { return "Authorization", "Bearer " + t },
 		states: map[string]string{statusWaits: "pending", statusGoesOn: "pending", statusDone: "success", statusFailed: "failure", statusReplaced: "success"},
@@ -69,11 +70,11 @@ func statusHosts() map[string]statusHost {
 	}
 	gitea := github
 	gitea.basic = false
-	gitea.list = func(r, c string) string { return "/repos/" + r + "/commits/" + c + "/status?limit=50" }
+	gitea.list = func(r, c, _ string) string { return "/repos/" + r + "/commits/" + c + "/status?limit=50" }
 	gitea.token = func(t string) (string, string) { return "Authorization", "token " + t }
 	gitlab := statusHost{
-		list: func(r, c string) string {
-			return "/projects/" + url.PathEscape(r) + "/repository/commits/" + c + "/statuses?per_page=100"
+		list: func(r, c, context string) string { // GitLab lists every CI job too, the oldest first
+			return "/projects/" + url.PathEscape(r) + "/repository/commits/" + c + "/statuses?per_page=100&name=" + url.QueryEscape(context)
 		},
 		create: func(r, c string) string { return "/projects/" + url.PathEscape(r) + "/statuses/" + c },
 		token:  func(t string) (string, string) { return "PRIVATE-TOKEN", t },
@@ -185,7 +186,7 @@ func (s *sender) setStatus(ctx context.Context, state *fsm.State, to *fsm.Notifi
 	want := commitStatus{
 		Context: "honua/" + e.Environment, State: host.states[outcome], Description: clip(line(description), statusText), URL: m.link,
 	}
-	answer, err := s.call(ctx, request{method: http.MethodGet, address: base + host.list(path, e.Commit), header: header})
+	answer, err := s.call(ctx, request{method: http.MethodGet, address: base + host.list(path, e.Commit, want.Context), header: header})
 	if err != nil {
 		return err
 	}
