@@ -26,7 +26,20 @@ func Locate(content []byte, refusal error) (line int, message string) {
 	if found := firstError(content); found != nil && strings.HasPrefix(found.Message, message) {
 		line = cmp.Or(lineOf(found, content), line)
 	}
+	if line == 0 { // version 4 accepts the C1 control characters, for which version 3 has no position
+		line = lineOfC1Control(content)
+	}
 	return max(line, 1), message
+}
+
+// lineOfC1Control returns the line of the first character from U+0080 to U+009F that YAML forbids, or 0.
+func lineOfC1Control(content []byte) int {
+	const nextLine = 0x85
+	index := bytes.IndexFunc(content, func(r rune) bool { return r >= 0x80 && r <= 0x9f && r != nextLine })
+	if index < 0 {
+		return 0
+	}
+	return 1 + bytes.Count(content[:index], []byte("\n"))
 }
 
 func firstError(content []byte) *yaml.LoadError {

@@ -62,6 +62,8 @@ func TestLocateNamesTheLineOfTheMistake(t *testing.T) {
 		"a wrong bracket":              {17, "-16", "-16}"},
 		"an unknown alias":             {19, "3", "*zoom"},
 		"a control character":          {10, "Suva", "Su\x01va"},
+		"a C1 control character":       {10, "Suva", "Suva\u0092s"},
+		"one without quotes":           {7, "Stops", "Stop\u0092s"},
 	} {
 		for _, ending := range []string{"\n", "\r\n"} {
 			lines := strings.Split(layerFile, "\n")
