@@ -16,7 +16,7 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - run: make docs
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with: { path: dist/docs }
 
   publish:
@@ -31,4 +31,4 @@ jobs:
       url: ${{ steps.pages.outputs.page_url }}
     steps:
       - id: pages
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
