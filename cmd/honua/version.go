@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
 )
 
@@ -24,6 +25,14 @@ func addVersion(root *cobra.Command, s *cli.Session) {
 	}
 }
 
+// versionView is the output of `honua version`.
+type versionView struct {
+	buildinfo.Info
+	// OldestFormat and NewestFormat are the range of formats in which the binary runs a cluster.
+	OldestFormat uint32 `json:"oldestFormat"`
+	NewestFormat uint32 `json:"newestFormat"`
+}
+
 func newVersionCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
@@ -32,7 +41,8 @@ func newVersionCommand(s *cli.Session) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			info := buildinfo.Get()
-			return s.Print(info, func(w io.Writer) error {
+			shown := versionView{Info: info, OldestFormat: format.Floor, NewestFormat: format.Newest}
+			return s.Print(shown, func(w io.Writer) error {
 				_, err := fmt.Fprintf(w, "honua %s\n", info)
 				return err
 			})

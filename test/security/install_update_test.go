@@ -47,7 +47,7 @@ func TestNodeInstallNeverRevivesARevokedDeployKey(t *testing.T) {
 
 	const installed = " host1/etc/honua/git/deploy.key"
 	w.run("touch host1/var/honua/cluster/raft.db; cp " + server.KeyFile + installed)
-	w.run(installNode(1)+"; cmp "+server.KeyFile+installed, "Restored")
+	w.run(installNode(1)+"; cmp "+server.KeyFile+installed, "Kept", "which works")
 
 	w.run("cp " + server.KeyFile + " prod/deploy.key; honua tls renew --dir prod; " + installNode(2))
 	w.run("honua config check --git host2/etc/honua/appsettings.Production.json", "branch main is at")

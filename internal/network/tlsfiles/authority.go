@@ -14,6 +14,7 @@ import (
 	"net"
 	"net/url"
 	"os"
+	"slices"
 	"time"
 )
 
@@ -151,17 +152,45 @@ func (a *Authority) sign(template *x509.Certificate, key crypto.PublicKey, valid
 // Renew reissues a certificate of this CA for the same key, names and roles, and returns it as PEM. The old one may
 // have expired.
 func (a *Authority) Renew(old *x509.Certificate, valid time.Duration) ([]byte, error) {
-	if old.CheckSignatureFrom(a.cert) != nil {
+	if !a.Issued(old) {
 		return nil, fmt.Errorf("%w: another CA issued it", errIssue)
 	}
-	return a.sign(&x509.Certificate{
+	return a.sign(sameNames(old), old.PublicKey, valid)
+}
+
+// Rekey issues a new key, and a certificate with the names and roles of one that another CA may have issued.
+func (a *Authority) Rekey(old *x509.Certificate, valid time.Duration) (Pair, error) {
+	return issue(sameNames(old), a, a.now, valid)
+}
+
+// Issued reports whether this CA has signed a certificate.
+func (a *Authority) Issued(certificate *x509.Certificate) bool { return IssuedBy(certificate, a.cert) }
+
+// IssuedBy reports whether one of the CAs has signed a certificate.
+func IssuedBy(certificate *x509.Certificate, cas ...*x509.Certificate) bool {
+	return slices.ContainsFunc(cas, func(ca *x509.Certificate) bool { return certificate.CheckSignatureFrom(ca) == nil })
+}
+
+// Certificates returns the valid certificates in a PEM file.
+func Certificates(encoded []byte) (found []*x509.Certificate) {
+	for block, rest := pem.Decode(encoded); block != nil; block, rest = pem.Decode(rest) {
+		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
+			found = append(found, certificate)
+		}
+	}
+	return found
+}
+
+// sameNames returns a template with the names, roles and usages of a certificate.
+func sameNames(old *x509.Certificate) *x509.Certificate {
+	return &x509.Certificate{
 		RawSubject:  old.RawSubject,
 		DNSNames:    old.DNSNames,
 		IPAddresses: old.IPAddresses,
 		URIs:        old.URIs,
 		KeyUsage:    old.KeyUsage,
 		ExtKeyUsage: old.ExtKeyUsage,
-	}, old.PublicKey, valid)
+	}
 }
 
 // Write creates both files, the key with mode 0600. It fails if one of them exists, so that a key is never overwritten.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"net"
 	"net/http"
 	"os"
@@ -52,13 +51,7 @@ func certificatesIn(path string) []*x509.Certificate {
 	if err != nil {
 		return nil
 	}
-	var found []*x509.Certificate
-	for block, rest := pem.Decode(data); block != nil; block, rest = pem.Decode(rest) {
-		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
-			found = append(found, cert)
-		}
-	}
-	return found
+	return tlsfiles.Certificates(data)
 }
 
 // Clocks are compared by the Date header of an answer, which has whole seconds.

@@ -147,5 +147,6 @@ func (s *Session) NewStream(ctx context.Context, stream *grpc.StreamDesc, method
 func (s *Session) Close() {
 	if s.connection != nil {
 		s.connection.Close()
+		s.connection = nil
 	}
 }

@@ -1,14 +1,16 @@
 package clusterapply
 
 import (
+	"context"
 	"crypto/sha256"
 	gobuildinfo "debug/buildinfo"
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"path"
-
-	"github.com/honua-io/honua-gitops/internal/buildinfo"
+	"path/filepath"
+	"runtime"
 )
 
 // Binary is a honua binary on the workstation.
@@ -17,8 +19,10 @@ type Binary struct {
 	Digest string
 	// Platform is "os/architecture".
 	Platform string
-	// Version is known only for the running binary, because another one may not run on the workstation.
-	Version string
+	// Size is in bytes.
+	Size int64
+	// Release is known once the binary has run, here or on a host.
+	Release
 }
 
 // ReadBinary describes a file, or fails if it is not a honua binary.
@@ -37,11 +41,12 @@ func ReadBinary(name string) (*Binary, error) {
 		settings[setting.Key] = setting.Value
 	}
 	hash := sha256.New()
-	if _, err := io.Copy(hash, file); err != nil {
+	size, err := io.Copy(hash, file)
+	if err != nil {
 		return nil, err
 	}
 	platform := settings["GOOS"] + "/" + settings["GOARCH"]
-	return &Binary{Path: name, Digest: fmt.Sprintf("%x", hash.Sum(nil)), Platform: platform}, nil
+	return &Binary{Path: name, Digest: fmt.Sprintf("%x", hash.Sum(nil)), Platform: platform, Size: size}, nil
 }
 
 // OwnBinary describes the running binary.
@@ -54,6 +59,30 @@ func OwnBinary() (*Binary, error) {
 	if err != nil {
 		return nil, err
 	}
-	binary.Version = buildinfo.Get().Build()
+	binary.Release = ownRelease()
 	return binary, nil
+}
+
+// RunsHere reports whether the workstation can run the binary.
+func (b *Binary) RunsHere() bool {
+	info, err := os.Stat(b.Path)
+	return err == nil && info.Mode()&0o111 != 0 && b.Platform == runtime.GOOS+"/"+runtime.GOARCH
+}
+
+// Identify runs the binary on the workstation, and sets its Release.
+func (b *Binary) Identify(ctx context.Context) error {
+	name, err := filepath.Abs(b.Path) // or it would be looked up in PATH
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
+	defer cancel()
+	output, err := exec.CommandContext(ctx, name, versionCommand(name)[1:]...).Output()
+	if err == nil {
+		b.Release, err = parseRelease(output)
+	}
+	if err != nil {
+		return fmt.Errorf("%s version: %w", b.Path, err)
+	}
+	return nil
 }

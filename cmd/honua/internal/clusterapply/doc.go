@@ -4,6 +4,6 @@
 // and a Runner executes its steps. No step depends on the memory of an earlier run: the hosts show what is left to do,
 // so an interrupted run is continued by planning again.
 //
-// The rules of the steps are elsewhere. A host's own `honua node install` writes its files, and the cluster's
-// ok-to-stop and rolling restart decide when a node may stop and when it is back.
+// The rules of the steps are elsewhere. On each host, package installer checks and replaces the files, and puts them back
+// if the node does not start. The cluster's ok-to-stop and rolling restart decide when a node may stop and when it is back.
 package clusterapply

@@ -2,7 +2,6 @@ package clusterapply
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -26,14 +25,18 @@ type drift struct {
 	renew bool
 	// keys change in the settings file.
 	keys config.Keys
-	// files are the other files that change.
-	files []string
+	// next has the settings after the change.
+	next *config.Config
+	// files are the other files that change. records has those of which only the host's record does.
+	files, records []string
+	// reload is set if the running process has to read its settings file again.
+	reload bool
 	// restartFor says why the running process is outdated, once the files have changed.
 	restartFor []string
 	ignored    []string
 }
 
-func (d drift) changesFiles() bool { return len(d.keys)+len(d.files) > 0 }
+func (d drift) changesFiles() bool { return len(d.keys)+len(d.files)+len(d.records) > 0 }
 
 // compare finds the drift of an installed node. An error says why the directory cannot manage it. With keepJoin, the
 // node keeps its own list of peers.
@@ -47,7 +50,7 @@ func compare(node Node, keepJoin bool, now time.Time) (d drift, err error) {
 	if err := checkManaged(node, parsed); err != nil {
 		return d, err
 	}
-	d.installed, err = nodearchive.NewInstalled(parsed, host.Settings, host.ReceivedSettings, host.ReceivedNode)
+	d.installed, err = nodearchive.NewInstalled(parsed, host.Settings, host.Received)
 	if err != nil {
 		return d, err
 	}
@@ -61,13 +64,27 @@ func compare(node Node, keepJoin bool, now time.Time) (d drift, err error) {
 		return d, err
 	}
 	d.keys = keys
+	d.next, err = config.Parse(layout.Settings(), next, nextEnviron(node))
+	if err != nil {
+		return d, fmt.Errorf("its settings would be invalid with the variables of %s: %w", nodearchive.Environment, err)
+	}
 	d.compareFiles(node, now)
-	d.ignored, err = archive.IgnoredKeys(next, host.Variables)
+	d.ignored, err = archive.IgnoredKeys(next, nodearchive.VariableNames(nextEnviron(node)))
 	if err != nil {
 		return d, err
 	}
-	d.restartFor, err = restartReasons(host, next)
+	err = d.compareProcess(host, next)
 	return d, err
+}
+
+// nextEnviron returns the variables that a node has after the run.
+func nextEnviron(node Node) []string {
+	content := node.Archive.Files[nodearchive.Environment]
+	if content == nil {
+		content = node.Host.Environment
+	}
+	environ, _ := nodearchive.ParseEnvironment(content) // systemd skips invalid lines too
+	return environ
 }
 
 // checkManaged fails unless the host has this very node, from the directory's CA, in the standard places.
@@ -79,15 +96,14 @@ func checkManaged(node Node, installed *config.Config) error {
 	if installed.Cluster.TLS.CertFile != layout.File(nodearchive.Certificate) {
 		return errors.New("its certificate is not in the standard place: update it with honua node install")
 	}
-	ca, err := leaf(node.Archive.Files[nodearchive.CA])
-	if err != nil {
-		return fmt.Errorf("the directory's %s: %w", nodearchive.CA, err)
-	}
-	trusted := x509.NewCertPool()
-	trusted.AppendCertsFromPEM(node.Host.CA)
-	_, distrust := ca.Verify(x509.VerifyOptions{Roots: trusted, CurrentTime: ca.NotAfter})
+	// During a move to a new CA, the directory has two.
+	cas := tlsfiles.Certificates(node.Archive.Files[nodearchive.CA])
+	trusted := tlsfiles.Certificates(node.Host.CA)
+	trusts := slices.ContainsFunc(cas, func(ca *x509.Certificate) bool {
+		return slices.ContainsFunc(trusted, ca.Equal) || tlsfiles.IssuedBy(ca, trusted...)
+	})
 	certificate, unreadable := leaf(node.Host.Certificate) // a damaged one is replaced
-	if distrust != nil || (unreadable == nil && certificate.CheckSignatureFrom(ca) != nil) {
+	if !trusts || (unreadable == nil && !tlsfiles.IssuedBy(certificate, cas...)) {
 		return errors.New("it belongs to another CA: use that cluster's directory, " +
 			"or move the node to this CA with honua node install, as docs/operations/maintenance.md describes")
 	}
@@ -96,7 +112,7 @@ func checkManaged(node Node, installed *config.Config) error {
 
 func (d *drift) compareFiles(node Node, now time.Time) {
 	files := maps.Clone(node.Archive.Files)
-	sameKey := digestOf(files[nodearchive.Key]) == node.Host.Digests[nodearchive.Key]
+	sameKey := nodearchive.Digest(files[nodearchive.Key]) == node.Host.Digests[nodearchive.Key]
 	if sameKey && hostCertificateIsNewer(node) {
 		d.certificate = node.Host.Certificate
 		files[nodearchive.Certificate] = d.certificate
@@ -105,16 +121,44 @@ func (d *drift) compareFiles(node Node, now time.Time) {
 	if d.renew {
 		d.certificate = nil
 	}
-	for _, name := range comparedFiles() {
-		differs := files[name] != nil && digestOf(files[name]) != node.Host.Digests[name]
+	for _, name := range ComparedFiles(node.Archive) {
+		differs := files[name] != nil && nodearchive.Digest(files[name]) != node.Host.Digests[name]
 		if differs || (d.renew && name == nodearchive.Certificate) {
 			d.files = append(d.files, name)
 		}
 	}
-	// The host's copy is the baseline of the next run, so it follows even if no key changes.
-	if len(d.keys) == 0 && !bytes.Equal(files[nodearchive.SharedSettings], node.Host.ReceivedSettings) {
-		d.files = append(d.files, nodearchive.SharedSettings)
+	d.files = append(d.files, node.Archive.Deletes(d.installed)...)
+	// The host's records are the baseline of the next run, so they follow even if nothing else changes.
+	if len(d.keys) == 0 && !bytes.Equal(files[nodearchive.SharedSettings], node.Host.Received.Settings) {
+		d.records = append(d.records, nodearchive.SharedSettings)
 	}
+	for _, name := range d.otherDigests(node) {
+		if !slices.Contains(d.files, name) {
+			d.records = append(d.records, name)
+		}
+	}
+}
+
+// ComparedFiles returns the files of an archive that are installed as they are, and compared by their digests.
+func ComparedFiles(archive *nodearchive.Archive) []string {
+	return append(slices.Sorted(maps.Keys(archive.Digests())), nodearchive.Certificate, nodearchive.Key, nodearchive.GossipKey)
+}
+
+// otherDigests returns the Git files and extra files in which the directory differs from the node's last archive. If the
+// node has no record of that, its installed files stand in.
+func (d drift) otherDigests(node Node) (names []string) {
+	offered, received := node.Archive.Digests(), d.installed.Digests
+	all := maps.Clone(offered)
+	maps.Copy(all, received)
+	if received == nil {
+		received = node.Host.Digests
+	}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if offered[name] != received[name] {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func hostCertificateIsNewer(node Node) bool {
@@ -139,31 +183,37 @@ func renewalDue(certificate *x509.Certificate, archive *nodearchive.Archive, now
 	return err == nil && ca.NotAfter.After(certificate.NotAfter) && certificate.NotAfter.Sub(now) <= lifetime/3
 }
 
-// restartReasons compares the next settings with those of the process, and not with the file. An interrupted run, or
-// honua node install, may have changed the file already.
-func restartReasons(host Host, next []byte) (reasons []string, err error) {
+// compareProcess compares the next files with those that the process has loaded, and not with the installed ones. An
+// interrupted run, or honua node install, may have changed those already.
+func (d *drift) compareProcess(host Host, next []byte) error {
 	if host.Service != Running {
-		return nil, nil
+		return nil
 	}
 	if host.RunsOldBinary {
-		reasons = append(reasons, "its new binary")
+		d.restartFor = append(d.restartFor, newBinary)
 	}
+	extra := slices.DeleteFunc(slices.Clone(d.files), func(name string) bool { return !nodearchive.IsExtra(name) })
+	d.restartFor = append(d.restartFor, slices.Compact(slices.Sorted(slices.Values(append(extra, host.NotLoaded...))))...)
 	if host.LoadedSettings == nil {
-		return append(reasons, "a settings file that has changed since its start"), nil
+		d.restartFor = append(d.restartFor, "a settings file that has changed since its start")
+		return nil
 	}
 	loaded, loadedErr := config.ReadKeys("the loaded settings", host.LoadedSettings)
 	wanted, wantedErr := config.ReadKeys("the next settings", next)
-	keys := loaded.Changes(wanted).Where(config.Key.NeedsRestart)
-	return append(reasons, keys.Names()...), errors.Join(loadedErr, wantedErr)
+	keys := loaded.Changes(wanted)
+	d.restartFor = append(d.restartFor, keys.Where(config.Key.NeedsRestart).Names()...)
+	// A reload also tells the cluster that shared keys in the file are no new edit, which it would follow after a restart.
+	d.reload = len(slices.Concat(keys, d.keys).Of(config.ClassReload, config.ClassShared)) > 0
+	return errors.Join(loadedErr, wantedErr)
 }
 
-// fromElsewhere reports whether a host last received settings that this directory never had.
+// newBinary is a reason for a restart.
+const newBinary = "its new binary"
+
+// fromElsewhere reports whether a host last received settings or files that this directory never had.
 func (d drift) fromElsewhere(node Node) bool {
-	revision := d.installed.Revision()
-	known := revision == node.Archive.Revision() || slices.Contains(node.Revisions, revision)
-	return node.Host.ReceivedSettings != nil && !known
+	known := d.installed.Has(node.Archive.Revision()) || slices.ContainsFunc(node.Revisions, d.installed.Has)
+	return node.Host.Received.Settings != nil && !known
 }
 
 func leaf(encoded []byte) (*x509.Certificate, error) { return tlsfiles.Pair{Cert: encoded}.Leaf() }
-
-func digestOf(content []byte) string { return fmt.Sprintf("%x", sha256.Sum256(content)) }

@@ -16,6 +16,7 @@ import (
 type Facts struct {
 	Now       time.Time
 	Request   Request
+	Caller    Caller
 	Directory Directory
 	Nodes     []Node
 	// Cluster is nil if no leader responds. ClusterError then says why.
@@ -31,7 +32,7 @@ type Request struct {
 	SkipHostCheck bool
 	// Upgrade is the binary that all nodes should run, or nil.
 	Upgrade *Binary
-	// Own is the running binary, which new nodes get without Upgrade.
+	// Own is the running binary. New nodes get it without Upgrade, and it performs the steps on hosts whose own cannot.
 	Own *Binary
 }
 
@@ -45,6 +46,9 @@ type Directory struct {
 	// GossipKey is a fingerprint.
 	GossipKey string
 	Shared    view.Settings
+	// NextCA and SwitchedCA are as in package clusterdir.
+	NextCA     []byte
+	SwitchedCA bool
 }
 
 // Node is a node of the directory, with the report of its host.
@@ -80,7 +84,11 @@ type Cluster struct {
 	Quorum stopcheck.Cluster
 	// Servers are in the order of a rolling restart.
 	Servers []view.Server
-	Shared  view.Settings
+	// Format is the format in effect.
+	Format uint32
+	// Unserved describes the layers that a node cannot serve, by node.
+	Unserved map[string][]string
+	Shared   view.Settings
 	// Weakened describes the controls that the directory's shared settings would weaken.
 	Weakened              []string
 	RepositoryUnconfirmed bool
@@ -94,6 +102,13 @@ func (c *Cluster) server(name string) *view.Server {
 		return &c.Servers[i]
 	}
 	return nil
+}
+
+func (c *Cluster) unserved(name string) []string {
+	if c == nil {
+		return nil
+	}
+	return c.Unserved[name]
 }
 
 func (c *Cluster) position(name string) int {

@@ -1,32 +1,42 @@
 package clusterapply
 
 import (
-	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
-	"os"
 	"slices"
-	"strings"
 	"sync"
+	"time"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/installer"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// Fleet is the hosts of a cluster directory.
+// Fleet is the hosts of a cluster directory, with one SSH connection to each.
 type Fleet struct {
-	ssh SSH
-	// hosts has the host of each node.
-	hosts map[string]string
-	locks map[string]*hostLock
-	// unreachable has the hosts that could not be locked. They stay out of the run, even if they come back.
+	machines map[string]*machine
+	// unreachable has the nodes whose hosts could not be logged in to. They stay out of the run, even if they come back.
 	unreachable map[string]error
+	lease       time.Duration
 }
 
-// NewFleet fails if nodes share a host. The caller calls Close.
-func NewFleet(ssh SSH, nodes []nodearchive.Node) (*Fleet, error) {
-	f := &Fleet{ssh: ssh, hosts: map[string]string{}, locks: map[string]*hostLock{}, unreachable: map[string]error{}}
+// machine is a host to which a session is open.
+type machine struct {
+	*session
+	locked bool
+	// uploaded has the digest of each binary that this run has uploaded, by path.
+	uploaded map[string]string
+	// installer is the path of the binary that performs the steps, once the first step has chosen it.
+	installer string
+}
+
+// Connect logs in to the hosts one after another, because each ssh may ask for a passphrase on the terminal. It fails if
+// nodes share a host. The caller calls Close.
+func Connect(ctx context.Context, ssh SSH, nodes []nodearchive.Node) (*Fleet, error) {
 	owners := map[string]string{}
 	for _, node := range nodes {
 		if other := owners[node.Host]; other != "" {
@@ -34,133 +44,139 @@ func NewFleet(ssh SSH, nodes []nodearchive.Node) (*Fleet, error) {
 				"install them with honua node install --root", other, node.Name, node.Host)
 		}
 		owners[node.Host] = node.Name
-		f.hosts[node.Name] = node.Host
+	}
+	f := &Fleet{machines: map[string]*machine{}, unreachable: map[string]error{}, lease: ssh.lease}
+	for _, node := range nodes {
+		opened, err := ssh.open(ctx, node.Host)
+		switch {
+		case errors.Is(err, errUnreachable):
+			f.unreachable[node.Name] = err
+		case err != nil:
+			f.Close()
+			return nil, err
+		default:
+			f.machines[node.Name] = &machine{session: opened, uploaded: map[string]string{}}
+		}
 	}
 	return f, nil
 }
 
+// Close ends the sessions, which releases the locks.
+func (f *Fleet) Close() {
+	var closed sync.WaitGroup
+	for _, m := range f.machines {
+		closed.Go(m.close)
+	}
+	closed.Wait()
+}
+
 // Lock keeps other runs off all reachable hosts. It takes them in one order, so that one of two runs gets them all.
-func (f *Fleet) Lock(ctx context.Context) error {
-	for _, node := range slices.Sorted(maps.Keys(f.hosts)) {
-		lock, err := f.ssh.lock(ctx, f.hosts[node])
-		switch {
-		case errors.Is(err, errUnreachable):
-			f.unreachable[node] = err
-		case err != nil:
+func (f *Fleet) Lock(ctx context.Context, progress io.Writer) error {
+	for _, node := range slices.Sorted(maps.Keys(f.machines)) {
+		if err := f.machines[node].lock(ctx, f.lease, progress); err != nil {
 			return err
-		default:
-			f.locks[node] = lock
 		}
 	}
 	return nil
 }
 
-// Close releases the locks.
-func (f *Fleet) Close() {
-	var released sync.WaitGroup
-	for _, lock := range f.locks {
-		released.Go(lock.release)
+// lock waits for longer than a lease, so that it outlasts a run that has lost its connection.
+func (m *machine) lock(ctx context.Context, lease time.Duration, progress io.Writer) error {
+	const heldByOther = 1 // the exit status of flock
+	patience := lease + lease/4
+	deadline := time.Now().Add(patience)
+	for attempt := 0; ; attempt++ {
+		response, err := m.run(ctx, command{args: []string{"flock", "-n", "8"}})
+		switch {
+		case err != nil:
+			return err
+		case response.Status == 0:
+			m.locked = true
+			return nil
+		case response.Status != heldByOther || len(response.Stderr) > 0:
+			return fmt.Errorf("%s cannot be locked: %s", m.host, cleanOutput(string(response.Stderr)))
+		case attempt == 0:
+			fmt.Fprintf(progress, "Waiting up to %s for the lock on %s, which another honua cluster apply holds.\n", patience, m.host)
+		case time.Now().After(deadline):
+			return fmt.Errorf("%s %w; try again when that has finished", m.host, errLocked)
+		}
+		if !clock.Sleep(ctx, lease/60) {
+			return context.Cause(ctx)
+		}
 	}
-	released.Wait()
 }
 
-// Inspect returns the report of each node's host, and changes nothing.
-func (f *Fleet) Inspect(ctx context.Context) (map[string]Host, error) {
-	nodes := slices.Sorted(maps.Keys(f.hosts))
+// Inspect returns the report of each node's host, and changes nothing. files names the files of an archive whose digests
+// are wanted.
+func (f *Fleet) Inspect(ctx context.Context, files []string) (map[string]Host, error) {
+	nodes := slices.Sorted(maps.Keys(f.machines))
 	reports := make([]Host, len(nodes))
 	errs := make([]error, len(nodes))
 	var inspected sync.WaitGroup
 	for i, node := range nodes {
-		inspected.Go(func() { reports[i], errs[i] = f.inspect(ctx, node) })
+		inspected.Go(func() { reports[i], errs[i] = inspect(ctx, f.machines[node], files) })
 	}
 	inspected.Wait()
 	hosts := map[string]Host{}
+	for node, err := range f.unreachable {
+		hosts[node] = Host{Unreachable: err.Error()}
+	}
 	for i, node := range nodes {
+		if errors.Is(errs[i], errUnreachable) {
+			reports[i] = Host{Unreachable: errs[i].Error()}
+			errs[i] = nil
+		} else if errs[i] != nil {
+			errs[i] = fmt.Errorf("the host of %s cannot be inspected: %w", node, errs[i])
+		}
 		hosts[node] = reports[i]
 	}
 	return hosts, errors.Join(errs...)
 }
 
-func (f *Fleet) inspect(ctx context.Context, node string) (Host, error) {
-	args := []string{"inspect"}
-	for _, name := range comparedFiles() {
-		args = append(args, nodearchive.Layout{}.File(name))
+// lockedMachine returns a node's host, if this run may change it. Each command then also proves that the lock is still
+// held, because it needs the session that holds it.
+func (f *Fleet) lockedMachine(node string) (*machine, error) {
+	m := f.machines[node]
+	if m == nil || !m.locked {
+		return nil, fmt.Errorf("this run does not hold the lock on the host of %s", node)
 	}
-	var output []byte
-	err := f.unreachable[node]
-	if err == nil {
-		output, _, err = f.ssh.run(ctx, f.hosts[node], nil, args...)
-	}
-	if errors.Is(err, errUnreachable) {
-		return Host{Unreachable: strings.Join(strings.Fields(err.Error()), " ")}, nil
-	}
+	return m, nil
+}
+
+// Perform has the installer on a node's host perform a request. The request travels on standard input.
+func (f *Fleet) Perform(ctx context.Context, node string, request installer.Request) (response installer.Response, err error) {
+	m, err := f.lockedMachine(node)
 	if err != nil {
-		return Host{}, err
+		return response, err
 	}
-	host, err := parseHost(output)
+	input, err := json.Marshal(request)
 	if err != nil {
-		return Host{}, fmt.Errorf("%s: %w", f.hosts[node], err)
+		return response, err
 	}
-	return host, nil
-}
-
-// Upload copies a binary to a node's host, where Change can put it in place.
-func (f *Fleet) Upload(ctx context.Context, node string, binary *Binary) error {
-	if err := f.checkLock(node); err != nil {
-		return err
-	}
-	file, err := os.Open(binary.Path)
+	output, err := m.outputOf(ctx, command{
+		args: []string{m.installer, "node", installer.StepCommand}, input: input,
+		purpose: fmt.Sprintf("finish the operation %q", request.Operation), timeout: 2*installer.StepTimeout + commandTimeout,
+	})
 	if err != nil {
-		return err
+		return response, err
 	}
-	defer file.Close() //nolint:errcheck // it was only read
-	_, _, err = f.ssh.run(ctx, f.hosts[node], file, "upload", binary.Digest)
-	return err
+	if err := json.Unmarshal(output, &response); err != nil {
+		return response, fmt.Errorf("the response of %s is damaged: %w", m.host, err)
+	}
+	if response.Error != "" {
+		return response, fmt.Errorf("on %s: %s", m.host, cleanOutput(response.Error))
+	}
+	if request.Operation == installer.Apply && request.Binary {
+		delete(m.uploaded, installer.UploadedBinary) // it was renamed
+	}
+	return response, nil
 }
 
-// Change performs a step on its host in one command, and returns the messages of `honua node install`. The archive
-// travels on standard input, and is never stored there.
-func (f *Fleet) Change(ctx context.Context, step Step, archive *nodearchive.Archive) (string, error) {
-	if err := f.checkLock(step.Node); err != nil {
-		return "", err
+// outputOf returns the standard output of a command that succeeds.
+func (s *session) outputOf(ctx context.Context, c command) ([]byte, error) {
+	response, err := s.run(ctx, c)
+	if err == nil && response.Status != 0 {
+		err = fmt.Errorf("%s failed on %s (exit status %d): %s", c.args[0], s.host, response.Status, cleanOutput(string(response.Stderr)))
 	}
-	var input bytes.Buffer
-	if step.install {
-		if err := archive.Encode(&input); err != nil {
-			return "", err
-		}
-	}
-	_, messages, err := f.ssh.run(ctx, f.hosts[step.Node], &input, changeArguments(step)...)
-	return messages, err
-}
-
-func changeArguments(step Step) []string {
-	args := []string{"change"}
-	for _, word := range []struct {
-		text   string
-		wanted bool
-	}{
-		{"stop", step.stop},
-		{"swap", step.binary != nil},
-		{"expect-reload", step.reload},
-		{"install", step.install},
-		{"reload", step.reload},
-		{"restart", step.restart},
-		{"--", true},
-		{"--new-cluster", step.founds},
-		{"--paused", step.paused},
-		{"--skip-host-check", step.skipHostCheck},
-	} {
-		if word.wanted {
-			args = append(args, word.text)
-		}
-	}
-	return args
-}
-
-func (f *Fleet) checkLock(node string) error {
-	if lock := f.locks[node]; lock == nil || !lock.held() {
-		return fmt.Errorf("the connection that held the lock on %s was lost", f.hosts[node])
-	}
-	return nil
+	return response.Stdout, err
 }

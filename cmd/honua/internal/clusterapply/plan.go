@@ -30,6 +30,8 @@ const (
 	Restart Action = "restart"
 	// Wait waits until nodes have joined the cluster.
 	Wait Action = "wait"
+	// RotateCA is a phase of the move to a new CA.
+	RotateCA Action = "rotate-ca"
 )
 
 // Step is one change. It names keys and files, and never has their values.
@@ -42,18 +44,25 @@ type Step struct {
 	Files       []string `json:"files,omitempty"`
 	Done        bool     `json:"done"`
 
-	// What happens on the host, in this order.
-	stop                     bool
-	binary                   *Binary
-	install, reload, restart bool
-	// The flags of honua node install.
-	founds, paused, skipHostCheck bool
+	// binary replaces the host's, unless it is nil.
+	binary *Binary
+	// installer is set for the first step of each host.
+	installer installerSource
+	// These are as in installer.Request.
+	unit, reload, restart, founds, paused, skipHostCheck bool
+	trust                                                []byte
+	// certificateOnly holds back the other files of the archive.
+	certificateOnly bool
+	phase           caPhase
 	// These replace parts of the directory's archive, if they are set.
 	join        []string
 	certificate []byte
 	// awaits has the nodes that must have joined the cluster when the step ends.
 	awaits []string
 }
+
+// onHost reports whether the step changes a host.
+func (s Step) onHost() bool { return s.Node != "" && s.Action != Renew }
 
 // Finding is something that a run does not change, with what a person can do about it.
 type Finding struct {
@@ -97,6 +106,7 @@ func NewPlan(facts *Facts) Plan {
 	}
 	p.compareNodes()
 	p.checkUpgrade()
+	p.checkCaller()
 	if admin := p.Directory.Admin; admin != nil && renewalDue(admin, p.Nodes[0].Archive, p.Now) {
 		p.renew(clusterdir.Admin)
 	}
@@ -108,6 +118,9 @@ func NewPlan(facts *Facts) Plan {
 		p.planFounding()
 	}
 	p.orderSteps()
+	p.planCARotation()
+	p.planUploads()
+	p.reportMixedVersions()
 	slices.Sort(p.Warnings)
 	p.Warnings = slices.Compact(p.Warnings)
 	if len(p.Conflicts) > 0 {
@@ -130,6 +143,18 @@ func (p *planner) compareNodes() {
 		}
 		p.drifts[node.name()] = d
 		p.Warnings = append(p.Warnings, d.ignored...)
+		p.warnOfLostVariables(node)
+	}
+}
+
+// warnOfLostVariables names the variables that a host loses when the directory's honua.env replaces its own.
+func (p *planner) warnOfLostVariables(node Node) {
+	own, _ := nodearchive.ParseEnvironment(node.Host.Environment) // systemd skips invalid lines too
+	kept := nodearchive.VariableNames(nextEnviron(node))
+	lost := slices.DeleteFunc(nodearchive.VariableNames(own), func(name string) bool { return slices.Contains(kept, name) })
+	if len(lost) > 0 && p.selected(node) {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("%s loses the variables %s, which the directory's %s lacks",
+			node.name(), strings.Join(lost, ", "), nodearchive.Environment))
 	}
 }
 

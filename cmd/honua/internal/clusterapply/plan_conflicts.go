@@ -22,10 +22,11 @@ func (p *planner) checkDirectoryIsCurrent() {
 		replacesGossipKey = replacesGossipKey || slices.Contains(d.files, nodearchive.GossipKey)
 		// planSharedSettings compares the shared keys with the cluster, which knows better than a file.
 		keys := d.keys.Where(func(key config.Key) bool { return key.NeedsRestart() || key.Class == config.ClassReload })
-		if len(keys) > 0 && d.fromElsewhere(node) {
-			p.conflict("outdated_directory", node.name(), "it has received settings that this directory never had, "+
+		if differences := append(keys.Names(), d.otherDigests(node)...); len(differences) > 0 && d.fromElsewhere(node) {
+			p.conflict("outdated_directory", node.name(), "it has received settings or files that this directory never had, "+
 				"and they differ in %s. Use the current copy of the directory. Or else copy the host's %s to settings.json, "+
-				"correct nodes.json, apply that, and make your change again", keys, nodearchive.Layout{}.ReceivedSettings())
+				"copy the other files from /etc/honua, correct nodes.json, apply that, and make your change again",
+				strings.Join(differences, ", "), nodearchive.Layout{}.ReceivedSettings())
 		}
 		if slices.Contains(d.files, nodearchive.Key) && !d.renew && hostCertificateIsNewer(node) {
 			p.conflict("outdated_directory", node.name(), "it has a newer key than this directory. "+

@@ -1,12 +1,15 @@
 package clusterapply
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/installer"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/view"
 )
 
 // planNodes plans the steps of each node of an existing cluster.
@@ -24,12 +27,18 @@ func (p *planner) planNodes() {
 		p.awaitTogether()
 		return
 	}
-	for _, server := range p.Cluster.Servers {
-		if !p.hasNode(server.ID) {
-			p.skip("unlisted", server.ID, "it is a member, but the directory lacks it. Remove it with honua cluster remove %s, "+
-				"or add it with honua cluster add-node --dir %s %[1]s=%[3]s", server.ID, p.quotedPath(), server.GRPCAddress)
-		}
+	for _, server := range p.unlistedMembers() {
+		p.skip("unlisted", server.ID, "it is a member, but the directory lacks it. Remove it with honua cluster remove %s, "+
+			"or add it with honua cluster add-node --dir %s %[1]s=%[3]s", server.ID, p.quotedPath(), server.GRPCAddress)
 	}
+}
+
+// unlistedMembers returns the members that the directory lacks.
+func (p *planner) unlistedMembers() []view.Server {
+	if p.Cluster == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(p.Cluster.Servers), func(server view.Server) bool { return p.hasNode(server.ID) })
 }
 
 // planUnlessRunning handles every node but a running member, for which it returns true. Guards come first.
@@ -60,7 +69,6 @@ func (p *planner) planUnlessRunning(node Node) (running bool) {
 		p.block("no_leader", name, "its shared settings or its gossip key would change, which needs a leader to compare them with")
 	case host.Service != Running || p.removed(node):
 		step := p.nodeStep(Start, node, "start")
-		step.install = true // this also enables the unit
 		step.restart = host.Service != Stopped
 		step.awaits = []string{name}
 		p.Steps = append(p.Steps, step)
@@ -71,39 +79,87 @@ func (p *planner) planUnlessRunning(node Node) (running bool) {
 }
 
 func (p *planner) planRunning(node Node) {
-	d := p.drifts[node.name()]
+	name := node.name()
+	d := p.drifts[name]
+	p.reportUnit(node)
 	reasons := d.restartFor
 	if p.upgradeFor(node) != nil {
-		reasons = append([]string{"its new binary"}, reasons...)
-		reasons = slices.Compact(reasons)
+		reasons = slices.Compact(append([]string{newBinary}, reasons...))
+	}
+	if p.repairsUnit(node) {
+		reasons = append(slices.Clone(reasons), unitName)
 	}
 	if len(reasons) > 0 {
-		obstacle := p.restartObstacle(node.name())
-		if obstacle == "" {
-			step := p.nodeStep(Restart, node, "restart")
-			step.restart = true
-			if step.binary == nil && !step.install {
-				step.Description = "restart for " + strings.Join(reasons, ", ")
-			}
-			p.Steps = append(p.Steps, step)
-			return
-		}
-		// Its files change all the same, because certificates and credentials need no restart.
-		p.block("restart_blocked", node.name(), "it needs a restart for %s, but %s", strings.Join(reasons, ", "), obstacle)
+		p.planRestart(node, strings.Join(reasons, ", "))
+		return
 	}
-	// A reload also tells the cluster that shared keys in the file are no new edit, which it would follow after a restart.
-	reload := node.Host.ReloadPending || len(d.keys.Of(config.ClassReload, config.ClassShared)) > 0
-	if !d.changesFiles() && !reload {
+	for _, problem := range p.Cluster.unserved(name) {
+		p.skip("unserved", name, "%s", problem)
+	}
+	enables := node.Host.Disabled && p.named(node)
+	if !d.changesFiles() && !d.reload && !enables {
 		p.warnOfRole(node)
 		return
 	}
 	step := p.filesStep(Update, node)
-	step.reload = reload
-	step.Description = describe(step, "")
-	if reload {
-		step.Description = describe(step, "reload")
+	step.reload = d.reload
+	var verbs []string
+	if enables {
+		verbs = append(verbs, "enable the unit")
 	}
+	if d.reload {
+		verbs = append(verbs, "reload")
+	}
+	step.Description = describe(node, step, verbs...)
 	p.Steps = append(p.Steps, step)
+}
+
+// planRestart installs a node's files only together with the restart that they need. Otherwise they would take effect at
+// the next reboot, when nobody watches, and on all nodes at once.
+func (p *planner) planRestart(node Node, reasons string) {
+	obstacle := p.restartObstacle(node.name())
+	if obstacle == "" {
+		step := p.nodeStep(Restart, node, "restart")
+		step.restart = true
+		if step.binary == nil && len(step.Keys)+len(step.Files) == 0 {
+			step.Description = "restart for " + reasons
+		}
+		p.Steps = append(p.Steps, step)
+		return
+	}
+	p.block("restart_blocked", node.name(), "it needs a restart for %s, but %s. Its files stay as they are until then", reasons, obstacle)
+	// A certificate for the same key and host needs no restart, and may be what the cluster needs to get a leader.
+	d := p.drifts[node.name()]
+	sameHost := d.installed.Node.Host == node.Archive.Node.Host
+	if sameHost && slices.Contains(d.files, nodearchive.Certificate) && !slices.Contains(d.files, nodearchive.Key) {
+		if d.renew {
+			p.renew(node.name())
+		}
+		step := Step{Action: Update, Node: node.name(), Files: []string{nodearchive.Certificate}, certificateOnly: true}
+		step.Description = describe(node, step)
+		p.Steps = append(p.Steps, step)
+	}
+}
+
+// repairsUnit reports whether the run replaces an edited unit. Somebody may rely on the edit, so the node must be named.
+func (p *planner) repairsUnit(node Node) bool {
+	return node.Host.UnitEdited && !node.Host.Packaged && p.named(node)
+}
+
+// reportUnit reports a unit that the run leaves disabled or edited.
+func (p *planner) reportUnit(node Node) {
+	name, host := node.name(), node.Host
+	if host.Disabled && !p.named(node) {
+		p.skip("unit_disabled", name, "its systemd unit is disabled, so it would not start after a reboot. Enable it with: %s", p.command(name))
+	}
+	if !host.UnitEdited || p.repairsUnit(node) {
+		return
+	}
+	remedy := "restore the unit with: " + p.command(name)
+	if host.Packaged {
+		remedy = "delete " + installer.LocalUnit
+	}
+	p.skip("unit_edited", name, "its systemd unit was edited. Move the changes that you need to a drop-in, and %s", remedy)
 }
 
 // restartObstacle says why a node cannot be restarted in this run, or returns "". A voter that merely lags is no
@@ -142,8 +198,8 @@ func (p *planner) filesStep(action Action, node Node) Step {
 	}
 	p.warnOfRole(node)
 	return Step{
-		Action: action, Node: node.name(), Keys: d.keys.Names(), Files: d.files,
-		install: d.changesFiles(), skipHostCheck: p.Request.SkipHostCheck, join: d.join, certificate: d.certificate,
+		Action: action, Node: node.name(), Keys: d.keys.Names(), Files: slices.Concat(d.files, d.records),
+		skipHostCheck: p.Request.SkipHostCheck, join: d.join, certificate: d.certificate,
 	}
 }
 
@@ -151,7 +207,8 @@ func (p *planner) filesStep(action Action, node Node) Step {
 func (p *planner) nodeStep(action Action, node Node, verb string) Step {
 	step := p.filesStep(action, node)
 	step.binary = p.upgradeFor(node)
-	step.Description = describe(step, verb)
+	step.unit = p.repairsUnit(node) || (step.binary != nil && !node.Host.UnitEdited)
+	step.Description = describe(node, step, verb)
 	return step
 }
 
@@ -162,14 +219,17 @@ func (p *planner) installStep(node Node) Step {
 	step := Step{Action: Install, Node: node.name(), skipHostCheck: p.Request.SkipHostCheck}
 	if node.Host.installed() {
 		step = p.filesStep(Install, node)
-		step.stop = node.Host.Service != Stopped // it waits for a cluster with its old settings
+		step.restart = node.Host.Service != Stopped // it waits for a cluster with its old settings
 	} else if needsCertificate(node.Archive, node.Archive.Files[nodearchive.Certificate], p.Now) {
 		p.renew(node.name())
 	}
-	step.install = true
 	step.binary = p.binaryToInstall(node)
 	step.paused = p.Request.NewCluster && !node.Host.HasState
-	step.Description = "install a " + node.Archive.Node.Role() + " on " + node.Archive.Node.Host
+	version := node.Host.Version
+	if step.binary != nil {
+		version = step.binary.Version
+	}
+	step.Description = "install a " + node.Archive.Node.Role() + " on " + node.Archive.Node.Host + " (" + version + ")"
 	return step
 }
 
@@ -197,17 +257,14 @@ func (p *planner) runsElsewhere(node Node) string {
 	return server.GRPCAddress
 }
 
-// describe lists what a step changes, followed by a verb if there is one.
-func describe(step Step, verb string) string {
+// describe lists what a step changes, followed by verbs.
+func describe(node Node, step Step, verbs ...string) string {
 	var parts []string
 	if step.binary != nil {
-		parts = append(parts, "upgrade to "+step.binary.Path)
+		parts = append(parts, "replace the binary ("+cmp.Or(node.Host.Version, "unknown")+" -> "+step.binary.Version+")")
 	}
 	if changed := slices.Concat(step.Keys, step.Files); len(changed) > 0 {
 		parts = append(parts, "update "+strings.Join(changed, ", "))
 	}
-	if verb != "" {
-		parts = append(parts, verb)
-	}
-	return strings.Join(parts, "; ")
+	return strings.Join(append(parts, verbs...), "; ")
 }

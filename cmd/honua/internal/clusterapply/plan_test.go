@@ -1,6 +1,7 @@
 package clusterapply
 
 import (
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
 	"github.com/honua-io/honua-gitops/internal/health/stopcheck"
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
+	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	"github.com/honua-io/honua-gitops/internal/view"
 )
 
@@ -38,15 +40,25 @@ func shared(historyLimit uint32) view.Settings {
 	return view.Settings{GitOps: view.GitOps{HistoryLimit: historyLimit, Environments: environments}}
 }
 
+func testBinary(name, version string) *Binary {
+	release := Release{Version: version, OldestFormat: 12, NewestFormat: 13, PerformsSteps: true}
+	return &Binary{Path: name, Digest: name, Platform: "linux/amd64", Size: 60 << 20, Release: release}
+}
+
+func adminCaller(certificate *x509.Certificate) Caller {
+	return Caller{Name: "alice", Authentication: "certificate", Certificate: certificate, FromDirectory: true}
+}
+
 func newSite() *site {
 	now := time.Now()
 	s := &site{ca: must(tlsfiles.NewAuthority("test", now.Add(-400*day), 3650*day))}
 	s.Facts = &Facts{
 		Now:       now,
-		Request:   Request{Own: &Binary{Path: "own", Digest: "own", Platform: "linux/amd64", Version: "1.0.0"}},
+		Request:   Request{Own: testBinary("own", "1.0.0")},
 		Directory: Directory{Path: "prod", GossipKey: "key", Shared: shared(200)},
-		Cluster:   &Cluster{Shared: shared(200), GossipKeys: []string{"key"}, PrimaryKeys: []string{"key"}},
+		Cluster:   &Cluster{Shared: shared(200), Format: 13, GossipKeys: []string{"key"}, PrimaryKeys: []string{"key"}},
 	}
+	s.Caller = adminCaller(must(must(s.issuer(0).IssueClient("alice", day, tlsfiles.RoleURI("honua", "admin", "*"))).Leaf()))
 	s.Cluster.Quorum.HasLeader = true
 	for i := 1; i <= 3; i++ {
 		node := nodearchive.Node{Name: fmt.Sprint("n", i), Host: fmt.Sprint("192.0.2.", i), Port: 7700, BootstrapExpect: 1}
@@ -72,7 +84,7 @@ func (s *site) issuer(age time.Duration) *tlsfiles.Authority {
 }
 
 func (s *site) addMember(name, address string) {
-	s.Cluster.Servers = append(s.Cluster.Servers, view.Server{ID: name, GRPCAddress: address, Voter: true, Started: &view.Time{}})
+	s.Cluster.Servers = append(s.Cluster.Servers, view.Server{ID: name, GRPCAddress: address, Voter: true, Format: 13, Started: &view.Time{}})
 	s.Cluster.Quorum.Members = append(s.Cluster.Quorum.Members, stopcheck.Member{ID: name, Voter: true, Replication: stopcheck.Current})
 }
 
@@ -81,15 +93,36 @@ func (s *site) host(n int) *Host { return &s.Nodes[n-1].Host }
 // install gives a host the directory's present files.
 func (s *site) install(n int) {
 	archive := s.Nodes[n-1].Archive
-	settings := must(archive.Settings(nodearchive.Layout{}))
-	*s.host(n) = Host{
-		Platform: "linux/amd64", Systemd: true, Service: Running, HasState: true, BinaryDigest: "own", Version: "1.0.0",
-		Settings: settings, LoadedSettings: settings, ReceivedSettings: archive.Files[nodearchive.SharedSettings],
-		ReceivedNode: must(json.Marshal(archive.Node)),
-		CA:           s.ca.Cert, Certificate: archive.Files[nodearchive.Certificate], Digests: map[string]string{},
+	host := emptyHost()
+	host.Service = Running
+	host.HasState = true
+	host.BinaryDigest = "own"
+	host.Release = testBinary("own", "1.0.0").Release
+	host.CA = s.ca.Cert
+	host.receive(archive, must(archive.Settings(nodearchive.Layout{})))
+	*s.host(n) = host
+}
+
+// receive gives a host the files of an archive, and a process that has loaded them.
+func (h *Host) receive(archive *nodearchive.Archive, settings []byte) {
+	h.Settings = settings
+	h.LoadedSettings = settings
+	h.Received = nodearchive.Received{
+		Settings: archive.Files[nodearchive.SharedSettings], Node: must(json.Marshal(archive.Node)), Digests: must(json.Marshal(archive.Digests())),
 	}
+	h.Certificate = archive.Files[nodearchive.Certificate]
+	h.Environment = archive.Files[nodearchive.Environment]
+	h.Digests = map[string]string{}
 	for name, content := range archive.Files {
-		s.host(n).Digests[name] = digestOf(content)
+		h.Digests[name] = nodearchive.Digest(content)
+	}
+}
+
+// runsFormat makes the cluster one of an earlier release.
+func (s *site) runsFormat(format uint32) {
+	s.Cluster.Format = format
+	for i := range s.Cluster.Servers {
+		s.Cluster.Servers[i].Format = format
 	}
 }
 
@@ -104,10 +137,14 @@ func (s *site) edit(more string) { s.setFile(nodearchive.SharedSettings, setting
 // applyElsewhere installs settings from another copy of the directory.
 func (s *site) applyElsewhere(more string) {
 	s.edit(more)
+	s.installAll()
+	s.edit("")
+}
+
+func (s *site) installAll() {
 	for n := 1; n <= 3; n++ {
 		s.install(n)
 	}
-	s.edit("")
 }
 
 // down makes the cluster miss a node, and gives it another host.
@@ -129,7 +166,9 @@ func (s *site) remove(n int) {
 	s.Cluster.Quorum.Members = slices.Delete(s.Cluster.Quorum.Members, n-1, n)
 }
 
-func emptyHost() Host { return Host{Platform: "linux/amd64", Systemd: true} }
+func emptyHost() Host {
+	return Host{Platform: "linux/amd64", Systemd: true, Disk: diskspace.Space{Free: 10 << 30, Size: 20 << 30}}
+}
 
 func (s *site) loseAll() {
 	s.Cluster = nil
@@ -145,14 +184,19 @@ func (s *site) renewedCertificate(n int, age time.Duration) []byte {
 
 func (s *site) setHostCertificate(n int, certificate []byte) {
 	s.host(n).Certificate = certificate
-	s.host(n).Digests[nodearchive.Certificate] = digestOf(certificate)
+	s.host(n).Digests[nodearchive.Certificate] = nodearchive.Digest(certificate)
 }
 
 // summary lists the steps with what they do on the host, and the findings by their codes.
 func summary(plan Plan) string {
 	var lines []string
 	for _, step := range plan.Steps {
-		actions := slices.DeleteFunc(changeArguments(step)[1:], func(word string) bool { return word == "--" })
+		var actions []string
+		for i, wanted := range []bool{step.binary != nil, step.reload, step.restart, step.founds, step.paused, step.certificateOnly} {
+			if wanted {
+				actions = append(actions, []string{"swap", "reload", "restart", "--new-cluster", "--paused", "certificate"}[i])
+			}
+		}
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("%s %s", step.Action, step.Node))+fmt.Sprint(actions))
 	}
 	for kind, findings := range [][]Finding{plan.Conflicts, plan.Blocked, plan.Skipped} {
@@ -188,27 +232,52 @@ func checkPlans(t *testing.T, cases map[string]planCase) {
 }
 
 func TestPlanRestartsOnlyWhenAChangeNeedsIt(t *testing.T) {
-	const updateAll = "update n1[install]; update n2[install]; update n3[install]"
+	const updateAll = "update n1[]; update n2[]; update n3[]"
 	checkPlans(t, map[string]planCase{
 		"no change": {func(*site) {}, ""},
 		"a lockout, the leader last": {func(s *site) { s.edit(lockout) },
-			"restart n3[install restart]; restart n2[install restart]; restart n1[install restart]"},
-		"a named node":        {func(s *site) { s.edit(lockout); s.Request.Named = []string{"n2"} }, "restart n2[install restart]"},
+			"restart n3[restart]; restart n2[restart]; restart n1[restart]"},
+		"a named node":        {func(s *site) { s.edit(lockout); s.Request.Named = []string{"n2"} }, "restart n2[restart]"},
 		"a comment":           {func(s *site) { s.edit(" /* a comment */") }, updateAll},
 		"a key of one node":   {func(s *site) { s.edit(`, "Api": {"HttpAddress": ":8080"}`) }, updateAll},
-		"a first known_hosts": {func(s *site) { s.setFile(nodearchive.KnownHosts, []byte("x")); s.Request.Named = []string{"n1"} }, "restart n1[install restart]"},
+		"a first known_hosts": {func(s *site) { s.setFile(nodearchive.KnownHosts, []byte("x")); s.Request.Named = []string{"n1"} }, "restart n1[restart]"},
 		"a log level": {func(s *site) {
 			s.edit(`, "Serilog": {"MinimumLevel": {"Default": "Debug"}}`)
 			s.Request.Named = []string{"n1"}
-		}, "update n1[expect-reload install reload]"},
+		}, "update n1[reload]"},
 		"a shared key": {func(s *site) {
 			s.edit(`, "GitOps:HistoryLimit": 300`)
 			s.Directory.Shared = shared(300)
 			s.Request.Named = []string{"n1"}
-		}, "settings[]; update n1[expect-reload install reload]"},
-		"an HTTP port":          {func(s *site) { s.Nodes[1].Archive.Node.HTTPPort = 8080 }, "restart n2[install restart]"},
-		"another peer":          {func(s *site) { s.Nodes[0].Archive.Join = []string{"192.0.2.4:7702"} }, "update n1[install]"},
-		"an interrupted reload": {func(s *site) { s.host(1).ReloadPending = true }, "update n1[expect-reload reload]"},
+		}, "settings[]; update n1[reload]"},
+		"an HTTP port": {func(s *site) { s.Nodes[1].Archive.Node.HTTPPort = 8080 }, "restart n2[restart]"},
+		"another peer": {func(s *site) { s.Nodes[0].Archive.Join = []string{"192.0.2.4:7702"} }, "update n1[]"},
+		"an interrupted reload": {func(s *site) {
+			loaded := s.host(1).Settings
+			s.edit(`, "Serilog": {"MinimumLevel": {"Default": "Debug"}}`)
+			s.installAll()
+			s.host(1).LoadedSettings = loaded
+		}, "update n1[reload]"},
+		"a secret": {func(s *site) {
+			s.setFile(nodearchive.Environment, []byte("A=a-secret"))
+			s.Request.Named = []string{"n1"}
+		},
+			"restart n1[restart]"},
+		"an extra file": {func(s *site) { s.setFile("files/a", []byte("a-secret")); s.Request.Named = []string{"n1"} }, "restart n1[restart]"},
+		"a deleted extra file": {func(s *site) {
+			s.setFile("files/a", []byte("a"))
+			s.setFile("files/b", []byte("b"))
+			s.installAll()
+			s.Nodes[0].Revisions = []string{s.Nodes[0].Archive.Revision()}
+			delete(s.Nodes[0].Archive.Files, "files/a")
+		}, "restart n1[restart]"},
+		"the host's own secrets":          {func(s *site) { s.host(1).Environment = []byte("A=1"); s.host(1).Digests[nodearchive.Environment] = "a" }, ""},
+		"a secret that the process lacks": {func(s *site) { s.host(2).NotLoaded = []string{nodearchive.Environment} }, "restart n2[restart]"},
+		"a host of 0.12": {func(s *site) {
+			s.setFile(nodearchive.DeployKey, []byte("key"))
+			s.installAll()
+			s.host(1).Received.Digests = nil
+		}, ""},
 		"files that the process lacks": {func(s *site) {
 			loaded := s.host(2).Settings
 			s.applyElsewhere(lockout)
@@ -228,10 +297,10 @@ func TestPlanRenewsCertificatesInTheirLastThird(t *testing.T) {
 	}
 	checkPlans(t, map[string]planCase{
 		"in its second third": {aged(240 * day), ""},
-		"in its last third":   {aged(245 * day), "renew n1[]; update n1[install]"},
+		"in its last third":   {aged(245 * day), "renew n1[]; update n1[]"},
 		"the admin's":         {func(s *site) { s.Directory.Admin = must(leaf(s.renewedCertificate(1, 300*day))) }, "renew admin[]"},
 		"expired, so that no leader responds": {func(s *site) { aged(390 * day)(s); s.Cluster = nil },
-			"renew n1[]; update n1[install]; blocked no_leader"},
+			"renew n1[]; update n1[]; blocked no_leader"},
 		"renewed by a colleague": {func(s *site) {
 			s.Nodes[0].Archive.Files[nodearchive.Certificate] = s.renewedCertificate(1, 300*day)
 			s.setHostCertificate(1, s.renewedCertificate(1, day))
@@ -240,7 +309,7 @@ func TestPlanRenewsCertificatesInTheirLastThird(t *testing.T) {
 }
 
 func TestPlanFoundsAClusterOnlyOnce(t *testing.T) {
-	const founding = "install n1[swap install --new-cluster]; install n2[swap install]; install n3[swap install]; wait[]"
+	const founding = "install n1[swap --new-cluster]; install n2[swap]; install n3[swap]; wait[]"
 	checkPlans(t, map[string]planCase{
 		"an unused directory":              {func(s *site) { s.loseAll(); s.Directory.Unused = true }, founding},
 		"a total loss":                     {(*site).loseAll, "conflict no_cluster"},
@@ -252,7 +321,7 @@ func TestPlanFoundsAClusterOnlyOnce(t *testing.T) {
 			}
 		}, "conflict no_cluster"},
 		"--new-cluster": {func(s *site) { s.loseAll(); s.Request.NewCluster = true },
-			"install n2[swap install --paused]; install n3[swap install --paused]; install n1[swap install --new-cluster --paused]; wait[]"},
+			"install n2[swap --paused]; install n3[swap --paused]; install n1[swap --new-cluster --paused]; wait[]"},
 		"--new-cluster beside a cluster": {func(s *site) { s.Request.NewCluster = true }, ""},
 		"--new-cluster with a silent host": {func(s *site) {
 			s.loseAll()
@@ -269,7 +338,7 @@ func TestPlanFoundsAClusterOnlyOnce(t *testing.T) {
 			s.install(1)
 			s.host(1).HasState = false
 			s.Directory.Founding = true
-		}, "install n1[stop install --new-cluster]; install n2[swap install]; install n3[swap install]; wait[]"},
+		}, "install n1[restart --new-cluster]; install n2[swap]; install n3[swap]; wait[]"},
 	})
 }
 
@@ -277,7 +346,7 @@ func TestPlanOverwritesNothingNewer(t *testing.T) {
 	const outdated = "conflict outdated_directory n1; conflict outdated_directory n2; conflict outdated_directory n3"
 	checkPlans(t, map[string]planCase{
 		"a change in the directory": {func(s *site) { s.Directory.Shared = shared(300); s.edit(" ") },
-			"settings[]; update n1[install]; update n2[install]; update n3[install]"},
+			"settings[]; update n1[]; update n2[]; update n3[]"},
 		"a change in the cluster": {func(s *site) { s.Cluster.Shared = shared(300) }, "conflict shared_setting"},
 		"the same change in both": {func(s *site) { s.Cluster.Shared = shared(300); s.Directory.Shared = shared(300) }, ""},
 		"no baseline": {func(s *site) {
@@ -299,6 +368,18 @@ func TestPlanOverwritesNothingNewer(t *testing.T) {
 			}
 		}, "conflict shared_setting"},
 		"a lockout from a newer copy": {func(s *site) { s.applyElsewhere(lockout) }, outdated},
+		"a Git password from a newer copy": {func(s *site) {
+			s.setFile(nodearchive.GitPassword, []byte("new"))
+			s.installAll()
+			s.setFile(nodearchive.GitPassword, []byte("a-secret that has leaked"))
+		}, outdated},
+		"secrets that the old copy lacks": {func(s *site) {
+			s.setFile(nodearchive.Environment, []byte("A=new"))
+			s.installAll()
+			for _, node := range s.Nodes {
+				delete(node.Archive.Files, nodearchive.Environment)
+			}
+		}, outdated},
 		"a port from a newer copy": {func(s *site) {
 			s.Nodes[0].Archive.Node.Port = 7800
 			s.install(1)
@@ -321,15 +402,15 @@ func TestPlanLeavesDecisionsToPeople(t *testing.T) {
 	checkPlans(t, map[string]planCase{
 		"a stopped node": {func(s *site) { s.down(2, s.withService(2, Stopped)) }, "skipped stopped n2"},
 		"a stopped node, named": {func(s *site) { s.down(2, s.withService(2, Stopped)); s.Request.Named = []string{"n2"} },
-			"start n2[install]"},
+			"start n2[]"},
 		"a failing node comes first": {func(s *site) { s.down(1, s.withService(1, Failing)); s.edit(lockout) },
-			"start n1[install restart]; restart n3[install restart]; restart n2[install restart]"},
+			"start n1[restart]; restart n3[restart]; restart n2[restart]"},
 		"a removed node":             {func(s *site) { s.remove(3) }, "skipped removed n3"},
-		"a removed node, named":      {func(s *site) { s.remove(3); s.Request.Named = []string{"n3"} }, "start n3[install restart]"},
+		"a removed node, named":      {func(s *site) { s.remove(3); s.Request.Named = []string{"n3"} }, "start n3[restart]"},
 		"a removed and emptied node": {func(s *site) { s.remove(3); *s.host(3) = emptyHost() }, "skipped removed n3"},
 		"a new node": {func(s *site) { s.remove(3); *s.host(3) = emptyHost(); s.Nodes[2].Joined = false },
-			"install n3[swap install]"},
-		"a replaced machine": {func(s *site) { s.down(3, emptyHost()) }, "install n3[swap install]"},
+			"install n3[swap]"},
+		"a replaced machine": {func(s *site) { s.down(3, emptyHost()) }, "install n3[swap]"},
 		"a node that runs on another host": {func(s *site) {
 			*s.host(3) = emptyHost()
 			s.Cluster.server("n3").GRPCAddress = "192.0.2.9:7700"
@@ -342,16 +423,36 @@ func TestPlanLeavesDecisionsToPeople(t *testing.T) {
 		"another node": {func(s *site) { *s.host(2) = *s.host(3) }, "blocked unmanaged n2"},
 		"another role": {func(s *site) { s.Nodes[2].Archive.Node.Replica = true }, "skipped role n3"},
 		"a host is down": {func(s *site) { s.down(2, Host{Unreachable: "down"}); s.edit(lockout) },
-			"update n1[install]; update n3[install]; blocked unreachable n2; blocked restart_blocked n1; blocked restart_blocked n3"},
+			"blocked unreachable n2; blocked restart_blocked n1; blocked restart_blocked n3"},
+		"a host is down, and a certificate is due": {func(s *site) {
+			s.Nodes[0].Archive.Files[nodearchive.Certificate] = s.renewedCertificate(1, 300*day)
+			s.install(1)
+			s.down(2, Host{Unreachable: "down"})
+			s.edit(lockout)
+		}, "renew n1[]; update n1[certificate]; blocked unreachable n2; blocked restart_blocked n1; blocked restart_blocked n3"},
+		"mixed versions":         {func(s *site) { s.host(2).Version = "2.0.0" }, "skipped mixed_versions"},
+		"a disabled unit":        {func(s *site) { s.host(2).Disabled = true }, "skipped unit_disabled n2"},
+		"a disabled unit, named": {func(s *site) { s.host(2).Disabled = true; s.Request.Named = []string{"n2"} }, "update n2[]"},
+		"an edited unit":         {func(s *site) { s.host(2).UnitEdited = true }, "skipped unit_edited n2"},
+		"an edited unit, named":  {func(s *site) { s.host(2).UnitEdited = true; s.Request.Named = []string{"n2"} }, "restart n2[restart]"},
+		"a layer that fails":     {func(s *site) { s.Cluster.Unserved = map[string][]string{"n3": {"roads"}} }, "skipped unserved n3"},
+		"a new CA, and a stopped node": {func(s *site) { s.Directory.NextCA = newSite().ca.Cert; s.down(2, s.withService(2, Stopped)) },
+			"blocked ca_rotation; skipped stopped n2"},
+		"a new CA, and an unlisted replica": {func(s *site) {
+			s.Directory.NextCA = newSite().ca.Cert
+			s.Cluster.Servers = append(s.Cluster.Servers, view.Server{ID: "n4"})
+		}, "blocked ca_rotation; skipped unlisted n4"},
+		"a new CA, and a certificate of the old one": {func(s *site) { s.Directory.NextCA = newSite().ca.Cert; s.Caller.FromDirectory = false },
+			"blocked ca_rotation"},
 		"only SSH is down": {func(s *site) { *s.host(2) = Host{Unreachable: "down"}; s.edit(lockout) },
-			"restart n3[install restart]; restart n1[install restart]; blocked unreachable n2"},
+			"restart n3[restart]; restart n1[restart]; blocked unreachable n2"},
 	})
 }
 
 func TestPlanChangesVersionsOnlyOnRequest(t *testing.T) {
-	upgrade := func(s *site) { s.Request.Upgrade = &Binary{Path: "next", Digest: "next", Platform: "linux/amd64"} }
+	upgrade := func(s *site) { s.Request.Upgrade = testBinary("next", "2.0.0") }
 	checkPlans(t, map[string]planCase{
-		"a newer CLI": {func(s *site) { s.Request.Own = &Binary{Digest: "next", Version: "2.0.0"} }, ""},
+		"a newer CLI": {func(s *site) { s.Request.Own = testBinary("next", "2.0.0") }, ""},
 		"a newer CLI and an empty host": {func(s *site) { s.Request.Own.Version = "2.0.0"; s.down(3, emptyHost()) },
 			"conflict version n3"},
 		"a CLI for another system": {func(s *site) { s.Request.Own.Platform = "darwin/arm64"; s.down(3, emptyHost()) },
@@ -362,20 +463,82 @@ func TestPlanChangesVersionsOnlyOnRequest(t *testing.T) {
 			s.host(3).BinaryDigest = "next"
 			s.host(2).BinaryDigest = "next"
 			s.host(2).RunsOldBinary = true
+			s.host(2).Version = "2.0.0"
+			s.host(3).Version = "2.0.0"
 		}, "restart n2[restart]; restart n1[swap restart]"},
 		"a package":            {func(s *site) { upgrade(s); s.host(2).Packaged = true }, "conflict packaged n2"},
 		"another architecture": {func(s *site) { upgrade(s); s.host(2).Platform = "linux/arm64" }, "conflict platform n2"},
+		"a full disk":          {func(s *site) { upgrade(s); s.host(2).Disk.Free = 83 << 20 }, "conflict disk_full n2"},
+		"a downgrade after the upgrade is finished": {func(s *site) { upgrade(s); s.Request.Upgrade.NewestFormat = 12 },
+			"conflict format n1; conflict format n2; conflict format n3"},
+		"a downgraded package": {func(s *site) { s.host(2).RunsOldBinary = true; s.host(2).NewestFormat = 12 }, "conflict format n2"},
+		"an upgrade from below the floor": {func(s *site) { upgrade(s); s.runsFormat(11) },
+			"conflict floor n1; conflict floor n2; conflict floor n3"},
+		"an upgrade from the floor": {func(s *site) { upgrade(s); s.runsFormat(12) },
+			"restart n3[swap restart]; restart n2[swap restart]; restart n1[swap restart]"},
+		"a host of 0.12, and a CLI for another system": {func(s *site) {
+			s.edit(lockout)
+			s.host(2).PerformsSteps = false
+			s.Request.Own.Platform = "darwin/arm64"
+		}, "conflict platform n2"},
 	})
 }
 
 func TestPlanNamesKeysWithoutEffect(t *testing.T) {
 	s := newSite()
 	s.edit(`, "Api": {"HttpAddress": ":8080", "PublicUrl": "https://gis.example"}, "Auht": {"Enabled": true}`)
-	s.host(2).Variables = []string{"API__PublicUrl"}
+	s.host(2).Environment = []byte("API__PublicUrl=https://other.example")
 	warnings := strings.Join(NewPlan(s.Facts).Warnings, "\n")
 	for _, want := range []string{"Api.HttpAddress", `"httpPort"`, "Auht", "Api.PublicUrl in settings.json is overridden by a variable in honua.env on n2"} {
 		if !strings.Contains(warnings, want) {
 			t.Errorf("the warnings lack %s:\n%s", want, warnings)
 		}
 	}
+}
+
+func TestPlanShowsVersions(t *testing.T) {
+	s := newSite()
+	s.Request.Upgrade = testBinary("next", "2.0.0")
+	if step := NewPlan(s.Facts).Steps[0]; step.Description != "replace the binary (1.0.0 -> 2.0.0); restart" || !step.unit {
+		t.Errorf("got %+v", step)
+	}
+}
+
+func TestPlanNamesTheVariablesThatAHostLoses(t *testing.T) {
+	s := newSite()
+	s.host(2).Environment = []byte("KEPT=1\nLOST=a-secret")
+	s.setFile(nodearchive.Environment, []byte("KEPT=2"))
+	if got := NewPlan(s.Facts).Warnings; len(got) != 1 || !strings.Contains(got[0], "n2 loses the variables LOST,") {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestPlanDoesNotLockOutItsCaller(t *testing.T) {
+	const refused, restarts = "conflict locks_out_caller", "restart n3[restart]; restart n2[restart]; restart n1[restart]"
+	const lockedOut = `, "Auth": {"Identities": {"Alice": {"Roles": ["admin@staging"]}}}`
+	as := func(caller Caller, settings string) func(*site) {
+		return func(s *site) { s.Caller = caller; s.edit(settings) }
+	}
+	signIn := func(role string) func(*site) {
+		oidc := `, "Auth": {"Oidc": {"Issuer": "https://id.example", "Audience": "honua", "Groups": {"ops": {"Roles": ["%s"]}}}}`
+		return func(s *site) {
+			s.Caller = Caller{Name: "olga", Authentication: "oidc", Groups: []string{"ops"}}
+			s.edit(fmt.Sprintf(oidc, "admin"))
+			s.installAll()
+			for i, node := range s.Nodes {
+				s.Nodes[i].Revisions = []string{node.Archive.Revision()}
+			}
+			s.edit(fmt.Sprintf(oidc, role) + `, "Backup": {"Keep": 3}`)
+		}
+	}
+	checkPlans(t, map[string]planCase{
+		"by name":          {func(s *site) { s.edit(lockedOut) }, refused},
+		"in a new cluster": {func(s *site) { s.loseAll(); s.Directory.Unused = true; s.edit(lockedOut) }, refused},
+		"by a variable":    {func(s *site) { s.setFile(nodearchive.Environment, []byte("Auth__Identities__alice__Roles__0=viewer")) }, refused},
+		"listed as admin":  {func(s *site) { s.edit(`, "Auth": {"Identities": {"alice": {"Roles": ["admin"]}}}`) }, restarts},
+		"a token":          {as(Caller{Name: "alice", Authentication: "token"}, lockedOut), restarts},
+		"the admin token":  {as(Caller{Name: "admin-token", Authentication: "token"}, lockout), refused},
+		"a group's role":   {signIn("viewer"), refused},
+		"the same group":   {signIn("admin"), restarts},
+	})
 }

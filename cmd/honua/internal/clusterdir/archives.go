@@ -160,6 +160,9 @@ func (d *Dir) Archive(node nodearchive.Node) (*nodearchive.Archive, error) {
 		}
 		files[name] = content
 	}
+	if err := d.readExtraFiles(files); err != nil {
+		return nil, err
+	}
 	// The list includes the node itself. With an empty one, a single node would create a cluster on every empty disk.
 	var join []string
 	for _, peer := range d.Nodes {

@@ -51,6 +51,10 @@ func Open(path string) (*Dir, error) {
 		d.Close()
 		return nil, err
 	}
+	if err := d.resumeRotation(time.Now()); err != nil {
+		d.Close()
+		return nil, fmt.Errorf("the move of %s to a new CA: %w", path, err)
+	}
 	return d, nil
 }
 

@@ -49,6 +49,9 @@ func (d *Dir) pairFor(ca *tlsfiles.Authority, node nodearchive.Node) (tlsfiles.P
 		if err != nil || parsed.Leaf.VerifyHostname(node.Host) != nil {
 			continue
 		}
+		if !ca.Issued(parsed.Leaf) { // the keys of an earlier CA may have leaked
+			continue
+		}
 		// Every certificate is valid for loopback too, so the most specific one is the host's own.
 		if best == nil || hostCount(parsed.Leaf) < hostCount(best) {
 			best = parsed.Leaf

@@ -1,57 +1,189 @@
 package installer
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
+	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/support/doctor"
+	"github.com/honua-io/honua-gitops/internal/syntax/shell"
 )
 
-// commitSettings installs the settings file if `honua config check` accepts it.
-func (in *installer) commitSettings(ctx context.Context, settings []byte) error {
-	path := in.layout.Settings()
-	staged, err := in.stage(path, settings, groupFile)
+const checkRemedy = "Fix the problem above, and run this command again\n" +
+	"If the repository URL, the branch or another setting is wrong, correct settings.json in the cluster directory. " +
+	"Then run honua cluster apply, or rebuild the archives with honua tls renew --dir DIR, and copy the new one here"
+
+// check has the guards that an installation and an update share. It replaces no file.
+func (in *installer) check(ctx context.Context) error {
+	// A renewal has its own guards, and also serves nodes that have neither our user nor our binary.
+	onlyRenews := in.archive != nil && in.archive.CertificatesOnly()
+	if onlyRenews {
+		return nil
+	}
+	if err := in.createAccount(ctx); err != nil {
+		return err
+	}
+	if in.installed == nil || !hasState(in.installed.Cluster.DataDirectory) { // a new disk has no directories yet
+		if err := in.createDirectories(); err != nil {
+			return err
+		}
+	}
+	if len(in.change) == 0 && !in.restart {
+		return nil
+	}
+	next, err := in.nextSettings()
 	if err != nil {
 		return err
 	}
-	defer os.Remove(staged) //nolint:errcheck // it was renamed, or the next attempt replaces it
-
-	output, err := in.configCheck(ctx, "--git", staged).CombinedOutput()
-	fmt.Fprint(in.Progress, strings.ReplaceAll(string(output), staged, path))
-	// Only a new cluster that is not paused has nothing to serve without Git.
-	createsCluster := in.NewCluster || in.archive.Node.BootstrapExpect > 1
-	needsGit := createsCluster && !in.Paused
-	if err != nil && !needsGit && in.configCheck(ctx, staged).Run() == nil {
-		in.say("Warning: %s cannot read the repository. It can serve and vote, but cannot fetch new commits.", in.archive.Node.Name)
-		err = nil
+	if err := in.checkPorts(ctx, next); err != nil {
+		return err
 	}
+	if err := in.checkBackupDirectory(ctx, next.Backup.Directory); err != nil {
+		return err
+	}
+	// Staging also tests the free space: it needs as much as the change, and frees it again.
+	defer os.RemoveAll(in.layout.Etc(stagingFolder)) //nolint:errcheck // the next check replaces it
+	staged, err := in.stage()
 	if err != nil {
-		return fmt.Errorf("%s is not installed, because honua config check failed (%w)\n"+
-			"Fix the problem above, and run this command again\n"+
-			"If the repository URL, the branch or another setting is wrong, correct settings.json in the cluster directory. "+
-			"Then run honua cluster apply, or rebuild the archives with honua tls renew --dir DIR, and copy the new one here", in.archive.Node.Name, err)
+		return fmt.Errorf("the new files cannot be staged: %w", err)
 	}
-	return commit(staged, path)
+	if err := in.checkSettings(ctx, staged); err != nil {
+		return fmt.Errorf("no file of %s was replaced, because honua config check failed:\n%w\n%s", next.Cluster.NodeID, err, checkRemedy)
+	}
+	if in.installed != nil {
+		in.checkNewGitFiles(ctx, staged)
+		return nil
+	}
+	return in.checkFirstFetch(ctx, staged)
 }
 
-// readsGit reports whether the installed node can read the repository.
-func (in *installer) readsGit(ctx context.Context) bool {
+// checkSettings runs `honua config check`, and passes on its warnings.
+func (in *installer) checkSettings(ctx context.Context, staged view) error {
+	output, messages, err := in.configCheck(ctx, staged, "--output", "json")
+	var report doctor.Report
+	if json.NewDecoder(bytes.NewReader(output)).Decode(&report) != nil {
+		return errors.Join(errors.New("it printed no report"), err, errors.New(messages))
+	}
+	for _, warning := range report.Warnings {
+		in.warn("%s", unstage(config.Problem(warning).String()))
+	}
+	if report.Valid {
+		return err
+	}
+	var problems []string
+	for _, problem := range report.Problems {
+		problems = append(problems, unstage(config.Problem(problem).String()))
+	}
+	return errors.New(strings.Join(problems, "\n"))
+}
+
+// checkFirstFetch insists on Git only for a new cluster that is not paused, which has nothing to serve without it.
+func (in *installer) checkFirstFetch(ctx context.Context, staged view) error {
+	_, messages, err := in.configCheck(ctx, staged, "--git")
+	createsCluster := in.NewCluster || in.archive.Node.BootstrapExpect > 1
+	if err != nil && createsCluster && !in.Paused {
+		return fmt.Errorf("%s is not installed, because it cannot read the repository:\n%s\n%s", in.archive.Node.Name, messages, checkRemedy)
+	}
+	in.say("%s", messages)
+	if err != nil {
+		in.warn("%s cannot read the repository. It can serve and vote, but cannot fetch new commits.", in.archive.Node.Name)
+	}
+	return nil
+}
+
+// checkNewGitFiles takes the Git credentials out of the change if only the machine's own work. That happens if somebody
+// rotated a key on the nodes, and left the revoked one in the cluster directory.
+func (in *installer) checkNewGitFiles(ctx context.Context, staged view) {
+	replacesGitFile := func(f file) bool {
+		isThis := func(name string) bool { return in.layout.File(name) == f.Path }
+		return slices.ContainsFunc(nodearchive.GitFiles(), isThis) && exists(f.Path)
+	}
+	if !slices.ContainsFunc(in.change, replacesGitFile) || in.readsGit(ctx, staged) {
+		return
+	}
+	in.warn("the repository cannot be read with the new credentials. Check those in the cluster directory.")
+	if !in.readsGit(ctx, view{settings: in.layout.Settings(), environ: in.environ}) {
+		return
+	}
+	for _, f := range in.change {
+		if replacesGitFile(f) {
+			in.warn("Kept %s, which works.", f.Path)
+		}
+	}
+	in.change = slices.DeleteFunc(in.change, replacesGitFile)
+}
+
+func (in *installer) readsGit(ctx context.Context, files view) bool {
 	// For a node with state, the check succeeds even without Git, so it gets an empty data directory.
 	empty := in.layout.Var(".git-check")
 	defer os.RemoveAll(empty) //nolint:errcheck // it has no content
-	check := in.configCheck(ctx, "--git", in.layout.Settings())
-	check.Env = append(check.Env, "Cluster__DataDirectory="+empty)
-	return check.Run() == nil
+	files.environ = append(slices.Clone(files.environ), "Cluster__DataDirectory="+empty)
+	_, _, err := in.configCheck(ctx, files, "--git")
+	return err == nil
 }
 
-// configCheck returns `honua config check` with the unit's binary, user and variables, so that it sees what the node sees.
-func (in *installer) configCheck(ctx context.Context, args ...string) *exec.Cmd {
-	check := exec.CommandContext(ctx, in.binary(), append([]string{"config", "check"}, args...)...)
-	check.Dir = in.layout.Var("")
-	check.Env = append([]string{"HOME=" + check.Dir, "PATH=" + os.Getenv("PATH")}, in.environ...)
-	if in.account != nil {
-		check.SysProcAttr = in.account.processAttributes()
+// configCheck runs `honua config check` with the next binary, and the unit's user and variables.
+func (in *installer) configCheck(ctx context.Context, files view, flags ...string) (output []byte, messages string, err error) {
+	binary := in.binary()
+	if in.newBinary {
+		binary = in.Root + UploadedBinary
 	}
-	return check
+	check := in.commandOfNode(ctx, binary, slices.Concat([]string{"config", "check"}, flags, []string{files.settings})...)
+	check.Env = append(check.Env, files.environ...)
+	var stderr strings.Builder
+	check.Stderr = &stderr
+	output, err = check.Output()
+	return output, unstage(strings.TrimSpace(stderr.String())), err
+}
+
+// commandOfNode returns a command that runs as the node's user.
+func (in *installer) commandOfNode(ctx context.Context, name string, args ...string) *exec.Cmd {
+	command := exec.CommandContext(ctx, name, args...)
+	command.Dir = in.layout.Var("")
+	command.Env = []string{"HOME=" + command.Dir, "PATH=" + os.Getenv("PATH")}
+	if in.account != nil {
+		command.SysProcAttr = in.account.processAttributes()
+	}
+	return command
+}
+
+// checkBackupDirectory refuses a new directory in which the node could save no backup. An unchanged one is not checked,
+// so that an outage of its volume does not block other changes.
+func (in *installer) checkBackupDirectory(ctx context.Context, directory string) error {
+	unchanged := in.installed != nil && in.installed.Backup.Directory == directory
+	if !filepath.IsAbs(directory) || unchanged { // a relative path is below the node's own directory
+		return nil
+	}
+	existing := directory
+	for !exists(existing) { // the node creates the rest
+		existing = filepath.Dir(existing)
+	}
+	if err := in.commandOfNode(ctx, "test", "-d", existing, "-a", "-w", existing).Run(); err != nil {
+		return fmt.Errorf("the node's user cannot write to Backup.Directory: on its host, run sudo install -d -o honua -m 700 %s",
+			shell.QuoteIfNeeded(directory))
+	}
+	if in.service == nil {
+		return nil
+	}
+	protection, protectionErr := in.service.property(ctx, "ProtectSystem")
+	writable, writableErr := in.service.property(ctx, "ReadWritePaths")
+	if err := errors.Join(protectionErr, writableErr); err != nil || protection != "strict" {
+		return err
+	}
+	for path := range strings.FieldsSeq(writable) {
+		if strings.HasPrefix(directory+"/", filepath.Clean(strings.TrimLeft(path, "-+"))+"/") {
+			return nil
+		}
+	}
+	return fmt.Errorf("the systemd unit does not let the node write to Backup.Directory: add ReadWritePaths=%s in a drop-in, "+
+		"as docs/operations/maintenance.md describes", directory)
 }

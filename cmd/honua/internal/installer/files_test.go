@@ -27,14 +27,19 @@ func TestOnlyTheOwnerMayReadInstalledSecrets(t *testing.T) {
 	for path := range want {
 		archive.Files[filepath.Base(path)] = []byte("content")
 	}
+	archive.Files["files/db/password"] = []byte("content")
+	want["files/db/password"] = 0o600
+	want["files/db"] = fs.ModeDir | 0o750
+	want[".received-digests.json"] = 0o600
 	root := t.TempDir()
 	in, err := newInstaller(archive, Options{Root: root})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := in.writeKeys(); err != nil {
+	if err := in.putArchive(); err != nil {
 		t.Fatal(err)
 	}
+	must(in.commit())
 
 	want["honua.env"] = 0o600
 	for path, mode := range want {

@@ -4,9 +4,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -57,16 +54,5 @@ func TestRenewalWithAShorterLifetimeIsNewer(t *testing.T) {
 	short := &x509.Certificate{NotBefore: now, NotAfter: now.AddDate(0, 1, 0)}
 	if !nodearchive.Newer(short, long) || nodearchive.Newer(long, short) {
 		t.Error("the time of issue does not decide")
-	}
-}
-
-func TestEnvironmentFileAllowsCommentsAndQuotes(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "honua.env")
-	if err := os.WriteFile(path, []byte("# A=1\n\nB=\"x y\"\r\n C = Host=db;Port=1\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	got, err := readEnvironmentFile(path)
-	if want := []string{"B=x y", "C=Host=db;Port=1"}; err != nil || !slices.Equal(got, want) {
-		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }

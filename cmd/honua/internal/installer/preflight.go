@@ -2,7 +2,6 @@ package installer
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
@@ -12,12 +11,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/config"
 )
 
-// preflight makes the checks that need no installed files.
-func (in *installer) preflight(ctx context.Context, settings []byte) error {
-	parsed, err := config.Parse(in.layout.Settings(), settings, in.environ)
-	if err != nil {
-		return err
-	}
+// preflight makes the checks of a first installation that need no installed files.
+func (in *installer) preflight(ctx context.Context, parsed *config.Config) error {
 	certificate, err := in.certificate()
 	if err != nil {
 		return err
@@ -31,12 +26,10 @@ func (in *installer) preflight(ctx context.Context, settings []byte) error {
 			return err
 		}
 	}
-	if !in.SkipHostCheck {
-		if err := checkHost(ctx, in.archive.Node); err != nil {
-			return err
-		}
+	if in.SkipHostCheck {
+		return nil
 	}
-	return checkPorts(ctx, in.archive.Node, parsed)
+	return checkHost(ctx, in.archive.Node)
 }
 
 func checkHost(ctx context.Context, node nodearchive.Node) error {
@@ -80,26 +73,4 @@ func matchHost(node nodearchive.Node, resolved []net.IP, interfaces []net.Addr) 
 // correctHostCommand returns the command that changes a node's host, and keeps its ports and its role.
 func correctHostCommand(node nodearchive.Node) string {
 	return node.AddCommand(fmt.Sprintf("HOST:%d", node.Port))
-}
-
-func checkPorts(ctx context.Context, node nodearchive.Node, c *config.Config) error {
-	var listen net.ListenConfig
-	var problems []error
-	addresses := []string{c.API.GRPCAddress, c.Cluster.RaftAddress, c.Cluster.GossipAddress, c.API.HTTPAddress, c.ConsoleAddress()}
-	for _, address := range slices.Compact(addresses) {
-		listener, err := listen.Listen(ctx, "tcp", address)
-		if err == nil {
-			err = listener.Close()
-		}
-		problems = append(problems, err)
-	}
-	conn, err := listen.ListenPacket(ctx, "udp", c.Cluster.GossipAddress)
-	if err == nil {
-		err = conn.Close()
-	}
-	if err := errors.Join(append(problems, err)...); err != nil {
-		return fmt.Errorf("%w\nStop the process that uses the port (sudo ss -tulpn shows it), or move the node's ports with: %s",
-			err, node.AddCommand("HOST:PORT"))
-	}
-	return nil
 }

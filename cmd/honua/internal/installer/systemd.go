@@ -3,18 +3,13 @@ package installer
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"os/exec"
 	"regexp"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/deploy"
 )
-
-const environmentFile = "honua.env"
 
 // account is the user honua and its group.
 type account struct{ uid, gid int }
@@ -62,14 +57,64 @@ func unitBelow(root string) string {
 	return unit.String()
 }
 
-func startService(ctx context.Context) error {
-	// `enable --now` can succeed although the start fails.
-	for _, args := range [][]string{{"daemon-reload"}, {"enable", "honua"}, {"start", "honua"}} {
-		if _, err := run(ctx, "", "systemctl", args...); err != nil {
-			return fmt.Errorf("%w\nFind the cause with sudo journalctl -u honua, and run this command again", err)
+// service controls the unit of this machine's node.
+type service interface {
+	// control runs systemctl with a verb, such as restart.
+	control(ctx context.Context, verb string) error
+	property(ctx context.Context, name string) (string, error)
+	// log returns the unit's last log lines.
+	log(ctx context.Context) (string, error)
+}
+
+// systemd is the real service.
+type systemd struct{}
+
+func (systemd) control(ctx context.Context, verb string) error {
+	args := []string{verb, "honua"}
+	if verb == daemonReload {
+		args = args[:1]
+	}
+	_, err := run(ctx, "", "systemctl", args...)
+	return err
+}
+
+func (systemd) property(ctx context.Context, name string) (string, error) {
+	value, err := run(ctx, "", "systemctl", "show", "honua", "--property", name, "--value")
+	return strings.TrimSpace(value), err
+}
+
+func (systemd) log(ctx context.Context) (string, error) {
+	return run(ctx, "", "journalctl", "--unit", "honua", "--lines", "15", "--output", "cat", "--no-pager")
+}
+
+const daemonReload = "daemon-reload"
+
+// startService enables the unit, and runs a verb that leaves it running. `enable --now` can succeed although the start fails.
+func (in *installer) startService(ctx context.Context, verb string) error {
+	for _, verb := range []string{daemonReload, "enable", verb} {
+		if err := in.service.control(ctx, verb); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// stopped reports whether the node is known to have no process.
+func (in *installer) stopped(ctx context.Context) bool {
+	if in.service == nil {
+		return false
+	}
+	pid, err := in.service.property(ctx, "MainPID")
+	return err == nil && pid == "0"
+}
+
+// lastLogLines returns a paragraph for a message.
+func (in *installer) lastLogLines(ctx context.Context) string {
+	lines, err := in.service.log(ctx)
+	if err != nil {
+		return "The node's log cannot be read: " + err.Error()
+	}
+	return "The node's last log lines:\n    " + strings.ReplaceAll(strings.TrimSpace(lines), "\n", "\n    ")
 }
 
 func run(ctx context.Context, input, name string, args ...string) (string, error) {
@@ -80,30 +125,4 @@ func run(ctx context.Context, input, name string, args ...string) (string, error
 		return "", fmt.Errorf("%s: %w: %s", command, err, bytes.TrimSpace(output))
 	}
 	return string(output), nil
-}
-
-// readEnvironmentFile returns the NAME=value lines of the unit's EnvironmentFile, without quotes around values. It does
-// not interpret escapes or continued lines.
-func readEnvironmentFile(path string) ([]string, error) {
-	content, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	var environ []string
-	for line := range strings.Lines(string(content)) {
-		name, value, found := strings.Cut(strings.TrimSpace(line), "=")
-		if found && !strings.ContainsAny(name, "#;") {
-			environ = append(environ, strings.TrimSpace(name)+"="+unquote(strings.TrimSpace(value)))
-		}
-	}
-	return environ, nil
-}
-
-func unquote(value string) string {
-	for _, quote := range []string{`"`, `'`} {
-		if len(value) >= 2 && strings.HasPrefix(value, quote) && strings.HasSuffix(value, quote) {
-			return value[1 : len(value)-1]
-		}
-	}
-	return value
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/nodearchive"
@@ -15,12 +14,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/network/tlsfiles"
 )
 
-// update applies an archive to an installed node. It can be repeated after an interruption.
-func (in *installer) update(ctx context.Context) error {
-	settings, err := config.Load(in.layout.Settings(), in.environ)
-	if err != nil {
-		return fmt.Errorf("%w\nCorrect the installed settings, or delete them if the node has never run", err)
-	}
+// prepareUpdate collects the files with which the archive updates an installed node.
+func (in *installer) prepareUpdate(ctx context.Context) error {
+	settings := in.installed
 	files := settings.Cluster.TLS
 	if !files.Enabled() {
 		return fmt.Errorf("%s belongs to a node without certificates, so this archive is for another cluster\n"+
@@ -50,31 +46,23 @@ func (in *installer) update(ctx context.Context) error {
 		return err
 	}
 	if named {
-		if err := in.updateFiles(ctx, settings); err != nil {
+		if err := in.prepareFiles(ctx); err != nil {
 			return err
 		}
 	}
 	if offered.Equal(installed.Leaf) {
 		in.say("Kept the certificate, which is valid until %s: the archive has no newer one.", date(offered.NotAfter))
-	} else {
-		if err := in.writeFile(files.CertFile, in.archive.Files[nodearchive.Certificate], publicFile); err != nil {
-			return err
-		}
-		in.say("Renewed the certificate, which is now valid until %s.", date(offered.NotAfter))
-	}
-	if !named {
 		return nil
 	}
-	return in.updateGitFiles(ctx)
+	in.put(files.CertFile, in.archive.Files[nodearchive.Certificate], publicFile)
+	in.sayAfterwards("Renewed the certificate, which is now valid until %s.", date(offered.NotAfter))
+	return nil
 }
 
-// mayPause reports whether an installed node is known to be stopped and empty. A running one would not read the setting.
+// mayPause reports whether an installed node is empty, and will start as a new process. A running one would not read the
+// setting.
 func (in *installer) mayPause(ctx context.Context, settings *config.Config) bool {
-	if in.Root != "" || hasState(settings.Cluster.DataDirectory) {
-		return false
-	}
-	pid, err := run(ctx, "", "systemctl", "show", "honua", "--property", "MainPID", "--value")
-	return err == nil && strings.TrimSpace(pid) == "0"
+	return !hasState(settings.Cluster.DataDirectory) && (in.restart || in.stopped(ctx))
 }
 
 func (in *installer) certificate() (*x509.Certificate, error) {

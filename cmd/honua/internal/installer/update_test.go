@@ -35,12 +35,11 @@ func installNode(t *testing.T, ca, certificate, key []byte) nodearchive.Layout {
 		},
 	}
 	in := must(newInstaller(archive, Options{Root: t.TempDir()}))
-	if err := in.writeKeys(); err != nil {
+	if err := in.putArchive(); err != nil {
 		t.Fatal(err)
 	}
-	if err := in.writeFile(in.layout.Settings(), must(archive.Settings(in.layout)), groupFile); err != nil {
-		t.Fatal(err)
-	}
+	in.put(in.layout.Settings(), must(archive.Settings(in.layout)), groupFile)
+	must(in.commit())
 	return in.layout
 }
 

@@ -39,6 +39,8 @@ const (
 	version = 1
 	// maxBytes limits the unpacked size.
 	maxBytes = 8 << 20
+	// MaxExtraBytes limits the total size of the extra files, and leaves room for the others.
+	MaxExtraBytes = maxBytes / 2
 )
 
 // Archive has everything that one node needs, or only its certificate and the CA's.
@@ -57,6 +59,11 @@ type manifest struct {
 
 // CertificatesOnly reports whether the archive can only renew an installed node.
 func (a *Archive) CertificatesOnly() bool { return a.Node.Host == "" }
+
+// Certificates returns an archive that only renews the node's certificate.
+func (a *Archive) Certificates() *Archive {
+	return &Archive{Node: Node{Name: a.Node.Name}, Files: map[string][]byte{CA: a.Files[CA], Certificate: a.Files[Certificate]}}
+}
 
 // Write replaces the file at path atomically, with mode 0600.
 func (a *Archive) Write(path string) error {
@@ -95,7 +102,7 @@ func Read(path string) (*Archive, error) {
 		return nil, err
 	}
 	defer file.Close() //nolint:errcheck // it was only read
-	archive, err := decode(file)
+	archive, err := Decode(file)
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged, or not an install archive: %w\n"+
 			"Copy it again from the cluster directory, together with the honua binary", path, err)
@@ -103,7 +110,8 @@ func Read(path string) (*Archive, error) {
 	return archive, nil
 }
 
-func decode(r io.Reader) (*Archive, error) {
+// Decode reads an archive from a stream.
+func Decode(r io.Reader) (*Archive, error) {
 	files, err := unpack(r)
 	if err != nil {
 		return nil, err
@@ -156,7 +164,8 @@ func unpack(r io.Reader) (map[string][]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !slices.Contains(known, header.Name) || header.Size > maxBytes {
+		expected := slices.Contains(known, header.Name) || IsExtra(header.Name)
+		if !expected || header.Size > maxBytes {
 			return nil, fmt.Errorf("unexpected file %q", header.Name)
 		}
 		files[header.Name], err = io.ReadAll(reader)

@@ -30,17 +30,17 @@ func packed(t testing.TB, changes map[string][]byte) []byte {
 
 func TestDamageNeverChangesTheContent(t *testing.T) {
 	intact := packed(t, nil)
-	want, err := decode(bytes.NewReader(intact))
+	want, err := Decode(bytes.NewReader(intact))
 	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range intact {
-		if _, err := decode(bytes.NewReader(intact[:i])); err == nil {
+		if _, err := Decode(bytes.NewReader(intact[:i])); err == nil {
 			t.Errorf("the first %d bytes are accepted", i)
 		}
 		flipped := bytes.Clone(intact)
 		flipped[i] ^= 1
-		if got, err := decode(bytes.NewReader(flipped)); err == nil && !reflect.DeepEqual(got, want) {
+		if got, err := Decode(bytes.NewReader(flipped)); err == nil && !reflect.DeepEqual(got, want) {
 			t.Errorf("damage in byte %d is accepted", i)
 		}
 	}
@@ -54,7 +54,7 @@ func TestInvalidArchivesAreRefused(t *testing.T) {
 		"has version 2":       {manifestFile: []byte(`{"version": 2}`)},
 		"no nodes to join":    {manifestFile: []byte(`{"version": 1, "node": {"host": "b.example"}}`)},
 	} {
-		if _, err := decode(bytes.NewReader(packed(t, changes))); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Decode(bytes.NewReader(packed(t, changes))); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 	}
@@ -66,7 +66,7 @@ func TestSharedSettingsNeverOverrideTheIdentity(t *testing.T) {
 		"cluster": {"nodeId": "a", "BootstrapExpect": 3, "Join": [], "RaftMultiplier": 2},
 		"Backup": {"Directory": "/srv/backups"},
 	}`
-	archive, err := decode(bytes.NewReader(packed(t, map[string][]byte{SharedSettings: []byte(copied)})))
+	archive, err := Decode(bytes.NewReader(packed(t, map[string][]byte{SharedSettings: []byte(copied)})))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func TestParseNodeDerivesTheHTTPEndpoint(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	f.Add(packed(f, nil))
 	f.Fuzz(func(t *testing.T, content []byte) {
-		if archive, err := decode(bytes.NewReader(content)); err == nil && len(archive.Files[Certificate]) == 0 {
+		if archive, err := Decode(bytes.NewReader(content)); err == nil && len(archive.Files[Certificate]) == 0 {
 			t.Error("an archive without a certificate is accepted")
 		}
 	})

@@ -35,8 +35,17 @@ func (l Layout) ReceivedSettings() string { return l.Etc(".received-settings.jso
 // ReceivedNode returns the path of the node's last entry in nodes.json.
 func (l Layout) ReceivedNode() string { return l.Etc(".received-node.json") }
 
-// File returns where a key or certificate of an archive is installed.
+// ReceivedDigests returns the path of the Digests of the last archive.
+func (l Layout) ReceivedDigests() string { return l.Etc(".received-digests.json") }
+
+// ReceivedUnit returns the path of a copy of the systemd unit as it was installed, which reveals later edits.
+func (l Layout) ReceivedUnit() string { return l.Etc(".received-unit") }
+
+// File returns where a file of an archive is installed.
 func (l Layout) File(name string) string {
+	if IsExtra(name) {
+		return l.Etc(name)
+	}
 	if slices.Contains(GitFiles(), name) {
 		return l.Etc("git/" + name)
 	}

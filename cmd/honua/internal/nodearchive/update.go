@@ -1,7 +1,6 @@
 package nodearchive
 
 import (
-	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -9,6 +8,7 @@ import (
 	"net"
 	"reflect"
 	"strconv"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/config"
 )
@@ -21,20 +21,29 @@ type Installed struct {
 	Settings []byte
 	// Shared is the settings.json that it last received, or an empty object if that is unknown.
 	Shared []byte
+	// Digests are those of the archive that it last received, or nil if they are unknown.
+	Digests map[string]string
 	// Pause adds GitOps.StartPaused to its own settings.
 	Pause bool
 }
 
-// NewInstalled describes a node by its parsed settings and three of its files: Layout.Settings, ReceivedSettings and
-// ReceivedNode. The last two are nil if an earlier release installed the node.
-func NewInstalled(parsed *config.Config, settings, receivedSettings, receivedNode []byte) (Installed, error) {
-	installed := Installed{Settings: settings, Shared: receivedSettings}
-	if receivedSettings == nil {
+// Received has the files in which a node records its last archive. Those that an earlier release did not write are nil.
+type Received struct{ Settings, Node, Digests []byte }
+
+// NewInstalled describes a node by its settings file, parsed and as it is, and by what it last received.
+func NewInstalled(parsed *config.Config, settings []byte, received Received) (Installed, error) {
+	installed := Installed{Settings: settings, Shared: received.Settings}
+	if received.Settings == nil {
 		installed.Shared = []byte("{}")
 	}
-	if receivedNode != nil {
-		if err := json.Unmarshal(receivedNode, &installed.Node); err != nil {
+	if received.Node != nil {
+		if err := json.Unmarshal(received.Node, &installed.Node); err != nil {
 			return Installed{}, fmt.Errorf("%s: %w", Layout{}.ReceivedNode(), err)
+		}
+	}
+	if received.Digests != nil {
+		if err := json.Unmarshal(received.Digests, &installed.Digests); err != nil {
+			return Installed{}, fmt.Errorf("%s: %w", Layout{}.ReceivedDigests(), err)
 		}
 	}
 	_, port, _ := net.SplitHostPort(parsed.API.GRPCAddress) // the settings are valid
@@ -45,15 +54,28 @@ func NewInstalled(parsed *config.Config, settings, receivedSettings, receivedNod
 	return installed, nil
 }
 
-// Revision identifies the settings and addresses that the node last received. It equals the Revision of that archive.
-func (i Installed) Revision() string { return revision(i.Node, i.Shared) }
+// Has reports whether the node last received the archive with this Revision. If it has no record of the digests, only
+// its settings and addresses count.
+func (i Installed) Has(revision string) bool {
+	if i.Digests == nil {
+		return strings.HasPrefix(revision, settingsRevision(i.Node, i.Shared))
+	}
+	return revision == settingsRevision(i.Node, i.Shared)+filesRevision(i.Digests)
+}
 
-// Revision identifies the settings and addresses that the archive gives its node.
-func (a *Archive) Revision() string { return revision(a.Node, a.Files[SharedSettings]) }
+// Revision identifies the settings, addresses, Git files and extra files that the archive gives its node.
+func (a *Archive) Revision() string {
+	return settingsRevision(a.Node, a.Files[SharedSettings]) + filesRevision(a.Digests())
+}
 
-func revision(node Node, shared []byte) string {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %d %d %s", node.Host, node.Port, node.HTTPPort, shared))
-	return fmt.Sprintf("%x", sum[:12])
+const revisionDigits = 24
+
+func settingsRevision(node Node, shared []byte) string {
+	return Digest(fmt.Appendf(nil, "%s %d %d %s", node.Host, node.Port, node.HTTPPort, shared))[:revisionDigits]
+}
+
+func filesRevision(digests map[string]string) string {
+	return "-" + Digest(fmt.Appendf(nil, "%q", digests))[:revisionDigits] // fmt sorts the keys
 }
 
 // HasState reports whether a data directory belongs to a cluster, from whether it has a Raft log and from its file

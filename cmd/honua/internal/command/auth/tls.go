@@ -59,7 +59,7 @@ const (
 // NewTLSCommand returns `honua tls`.
 func NewTLSCommand(s *cli.Session) *cobra.Command {
 	group := cli.NewGroup("tls", "Create and renew a cluster's certificates",
-		newTLSAuthorityCommand(s), newTLSServerCommand(s), newTLSClientCommand(s), newTLSRenewCommand(s))
+		newTLSAuthorityCommand(s), newTLSServerCommand(s), newTLSClientCommand(s), newTLSRenewCommand(s), newTLSRotateCACommand(s))
 	group.Long = `Create a cluster's certificates for mTLS: a CA, a certificate for each node, and one for each user or API client. Keys
 are ECDSA P-256, in files that only their owner can read. Existing keys are never overwritten. Do not copy ca.key to
 a node: anyone who has it can impersonate any node.`

@@ -21,10 +21,14 @@ const clusterApplyLong = `Make the machines match a cluster directory. The comma
 it installs nodes, applies shared settings, renews certificates in their last third, updates files, and restarts the
 nodes that need it, one at a time. With --binary it also upgrades them. After an interruption, run it again.
 
+Every host checks its new files, ports and binary before any host changes. A node that does not come back gets its
+previous files again. The directory's honua.env and its folder files are installed in /etc/honua.
+
 It needs sudo without a password on the hosts, and calls the cluster with the directory's admin certificate.
 A conflict, such as a shared setting that somebody has changed in the cluster, stops it before any change.
 
-With NODE, only these nodes change. A stopped or removed node is started only if you name it.`
+With NODE, only these nodes change. A stopped or removed node is started only if you name it, and likewise
+an edited or disabled unit is restored.`
 
 // clusterApply is one run of `cluster apply`.
 type clusterApply struct {
@@ -81,17 +85,22 @@ func (a *clusterApply) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer a.dir.Close()
-	ignored, err := a.checkInput()
+	warnings, err := a.checkInput(ctx)
 	if err != nil {
 		return err
 	}
-	a.fleet, err = clusterapply.NewFleet(clusterapply.NewSSH(a.ssh), a.dir.Nodes)
+	ssh, err := clusterapply.NewSSH(a.ssh)
 	if err != nil {
 		return err
+	}
+	a.fleet, err = clusterapply.Connect(ctx, ssh, a.dir.Nodes)
+	if err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	defer a.fleet.Close()
-	if !a.dryRun { // before the survey, so that no other run outdates the plan
-		if err := a.fleet.Lock(ctx); err != nil {
+	// The locks come before the survey, so that no other run outdates the plan. A dry run needs them only for an upload.
+	if !a.dryRun || a.identifiesOnHost() {
+		if err := a.fleet.Lock(ctx, a.session.Err); err != nil {
 			return fmt.Errorf("nothing was changed: %w", err)
 		}
 	}
@@ -99,7 +108,7 @@ func (a *clusterApply) run(ctx context.Context) (err error) {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
 	shown := clusterApplyView{Plan: clusterapply.NewPlan(a.facts)}
-	shown.Warnings = slices.Compact(slices.Sorted(slices.Values(append(shown.Warnings, ignored...))))
+	shown.Warnings = slices.Compact(slices.Sorted(slices.Values(append(shown.Warnings, warnings...))))
 	shown.WriteSteps(a.progress())
 	a.session.Warn(shown.Warnings)
 	if !a.dryRun && len(shown.Conflicts) == 0 {
@@ -111,8 +120,8 @@ func (a *clusterApply) run(ctx context.Context) (err error) {
 	return a.finish(shown, err)
 }
 
-// checkInput finds the mistakes that need no host, and returns warnings about the keys that have no effect.
-func (a *clusterApply) checkInput() (ignored []string, err error) {
+// checkInput finds the mistakes that need no host, and returns warnings about the directory.
+func (a *clusterApply) checkInput(ctx context.Context) (warnings []string, err error) {
 	if err := a.dir.RequireNodes(); err != nil {
 		return nil, err
 	}
@@ -124,15 +133,28 @@ func (a *clusterApply) checkInput() (ignored []string, err error) {
 			return nil, fmt.Errorf("%s has no node %q: add it with honua cluster add-node", a.path, name)
 		}
 	}
-	if a.binary != "" {
-		a.request.Upgrade, err = clusterapply.ReadBinary(a.binary)
-	} else {
-		a.request.Own, err = clusterapply.OwnBinary()
-	}
-	if err != nil {
+	if err := a.readBinaries(ctx); err != nil {
 		return nil, err
 	}
-	return a.dir.IgnoredKeys()
+	warnings, err = a.dir.IgnoredKeys()
+	return append(warnings, a.dir.Exposure()...), err
+}
+
+func (a *clusterApply) readBinaries(ctx context.Context) (err error) {
+	a.request.Own, err = clusterapply.OwnBinary()
+	if err != nil || a.binary == "" {
+		return err
+	}
+	a.request.Upgrade, err = clusterapply.ReadBinary(a.binary)
+	if err != nil || !a.request.Upgrade.RunsHere() {
+		return err
+	}
+	return a.request.Upgrade.Identify(ctx)
+}
+
+// identifiesOnHost reports whether only a host can tell the release of --binary.
+func (a *clusterApply) identifiesOnHost() bool {
+	return a.request.Upgrade != nil && a.request.Upgrade.Version == ""
 }
 
 // progress returns where the plan and the steps are shown.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/clusterapply"
@@ -30,18 +31,25 @@ func (a *clusterApply) survey(ctx context.Context) error {
 	facts := &clusterapply.Facts{Now: now, Request: a.request, Directory: clusterapply.Directory{
 		Path: a.path, Unused: a.dir.Unused(now), Founding: a.dir.Founding(), Admin: a.dir.AdminCertificate(),
 	}}
-	hosts, err := a.fleet.Inspect(ctx)
-	if err != nil {
-		return err
-	}
+	facts.Directory.NextCA, facts.Directory.SwitchedCA = a.dir.NextCA()
 	for _, node := range a.dir.Nodes {
 		archive, err := a.dir.Archive(node)
 		if err != nil {
 			return err
 		}
-		facts.Nodes = append(facts.Nodes, clusterapply.Node{
-			Archive: archive, Revisions: a.dir.Revisions(node.Name), Joined: a.dir.Joined(node.Name), Host: hosts[node.Name],
-		})
+		facts.Nodes = append(facts.Nodes, clusterapply.Node{Archive: archive, Revisions: a.dir.Revisions(node.Name), Joined: a.dir.Joined(node.Name)})
+	}
+	hosts, err := a.fleet.Inspect(ctx, clusterapply.ComparedFiles(facts.Nodes[0].Archive))
+	if err != nil {
+		return err
+	}
+	for i, node := range a.dir.Nodes {
+		facts.Nodes[i].Host = hosts[node.Name]
+	}
+	if a.identifiesOnHost() {
+		if err := a.fleet.Identify(ctx, a.request.Upgrade, hosts); err != nil {
+			return err
+		}
 	}
 	facts.Directory.GossipKey, err = a.dir.GossipKeyFingerprint()
 	if err != nil {
@@ -94,11 +102,26 @@ func (a *clusterApply) connect(now time.Time) error {
 			return fmt.Errorf("%w\nPass an admin's credentials with --context, or with --cert and --key", err)
 		}
 		target.TLS.Certificates = []tls.Certificate{admin}
+		// A move to a new CA replaces the certificate during the run.
+		target.TLS.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			current, err := a.dir.AdminKeyPair(time.Now())
+			return &current, err
+		}
+		a.facts.Caller.FromDirectory = true
+	}
+	if len(target.TLS.Certificates) > 0 && target.Token == "" && target.TokenSource == nil {
+		certificate := target.TLS.Certificates[0].Leaf
+		a.facts.Caller.Name = certificate.Subject.CommonName
+		a.facts.Caller.Authentication = auth.ByCertificate
+		a.facts.Caller.Certificate = certificate
+	} else {
+		a.facts.Caller.Authentication = auth.ByToken // until the cluster says more
 	}
 	for _, node := range a.facts.Nodes {
 		target.Addresses = append(target.Addresses, node.Endpoints()...)
 	}
 	a.session.UseTarget(target)
+	a.session.Close() // an earlier connection may rely on a CA that the run has retired
 	return nil
 }
 
@@ -122,7 +145,7 @@ func (a *clusterApply) surveyCluster(ctx context.Context) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case cli.ExitCode(err) == cli.ExitDenied:
-		return err
+		return fmt.Errorf("%w\nThe command needs an admin: pass the credentials of one with --context, or with --cert and --key", err)
 	case err != nil:
 		facts.ClusterError = strings.TrimSpace(client.Message(err) + ". " + a.session.ProxyHint(err))
 		return nil
@@ -131,7 +154,7 @@ func (a *clusterApply) surveyCluster(ctx context.Context) error {
 	facts.Directory.Shared = comparableTo(cluster.Shared, a.wanted)
 	cluster.Weakened = losses(cluster.Shared.GitOps, facts.Directory.Shared.GitOps, facts.Now)
 	for i, node := range facts.Nodes {
-		if received, err := parseSharedSettings(node.Host.ReceivedSettings); err == nil { // otherwise it is no baseline
+		if received, err := parseSharedSettings(node.Host.Received.Settings); err == nil { // otherwise it is no baseline
 			facts.Nodes[i].Baseline = new(comparableTo(cluster.Shared, received))
 		}
 	}
@@ -150,7 +173,7 @@ func (a *clusterApply) observeCluster(ctx context.Context) (*clusterapply.Cluste
 	if err != nil {
 		return nil, err
 	}
-	cluster := &clusterapply.Cluster{Quorum: now.Cluster, Servers: slices.Clone(now.status.Servers)}
+	cluster := &clusterapply.Cluster{Quorum: now.Cluster, Servers: slices.Clone(now.status.Servers), Format: now.status.Format}
 	slices.SortFunc(cluster.Servers, func(a, b view.Server) int { return slices.Index(order, a.ID) - slices.Index(order, b.ID) })
 	cluster.Shared, err = settingsInForce(ctx, a.session, pb.Consistency_CONSISTENCY_LINEARIZABLE)
 	if err != nil {
@@ -161,10 +184,91 @@ func (a *clusterApply) observeCluster(ctx context.Context) (*clusterapply.Cluste
 		return nil, err
 	}
 	cluster.RepositoryUnconfirmed = reportsOtherRepository(status)
+	if err := a.observeGossipKeys(ctx, cluster); err != nil {
+		return nil, err
+	}
+	identity, err := pb.NewIdentityServiceClient(a.session).GetIdentity(ctx, &pb.GetIdentityRequest{})
+	if err != nil {
+		return nil, err
+	}
+	a.facts.Caller.Name = identity.GetName()
+	a.facts.Caller.Authentication = identity.GetAuthentication()
+	a.facts.Caller.Groups = identity.GetGroups()
+	cluster.Unserved, err = a.observeLayers(ctx, cluster.Servers)
+	return cluster, err
+}
+
+func (a *clusterApply) observeGossipKeys(ctx context.Context, cluster *clusterapply.Cluster) error {
 	response, err := pb.NewClusterServiceClient(a.session).ListGossipKeys(ctx, &pb.ListGossipKeysRequest{})
+	if err != nil {
+		return err
+	}
 	for _, node := range response.GetNodes() {
 		cluster.GossipKeys = append(cluster.GossipKeys, node.GetKeys()...)
 		cluster.PrimaryKeys = append(cluster.PrimaryKeys, node.GetPrimary())
 	}
-	return cluster, err
+	if len(cluster.GossipKeys) == 0 { // unknown is not the same as none
+		a.session.Close() // so that the next attempt may reach another node
+		return errors.New("no node has listed its gossip keys")
+	}
+	return nil
+}
+
+// observeLayers probes the layers of each node. It gives a node that serves nothing yet a moment, because it may be new.
+func (a *clusterApply) observeLayers(ctx context.Context, servers []view.Server) (map[string][]string, error) {
+	unserved := map[string][]string{}
+	deadline := time.Now().Add(leaderWait)
+	for _, environment := range servedEnvironments(servers) {
+		probes, err := a.probeLayers(ctx, environment)
+		for err == nil && slices.ContainsFunc(probes, servesNothing) && time.Now().Before(deadline) && clock.Sleep(ctx, time.Second) {
+			probes, err = a.probeLayers(ctx, environment)
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, probe := range probes {
+			unserved[probe.GetNodeId()] = append(unserved[probe.GetNodeId()], unservedLayers(environment, probe)...)
+		}
+	}
+	return unserved, nil
+}
+
+func (a *clusterApply) probeLayers(ctx context.Context, environment string) ([]*pb.NodeDrift, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	response, err := pb.NewEnvironmentServiceClient(a.session).CheckDrift(ctx, &pb.CheckDriftRequest{Environment: environment})
+	return response.GetNodes(), err
+}
+
+// servedEnvironments returns the environments that some node serves.
+func servedEnvironments(servers []view.Server) (environments []string) {
+	for _, server := range servers {
+		for _, served := range server.Serves {
+			if served.ActivationIndex > 0 && !slices.Contains(environments, served.Environment) {
+				environments = append(environments, served.Environment)
+			}
+		}
+	}
+	return environments
+}
+
+func servesNothing(probe *pb.NodeDrift) bool {
+	return probe.GetError() == "" && probe.GetDigest() == ""
+}
+
+// unservedLayers describes what a node cannot serve of an environment.
+func unservedLayers(environment string, probe *pb.NodeDrift) (problems []string) {
+	details := "Details: honua environment drift " + environment
+	if probe.GetError() != "" {
+		return []string{fmt.Sprintf("its layers of %s were not checked: %s", environment, probe.GetError())}
+	}
+	if servesNothing(probe) {
+		return []string{fmt.Sprintf("it serves nothing of %s yet. %s", environment, details)}
+	}
+	for _, found := range probe.GetFindings() {
+		if breaksLayers(found) {
+			problems = append(problems, fmt.Sprintf("it cannot serve %s of %s: %s. %s", found.GetObject(), environment, found.GetMessage(), details))
+		}
+	}
+	return problems
 }

@@ -117,7 +117,8 @@ func removeWithDirectory(ctx context.Context, s *cli.Session, request *pb.Remove
 	if err := dir.RemoveNode(node, connection.NewStore(s.Env)); err != nil {
 		return err
 	}
-	fmt.Fprintf(s.Err, "%s has left %s. Update the other nodes with: %s\n", node, path, clusterdir.ApplyCommand(path))
+	fmt.Fprintf(s.Err, "%s has left %s.\nOn its host, run sudo systemctl disable --now honua, or it rejoins when it next starts.\n"+
+		"Then update the other nodes with: %s\n", node, path, clusterdir.ApplyCommand(path))
 	return nil
 }
 

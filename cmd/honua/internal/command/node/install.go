@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"io"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -14,7 +15,7 @@ import (
 
 // NewNodeCommand returns `honua node`.
 func NewNodeCommand(s *cli.Session) *cobra.Command {
-	return cli.NewGroup("node", "Install a node on this machine", newInstallCommand(s))
+	return cli.NewGroup("node", "Install a node on this machine", newInstallCommand(s), newStepCommand(s))
 }
 
 func newInstallCommand(s *cli.Session) *cobra.Command {
@@ -27,8 +28,8 @@ one), the user honua, the directories, the systemd unit, the settings and the ke
 and the access to Git, starts the service, and says what the node waits for.
 
 It is safe to repeat. On an installed node it updates the certificate, the keys, the host and the settings from the
-cluster directory, and restarts nothing. Settings that only this machine has stay. It ignores an archive with an older
-certificate, and refuses that of another node or another CA.`,
+cluster directory, after the same checks, and restarts nothing. Settings that only this machine has stay. It ignores an
+archive with an older certificate, and refuses that of another node or another CA.`,
 		Example: "  sudo ./honua node install node1.tar.gz\n  sudo ./honua node install node1.tar.gz --new-cluster",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -43,7 +44,7 @@ certificate, and refuses that of another node or another CA.`,
 			if err != nil {
 				return err
 			}
-			if !archive.CertificatesOnly() {
+			if info, err := os.Stat(args[0]); err == nil && info.Mode().IsRegular() && !archive.CertificatesOnly() {
 				fmt.Fprintf(s.Err, "Delete this machine's copy of %s: it contains the node's keys.\n", args[0])
 			}
 			return s.Print(result, func(w io.Writer) error {
@@ -58,4 +59,13 @@ certificate, and refuses that of another node or another CA.`,
 	flags.StringVar(&options.Root, "root", "", "install below this directory for the current user, and start nothing")
 	flags.BoolVar(&options.SkipHostCheck, "skip-host-check", false, "accept a host that is not one of this machine's IP addresses, as behind NAT")
 	return command
+}
+
+// newStepCommand returns the host's end of `honua cluster apply`.
+func newStepCommand(s *cli.Session) *cobra.Command {
+	return &cobra.Command{
+		Use: installer.StepCommand, Hidden: true, Args: cobra.NoArgs,
+		Short: "Perform a step on this host (started by honua cluster apply)",
+		RunE:  func(cmd *cobra.Command, _ []string) error { return installer.Serve(cmd.Context(), s.In, s.Out) },
+	}
 }

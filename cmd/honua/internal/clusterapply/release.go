@@ -1,0 +1,47 @@
+package clusterapply
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/internal/buildinfo"
+)
+
+// Release is what a binary says about itself.
+type Release struct {
+	Version string
+	// OldestFormat and NewestFormat are the range of formats in which it runs a cluster.
+	OldestFormat, NewestFormat uint32
+	// PerformsSteps is set if it can be the host's end of a run.
+	PerformsSteps bool
+}
+
+func ownRelease() Release {
+	return Release{Version: buildinfo.Get().Build(), OldestFormat: format.Floor, NewestFormat: format.Newest, PerformsSteps: true}
+}
+
+func versionCommand(binary string) []string { return []string{binary, "version", "--output", "json"} }
+
+// parseRelease reads the output of versionCommand.
+func parseRelease(output []byte) (Release, error) {
+	var reported struct {
+		buildinfo.Info
+		OldestFormat uint32 `json:"oldestFormat"`
+		NewestFormat uint32 `json:"newestFormat"`
+	}
+	if err := json.Unmarshal(output, &reported); err != nil {
+		return Release{}, fmt.Errorf("the binary does not report its version: %w", err)
+	}
+	release := Release{Version: reported.Build(), OldestFormat: reported.OldestFormat, NewestFormat: reported.NewestFormat}
+	release.PerformsSteps = release.NewestFormat > 0 // both came with 0.13
+	if release.PerformsSteps {
+		return release, nil
+	}
+	// Until then, release 0.N had the formats up to N.
+	release.OldestFormat = format.Initial
+	if _, err := fmt.Sscanf(reported.Version, "0.%d", &release.NewestFormat); err != nil {
+		return Release{}, fmt.Errorf("the formats of version %q are unknown", reported.Version)
+	}
+	return release, nil
+}
