@@ -37,6 +37,20 @@ jobs:
             /tmp/honua-chaos-*
           if-no-files-found: ignore
           retention-days: 7
+  systemd:
+    runs-on: ubuntu-latest # not in a container, because the hosts are containers themselves
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the test upgrades from the latest release
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with: { go-version-file: go.mod }
+      - run: sudo apt-get update && sudo apt-get install -y debootstrap debian-archive-keyring
+      - name: Trust the checkout, which belongs to the runner's user
+        run: sudo git config --system --add safe.directory '*'
+      - run: sudo env "PATH=$PATH" make test-systemd
   mutants:
     runs-on: ubuntu-latest
     timeout-minutes: 360

@@ -3,7 +3,7 @@
 # that are marked `console systemd NAME`. Under load through the documented proxy, it cuts a machine's power, moves to a new CA,
 # changes settings and ports, renews the certificates, upgrades, replaces a machine, grows and shrinks.
 # Then it kills and stops nodes, fills a disk, and reinstalls in other ways. testing/apply.sh interrupts and misleads
-# honua cluster apply.
+# honua cluster apply, and testing/lifecycle.sh takes a cluster with a PostGIS layer from the last release to a total loss.
 # The hosts are containers in which systemd is the first process. Needs root, Docker, Go, git, jq and debootstrap with a
 # Debian mirror. HONUA_TEST_ROOT names a tar file that keeps the root of the hosts for the next run. SUITE is a release
 # other than bookworm, and MIRROR another mirror.
@@ -29,7 +29,7 @@ finish() {
       docker exec "$project-$host" sh -c 'systemctl status honua -n 0; journalctl -u honua -n 25 --no-pager' >&2 || true
     done
   fi
-  for host in git operator proxy node4 "${nodes[@]}"; do docker rm -f -v "$project-$host" >/dev/null 2>&1 || true; done
+  for host in git operator proxy database node4 "${nodes[@]}"; do docker rm -f -v "$project-$host" >/dev/null 2>&1 || true; done
   docker network rm "$network" >/dev/null 2>&1 || true
   docker rmi -f "$image" >/dev/null 2>&1 || true
   rm -rf "$work"
@@ -215,12 +215,12 @@ deploys_under_load() {
   operator '! grep . load/failures' || fail 'the load had failures'
 }
 
-# start_readers has four clients read a layer through the proxy, for at most five minutes. Each request gets 30 seconds.
+# start_readers [LAYER] has four clients read a layer through the proxy, for at most five minutes. Each request gets 30 seconds.
 start_readers() {
-  operator 'rm -rf readers; mkdir readers; touch readers/answers
+  operator "layer=${1:-cities}"'; rm -rf readers; mkdir readers; touch readers/answers
     for n in 1 2 3 4; do (
       while [[ ! -e readers/stop ]] && ((SECONDS < 300)); do
-        curl -s -o /dev/null --max-time 40 -w "%{http_code} %{time_total}\n" https://gis.example.org/geo/ogc/collections/cities/items || true
+        curl -s -o /dev/null --max-time 40 -w "%{http_code} %{time_total}\n" https://gis.example.org/geo/ogc/collections/$layer/items || true
         sleep 0.1
       done
       touch readers/stopped$n
@@ -653,6 +653,7 @@ eventually 'the new machine is a voter' well
 ip[node3]=10.0.0.3
 
 source deploy/systemd/testing/apply.sh
+source deploy/systemd/testing/lifecycle.sh
 
 say 'a manual installation, and its renewal'
 machines "${nodes[@]}"

@@ -45,7 +45,14 @@ init honua
 cp "$work/said" "$work/init"
 root node3 'mv /etc/sudoers.d/admin /root'
 apply 1 'needs sudo without a password' '--dir ops'
-root node3 'mv /root/admin /etc/sudoers.d; systemctl stop ssh'
+root node3 'mv /root/admin /etc/sudoers.d; echo "Defaults requiretty" >/etc/sudoers.d/tty'
+apply 1 'turn off requiretty' '--dir ops'
+root node3 'rm /etc/sudoers.d/tty; mv /usr/bin/flock /root'
+apply 1 'lacks the program flock' '--dir ops'
+root node3 'mv /root/flock /usr/bin; rm /etc/ssh/ssh_host_*; ssh-keygen -A >/dev/null; systemctl restart ssh'
+apply 1 'SSH host key has changed' '--dir ops'
+operator "ssh-keyscan node3 ${ip[node3]} >>~/.ssh/known_hosts 2>/dev/null"
+root node3 'systemctl stop ssh'
 apply 1 'a new one needs every host' '--dir ops'
 root node3 'systemctl start ssh'
 apply 2 'Nothing was changed' '--dir ops --dry-run --exit-code'
@@ -85,11 +92,11 @@ operator "! grep -F -e $secret -e \"\$(cat ops/gossip.key)\" -e 'PRIVATE KEY' ar
 operator 'honua audit list -o json' | jq -e '[.. | objects | select(.action? == "settings.set" and (tostring | contains("cluster apply")))] | length == 1' >/dev/null
 ok 'values stay text, secrets stay secret, and the audit log has one record'
 
-say 'a node does not come back'
+say 'a node could not start'
 edit ops/settings.json '.Api.MetricsAddress = "192.0.2.1:9100"'
-apply 1 'not begun +node' '--dir ops'
+conflict 'no host was changed: node. failed its check' '--dir ops'
 edit ops/settings.json 'del(.Api.MetricsAddress)'
-apply 0 'The machines match' '--dir ops'
+apply 0 'match ops' '--dir ops'
 eventually 'all is well' well
 
 say 'a host is down'
@@ -101,7 +108,7 @@ history_limit_is 400
 [[ $(of node1 InvocationID; of node3 InvocationID) == "$started" ]] || fail 'a node was restarted although the quorum needed it'
 docker start "$project-node2" >/dev/null
 eventually 'systemd runs on node2' running node2
-apply 0 'restart for Backup.Keep' '--dir ops'
+apply 0 'update Backup.Keep.*; restart' '--dir ops'
 operator 'honua cluster status -o json' | jq -e '.servers | all(.backup.keep == 9)' >/dev/null
 settled ops
 
