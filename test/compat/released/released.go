@@ -89,11 +89,20 @@ func Prepare(commit string) (string, error) {
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 		return "", fmt.Errorf("wait for another build of the released program: %w", err)
 	}
-	dir := filepath.Join(root, commit)
+	dir := filepath.Join(root, versionOf(commit))
 	if _, err := os.Stat(dir); err == nil {
 		return dir, nil
 	}
 	return dir, build(root, dir, commit)
+}
+
+// versionOf returns the version that a build reports. That of Newest is the real one, from which cluster apply derives
+// its formats.
+func versionOf(commit string) string {
+	if commit == Newest {
+		return NewestVersion
+	}
+	return commit[:7]
 }
 
 // build moves the folder to its place when it is complete, so that an interrupted build is not mistaken for a complete
@@ -108,7 +117,7 @@ func build(root, dir, commit string) error {
 	if err := extract(source, commit); err != nil {
 		return err
 	}
-	flags := fmt.Sprintf("-s -w -X %s.version=%.7s -X %s.commit=%s", buildInfo, commit, buildInfo, commit)
+	flags := fmt.Sprintf("-s -w -X %s.version=%s -X %s.commit=%s", buildInfo, versionOf(commit), buildInfo, commit)
 	// Use the Makefile's -trimpath and -gcflags, so that packages that have not changed since the release come from the build cache.
 	command := exec.Command("go", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-buildvcs=false", "-ldflags", flags,
 		"-o", filepath.Join(unfinished, "honua"), "./cmd/honua")
