@@ -44,7 +44,8 @@ func (p *planner) checkFormats(node Node, release Release) {
 	})
 	switch {
 	case release.NewestFormat == 0:
-		p.conflict("format", node.name(), "its next binary does not report a version, so it may not run in this cluster")
+		p.conflict("format", node.name(), "the formats of its next binary (%s) are unknown, so it may not run in this cluster",
+			cmp.Or(release.Version, "no version"))
 	case release.NewestFormat < p.Cluster.Format:
 		p.conflict("format", node.name(), "the cluster uses format %d, but version %s supports only the formats up to %d. "+
 			"A finished upgrade cannot be undone: see docs/operations/upgrade.md", p.Cluster.Format, release.Version, release.NewestFormat)

@@ -11,7 +11,7 @@ import (
 // Release is what a binary says about itself.
 type Release struct {
 	Version string
-	// OldestFormat and NewestFormat are the range of formats in which it runs a cluster.
+	// OldestFormat and NewestFormat are the range of formats in which it runs a cluster, or 0 if they are unknown.
 	OldestFormat, NewestFormat uint32
 	// PerformsSteps is set if it can be the host's end of a run.
 	PerformsSteps bool
@@ -39,9 +39,8 @@ func parseRelease(output []byte) (Release, error) {
 		return release, nil
 	}
 	// Until then, release 0.N had the formats up to N.
-	release.OldestFormat = format.Initial
-	if _, err := fmt.Sscanf(reported.Version, "0.%d", &release.NewestFormat); err != nil {
-		return Release{}, fmt.Errorf("the formats of version %q are unknown", reported.Version)
+	if _, err := fmt.Sscanf(reported.Version, "0.%d", &release.NewestFormat); err == nil {
+		release.OldestFormat = format.Initial
 	}
 	return release, nil
 }

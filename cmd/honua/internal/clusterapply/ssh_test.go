@@ -291,7 +291,8 @@ func TestReleaseHasItsFormats(t *testing.T) {
 	for output, want := range map[string]Release{
 		`{"version": "0.12.0"}`: {Version: "0.12.0", OldestFormat: 1, NewestFormat: 12},
 		`{"version": "1.4.0", "oldestFormat": 14, "newestFormat": 15}`: {Version: "1.4.0", OldestFormat: 14, NewestFormat: 15, PerformsSteps: true},
-		`{"version": "unknown"}`: {},
+		`{"version": "our-build"}`:                                     {Version: "our-build"},
+		`Segmentation fault`:                                           {},
 	} {
 		if got, err := parseRelease([]byte(output)); got != want || (err != nil) != (want == Release{}) {
 			t.Errorf("%s: got %+v, %v", output, got, err)

@@ -17,9 +17,9 @@ import (
 // installerBinary performs the steps on a host for the duration of a run, also after a downgrade has replaced the node's.
 const installerBinary = installer.LocalBinary + ".installer"
 
-// uploadChunk is the input of one command, which must arrive within the lease. So a stalled upload ends, and a slow one
-// does not.
-const uploadChunk = 1 << 20
+// uploadChunk is the input of one command, which must arrive within the lease. So a stalled upload ends, and one at
+// 70 kB/s does not. Each chunk costs a round trip and a dozen processes on the host.
+const uploadChunk = 4 << 20
 
 // Prepare copies the binaries that a step needs to its host.
 func (f *Fleet) Prepare(ctx context.Context, step Step) error {
