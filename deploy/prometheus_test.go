@@ -136,6 +136,9 @@ func exported(t *testing.T) map[string]bool {
 	for lines := bufio.NewScanner(file); lines.Scan(); {
 		name, rest, _ := strings.Cut(lines.Text(), "{")
 		known[name] = true
+		if strings.HasSuffix(rest, "counter") && !strings.HasSuffix(name, "_total") {
+			known[name+"_total"] = true // its name after Prometheus has received it over OTLP
+		}
 		if strings.HasSuffix(rest, "histogram") || strings.HasSuffix(rest, "summary") {
 			for _, part := range []string{"_bucket", "_sum", "_count"} {
 				known[name+part] = true

@@ -145,9 +145,9 @@ func typedByScript(t *testing.T, mark string) bool {
 	folder, _, _ := strings.Cut(mark, " ")
 	typed := regexp.MustCompile(`(?m)\b(run|documented)\b.*[ ']` + regexp.QuoteMeta(mark) + `\b`)
 	return slices.ContainsFunc([]string{"../deploy", "."}, func(parent string) bool {
-		script := filepath.Join(parent, folder, "test.sh")
-		_, err := os.Stat(script)
-		return err == nil && typed.MatchString(source(t, script))
+		main, _ := filepath.Glob(filepath.Join(parent, folder, "test.sh"))
+		parts, _ := filepath.Glob(filepath.Join(parent, folder, "testing", "*.sh")) // which test.sh sources
+		return slices.ContainsFunc(append(main, parts...), func(script string) bool { return typed.MatchString(source(t, script)) })
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 // Release is what a binary says about itself.
 type Release struct {
 	Version string
-	// OldestFormat and NewestFormat are the range of formats in which it runs a cluster, or 0 if they are unknown.
+	// OldestFormat and NewestFormat are the range of formats in which it runs a cluster. NewestFormat is 0 if it is unknown.
 	OldestFormat, NewestFormat uint32
 	// PerformsSteps is set if it can be the host's end of a run.
 	PerformsSteps bool
@@ -38,9 +38,7 @@ func parseRelease(output []byte) (Release, error) {
 	if release.PerformsSteps {
 		return release, nil
 	}
-	// Until then, release 0.N had the formats up to N.
-	if _, err := fmt.Sscanf(reported.Version, "0.%d", &release.NewestFormat); err == nil {
-		release.OldestFormat = format.Initial
-	}
+	// Until then, release 0.N had all formats up to N.
+	_, _ = fmt.Sscanf(reported.Version, "0.%d", &release.NewestFormat) // those of any other version are unknown
 	return release, nil
 }
