@@ -10,11 +10,11 @@ login() {
 serve_roads() { local name; for name in "$@"; do root "$name" 'curl -fsS http://127.0.0.1:5000/ogc/collections/roads/items' | grep -q Highway || return; done; }
 # installed prints the content of the nodes' files.
 installed() { local name; for name in "${nodes[@]}"; do root "$name" 'find /etc/honua /usr/local/bin/honua -type f -exec sha256sum {} + | sort'; done; }
-# survives PATTERN ARGUMENTS: cluster apply fails with such a line, and leaves all nodes running with the files that they had.
+# survives CODE PATTERN ARGUMENTS: cluster apply fails with this code and such a line, and leaves all nodes running with the files that they had.
 survives() {
   local before
   before=$(installed)
-  apply 1 "$@"
+  apply "$@"
   cat "$work/said" >>"$work/output"
   diff <(echo "$before") <(installed) || fail 'a failed run left other files'
   eventually 'all is well' well
@@ -96,24 +96,24 @@ say 'mistakes and faults leave every node running'
 start_readers roads
 operator 'cp life/settings.json settings.good; cp life/honua.env env.good; { cat bin/honua; echo another build; } >honua.next'
 edit life/settings.json '.Api.Tls = {CertFile: "/tmp/node.pem", KeyFile: "/tmp/node.key"}'
-survives 'Api.Tls: cannot be used' '--dir life'
+survives 1 'Api.Tls: cannot be used' '--dir life'
 # The check finds these files, but the unit has a /tmp of its own.
 for name in "${nodes[@]}"; do root "$name" 'install -o honua -m 600 /etc/honua/tls/node.{pem,key} /tmp'; done
-survives 'has its previous files again' '--dir life'
+survives 1 'has its previous files again' '--dir life'
 grep -A15 'last log lines' "$work/said" | grep -q /tmp/node || fail "the log does not show the cause: $(<"$work/said")"
 operator 'cp settings.good life/settings.json; sed -i s/second-password/wrong-password/ life/honua.env'
-survives 'no longer serves' '--dir life --within 20s'
+survives 3 'no longer serves' '--dir life --within 20s'
 operator 'cp env.good life/honua.env'
 stop_readers
 
 start_readers roads
 root node3 'systemd-run -q --unit busy /usr/sbin/sshd -D -p 9100'
 edit life/settings.json '.Api.MetricsAddress = ":9100"'
-survives 'address already in use' '--dir life'
+survives 1 'address already in use' '--dir life'
 root node3 'systemctl stop busy'
 operator 'cp settings.good life/settings.json'
 edit life/settings.json '.Backup.Directory = "/srv/backups"'
-survives 'cannot write to Backup.Directory' '--dir life'
+survives 1 'cannot write to Backup.Directory' '--dir life'
 operator 'cp settings.good life/settings.json'
 edit life/settings.json '.Auth.Identities.admin.Roles = []'
 conflict 'lock out admin' '--dir life'
