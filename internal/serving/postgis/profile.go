@@ -56,6 +56,9 @@ func (s *source) Table(ctx context.Context, layer *model.Layer) (registry.Table,
 	}
 	described := registry.Table{Key: model.Property{Name: p.id.name, Type: p.id.natural()}, Bytes: p.table.bytes, RowSecurity: p.table.rowSecurity}
 	described.KeyGenerated = p.id.generated
+	if p.id.hasType("uuid") { // as a property it is a string, but only a UUID can be a surrogate key
+		described.Key.Type = "uuid"
+	}
 	for _, c := range p.table.columns {
 		if c.natural() != "" && c.name != p.geometry.name {
 			described.Columns = append(described.Columns, model.Property{Name: c.name, Type: c.natural()})
