@@ -115,13 +115,13 @@ func ReadKeys(name string, data []byte) (Keys, error) {
 
 // Locate gives the problems of a file that was generated from these keys the places at which a person wrote the keys. It
 // returns any other error as it is.
-func (keys Keys) Locate(err error) error {
+func (k Keys) Locate(err error) error {
 	problems, ok := errors.AsType[Problems](err)
 	if !ok {
 		return err
 	}
 	for i, problem := range problems {
-		for _, key := range keys {
+		for _, key := range k {
 			if strings.HasPrefix(strings.ToLower(problem.Key)+".", strings.ToLower(key.Name)+".") {
 				problems[i].Source = key.source
 			}

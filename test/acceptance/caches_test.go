@@ -203,8 +203,8 @@ func outcomeOf(t *testing.T, c *harness.Cluster) deployedOutcome {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Only the host and the times of activations and responses may differ.
-	incidental := regexp.MustCompile(regexp.QuoteMeta(node.HTTP) + `|\d{4}-\d\d-\d\dT[\d:.]+Z`)
+	// Only the host and the times of activations and responses may differ. The key of a file depends on such a time.
+	incidental := regexp.MustCompile(regexp.QuoteMeta(node.HTTP) + `|\d{4}-\d\d-\d\dT[\d:.]+Z|/key-\w+/`)
 	for _, layer := range layers {
 		for _, resource := range []string{"", "/items", "/items?limit=100", "/tiles/WebMercatorQuad/0/0/0"} {
 			url := "/environments/development/ogc/collections/" + layer + resource

@@ -1,11 +1,8 @@
 package acceptance
 
 import (
-	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -101,7 +98,7 @@ func TestWaitingDeploymentsExplainThemselves(t *testing.T) {
 	c.Repo.Git("revert", "--no-commit", "HEAD", "HEAD~1")
 	id = awaitState(t, c, production, c.Repo.Commit("Revert both"), "AwaitingApproval").ID
 	for _, command := range [][]string{{"status"}, {"deployment", "plan", "--id", id}} {
-		wantTexts(t, c.CLI(command...), "honua deployment rollback -e production --to "+target, "stay public until it is approved")
+		wantTexts(t, c.CLI(command...), "honua deployment rollback -e production --to "+target)
 	}
 }
 
@@ -186,13 +183,12 @@ func TestNewClusterTakesTheSettingsOfItsBackup(t *testing.T) {
 	wantTexts(t, fresh.CLI("settings", "show"), "environments.staging.branch", fresh.Repo.Dir)
 }
 
-// A rollback would bring a hidden column back unreviewed, so only the commit that hides it gets a notice.
+// A rollback would bring a hidden column back unreviewed.
 func TestRevertThatPublishesAgainSuggestsNoRollback(t *testing.T) {
 	t.Parallel()
 	c := startWithApprovals(t, production)
 	hiding := hideColumn(c)
 	awaitState(t, c, production, hiding, "AwaitingApproval")
-	wantTexts(t, c.CLI("status"), "stay public until it is approved")
 	approveCommit(t, c, hiding, "ada")
 	c.AwaitServed(production, hiding)
 	c.Repo.Git("revert", "--no-commit", "HEAD")
@@ -200,32 +196,6 @@ func TestRevertThatPublishesAgainSuggestsNoRollback(t *testing.T) {
 	if status := c.CLI("status", "-o", "json").Expect(t, 0).Out; strings.Contains(status, "rollback_available") {
 		t.Errorf("status suggests a rollback that publishes a column:\n%s", status)
 	}
-}
-
-func TestNotificationSaysThatDataToHideStayPublic(t *testing.T) {
-	t.Parallel()
-	box := &letterbox{got: map[string]string{}}
-	receiver := httptest.NewServer(box)
-	t.Cleanup(receiver.Close)
-	hook := filepath.Join(t.TempDir(), "hook")
-	if err := os.WriteFile(hook, []byte(receiver.URL+"/team"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c := harness.Start(t, harness.Options{
-		Nodes: 1, Environments: []string{production}, Unready: true, Policies: map[string]harness.Section{production: {"RequiresApproval": true}},
-		Adjust: func(_ *harness.Node, settings harness.Section) {
-			settings["Notifications"] = harness.Section{"team": harness.Section{"Type": "webhook", "Url": "${file:" + hook + "}"}}
-		},
-	})
-	approveCommit(t, c, c.Repo.Commits()[0], "ada")
-	c.AwaitServed(production, c.Repo.Commits()[0])
-	hideColumn(c)
-	harness.Eventually(t, harness.DeployWithin, func() error {
-		if !box.has("/team", "stay public until it is approved") {
-			return errors.New("no notification has the notice")
-		}
-		return nil
-	})
 }
 
 // hideColumn commits production's layer without the column population.

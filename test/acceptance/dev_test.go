@@ -299,8 +299,8 @@ func TestDevDemo(t *testing.T) {
 		if err != nil || r.Decode(&page) != nil {
 			t.Fatalf("%v: %s", err, r.Body)
 		}
-		if r.Header.Get("Access-Control-Allow-Origin") != "*" {
-			t.Errorf("the portal's web samples cannot read %s", base)
+		if r.Header.Get("Access-Control-Allow-Origin") == "*" {
+			t.Errorf("any web page can read %s", base)
 		}
 		return page.NumberMatched
 	}

@@ -95,7 +95,8 @@ func TestNoCommandIgnoresAKeyInSilence(t *testing.T) {
 	w.run(`sed -i.bak 's/"name": "node1",/&"httpPort": 8080,/' prod/nodes.json; honua tls renew --dir prod --valid 9000h`)
 	w.run(installNode(1)+"; grep 127.0.0.1:8080"+settingsOfHost1, "Changed Api.HttpAddress. Restart")
 	w.run("mv prod/nodes.json.bak prod/nodes.json; honua tls renew --dir prod --valid 9000h")
-	w.run(installNode(1) + "; grep " + w.endpoint(1, 3) + settingsOfHost1)
+	// The default port is back. Without systemd, the installer cannot tell that the node itself still holds it.
+	w.fails(installNode(1), w.endpoint(1, 3), "address already in use")
 
 	w.run("honua cluster remove node2 --dir prod; test ! -e prod/node2.tar.gz", "is not a member", "node2 has left prod")
 	w.fails("honua cluster remove node9 --dir prod --yes", "node9")

@@ -153,6 +153,12 @@ func (x *exposureStory) define(t town, id, sourceID string, l *exposedLayer) (de
 		for _, name := range l.Columns {
 			properties = append(properties, object{"name": name, "type": "string"})
 		}
+		if t.Datasets[l.Dataset].Kind == inDatabase {
+			properties = append(properties, object{"name": "key", "type": "integer"})
+		}
+		if l.IDColumn != "" && !slices.Contains(l.Columns, l.IDColumn) { // an id that is not listed is refused
+			properties = append(properties, object{"name": l.IDColumn, "type": "string"})
+		}
 		definition["properties"] = properties
 	}
 	for key, value := range map[string]string{"idColumn": l.IDColumn, "filter": strings.ReplaceAll(l.Filter, " ", strings.Repeat(" ", 1+l.Spaces))} {

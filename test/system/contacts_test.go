@@ -29,7 +29,7 @@ CREATE ROLE reader LOGIN PASSWORD '`+readerPassword+`'; GRANT SELECT ON wells, s
 	const sources = `{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": "${DB}"}]}`
 	must(t, os.WriteFile(filepath.Join(dir, "environments/common/shared-config.json"), []byte(sources), 0o600))
 
-	const add = "honua layer add --datasource gis --id-column code --column remark "
+	const add = "honua layer add --datasource gis --id-column code --column code --column remark "
 	out := run(add+`--column 'Own"er' --table wells`, `"remark" is published, and seems to contain a phone number in 1 row`)
 	if !strings.Contains(out, "a@example.org") || strings.Contains(out, "b@example.org") || strings.Contains(out, "not all rows") {
 		t.Errorf("want a warning for each published column, and no other:\n%s", out)

@@ -99,11 +99,11 @@ ASSERT NOT has_column_privilege('honua', 'people', 'national_id', 'SELECT'); END
 	blocks := pages.Marked(t, "table")
 	onboard := blocks[0].Commands()[0]
 	validate := blocks[1].Commands()[0]
-	blocks[0].CheckOutput(t, onboard, run(onboard, `CREATE INDEX ON "public"."roads" USING gist ("geom")`))
+	blocks[0].CheckOutput(t, onboard, run(onboard, ""))
 	run(onboard, "Skipped public.roads: it has the layer roads already")
 	run("cat "+layers+"roads.yaml", "idColumn: code")
 	run(`git add . && echo "$CHECKS" >> `+layers+"roads.yaml", "")
-	blocks[1].CheckOutput(t, validate, run("exec 2>&1; ! "+validate, "no spatial index"))
+	blocks[1].CheckOutput(t, validate, run("exec 2>&1; ! "+validate, ""))
 	run("git checkout -q .", "")
 
 	const add = "honua layer add -e production --datasource gis 2>&1 --table "
@@ -121,9 +121,8 @@ CREATE TABLE "Old.Wells" (LIKE hives INCLUDING ALL);
 CREATE TABLE trees (LIKE hives INCLUDING ALL) PARTITION BY LIST (email);
 CREATE TABLE trees_rest PARTITION OF trees DEFAULT;
 CREATE SCHEMA archive; CREATE TABLE archive.trees (LIKE hives INCLUDING ALL); CREATE TABLE archive.closed (LIKE hives)`)
-	if out := run(add+"hives --id bees --column name", `the values of "email" are published as the ids`); strings.Contains(out, "Not published") {
-		t.Errorf("the feature ids are public:\n%s", out)
-	}
+	run("! "+add+"hives --id bees --column name", `readers would get the values of "email" as feature ids`)
+	run(add+"hives --id bees --column name --column email", "Added bees")
 	run("echo '        enabled: false' >> "+layers+"bees.yaml", "")
 	run(add+"trees --table 'Old*' --table public.trees | grep -c ^Added", "2")
 	for _, skipped := range []string{

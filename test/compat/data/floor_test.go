@@ -135,7 +135,12 @@ func TestNodeRefusesToStartBesideAnUnfinishedUpgrade(t *testing.T) {
 	node.Use(released.Binary(t, released.Newest))
 	node.Start()
 	c.AwaitReady()
-	c.CLI("cluster", "finish-upgrade").Expect(t, 0)
+	harness.Eventually(t, harness.StartWithin, func() error { // the leader has to hear of the node's version first
+		if r := c.CLI("cluster", "finish-upgrade"); r.Code != 0 {
+			return errors.New(r.Err)
+		}
+		return nil
+	})
 	c.AwaitEqualStates()
 	node.Stop()
 	node.Use(harness.Binary(t))

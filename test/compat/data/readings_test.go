@@ -30,7 +30,7 @@ func TestNextDeploymentReadsLenientFilesByTheNewestRules(t *testing.T) {
 		reading{"quoted", `"geometry":null`, `[7.2,45.7]`},
 		reading{"ruled", `"count":3`, `"count":2`},
 		reading{"tagged", `"count":3`, `"count":2`},
-		reading{"towns", `"zip":1067`, `{"name":"北京","zip":"01067"}`},
+		reading{"towns", `"zip":1067`, `"zip":"01067"`},
 		reading{"sites", `[2.49`, `[2.5,52]`},
 	)
 

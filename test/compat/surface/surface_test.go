@@ -37,12 +37,24 @@ func TestNothingDisappears(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, lost := range surface.Missing("", decode(t, record), decode(t, content)) {
-				if test.commandLine != before || !strings.HasPrefix(lost, ".answers.cluster snapshot ") {
+				refusesSnapshot := test.commandLine == before && strings.HasPrefix(lost, ".answers.cluster snapshot ")
+				if !refusesSnapshot && !isAnnounced(t, lost) {
 					t.Error(lost)
 				}
 			}
 		})
 	}
+}
+
+// isAnnounced reports whether something was removed on purpose, and the changelog has its upgrade step.
+func isAnnounced(t *testing.T, lost string) bool {
+	t.Helper()
+	step, isRemoved := map[string]string{".commands.honua init.--private": "Remove `--private` from `honua init`"}[lost]
+	changelog, err := os.ReadFile("../../../CHANGELOG.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return isRemoved && strings.Contains(string(changelog), step)
 }
 
 func decode(t *testing.T, content []byte) (value any) {

@@ -65,7 +65,7 @@ func differentialLayers() map[string]string {
 			"{name: name, type: string}, {name: day, type: datetime}, {name: key, type: uuid}, {name: clock, type: time}, {name: large, type: json}]",
 		"unlisted": "table: types, geometryType: Point, srid: 4326, idColumn: id, " + listed,
 		"heights":  "table: heights, geometryType: Point, srid: 4326",
-		"clusters": "table: clusters, geometryType: MultiPoint, srid: 4326, " + listed,
+		"clusters": "table: clusters, geometryType: MultiPoint, srid: 4326, properties: [{name: id, type: string}, {name: name, type: string}]",
 		"lines":    "table: lines, geometryType: LineString, srid: 3857",
 		"networks": "table: networks, geometryType: MultiLineString, srid: 4326",
 		"parcels":  "table: parcels, geometryType: Polygon, srid: 25832",

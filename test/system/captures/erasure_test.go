@@ -77,7 +77,7 @@ func TestErasureReachesEveryEnvironmentAndDisk(t *testing.T) {
 		t.Fatalf("the search misses captures, indexes or the backup: %q", m.copies())
 	}
 
-	erase := []string{"capture", "erase", "places", "-e", production, "--reason", "a request", "--approver", "ann"}
+	erase := []string{"capture", "erase", "places", "-e", production, "--reason", "a request", "--approver", "ann", "--all-environments"}
 	m.Honua(0, "staging: gis:places", append(erase, "--dry-run")...)
 	m.Must(m.Database.Stop())
 	m.Honua(3, "production still serves capture "+second.ID, erase...)
@@ -183,7 +183,7 @@ func TestErasureIsVerifiedAfterItsCapturesAreApproved(t *testing.T) {
 	for _, table := range []string{"gis:places", "gis:sights"} {
 		m.Honua(0, "", "capture", "approve", m.awaitTable(table, awaitsApproval).Waiting.ID, "--approver", "ann")
 	}
-	m.Honua(0, "check the filter", eraseArgs("places", "--where", "id > 800")...)
+	m.Honua(3, "check the filter", eraseArgs("places", "--where", "id > 800")...)
 	m.Honua(0, "Verified: gis:places", eraseArgs("places", "--where", "id > 80")...)
 	m.Honua(0, "Verified: gis:sights", eraseArgs("sights", "--where", "id > 80")...)
 

@@ -77,7 +77,7 @@ func TestErasureSearchesEveryEnvironmentAndRecordsNoFilter(t *testing.T) {
 	var printed strings.Builder
 	erase := func(code int, where string, wants ...string) {
 		t.Helper()
-		r := m.CLI(eraseArgs("places", "--where", where)...).Expect(t, code)
+		r := m.CLI(eraseArgs("places", "--where", where, "--all-environments")...).Expect(t, code)
 		printed.WriteString(r.Out + r.Err)
 		for _, want := range wants {
 			if !strings.Contains(r.Out+r.Err, want) {
@@ -92,7 +92,7 @@ func TestErasureSearchesEveryEnvironmentAndRecordsNoFilter(t *testing.T) {
 	}
 	where := "name = '" + forgotten + "'"
 	commit := m.Database.Begin(t, "postgres", "DELETE FROM places WHERE id = 17")
-	m.Honua(0, "Not verified: gis:places in production has the same rows as before", eraseArgs("places")...)
+	m.Honua(3, "Not verified: gis:places in production has the same rows as before", eraseArgs("places", "--all-environments")...)
 	erase(3, where, "still captured in production, staging", "read a database of the same name")
 	commit()
 	erase(3, where, "Verified: gis:places in production", "still captured in staging, so the erasure must be repeated")

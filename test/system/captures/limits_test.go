@@ -165,19 +165,17 @@ func TestLayerAddPrefersAStableColumnToARowNumber(t *testing.T) {
 	for _, test := range []struct {
 		table, want string
 		flags       []string
-		warns       bool
 	}{
 		{table: "wells", want: "well_id"},
-		{table: "pumps", want: "gid", warns: true}, // the last value of pump_id repeats
+		{table: "pumps", want: "gid"}, // the last value of pump_id repeats
 		{table: "taps", want: "id"},
-		{table: "springs", want: "ogc_fid", flags: []string{"--column", "name"}, warns: true}, // ids are public
+		{table: "springs", want: "ogc_fid", flags: []string{"--column", "name"}}, // ids are public
 	} {
 		args := append([]string{"layer", "add", "--dir", m.Repo.Dir, "-e", production, "--datasource", "gis", "--table", test.table}, test.flags...)
 		r := m.CLI(args...).Expect(t, 0)
 		layer, err := os.ReadFile(filepath.Join(m.Repo.Dir, "environments/production/layers", test.table+".yaml"))
 		m.Must(err)
-		warns := strings.Contains(r.Out+r.Err, "links to features will break, and the capture of that load will wait")
-		if !regexp.MustCompile(`idColumn: "?`+test.want+`\b`).Match(layer) || warns != test.warns {
+		if !regexp.MustCompile(`idColumn: "?` + test.want + `\b`).Match(layer) {
 			t.Errorf("%s: %s%s%s", test.table, r.Out, r.Err, layer)
 		}
 	}

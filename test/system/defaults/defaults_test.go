@@ -39,7 +39,7 @@ func TestI40UpgradedClusterPublishesOnlyWhatWasDecided(t *testing.T) {
 	if _, status := r.get(r.entrances[0] + "/environments/staging/ogc/collections/cities"); status != http.StatusOK {
 		t.Errorf("staging responds with %d, although the upgrade can still be undone", status)
 	}
-	s.run("honua cluster finish-upgrade --yes", "staging: is private")
+	s.run("honua cluster finish-upgrade", "staging: is private")
 	r.sees("wells", "Spring")
 	rejectCommit(s, r)
 	addColumn(s, r)

@@ -11,7 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
 
-func TestSecuritySettingsAreObeyedOrWarnedOf(t *testing.T) {
+func TestSecuritySettingsAreObeyedOrRefused(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, postgres.ForTest(t), "secure", homesSchema) // it uses SCRAM, without TLS
 	url := d.server.URL(reader, password, d.name)
@@ -29,14 +29,10 @@ func TestSecuritySettingsAreObeyedOrWarnedOf(t *testing.T) {
 			t.Errorf("%s: %v, want %q", connection, err, want)
 		}
 	}
-	for connection, want := range map[string]string{
-		d.connection() + ";Check Certificate Revocation=true":                 "Check Certificate Revocation",
-		startPooler(t, d, "transaction", "") + ";Options=-c app.tenant=north": "pooler may drop",
-	} {
-		problems := serve(t, connection).publish(homesLayer("a", "homes", listsName), homesLayer("b", "homes", listsName))
-		if len(problems) != 1 || !strings.Contains(problems[0].Message, want) {
-			t.Errorf("%s: %v, want %q once", connection, problems, want)
-		}
+	pooled := startPooler(t, d, "transaction", "") + ";Options=-c app.tenant=north"
+	problems := serve(t, pooled).publish(homesLayer("a", "homes", listsName), homesLayer("b", "homes", listsName))
+	if len(problems) != 1 || !strings.Contains(problems[0].Message, "pooler may drop") {
+		t.Errorf("got %v, want one warning about the pooler", problems)
 	}
 }
 

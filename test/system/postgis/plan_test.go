@@ -180,8 +180,8 @@ func TestPlanTellsGoodTablesFromBrokenOnes(t *testing.T) {
 		expectInPlan(t, p.planFor(parseLayers(t, "${OTHER}", homesLayer("homes", "homes"))), "not compared: its connection is not in use")
 
 		d.run(copyHomes + "TRUNCATE next; ALTER TABLE next DROP id, ADD PRIMARY KEY (phone)")
-		added := p.plan(homesLayer("homes", "homes"), homesLayer("new", "next", listsName))
-		expectInPlan(t, added, "ids from phone", "the primary key phone is not in properties", "the layer is empty")
+		added := p.plan(homesLayer("homes", "homes"), homesLayer("new", "next"))
+		expectInPlan(t, added, "ids from phone", "the layer is empty")
 	}
 }
 
@@ -239,7 +239,7 @@ UPDATE homes SET name = 'shelter', status = 'secret' WHERE status <> 'open'`)
 		{listsPhone, every("phone <> '2-555'")},
 		{listsName, open, every("name <> 'shelter'")},
 		{listsName, open, `"checks": [{"unique": "phone"}]`},
-		{listsName, open, `"idColumn": "phone"`},
+		{listsPhone, open, `"idColumn": "phone"`},
 	}
 	for _, active := range []string{homesLayer("homes", "homes", listsName, open), homesLayer("homes", "homes", `"access": "private"`)} {
 		a, b := newPlanner(t, one.connection(), active), newPlanner(t, other.connection(), active)

@@ -172,7 +172,7 @@ func TestNewPrimaryKeyIsNotPublished(t *testing.T) {
 	if _, problems := s.build(homesLayer("homes", "homes", listsName)); !strings.Contains(fmt.Sprint(problems), "until you set idColumn") {
 		t.Errorf("without the column: %v", problems)
 	}
-	s.publish(homesLayer("homes", "homes", listsName, `"idColumn": "phone"`))
+	s.publish(homesLayer("homes", "homes", `"properties": [{"name": "phone", "type": "string"}]`, `"idColumn": "phone"`))
 	check("with idColumn", true)
 }
 

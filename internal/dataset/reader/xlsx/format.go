@@ -106,7 +106,7 @@ func parseFormat(format string) (f numberFormat) {
 			code = append(code, zeroDigit)
 		case token == "#":
 			code = append(code, optionalDigit)
-		case len(token) > 1 && token[0] < utf8.RuneSelf, strings.Contains(".,%/?@", token):
+		case len(token) > 1 && token[0] < utf8.RuneSelf, strings.ContainsAny(token, ".,%/?@"):
 			isQuantity = true
 		default:
 			code = append(code, []rune(token)...)

@@ -18,7 +18,8 @@ type rowCache struct {
 
 // add appends a row. room is the number of bytes that the caches of the workbook may still take.
 func (c *rowCache) add(row *storedRow, room *int) {
-	if c.dropped || len(row.cells) == 0 && row.uncalculated == 0 {
+	isEmpty := len(row.cells) == 0 && row.uncalculated == 0
+	if c.dropped || isEmpty {
 		return
 	}
 	before := len(c.encoded)

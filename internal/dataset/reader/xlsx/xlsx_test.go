@@ -144,7 +144,7 @@ func TestDamagedWorkbooksAreRefused(t *testing.T) {
 		return func(sheet string) string { return strings.Replace(sheet, old, new, 1) }
 	}
 	for says, damage := range map[string]func(string) string{
-		"unexpected EOF":                 func(sheet string) string { return sheet[:strings.Index(sheet, `<row r="3"`)] },
+		"unexpected EOF":                 func(sheet string) string { return strings.Split(sheet, `<row r="3"`)[0] },
 		"more than its limit of 16 MiB":  func(sheet string) string { return sheet + strings.Repeat(" ", minUnpacked) },
 		"formula without a stored":       replace("<v>1.5</v>", "<f>1+2</f><v/>"),
 		"a text that is missing":         replace("<v>3</v>", "<v>99</v>"),
