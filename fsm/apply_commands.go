@@ -162,6 +162,8 @@ func commandOf(payload *pb.Payload) command {
 		return requested(m.Approve, (*change).approve)
 	case *pb.Payload_Reject:
 		return requested(m.Reject, (*change).reject)
+	case *pb.Payload_Unapprove:
+		return requested(m.Unapprove, (*change).unapprove).since(format.Unapprovals)
 	case *pb.Payload_Cancel:
 		return requested(m.Cancel, (*change).cancel)
 	case *pb.Payload_Retry:

@@ -102,8 +102,9 @@ func TestI16RetryWithAnOverrideIsAudited(t *testing.T) {
 }
 
 // One of two approvers has decided when the environment is rolled back. The deployment may bring the mistake back.
-func TestI5RollbackAlsoDropsPartialApprovals(t *testing.T) {
+func TestReplayI5RollbackAlsoDropsPartialApprovals(t *testing.T) {
 	l := newLab(t, environment("production", approvers(2)))
+	l.raise(twelfthFormat)
 	for _, commit := range []string{"c1", "c2"} {
 		id := l.commit("production", commit)
 		overridden(l, id)

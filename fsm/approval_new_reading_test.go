@@ -36,11 +36,9 @@ func TestNewReadingNeedsApprovalUnderAnyPolicy(t *testing.T) {
 func TestReplanAddsAndDropsANewReading(t *testing.T) {
 	for _, newReading := range []bool{true, false} {
 		l, id := overtaken(t, pb.RiskValue_RISK_VALUE_LOW, undecided)
-		d := l.deployment(id)
-		l.ok(l.lead(&pb.ReplanDeployment{
-			DeploymentId: id, ExpectedPlanId: d.PlanID(), Activation: l.env("production").Base().Activation,
-			Risk: pb.RiskValue_RISK_VALUE_LOW, NewReading: newReading,
-		}))
+		command := l.replanning(id)
+		command.NewReading = newReading
+		l.ok(l.lead(command))
 		if reasons := l.deployment(id).ApprovalReasons; slices.Contains(reasons, fsm.ReasonNewReading) != newReading {
 			t.Errorf("with a new reading: %t, the reasons are %q", newReading, reasons)
 		}

@@ -204,20 +204,24 @@ func TestReasonsForApproval(t *testing.T) {
 			}
 		})
 	}
-	t.Run("after a rollback, once", func(t *testing.T) {
-		l := newLab(t, environment("production", policy))
-		l.deploy("production", "c1")
-		l.deploy("production", "c2")
-		l.ok(l.rollback("production", ""))
-		l.run("production", "")
-		id := l.commit("production", "c3")
-		if d := l.is(id, fsm.AwaitingApproval); d.ApprovalReasons[0] != fsm.ReasonAfterRollback {
-			t.Fatalf("it waits for %v", d.ApprovalReasons)
-		}
-		l.ok(l.approve("bea", id))
-		l.run("production", id)
-		l.is(l.commit("production", "c4"), fsm.Pending)
-	})
+}
+
+func TestReplayRollbackAsksForOneApproval(t *testing.T) {
+	policy := plainPolicy()
+	policy.ApproveAfterRollback = true
+	l := newLab(t, environment("production", policy))
+	l.raise(twelfthFormat)
+	l.deploy("production", "c1")
+	l.deploy("production", "c2")
+	l.ok(l.rollback("production", ""))
+	l.run("production", "")
+	id := l.commit("production", "c3")
+	if d := l.is(id, fsm.AwaitingApproval); d.ApprovalReasons[0] != fsm.ReasonAfterRollback {
+		t.Fatalf("it waits for %v", d.ApprovalReasons)
+	}
+	l.ok(l.approve("bea", id))
+	l.run("production", id)
+	l.is(l.commit("production", "c4"), fsm.Pending)
 }
 
 func TestLiftingTheHoldOfARewrittenBranchApprovesIt(t *testing.T) {
@@ -311,10 +315,11 @@ func TestOverride(t *testing.T) {
 
 // A deployment that awaits approval only because of an earlier rollback continues automatically once something new is
 // served.
-func TestApprovalRequestEndsWithItsReason(t *testing.T) {
+func TestReplayApprovalRequestEndsWithItsReason(t *testing.T) {
 	policy := plainPolicy()
 	policy.ApproveAfterRollback = true
 	l := newLab(t, environment("production", policy))
+	l.raise(twelfthFormat)
 	l.deploy("production", "c1")
 	l.deploy("production", "c2")
 	l.ok(l.rollback("production", ""))

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -18,11 +19,27 @@ func (c *change) await(env *Environment, d *Deployment) error {
 			d.Head = env.KnownHead()
 		}
 	}
-	if err := c.requestApprovals(env, d, ""); err != nil {
+	d.heldWhileWaiting = false
+	d.Reverted = nil
+	if d.Digest != env.ComparedHead {
+		env.ComparedHead = ""
+	}
+	if err := c.requestApprovals(env, d, c.lostApprovals(env, d)); err != nil {
 		return err
 	}
 	c.deployments.put(d)
 	return c.supersede(env, d)
+}
+
+// lostApprovals names the approvals of a deployment that a newer one is about to supersede, or returns "".
+func (c *change) lostApprovals(env *Environment, newer *Deployment) string {
+	for d := range c.waiting(env) {
+		isLost := d.Ordinal < newer.Ordinal && d.State == AwaitingApproval && len(d.Approvals) > 0
+		if isLost && c.meta.Format >= format.LayerHolds {
+			return shorten("the approval of " + approvers(d) + " was for commit " + short(d.Commit) + ", which has other files")
+		}
+	}
+	return ""
 }
 
 // requestApprovals requests approvals if the policy in effect requires them. Approvals count only for that policy. again says why
@@ -40,20 +57,28 @@ func (c *change) requestApprovals(env *Environment, d *Deployment, again string)
 	d.InTrial = c.inTrial(d)
 	c.cross(d)
 	d.Approvals, d.AwaitingSince, d.Reminded = nil, 0, false
+	d.suspended = nil
+	noteHeld(env, d)
 	d.ApprovalReasons, d.Required = reasonsUnder(d.Policies(), d, env.AfterRollback), 0
 	if len(d.ApprovalReasons) == 0 || d.Overridden {
 		return nil
 	}
-	for _, p := range d.Policies() {
-		if len(approvalReasons(p, d, env.AfterRollback)) > 0 {
-			d.Required = max(d.Required, p.requiredApprovers())
-		}
-	}
+	d.Required = requiredApprovals(env, d)
 	d.AwaitingSince = c.now()
 	if c.meta.Format >= format.Replanning {
-		d.AskedAgain = again
+		d.AskedAgain = cmp.Or(again, d.Held)
 	}
 	return c.move(d, AwaitingApproval, "approval is needed: "+strings.Join(d.ApprovalReasons, ", "))
+}
+
+// requiredApprovals returns the highest number of approvers among the policies that have a reason for an approval.
+func requiredApprovals(env *Environment, d *Deployment) (required uint32) {
+	for _, p := range d.Policies() {
+		if len(approvalReasons(p, d, env.AfterRollback)) > 0 {
+			required = max(required, p.requiredApprovers())
+		}
+	}
+	return required
 }
 
 // isFirst reports whether the policy in a deployment's own version counts, because nothing is active yet.

@@ -365,4 +365,4 @@ func BenchmarkEncodeEnvironment(b *testing.B) {
 }
 
 // allFields makes a comparison of records include their unexported fields.
-var allFields = cmp.AllowUnexported(Pause{}, Activation{}, Deployment{}, Environment{}, Meta{})
+var allFields = cmp.AllowUnexported(Approval{}, Pause{}, Activation{}, Deployment{}, Environment{}, Meta{})

@@ -34,8 +34,14 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	c.carryHiddenLayers(env, op, command.GetHiddenLayers())
 	c.stampLayers(env.Name, command.GetLayers())
 	before := env.Active
+	if err := c.clearRollbacks(env, op, target); err != nil {
+		return Result{}, err
+	}
 	c.setActive(env, op, target, retained)
 	c.adoptTarget(env, op, command.GetSameFiles()...)
+	if err := c.holdUndone(env, op, LayerChangesOf(command.GetUndone())); err != nil {
+		return Result{}, err
+	}
 	c.noteRolledBackLayers(env, op, command)
 	c.carryChangeLimits(before, env.Active, op, command.GetChangeLimits())
 	if c.meta.Format >= format.RollbackRestrictions {
@@ -61,7 +67,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 // applies instead of the version's, or nil.
 func (c *change) setActive(env *Environment, op *Operation, target *Deployment, retained *PreviousPolicy) {
 	before := env.Active
-	rolledForward := c.takesBackRollback(env, op)
+	rolledForward := c.isReturn(env, op)
 	env.Removed = false
 	env.ComparedHead = ""
 	env.LastActivation++

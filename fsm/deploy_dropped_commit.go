@@ -89,44 +89,6 @@ func (c *change) supersedeDropped(env *Environment, d *Deployment, why string) e
 	return nil
 }
 
-// newCorrection returns what a newer commit withholds of a deployment, unless a new approval was already requested for it.
-func (c *change) newCorrection(d *Deployment) *pb.CorrectionValue {
-	for _, correction := range c.corrections {
-		if c.meta.Format >= format.DroppedCommits && correction.GetDeploymentId() == d.ID && correction.GetDigest() != d.Corrected {
-			return correction
-		}
-	}
-	return nil
-}
-
-// correct requests a new approval of each waiting deployment that has something which the newest commit withholds or
-// reverts (I21).
-func (c *change) correct(env *Environment) error {
-	for known := range c.waiting(env) {
-		if correction := c.newCorrection(known); correction != nil {
-			d := *known
-			d.Corrected = correction.GetDigest()
-			if err := c.resetApprovals(env, &d, correction.GetSummary()); err != nil {
-				return err
-			}
-			c.deployments.put(&d)
-		}
-	}
-	return nil
-}
-
-// revertCorrection reverts a correction, because the branch has returned to the deployment's version.
-func (c *change) revertCorrection(env *Environment, d Deployment) error {
-	if d.Corrected == "" {
-		return nil
-	}
-	d.Corrected = ""
-	env.Sequence++
-	err := c.clearReason(env, &d, ReasonCorrected)
-	c.deployments.put(&d)
-	return err
-}
-
 // awaitPoll requests a poll after a restore, and lets no deployment begin until that has succeeded. What the backup
 // knows of the branches is out of date (I21).
 func (c *change) awaitPoll() {

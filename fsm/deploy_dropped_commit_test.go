@@ -127,8 +127,9 @@ func TestI21CorrectedDeploymentNeedsANewApproval(t *testing.T) {
 }
 
 // The corrected deployment stays in its state, because the policy still requires an approval.
-func TestI16RevertedCorrectionIsAudited(t *testing.T) {
+func TestReplayI16RevertedCorrectionIsAudited(t *testing.T) {
 	l, id := approvedAtHead(t)
+	l.raise(twelfthFormat)
 	l.commit("production", "c3", correcting(id, "shelters"))
 	l.poll("production", "c4", "c2") // the branch returns to it
 	d := l.is(id, fsm.AwaitingApproval)
@@ -147,8 +148,9 @@ func TestReplayCorrectionsWaitForTheFifthFormat(t *testing.T) {
 }
 
 // At a gate a deployment outlives its successors also if no policy requires approvals, and feeds are no exception.
-func TestI21CorrectionAtAGate(t *testing.T) {
+func TestReplayI21CorrectionAtAGate(t *testing.T) {
 	g := newLayered(t, func(p *pb.PolicyValue) { p.After.Feeds = []string{"roads"} })
+	g.raise(twelfthFormat)
 	id := g.both(mistake)
 	g.commit("production", "c9", correcting(id, "roads"))
 	if d := g.is(id, fsm.AwaitingApproval); d.Required != 1 {

@@ -18,9 +18,9 @@ const ReasonStalePlan = "stale_plan"
 // Base returns what a plan for the environment has to be computed against.
 func (e *Environment) Base() Base {
 	if e.Active == nil {
-		return Base{}
+		return Base{Holds: e.HoldsRevision}
 	}
-	return Base{Activation: e.Active.Index, Digest: e.Active.Digest}
+	return Base{Activation: e.Active.Index, Digest: e.Active.Digest, Holds: e.HoldsRevision}
 }
 
 // PlanID identifies what an approver sees: the plan, and the reasons why it needs an approval.
@@ -60,6 +60,9 @@ func (r rules) planReplaced(d *Deployment, planID string) error {
 
 // notePlan records the base of a new deployment's plan. The sequence in the command shows that the leader saw this base.
 func (c *change) notePlan(env *Environment, d *Deployment, command *pb.CreateDeployment) {
+	if c.meta.Format >= format.LayerHolds {
+		d.Changes = LayerChangesOf(command.GetChanges())
+	}
 	if c.meta.Format >= format.Replanning {
 		base := env.Base()
 		d.Base, d.Risks = &base, command.GetRisks()
@@ -74,12 +77,18 @@ func (c *change) replan(command *pb.ReplanDeployment) (Result, error) {
 		return Result{}, err
 	}
 	base := env.Base()
-	if !c.rules().planStale(d) || command.GetActivation() != base.Activation || command.GetExpectedPlanId() != d.PlanID() {
+	sameBase := command.GetActivation() == base.Activation && command.GetHoldsRevision() == base.Holds
+	if !c.rules().planStale(d) || !sameBase || command.GetExpectedPlanId() != d.PlanID() {
 		return Result{}, refuse(ClassAborted, "stale_base", "deployment %s or the active version changed while it was planned", d.ID)
 	}
 	earlierRisk := d.decidedRisk()
 	d.Base, d.Plan, d.Risk, d.Risks = &base, command.GetPlan(), Risk(command.GetRisk()).known(), command.GetRisks()
 	d.DecidedRisk = RiskNone
+	if c.meta.Format >= format.LayerHolds {
+		d.Changes = LayerChangesOf(command.GetChanges())
+		noteHeld(env, d)
+		env.ComparedHead = ""
+	}
 	d.NewReading = c.meta.Format >= format.NewReadings && command.GetNewReading()
 	if c.meta.Format >= format.NarrowingExemption && command.GetNarrowingExempt() && earlierRisk < d.Risk {
 		d.DecidedRisk = earlierRisk
@@ -128,7 +137,7 @@ func (c *change) lapseReason(env *Environment, d *Deployment, newRisks []string)
 			return "the new plan has another reason for an approval: " + reason
 		}
 	}
-	for _, a := range d.Approvals {
+	for _, a := range slices.Concat(d.Approvals, d.suspended) {
 		if involved, _ := c.involved(d, a.Approver); d.ForbidsAuthors() && (involved || d.ContributorsUnknown) {
 			return a.Approver + " counts as a contributor to the new plan"
 		}
@@ -166,6 +175,9 @@ func (c *change) clearReason(env *Environment, d *Deployment, reason string) err
 // dropReasons forgets the reasons for an approval that a deployment does not have any more. Its approvals stay.
 func (c *change) dropReasons(env *Environment, d *Deployment) error {
 	d.ApprovalReasons = reasonsUnder(d.Policies(), d, env.AfterRollback)
+	if len(d.ApprovalReasons) == 0 && c.meta.Format >= format.LayerHolds {
+		d.Required = 0
+	}
 	if len(d.ApprovalReasons) > 0 || d.State != AwaitingApproval {
 		return nil
 	}
@@ -175,20 +187,5 @@ func (c *change) dropReasons(env *Environment, d *Deployment) error {
 		return err
 	}
 	c.emitDeployment(d, Event{Kind: EventApproved, Actor: Watcher, Reason: why})
-	return nil
-}
-
-// lapseAfterRollback resets the approvals of all waiting deployments: they may bring back what was rolled back.
-func (c *change) lapseAfterRollback(env *Environment, rolledBack *Deployment) error {
-	if c.meta.Format < format.Replanning {
-		return nil
-	}
-	for known := range c.waiting(env) {
-		d := *known
-		if err := c.resetApprovals(env, &d, "deployment "+rolledBack.ID+" was rolled back"); err != nil {
-			return err
-		}
-		c.deployments.put(&d)
-	}
 	return nil
 }

@@ -13,6 +13,7 @@ func (l *lab) replanning(id string) *pb.ReplanDeployment {
 	d := l.deployment(id)
 	return &pb.ReplanDeployment{
 		DeploymentId: id, ExpectedPlanId: d.PlanID(), Activation: l.env(d.Environment).LastActivation, Plan: []byte("new"), Risk: pb.RiskValue_RISK_VALUE_LOW,
+		HoldsRevision: l.env(d.Environment).HoldsRevision,
 	}
 }
 
@@ -109,9 +110,10 @@ func TestI5ApprovalsOfAnEarlierPlan(t *testing.T) {
 	}
 }
 
-func TestI5ApprovalsLapseAfterARollback(t *testing.T) {
+func TestReplayI5ApprovalsLapseAfterARollback(t *testing.T) {
 	for _, decide := range []func(*lab, string){approvedByBea, overridden} {
 		l, id := overtaken(t, pb.RiskValue_RISK_VALUE_HIGH, decide)
+		l.raise(twelfthFormat)
 		undone := l.ok(l.rollback("production", "")).DeploymentID
 		l.run("production", "")
 		if d := l.is(id, fsm.AwaitingApproval); len(d.Approvals) > 0 || !strings.Contains(d.AskedAgain, undone) {

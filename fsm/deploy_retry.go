@@ -18,9 +18,9 @@ func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
 		c.audit("deployment.cancel", env.Name, d.ID, reason, "rollback to "+op.TargetID)
 		c.emitDeployment(d, Event{Kind: EventFailed, RollbackTo: op.TargetID, Reason: "cancelled: " + reason})
 	case d.State.Waiting():
-		err = c.fail(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason)
+		err = c.stop(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason, reason)
 	case d.State == Applying && op != nil && op.Kind == Deploy && op.DeploymentID == d.ID && op.Phase != Verifying:
-		if err = c.fail(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason); err == nil {
+		if err = c.stop(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason, reason); err == nil {
 			c.close(env, op, false, "cancelled")
 		}
 	case d.State == Applying:

@@ -11,6 +11,7 @@ type rules struct {
 	storedVersion func(digest string) *Version
 	environment   func(name string) *Environment
 	deployment    func(id string) *Deployment
+	settings      *Settings
 	freeze        *Pause
 	now           int64
 	// observed is the time of the newest entry of the log, and format the enabled format.
@@ -21,7 +22,7 @@ type rules struct {
 func (c *change) rules() rules {
 	return rules{
 		node: c.nodes.get, hold: c.holds.get, storedVersion: c.versions.get, environment: c.environments.get, deployment: c.deployments.get,
-		freeze: c.meta.Freeze, now: c.now(), observed: c.now(), format: c.meta.Format,
+		settings: c.meta.Settings, freeze: c.meta.Freeze, now: c.now(), observed: c.now(), format: c.meta.Format,
 	}
 }
 
@@ -29,7 +30,7 @@ func (s *State) rules() rules {
 	t := tablesOf(s)
 	return rules{
 		node: t.nodes.get, hold: t.holds.get, storedVersion: t.versions.get, environment: t.environments.get, deployment: t.deployments.get,
-		freeze: s.meta.Freeze, now: s.meta.Now, observed: s.meta.Now, format: s.meta.Format,
+		settings: s.meta.Settings, freeze: s.meta.Freeze, now: s.meta.Now, observed: s.meta.Now, format: s.meta.Format,
 	}
 }
 

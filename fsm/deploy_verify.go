@@ -93,6 +93,7 @@ func (c *change) complete(env *Environment, op *Operation, degraded string) erro
 func (c *change) completeDeployment(env *Environment, op *Operation, d *Deployment) error {
 	d.EverCompleted, d.Overridden, d.ReasonCode, d.Error = true, false, "", ""
 	env.LastCompletedID = d.ID
+	c.endDeployedHolds(env, d)
 	env.Counters.Success++
 	env.Counters.Succeeded.Observe(c.now() - op.Begun)
 	return c.move(d, Completed, "served by every available node")

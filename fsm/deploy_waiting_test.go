@@ -187,8 +187,8 @@ func TestPauseAndFreeze(t *testing.T) {
 			pause.UntilMs = 0
 			l.ok(l.submit("ann", pause))
 			l.refused(l.lead(expire), fsm.ClassAborted, "not_expired")
-			l.ok(l.submit("bea", &pb.ResumeCommand{Environment: "production", All: all}))
-			l.ok(l.submit("bea", &pb.ResumeCommand{Environment: "production", All: all}))
+			l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "production", All: all}))
+			l.ok(l.submit("ann", &pb.ResumeCommand{Environment: "production", All: all}))
 			l.run("production", id)
 		})
 	}

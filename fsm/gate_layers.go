@@ -22,7 +22,8 @@ func (r rules) passageByLayers(own, other *Environment, d *Deployment, now int64
 	case e.Since == 0:
 		return Passage{Lost: r.lost(other, d)}
 	}
-	p := Passage{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced}
+	isCorrected := d.Corrected != "" && r.format >= format.LayerHolds // then a person decides anyway
+	p := Passage{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced && !isCorrected}
 	since := other.healthyDespite(e.outage(), now)
 	if since == 0 {
 		return p
@@ -200,9 +201,9 @@ func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
 	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
 		p := c.rules().passage(d, c.now())
 		corrected := c.newCorrection(d) != nil // this command will drop its approvals
-		needsNewApproval := corrected || (d.State != Pending && (d.AfterReplaced || d.Corrected != ""))
+		needsNewApproval := corrected || (d.State != Pending && (d.AfterReplaced || d.Corrected != "" || d.heldWhileWaiting))
 		switch {
-		case p.Lost || p.Unfit:
+		case p.Lost || p.Unfit || p.Hold != nil:
 		case p.Replaced || needsNewApproval:
 			replaced = cmp.Or(replaced, d.ID)
 		default:

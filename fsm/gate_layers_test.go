@@ -160,7 +160,7 @@ func TestGateRequestsApprovalAfterAReplacement(t *testing.T) {
 			g.refused(g.lead(&pb.ObserveGates{DueMs: g.now + 1}), fsm.ClassAborted, "not_due")
 			g.watch(1)
 			d, want := g.is(id, fsm.AwaitingApproval), []fsm.Replacement{{Name: "roads", By: g.env("staging").Active.DeploymentID}}
-			if len(d.Approvals) > 0 || !slices.Contains(d.ApprovalReasons, "after_replaced") || !slices.Equal(d.Evidence.Replaced, want) {
+			if len(d.Approvals) > 0 || !slices.Contains(d.ApprovalReasons, "corrected") || !slices.Equal(d.Evidence.Replaced, want) {
 				t.Errorf("%v, %q, %+v", d.Approvals, d.ApprovalReasons, d.Evidence)
 			}
 			approvedByBea(g.lab, id)

@@ -39,6 +39,9 @@ const (
 	sixthFormat
 )
 
+// twelfthFormat is that of release 0.12.
+const twelfthFormat = 12
+
 // start is when every lab begins, Unix milliseconds.
 const start = 1_700_000_000_000
 

@@ -274,7 +274,7 @@ func TestPausesAreReportedWithTheirReasons(t *testing.T) {
 	for _, environment := range []string{"staging", ""} {
 		l := newMessageLab(t, []*pb.NotificationValue{hook("hook")})
 		l.ok(l.submit("ann", &pb.PauseCommand{Environment: environment, All: environment == "", Reason: "a census"}))
-		l.ok(l.submit("bob", &pb.ResumeCommand{Environment: environment, All: environment == "", Reason: "it is over"}))
+		l.ok(l.submit("bob", &pb.ResumeCommand{Environment: environment, All: environment == "", Reason: "it is over", Force: true}))
 		var got []string
 		for _, e := range l.undelivered("hook") {
 			got = append(got, strings.Join([]string{e.Kind.String(), e.Environment, e.Actor, e.Reason}, "/"))

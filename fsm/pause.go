@@ -55,7 +55,7 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 	if command.GetAll() {
 		if c.meta.Freeze != nil {
 			owners = c.resumePauses(c.meta.pauses(), command.GetForce())
-			c.recordResume("cluster.unfreeze", "", command.GetReason(), c.meta.Freeze)
+			c.recordResume("cluster.unfreeze", "", command.GetReason(), owners, c.meta.Freeze)
 		}
 		for _, known := range slices.Collect(c.environments.all("")) {
 			c.publishRestored(new(*known), command.GetReason())
@@ -68,7 +68,7 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 	}
 	if env.Pause != nil {
 		owners = c.resumePauses(env.pauses(), command.GetForce())
-		c.recordResume("environment.resume", env.Name, command.GetReason(), env.Pause)
+		c.recordResume("environment.resume", env.Name, command.GetReason(), owners, env.Pause)
 		c.decide(env)
 	}
 	c.publishRestored(env, command.GetReason())
@@ -78,13 +78,18 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 }
 
 // recordResume writes the audit record of a resume. It notifies people only if no pause remains.
-func (c *change) recordResume(action, environment, reason string, remaining *Pause) {
-	if remaining != nil {
-		c.audit(action, environment, environment, reason, "the pause of "+remaining.Actor+" stays")
-		return
+func (c *change) recordResume(action, environment, reason string, ended []string, remaining *Pause) {
+	var details []string
+	if len(ended) > 0 && c.meta.Format >= format.PersonalResumes {
+		details = append(details, "ended the pause of "+strings.Join(ended, ", "))
 	}
-	c.audit(action, environment, environment, reason, "")
-	c.emit(Event{Kind: EventResumed, Environment: environment, Reason: reason})
+	if remaining != nil {
+		details = append(details, "the pause of "+remaining.Actor+" stays")
+	}
+	c.audit(action, environment, environment, reason, strings.Join(details, "; "))
+	if remaining == nil {
+		c.emit(Event{Kind: EventResumed, Environment: environment, Reason: reason})
+	}
 }
 
 // expirePause ends the pauses that have expired, by the replicated clock.

@@ -7,10 +7,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/format"
 )
 
-// pauseMemory is how long somebody still counts as the owner of a pause that has ended, in milliseconds. A job that
-// outlasts its pause, or resumes twice, must not resume for everybody.
-const pauseMemory = 24 * 60 * 60 * 1000
-
 // All returns the pause of each person, in the order in which they began. p may be nil.
 func (p *Pause) All() []Pause {
 	var all []Pause
@@ -56,21 +52,20 @@ func (c *change) addPause(scope pauseScope, added ownPause) {
 	*scope.inEffect = longestPause(pauses)
 }
 
-// resumePauses ends the pauses that the caller means, and returns their owners. Whoever has a pause, or had one lately,
-// means only their own. Anybody else can only mean other people's.
+// resumePauses ends the caller's pause and one that nobody owns, or all of them with force. It returns their owners.
 func (c *change) resumePauses(scope pauseScope, force bool) (owners []string) {
 	if c.meta.Format < format.OwnResumes {
 		c.resumePausesBeforeFormat12(scope)
 		return nil
 	}
 	c.endPauses(scope, c.hasExpired)
-	hasPause := slices.ContainsFunc((*scope.inEffect).list(), c.isOwn)
-	hadPause := slices.ContainsFunc(c.recent(*scope.ended), func(p endedPause) bool { return c.isCaller(p.Actor) })
-	endsAll := force || (!hasPause && !hadPause)
-	return c.endPauses(scope, func(p ownPause) bool { return endsAll || c.isOwn(p) })
+	if c.meta.Format < format.PersonalResumes {
+		return c.resumePausesInFormat12(scope, force)
+	}
+	return c.endPauses(scope, func(p ownPause) bool { return force || c.isOwn(p) || p.Reason == StartPausedReason })
 }
 
-// endPauses ends the selected pauses, remembers their owners, and returns them.
+// endPauses ends the selected pauses, and returns their owners.
 func (c *change) endPauses(scope pauseScope, selected func(ownPause) bool) (owners []string) {
 	var remaining []ownPause
 	for _, p := range (*scope.inEffect).list() {
@@ -83,28 +78,6 @@ func (c *change) endPauses(scope pauseScope, selected func(ownPause) bool) (owne
 	}
 	*scope.inEffect = longestPause(remaining)
 	return owners
-}
-
-// rememberPause records the end of a pause, in place of an earlier one of the same person.
-func (c *change) rememberPause(scope pauseScope, ended endedPause) {
-	if c.meta.Format < format.OwnResumes {
-		return
-	}
-	list := c.recent(*scope.ended)
-	if i := slices.IndexFunc(list, func(p endedPause) bool { return c.text().equalFold(p.Actor, ended.Actor) }); i >= 0 {
-		list[i].At = max(list[i].At, ended.At)
-	} else {
-		list = append(list, ended)
-	}
-	*scope.ended = &endedPauses{list}
-}
-
-// recent returns a copy of the pauses that ended within pauseMemory. ended may be nil.
-func (c *change) recent(ended *endedPauses) []endedPause {
-	if ended == nil {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(ended.Pauses), func(p endedPause) bool { return c.now()-p.At >= pauseMemory })
 }
 
 // keepPauses adds the pauses that a cluster had before a restore to those of the backup. Of one person's two pauses, the

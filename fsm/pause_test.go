@@ -105,6 +105,19 @@ func TestReplayPausesOfTwoPeopleInFormat11(t *testing.T) {
 }
 
 func TestResumeEndsOnlyTheCallersOwnPause(t *testing.T) {
+	testPauses(t, format.PersonalResumes, map[string]string{
+		"job:0 admin:2 job:resume":                     "admin",
+		"admin:0 job:1 admin:resume":                   "job",
+		"admin:0 job:1 later expire":                   "admin",
+		"admin:0 job:1 job:resume JOB:resume":          "admin",
+		"job:0 job:resume admin:0 tomorrow job:resume": "admin",
+		"admin:0 job:1 colleague:resume":               "admin job",
+		"admin:0 job:1 job:force":                      "",
+		"tomorrow admin:0 job:0 correct":               "admin job",
+	})
+}
+
+func TestReplayResumeRemembersPausesInFormat12(t *testing.T) {
 	testPauses(t, format.OwnResumes, map[string]string{
 		"job:0 admin:2 job:resume":                                      "admin",
 		"admin:0 job:1 admin:resume":                                    "job",

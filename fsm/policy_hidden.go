@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // Nobody decides an automatic rollback, and a new cluster cannot know what was hidden after its backup. In both cases an
@@ -29,22 +28,14 @@ func (c *change) carryHiddenLayers(env *Environment, op *Operation, added []stri
 	env.PrivateUntilResume = false
 }
 
-// compareHead records which layers stay private for the present head.
-func (c *change) compareHead(command *pb.CompareHead) (Result, error) {
-	env, err := c.fenced(command.GetEnvironment(), command.GetExpectedSequence())
-	if err != nil {
-		return Result{}, err
-	}
-	hidden := union(command.GetHiddenLayers())
+// setHiddenLayers records which layers stay private for a valid head.
+func (c *change) setHiddenLayers(env *Environment, hidden []string) {
 	if env.PrivateUntilResume || !slices.Equal(hidden, env.HiddenLayers) {
 		c.audit("environment.keep_private", env.Name, env.Name, "the head was compared with the active version", shorten(strings.Join(hidden, " ")))
 	}
 	env.HiddenLayers = hidden
 	env.AwaitsHead = false
 	env.PrivateUntilResume = false
-	env.ComparedHead = command.GetDigest()
-	c.touch(env)
-	return result(env, ""), nil
 }
 
 // hideRestored keeps the hidden layers of the cluster after a restore. An environment that served nothing before is private

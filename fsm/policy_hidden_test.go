@@ -21,7 +21,7 @@ func restoredIntoNewCluster(t *testing.T) *lab {
 func TestRestoredEnvironmentIsPrivateUntilAHeadOrAResume(t *testing.T) {
 	compare := func(l *lab) {
 		l.ok(l.lead(&pb.CompareHead{
-			Environment: "production", ExpectedSequence: l.env("production").Sequence, Digest: digestOf("c2"), HiddenLayers: []string{"homes"},
+			Environment: "production", ExpectedSequence: l.env("production").Sequence, Head: digestOf("c2"), HiddenLayers: []string{"homes"},
 		}))
 	}
 	for name, test := range map[string]struct {

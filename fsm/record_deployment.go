@@ -85,7 +85,7 @@ type Deployment struct {
 	AfterReplaced bool
 	// Head is the newest head of the branch that is known not to have dropped its commit.
 	Head string
-	// Corrected identifies what it would publish, and a newer commit withholds or reverts. If it is set, it needs an
+	// Corrected identifies how the head differs in its layers, or hides what it would show. If it is set, it needs an
 	// approval (I21).
 	Corrected string
 	// DecidedRisk replaces Risk in the decision about approvals, if a new plan was riskier only by narrowing exposure.
@@ -101,6 +101,18 @@ type Deployment struct {
 	visibleDigest string
 	// dataRemoved means that its version is gone because an operator removed one of its data files.
 	dataRemoved bool
+
+	// The remaining fields exist from format 13 on.
+
+	// Changes are the layers in which it differs from its Base.
+	Changes []LayerChange
+	// Held names the refusal because of which it needs an approval (I39). heldWhileWaiting means that this is for good.
+	Held             string
+	heldWhileWaiting bool
+	// suspended are the approvals that cover another head than the present one.
+	suspended []Approval
+	// Reverted are the first few of its layers that the head has as they are served.
+	Reverted []string
 }
 
 var deploymentCodec = codec[Deployment]{
@@ -171,17 +183,25 @@ var deploymentCodec = codec[Deployment]{
 	textField(65, func(d *Deployment) *string { return &d.visibleDigest }),
 	flagField(66, func(d *Deployment) *bool { return &d.dataRemoved }),
 	flagField(67, func(d *Deployment) *bool { return &d.NewReading }),
+	listField(68, layerChangeCodec, func(d *Deployment) *[]LayerChange { return &d.Changes }),
+	textField(69, func(d *Deployment) *string { return &d.Held }),
+	flagField(70, func(d *Deployment) *bool { return &d.heldWhileWaiting }),
+	listField(71, approvalCodec, func(d *Deployment) *[]Approval { return &d.suspended }),
+	textsField(72, func(d *Deployment) *[]string { return &d.Reverted }),
 }
 
-// Base is the activation against which a plan was computed. It is zero if nothing was active.
+// Base is the activation and the holds against which a plan was computed.
 type Base struct {
 	Activation uint64
 	Digest     string
+	// Holds is the environment's HoldsRevision.
+	Holds uint64
 }
 
 var baseCodec = codec[Base]{
 	numberField(1, func(b *Base) *uint64 { return &b.Activation }),
 	textField(2, func(b *Base) *string { return &b.Digest }),
+	numberField(3, func(b *Base) *uint64 { return &b.Holds }),
 }
 
 var signatureCodec = codec[Signature]{
@@ -268,7 +288,7 @@ var activationCodec = codec[Activation]{
 	numberField(15, func(a *Activation) *int64 { return &a.setBackTo }),
 }
 
-// Hold keeps a version from being deployed.
+// Hold keeps polls from proposing a version again.
 type Hold struct {
 	Environment  string
 	Digest       string
@@ -276,6 +296,8 @@ type Hold struct {
 	Reason       string
 	DeploymentID string
 	Since        int64
+	// HasLayers means that the layers which were refused with it got holds of their own, from format 13 on.
+	HasLayers bool
 }
 
 // IsRefusal reports whether a person rejected, cancelled or rolled back the version. h may be nil.
@@ -295,4 +317,5 @@ var holdCodec = codec[Hold]{
 	textField(4, func(h *Hold) *string { return &h.Reason }),
 	textField(5, func(h *Hold) *string { return &h.DeploymentID }),
 	numberField(6, func(h *Hold) *int64 { return &h.Since }),
+	flagField(7, func(h *Hold) *bool { return &h.HasLayers }),
 }

@@ -35,7 +35,7 @@ type Environment struct {
 	// CurrentID is the deployment that moved last, LastCompletedID the last that completed.
 	CurrentID       string
 	LastCompletedID string
-	// AfterRollback is set until something new is activated.
+	// AfterRollback is set until something new is activated. From format 13 on, LayerHolds replace it.
 	AfterRollback bool
 	Health        Health
 	HealthMessage string
@@ -76,9 +76,9 @@ type Environment struct {
 	AwaitedPoll uint64
 	// Removed means that an admin has told the nodes to stop serving the environment. The next activation clears it.
 	Removed bool
-	// endedPauses may be nil. Formats before 12 have none.
+	// endedPauses may be nil. Only format 12 uses them.
 	endedPauses *endedPauses
-	// rolledBack are those of earlier rollbacks, the oldest first. Formats before 12 have none.
+	// rolledBack are those of rollbacks in format 12, the oldest first.
 	rolledBack []rolledBackLayers
 
 	// The remaining fields exist from format 13 on.
@@ -89,10 +89,13 @@ type Environment struct {
 	// AwaitsHead means that a backup was restored into a new cluster, which has not yet seen what the head hides.
 	// PrivateUntilResume makes every layer private meanwhile, unless somebody resumes the environment.
 	AwaitsHead, PrivateUntilResume bool
-	// ComparedHead is the digest of the head that was last compared with the active version.
+	// ComparedHead is the HeadKey of the last comparison. It is empty if something has changed that the head is compared with.
 	ComparedHead string
 	// Upgraded means that the environment has had no deployment since an upgrade enabled format.SafeDefaults.
 	Upgraded bool
+	// LayerHolds are sorted by name (I39). HoldsRevision counts their changes, and is at least 1.
+	LayerHolds    []LayerHold
+	HoldsRevision uint64
 }
 
 var environmentCodec = codec[Environment]{
@@ -145,6 +148,8 @@ var environmentCodec = codec[Environment]{
 	flagField(59, func(e *Environment) *bool { return &e.PrivateUntilResume }),
 	textField(60, func(e *Environment) *string { return &e.ComparedHead }),
 	flagField(61, func(e *Environment) *bool { return &e.Upgraded }),
+	listField(62, layerHoldCodec, func(e *Environment) *[]LayerHold { return &e.LayerHolds }),
+	numberField(63, func(e *Environment) *uint64 { return &e.HoldsRevision }),
 }
 
 // rolledBackLayers has the digests of layers that the rollback of one deployment took from readers, and that were not served since.

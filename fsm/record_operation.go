@@ -109,10 +109,13 @@ type Approval struct {
 	Approver string
 	At       int64
 	Comment  string
+	// correction is the deployment's Corrected at that time, from format 13 on.
+	correction string
 }
 
 var approvalCodec = codec[Approval]{
 	textField(1, func(a *Approval) *string { return &a.Approver }),
 	numberField(2, func(a *Approval) *int64 { return &a.At }),
 	textField(3, func(a *Approval) *string { return &a.Comment }),
+	textField(4, func(a *Approval) *string { return &a.correction }),
 }

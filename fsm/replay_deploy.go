@@ -97,3 +97,56 @@ func (c *change) skipAgain(env *Environment, op *Operation, lagging []string) {
 		}
 	}
 }
+
+// correctBeforeFormat13 requests a new approval of each waiting deployment that has something which the newest commit withholds or
+// reverts.
+func (c *change) correctBeforeFormat13(env *Environment) error {
+	for known := range c.waiting(env) {
+		if correction := c.newCorrection(known); correction != nil {
+			d := *known
+			d.Corrected = correction.GetDigest()
+			if err := c.resetApprovals(env, &d, correction.GetSummary()); err != nil {
+				return err
+			}
+			c.deployments.put(&d)
+		}
+	}
+	return nil
+}
+
+// revertCorrection reverts a correction, because the branch has returned to the deployment's version.
+func (c *change) revertCorrection(env *Environment, d Deployment) error {
+	if d.Corrected == "" || c.meta.Format >= format.LayerHolds {
+		return nil
+	}
+	d.Corrected = ""
+	env.Sequence++
+	err := c.clearReason(env, &d, ReasonCorrected)
+	c.deployments.put(&d)
+	return err
+}
+
+// lapseAfterRollback resets the approvals of all waiting deployments: they may bring back what was rolled back.
+func (c *change) lapseAfterRollback(env *Environment, rolledBack *Deployment) error {
+	if c.meta.Format < format.Replanning || c.meta.Format >= format.LayerHolds {
+		return nil
+	}
+	for known := range c.waiting(env) {
+		d := *known
+		if err := c.resetApprovals(env, &d, "deployment "+rolledBack.ID+" was rolled back"); err != nil {
+			return err
+		}
+		c.deployments.put(&d)
+	}
+	return nil
+}
+
+// takesBackRollback reports whether an operation returns to the version that the rollback before it has left. Like a
+// retry, that says nothing against the version in between. Going back there once more is an ordinary rollback.
+func (c *change) takesBackRollback(env *Environment, op *Operation) bool {
+	if c.meta.Format < format.RollingForward || op.Kind != Rollback || op.Automatic || !c.activation(env, env.Active.Index).undoes() {
+		return false
+	}
+	left := c.activation(env, env.Active.Index-1)
+	return left != nil && left.Digest == op.Digest
+}

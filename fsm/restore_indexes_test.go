@@ -52,7 +52,8 @@ func numberClasses() map[string]numberClass {
 			"Environment.Sequence", "Environment.TrialIndex", "Erasure.Ordinal", "Event.Count", "Event.Number",
 			"Meta.AuditSequence", "Meta.Epoch", "Meta.Events", "Meta.Ordinal", "Meta.PollGeneration", "Meta.SettingsRevision",
 			"Node.Serves.Epoch", "Node.Serves.Index", "Request.Ordinal", "Request.Result.Sequence",
-			"layerTimes.Layers.Fingerprint",
+			"layerTimes.Layers.Fingerprint", "Deployment.Base.Holds", "Environment.HoldsRevision", "Environment.LayerHolds.Ordinal",
+			"Environment.LayerHolds.Revision",
 		},
 	} {
 		for _, field := range fields {

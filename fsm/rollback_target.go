@@ -47,10 +47,14 @@ func (s *State) PlanRollback(env *Environment, command *pb.RollbackCommand) (*De
 // WasRolledBack reports whether the holds or the retained history show that a version's last activation was rolled back.
 // A restore that activates the version again does not change the result.
 func (s *State) WasRolledBack(env *Environment, digest string) bool {
-	if hold := s.Hold(env.Name, digest); hold != nil && hold.Reason == holdRolledBack {
+	return newChange(s, Entry{}, nil).wasRolledBack(env, digest)
+}
+
+func (c *change) wasRolledBack(env *Environment, digest string) bool {
+	if hold := c.holds.get(join(env.Name, digest)); hold != nil && hold.Reason == holdRolledBack {
 		return true
 	}
-	for a, verdict := range newChange(s, Entry{}, nil).pastActivations(env) {
+	for a, verdict := range c.pastActivations(env) {
 		if a.Digest == digest {
 			return verdict == targetUndone
 		}
@@ -185,22 +189,29 @@ var (
 
 // pastActivations yields an environment's activations, the newest first. One is fit if it has another retained version
 // than the active one, whose latest activation completed, and was not undone (I35). A rollback undoes all activations
-// since its target was last active.
+// since its target was last active, and a return takes back the rollbacks among them.
 func (c *change) pastActivations(env *Environment) iter.Seq2[*Activation, targetVerdict] {
 	return func(yield func(*Activation, targetVerdict) bool) {
 		if env.Active == nil {
 			return
 		}
 		excluded := map[string]targetVerdict{env.Active.Digest: targetActive}
-		backTo := "" // the target of the rollback whose undone activations come next
+		backTo := ""     // the target of the rollback whose undone activations come next
+		returnedTo := "" // the target of the return that has taken back the next rollbacks
 		for a := range c.activations.back(env.Name+"\x00", join(env.Name, number(env.LastActivation))) {
 			if backTo == a.Digest {
 				backTo = ""
 			}
+			if returnedTo == a.Digest {
+				returnedTo = ""
+			}
+			if returnedTo != "" && a.Kind == Rollback {
+				continue
+			}
 			verdict, known := excluded[a.Digest]
 			switch {
 			case known:
-			case backTo != "":
+			case backTo != "" || returnedTo != "":
 				verdict = targetUndone
 				excluded[a.Digest] = verdict
 			case a.failed:
@@ -211,6 +222,9 @@ func (c *change) pastActivations(env *Environment) iter.Seq2[*Activation, target
 			}
 			if backTo == "" && a.undoes() && c.meta.Format >= format.RepeatedRollbacks {
 				backTo = a.Digest
+			}
+			if backTo == "" && returnedTo == "" && a.rolledForward && c.meta.Format >= format.Returns {
+				returnedTo = a.Digest
 			}
 			if !yield(a, verdict) {
 				return

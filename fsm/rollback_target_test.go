@@ -83,8 +83,9 @@ func TestAutomaticRollbackUndoesOnlyTheFailedDeployment(t *testing.T) {
 }
 
 // I35
-func TestRollingForwardCondemnsNothing(t *testing.T) {
+func TestReplayRollingForwardCondemnsNothing(t *testing.T) {
 	l := newLab(t)
+	l.raise(twelfthFormat)
 	l.deploy("production", "c1")
 	second, third := l.deploy("production", "c2"), l.deploy("production", "c3")
 	for _, step := range []struct{ to, left, hold string }{
@@ -119,8 +120,9 @@ func (l *lab) activateWithVerdicts(id string, m *pb.Activate) {
 	l.ok(l.finish(name, "a", "b", "c"))
 }
 
-func TestRolledBackLayersAreRememberedUntilServedAgain(t *testing.T) {
+func TestReplayRolledBackLayersAreRememberedUntilServedAgain(t *testing.T) {
 	l := newLab(t)
+	l.raise(twelfthFormat)
 	l.deploy("production", "c1")
 	bad := l.deploy("production", "c2")
 	backup := l.save()

@@ -28,7 +28,7 @@ func TestOperatorRollsBack(t *testing.T) {
 		t.Fatalf("the record is %+v", d)
 	}
 	env := l.env("production")
-	if env.LastActivation != 3 || !env.AfterRollback || env.Counters.Rollbacks != 1 || env.LastCompletedID != first {
+	if env.LastActivation != 3 || env.Counters.Rollbacks != 1 || env.LastCompletedID != first {
 		t.Fatalf("the environment is %+v", env)
 	}
 	if a := l.state.Activation("production", 3); a.Kind != fsm.Rollback || a.Actor != "ann" || a.Reason != "wrong colours" {

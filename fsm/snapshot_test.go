@@ -209,7 +209,7 @@ var goldenHashes = map[string]string{
 	"v10.snap": "2c80e07b54fc599840dff4f3adfe07ac2e206886822cb678b04a4b8b1c2d8af7",
 	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
 	"v12.snap": "cca7f485970b7206e139944c809674c4d9c2efbe3d16265b98473b46baf7380e",
-	"v13.snap": "2f6b5e2114cc11fce0e714606244f9417871f2c551bc005960b22df7ce55ed5a",
+	"v13.snap": "1ce7b8f2084580213cf5e17a0f2d724632cbe74f38111d6e6dace337064a0094",
 }
 
 func TestSnapshotInfo(t *testing.T) {

@@ -265,16 +265,22 @@ func namesIn(folders []map[string]object.TreeEntry) map[string]bool {
 	return names
 }
 
-// findContributions adds the contributors of the commits that change an environment, and returns these commits. Unless
-// all are needed, it does not compare the data files of commits whose contributors are known already, as those of a
+// findContributions returns the commits that change an environment, and adds the contributors of those that are a part of the
+// net change. Unless all are needed, it does not compare the data files of commits whose contributors are known already, as those of a
 // nightly job.
-func (r *Reading) findContributions(ctx context.Context, line lineage, environment string, data *namedFiles, all bool) (map[string]bool, error) {
+func (r *Reading) findContributions(ctx context.Context, line lineage, net netChange, all bool) (map[string]bool, error) {
+	data := net.data
+	contribute := func(sha string, people []Contributor) {
+		if slices.ContainsFunc(people, r.lacks) && net.includes(ctx, sha) {
+			r.contribute(sha, people)
+		}
+	}
 	changes := map[string]bool{}
 	touches := line.touches
 	for _, sha := range line.fresh {
 		if len(touches) > 0 && touches[0].sha == sha {
-			if touches[0].includes(environment) {
-				r.contribute(sha, touches[0].contributors)
+			if touches[0].includes(net.environment) {
+				contribute(sha, touches[0].contributors)
 				changes[sha] = true
 			}
 			touches = touches[1:]
@@ -287,7 +293,7 @@ func (r *Reading) findContributions(ctx context.Context, line lineage, environme
 			return nil, err
 		}
 		if people := c.contributors(); (all || slices.ContainsFunc(people, r.lacks)) && data.changedBy(ctx, c) {
-			r.contribute(sha, people)
+			contribute(sha, people)
 			changes[sha] = true
 		}
 	}

@@ -53,6 +53,26 @@ func TestContributionsToAnEnvironment(t *testing.T) {
 	}
 }
 
+// Work that a later commit reverts is not deployed, so neither of the two authors contributes to the deployment.
+func TestRevertedWorkIsNoContribution(t *testing.T) {
+	const a, b = "environments/production/a.json", "environments/production/b.json"
+	s := newSite(t)
+	commit := func(author string, files map[string]string, parents ...string) string {
+		return s.repo.Commit(gitserver.Change{Files: sample(files), Parents: parents, Author: author + " <" + author + "@example.com>"})
+	}
+	first := commit("first", map[string]string{a: "0"})
+	wrong := commit("wrong", map[string]string{a: "1"}, first)
+	revert := commit("reverter", map[string]string{a: "0"}, wrong)
+	other := commit("other", map[string]string{a: "0", b: "1"}, revert)
+	again := commit("again", map[string]string{a: "2", b: "1"}, other)
+	mirror := s.open(s.fileURL())
+	for head, want := range map[string][]string{other: {"other"}, again: {"again", "other", "reverter", "wrong"}} {
+		if got := changers(read(t, mirror, Request{Commit: head, Deployed: first})); !slices.Equal(got, want) {
+			t.Errorf("the contributors are %q, want %q", got, want)
+		}
+	}
+}
+
 // A merge counts unless each file comes from the only side that changed it.
 func TestContributionsOfMerges(t *testing.T) {
 	const a, b = "environments/production/a.json", "environments/production/b.json"
@@ -80,7 +100,7 @@ func TestContributionsOfMerges(t *testing.T) {
 			first := commit("first", test.base)
 			left, right := commit("left", test.left, first), commit("right", test.right, first)
 			head := commit("merger", test.merge, left, right)
-			got := read(t, s.open(s.fileURL()), Request{Commit: head, Deployed: first})
+			got := read(t, s.open(s.fileURL()), Request{Commit: head})
 			if counts := slices.Contains(changers(got), "merger"); counts != test.counts {
 				t.Errorf("contributors are %q", changers(got))
 			}

@@ -96,6 +96,7 @@ func visibleOnly[T any](list iter.Seq[T], environment func(T) string, visible fu
 }
 
 func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (response any, err error) {
+	defer func() { addReasonTrailer(ctx, err) }()
 	defer c.recovered(info.FullMethod, &err)
 	admitted, err := c.admit(ctx, info.FullMethod)
 	if err != nil {
@@ -114,6 +115,7 @@ func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInf
 }
 
 func (c *core) stream(service any, s grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
+	defer func() { addReasonTrailer(s.Context(), err) }()
 	defer c.recovered(info.FullMethod, &err)
 	admitted, err := c.admit(s.Context(), info.FullMethod)
 	if err != nil {

@@ -44,6 +44,9 @@ func TestCommandsAreWhole(t *testing.T) {
 		pb.DeploymentService_ApproveDeployment_FullMethodName: {&pb.ApproveDeploymentRequest{}, func(m proto.Message) {
 			m.(*pb.ApproveDeploymentRequest).Id, m.(*pb.ApproveDeploymentRequest).ExpectedPlanId = id, a.node.Store().State().Deployment(id).PlanID()
 		}, ofDeployment},
+		pb.DeploymentService_UnapproveDeployment_FullMethodName: {&pb.UnapproveDeploymentRequest{}, func(m proto.Message) {
+			m.(*pb.UnapproveDeploymentRequest).Id = id
+		}, ofDeployment},
 		pb.DeploymentService_RejectDeployment_FullMethodName: {&pb.RejectDeploymentRequest{}, func(m proto.Message) { m.(*pb.RejectDeploymentRequest).Id = id }, ofDeployment},
 		pb.DeploymentService_CancelDeployment_FullMethodName: {&pb.CancelDeploymentRequest{}, func(m proto.Message) { m.(*pb.CancelDeploymentRequest).Id = id }, ofDeployment},
 		pb.DeploymentService_RetryDeployment_FullMethodName:  {&pb.RetryDeploymentRequest{}, func(m proto.Message) { m.(*pb.RetryDeploymentRequest).Id = id }, ofDeployment},
@@ -116,6 +119,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"health": other, "sync_status": other, "policy_digest": other, "contributors": other, "contributions": other, "nodes": other,
 			"approval_expires_at": other, "waiting_code": other, "waiting_for": other, "may_begin_at": other,
 			"plan_id": other, "plan_stale": other, "asked_again": other, "gate": other, "notices": other,
+			"held": other, "ancestry_unknown": other,
 		}},
 		"environment": {environmentMessage(state, environment, nil), environment, filled.Names{
 			"last_successful_deployment_id": "LastCompletedID", "last_updated": "LastPoll", "awaiting_approval": "Gated", "operation_id": "Operation",
@@ -125,7 +129,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"done_bytes": "Done", "total_bytes": "Total", "description": other, "policy": other, "reexposed": other,
 			"private_by_default": other, "private_until_resume": other,
 			"faults": other, "row_findings": other, "newer_head": other, "captured_tables": other, "held_tables": other, "poll_pending": other,
-			"others": other, "rollback_target_id": other,
+			"others": other, "rollback_target_id": other, "layer_holds": other,
 		}},
 		"audit record": {auditMessage(audited), audited, filled.Names{"hash": other}},
 		"activation":   {activationMessage(activation), activation, filled.Names{"kind": other}},

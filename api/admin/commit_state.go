@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -78,7 +79,8 @@ func judgeCommit(state *fsm.State, env *fsm.Environment, visible *pb.Environment
 	c.onBranch = slices.ContainsFunc(c.graph.Branch, func(commit fsm.Commit) bool { return commit.ID == id })
 
 	rules := []commitRule{
-		{waiting, commitCase.deploymentsOnTheWay}, // first, because deploying a later commit can deliver one that failed
+		{failed, commitCase.reverted},
+		{waiting, commitCase.deploymentsOnTheWay}, // early, because deploying a later commit can deliver one that failed
 		{failed, commitCase.dropped},
 		{waiting, commitCase.headNotPlanned},
 		{failed, commitCase.lastDeploymentFailed},
@@ -242,6 +244,16 @@ func failureReason(d *fsm.Deployment) []*pb.CommitReason {
 		return commitReason("rolled_back", d.ID, "%s failed and was rolled back: %s", d.ID, cmp.Or(d.Error, "somebody asked for it"))
 	}
 	return commitReason(cmp.Or(d.ReasonCode, "failed"), d.ID, "%s failed: %s", d.ID, d.Error)
+}
+
+// reverted returns a reason if the commit's own deployment waits, and the head has one of its layers as it is served.
+func (c commitCase) reverted() []*pb.CommitReason {
+	for _, id := range c.env.Waiting {
+		if d := c.state.Deployment(id); len(d.Reverted) > 0 && c.withSameFiles(d.Commit, d.Digest)[c.id] {
+			return commitReason("reverted", id, "a newer commit reverts what %s changes in %s", id, planning.ListNames(d.Reverted))
+		}
+	}
+	return nil
 }
 
 // deploymentsOnTheWay returns what each running or waiting deployment that contains the commit is waiting for.

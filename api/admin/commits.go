@@ -86,14 +86,18 @@ func (s *commits) WaitForCommit(ctx context.Context, r *pb.WaitForCommitRequest)
 func checkCommitRequest(r *pb.WaitForCommitRequest) error {
 	var c check
 	c.name("environment", r.GetEnvironment())
-	id := strings.ToLower(r.GetCommit())
-	if len(id) < minCommitDigits || len(id) > maxCommitDigits || strings.Trim(id, "0123456789abcdef") != "" {
-		c.add("commit", "must be a commit id of %d to %d hexadecimal digits", minCommitDigits, maxCommitDigits)
-	}
+	c.commit("commit", r.GetCommit())
 	if r.GetTimeout().AsDuration() < 0 {
 		c.add("timeout", "must not be negative")
 	}
 	return c.err()
+}
+
+// commit checks the id of a commit, or its beginning.
+func (c *check) commit(field, id string) {
+	if len(id) < minCommitDigits || len(id) > maxCommitDigits || strings.Trim(id, "0123456789abcdefABCDEF") != "" {
+		c.add(field, "must be a commit id of %d to %d hexadecimal digits", minCommitDigits, maxCommitDigits)
+	}
 }
 
 // commitWait returns how long a call may wait.

@@ -85,6 +85,17 @@ func TestCommitsAreKnownByTheirDeploymentsBeforeTheGraph(t *testing.T) {
 	a.wantCommit(t, "production", "roads", "WAITING awaiting_approval")
 }
 
+// I21
+func TestRevertedCommitHasFailed(t *testing.T) {
+	a := serve(t)
+	id := a.node.Create("production", "roads")
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: &pb.CompareHead{
+		Environment: "production", ExpectedSequence: a.node.Environment("production").Sequence,
+		Corrections: []*pb.CorrectionValue{{DeploymentId: id, Digest: "d", Summary: "reverts roads", Reverted: []string{"roads"}}},
+	}}})
+	a.wantCommit(t, "production", "roads", "FAILED reverted")
+}
+
 func TestCommitThatWasForcedAwayHasFailed(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("a1")

@@ -24,16 +24,22 @@ func addContributions(m *pb.Deployment, state *fsm.State, d *fsm.Deployment) {
 			unidentified[key] = append(unidentified[key], c)
 		}
 	}
+	recognize := func(identity string) {
+		for key := range unidentified {
+			name, email, _ := strings.Cut(key, "\x00")
+			if known := strings.ToLower(identity); known != "" && (known == name || known == email) {
+				delete(unidentified, key)
+			}
+		}
+	}
+	for token := range state.Tokens() {
+		recognize(token.Identity)
+	}
 	for record := range state.AuditBack(state.Meta().AuditSequence + 1) {
 		if len(unidentified) == 0 {
 			return
 		}
-		for key := range unidentified {
-			name, email, _ := strings.Cut(key, "\x00")
-			if actor := strings.ToLower(record.Actor); actor != "" && (actor == name || actor == email) {
-				delete(unidentified, key)
-			}
-		}
+		recognize(record.Actor)
 	}
 	for _, contributions := range unidentified {
 		for _, c := range contributions {

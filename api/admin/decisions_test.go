@@ -326,3 +326,21 @@ func TestRefusalsNameTheSuccessor(t *testing.T) {
 		}
 	}
 }
+
+func TestUnapprove(t *testing.T) {
+	a := serve(t)
+	id := a.node.Create("production", "roads")
+	must(a.deployments.ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{Id: id, Approver: "grace"}))(t)
+
+	var trailer metadata.MD
+	_, err := a.deployments.UnapproveDeployment(t.Context(), &pb.UnapproveDeploymentRequest{Id: id, Approver: "other"}, grpc.Trailer(&trailer))
+	wantCode(t, err, codes.FailedPrecondition, "NOT_APPROVED")
+	if got := trailer.Get("honua-reason"); !slices.Equal(got, []string{"NOT_APPROVED"}) {
+		t.Errorf("the trailer has the reason %q", got)
+	}
+
+	d := must(a.deployments.UnapproveDeployment(t.Context(), &pb.UnapproveDeploymentRequest{Id: id, Approver: "grace"}))(t).GetDeployment()
+	if d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL || len(d.GetApprovals()) > 0 {
+		t.Errorf("got %v", d)
+	}
+}

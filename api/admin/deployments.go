@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
@@ -16,10 +17,26 @@ type deployments struct {
 	*core
 }
 
+// matching yields the deployments that pass the filters of a request.
+func matching(all iter.Seq[*fsm.Deployment], r *pb.ListDeploymentsRequest) iter.Seq[*fsm.Deployment] {
+	prefix := strings.ToLower(r.GetCommit())
+	return func(yield func(*fsm.Deployment) bool) {
+		for d := range all {
+			hasState := len(r.GetStates()) == 0 || slices.Contains(r.GetStates(), stateMessage(d.State))
+			if hasState && strings.HasPrefix(d.Commit, prefix) && !yield(d) {
+				return
+			}
+		}
+	}
+}
+
 // ListDeployments returns the newest first.
 func (s *deployments) ListDeployments(ctx context.Context, r *pb.ListDeploymentsRequest) (*pb.ListDeploymentsResponse, error) {
 	var c check
 	c.optionalName("environment", r.GetEnvironment())
+	if r.GetCommit() != "" {
+		c.commit("commit", r.GetCommit())
+	}
 	if err := c.err(); err != nil {
 		return nil, err
 	}
@@ -40,7 +57,7 @@ func (s *deployments) ListDeployments(ctx context.Context, r *pb.ListDeployments
 		return nil, err
 	}
 	all = visibleOnly(all, func(d *fsm.Deployment) string { return d.Environment }, visible)
-	messages, last, more := page(all, pageSize(r.GetPageSize()), func(d *fsm.Deployment) *pb.Deployment {
+	messages, last, more := page(matching(all, r), pageSize(r.GetPageSize()), func(d *fsm.Deployment) *pb.Deployment {
 		return deploymentMessage(state, d)
 	})
 	response := &pb.ListDeploymentsResponse{Deployments: messages, AppliedIndex: state.Index()}

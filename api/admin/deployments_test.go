@@ -214,3 +214,30 @@ func TestPromotionsNeedBothVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestListDeploymentsFiltersByCommitAndState(t *testing.T) {
+	a := serve(t)
+	deployed := a.node.Deploy("roads")
+	waiting := a.node.Create("production", "roads")
+	other := a.node.Deploy("lakes")
+	completed := []pb.DeploymentState{pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED}
+	for name, test := range map[string]struct {
+		request *pb.ListDeploymentsRequest
+		want    []string
+	}{
+		"commit":       {&pb.ListDeploymentsRequest{Commit: admintest.Commit("roads")[:8]}, []string{waiting, deployed}},
+		"state":        {&pb.ListDeploymentsRequest{States: completed}, []string{other, deployed}},
+		"both":         {&pb.ListDeploymentsRequest{Commit: admintest.Commit("roads"), States: completed, PageSize: 1}, []string{deployed}},
+		"other commit": {&pb.ListDeploymentsRequest{Commit: admintest.Commit("parks")}, nil},
+	} {
+		var got []string
+		for _, d := range must(a.deployments.ListDeployments(t.Context(), test.request))(t).GetDeployments() {
+			got = append(got, d.GetId())
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+	_, err := a.deployments.ListDeployments(t.Context(), &pb.ListDeploymentsRequest{Commit: "main"})
+	wantCode(t, err, codes.InvalidArgument, "INVALID_REQUEST")
+}

@@ -82,7 +82,7 @@ func TestPauseAndResume(t *testing.T) {
 	if _, err := a.environments.ResumeEnvironment(t.Context(), &pb.ResumeEnvironmentRequest{All: true}); err != nil {
 		t.Fatal(err)
 	}
-	resumed, err := a.environments.ResumeEnvironment(t.Context(), &pb.ResumeEnvironmentRequest{Environment: "production"})
+	resumed, err := a.environments.ResumeEnvironment(t.Context(), &pb.ResumeEnvironmentRequest{Environment: "production", Actor: "grace"})
 	if err != nil || resumed.GetEnvironment().GetPause() != nil {
 		t.Errorf("%v, %v", resumed, err)
 	}

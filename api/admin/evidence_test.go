@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/prototest"
 )
@@ -24,34 +25,29 @@ func (a *api) rollBack(to string) {
 	a.deploy("")
 }
 
-// I18: after a rollback, the page of what waits says that its plan is stale, and which of its changes were just undone.
-func TestWarningsAfterARollback(t *testing.T) {
-	for roads, bringsBack := range map[string]bool{"Wrong": true, "Roads": false} {
-		a := serve(t)
-		good := a.commit(t, admintest.Commit("1"), titled("Roads", "Cadastre"))
-		a.deploy(good)
-		faulty := a.commit(t, admintest.Commit("2"), titled("Wrong", "Cadastre"))
-		a.deploy(faulty)
-		waiting := a.commit(t, admintest.Commit("3"), titled(roads, "Parcels"))
-		if before := a.plan(t, &pb.PlanDeploymentRequest{Id: waiting}); len(before.GetPlan().GetWarnings()) > 0 || before.GetDeployment().GetPlanStale() {
-			t.Errorf("before the rollback: %v", before)
-		}
-		a.rollBack(good)
-		want := []string{"this plan is out of date, because another version became active: it is being computed again"}
-		if bringsBack {
-			want = append(want, "brings back what was rolled back with "+faulty+": roads")
-		}
-		if after := a.plan(t, &pb.PlanDeploymentRequest{Id: waiting}); !slices.Equal(after.GetPlan().GetWarnings(), want) || !after.GetDeployment().GetPlanStale() {
-			t.Errorf("with the title %s: %v", roads, after)
-		}
-		if warnings := a.plan(t, &pb.PlanDeploymentRequest{Id: faulty}).GetPlan().GetWarnings(); len(warnings) > 0 {
-			t.Errorf("what does not wait has the warnings %q", warnings)
-		}
+// I18
+func TestPlanIsStaleAfterARollback(t *testing.T) {
+	a := serve(t)
+	good := a.commit(t, admintest.Commit("1"), titled("Roads", "Cadastre"))
+	a.deploy(good)
+	faulty := a.commit(t, admintest.Commit("2"), titled("Wrong", "Cadastre"))
+	a.deploy(faulty)
+	waiting := a.commit(t, admintest.Commit("3"), titled("Wrong", "Parcels"))
+	if before := a.plan(t, &pb.PlanDeploymentRequest{Id: waiting}); len(before.GetPlan().GetWarnings()) > 0 || before.GetDeployment().GetPlanStale() {
+		t.Errorf("before the rollback: %v", before)
+	}
+	a.rollBack(good)
+	want := []string{"this plan is out of date, because another version became active or a layer was put on hold: it is being computed again"}
+	if after := a.plan(t, &pb.PlanDeploymentRequest{Id: waiting}); !slices.Equal(after.GetPlan().GetWarnings(), want) || !after.GetDeployment().GetPlanStale() {
+		t.Errorf("after the rollback: %v", after)
+	}
+	if warnings := a.plan(t, &pb.PlanDeploymentRequest{Id: faulty}).GetPlan().GetWarnings(); len(warnings) > 0 {
+		t.Errorf("a finished deployment has the warnings %q", warnings)
 	}
 }
 
-// Whoever stops a deployment learns of another one that would bring the same change.
-func TestStoppingNamesDeploymentsWithTheSameChange(t *testing.T) {
+// I39
+func TestCancellingNamesDeploymentsOfTheSameLayer(t *testing.T) {
 	for roads, same := range map[string]bool{"Wrong": true, "Roads": false} {
 		a := serve(t)
 		a.deploy(a.commit(t, admintest.Commit("1"), titled("Roads", "Cadastre")))
@@ -61,10 +57,14 @@ func TestStoppingNamesDeploymentsWithTheSameChange(t *testing.T) {
 		response, err := a.deployments.CancelDeployment(t.Context(), &pb.CancelDeploymentRequest{Id: first, Reason: "wrong"})
 		var want []string
 		if same {
-			want = []string{second + " waits too, and brings the same change of roads; to stop it: honua deployment cancel " + second + " --reason WHY"}
+			want = []string{second + " waits with a change of the same layer, and now needs a new approval; to stop it: honua deployment cancel " + second + " --reason WHY"}
 		}
 		if err != nil || !slices.Equal(response.GetWarnings(), want) {
 			t.Errorf("with the title %s: %q, %v", roads, response.GetWarnings(), err)
+		}
+		holds := environmentMessage(a.state(), a.node.Environment("development"), planning.NewVersions(nil)).GetLayerHolds()
+		if len(holds) != 1 || holds[0].GetLayer() != "roads" || holds[0].GetDeploymentId() != first || holds[0].GetMessage() != "wrong" {
+			t.Errorf("the holds are %v", holds)
 		}
 	}
 }

@@ -107,7 +107,6 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 		request.Signs.Undone = undoneSigns(other, d)
 	}
 	if response.GetRollback() {
-		request.RolledBack = planning.NewVersions(nil).RolledBackLayers(state, state.Environment(d.Environment))
 		keepPolicy(&request, state, d)
 		keepRestrictions(&request, state, d)
 		keepChangeLimits(&request, state)

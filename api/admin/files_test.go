@@ -80,9 +80,13 @@ func (a *api) commitTo(t *testing.T, environment, sha string, files map[string]s
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
 		UploadId: digest[:8], Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded),
 	}}})
+	versions := planning.NewVersions(nil)
+	served := must(versions.Stored(a.state(), environment, env.Base().Digest))(t)
+	pushed := must(versions.Get(environment, digest, func() (planning.StoredVersion, error) { return next, nil }))(t)
+	changes := planning.LayerChanges(served, pushed)
 	return a.node.Lead(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 		Environment: environment, ExpectedSequence: env.Sequence, IdStem: environment + "-20261121-14" + sha[:4], Commit: sha, Digest: digest,
-		PreviousCommit: env.DeployedCommit(), Branch: "main", Author: "Ada", Message: "newest", Plan: stored,
+		PreviousCommit: env.DeployedCommit(), Branch: "main", Author: "Ada", Message: "newest", Plan: stored, Changes: changes,
 	}}}).DeploymentID
 }
 

@@ -29,16 +29,17 @@ func accessFor(command *pb.Payload) access {
 
 // methods lists every method of the server. One that is not here is denied.
 var methods = map[string]access{
-	pb.DeploymentService_ListDeployments_FullMethodName:    {least: Viewer},
-	pb.DeploymentService_GetDeployment_FullMethodName:      {least: Viewer},
-	pb.DeploymentService_WatchDeployments_FullMethodName:   {least: Viewer},
-	pb.DeploymentService_PlanDeployment_FullMethodName:     {least: Viewer},
-	pb.DeploymentService_CancelDeployment_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_Cancel{}}),
-	pb.DeploymentService_RetryDeployment_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_Retry{}}),
-	pb.DeploymentService_ApproveDeployment_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_Approve{}}),
-	pb.DeploymentService_RejectDeployment_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_Reject{}}),
-	pb.DeploymentService_RollbackDeployment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Rollback{}}),
-	pb.DeploymentService_OpenDataSource_FullMethodName:     accessFor(&pb.Payload{Command: &pb.Payload_RecordAction{RecordAction: &pb.RecordActionCommand{Action: fsm.OpenSource}}}),
+	pb.DeploymentService_ListDeployments_FullMethodName:     {least: Viewer},
+	pb.DeploymentService_GetDeployment_FullMethodName:       {least: Viewer},
+	pb.DeploymentService_WatchDeployments_FullMethodName:    {least: Viewer},
+	pb.DeploymentService_PlanDeployment_FullMethodName:      {least: Viewer},
+	pb.DeploymentService_CancelDeployment_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_Cancel{}}),
+	pb.DeploymentService_RetryDeployment_FullMethodName:     accessFor(&pb.Payload{Command: &pb.Payload_Retry{}}),
+	pb.DeploymentService_ApproveDeployment_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_Approve{}}),
+	pb.DeploymentService_UnapproveDeployment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Unapprove{}}),
+	pb.DeploymentService_RejectDeployment_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_Reject{}}),
+	pb.DeploymentService_RollbackDeployment_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_Rollback{}}),
+	pb.DeploymentService_OpenDataSource_FullMethodName:      accessFor(&pb.Payload{Command: &pb.Payload_RecordAction{RecordAction: &pb.RecordActionCommand{Action: fsm.OpenSource}}}),
 
 	pb.EnvironmentService_ListEnvironments_FullMethodName:  {least: Viewer},
 	pb.EnvironmentService_GetEnvironment_FullMethodName:    {least: Viewer},

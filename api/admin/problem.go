@@ -1,15 +1,19 @@
 package admin
 
 import (
+	"context"
 	"maps"
 	"strings"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/protoadapt"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/network/connection"
 )
 
 // errorDomain is the domain of every ErrorInfo.
@@ -49,22 +53,22 @@ func (p *problem) GRPCStatus() *status.Status {
 	if !known {
 		row = verdict{code: codes.Internal}
 	}
-	metadata := maps.Clone(p.metadata)
-	if metadata == nil {
-		metadata = map[string]string{}
+	facts := maps.Clone(p.metadata)
+	if facts == nil {
+		facts = map[string]string{}
 	}
 	if row.notExecuted && (p.refusal == nil || p.refusal.Answers()) {
-		metadata[metaOutcome] = outcomeNotExecuted
+		facts[metaOutcome] = outcomeNotExecuted
 	}
 	if p.refusal != nil && p.refusal.Answers() {
-		metadata[metaDecided] = "true"
+		facts[metaDecided] = "true"
 	}
 	reason := p.reason
 	if reason == "" {
 		reason = string(p.failure)
 	}
 	details := []protoadapt.MessageV1{
-		&errdetails.ErrorInfo{Reason: strings.ToUpper(reason), Domain: errorDomain, Metadata: metadata},
+		&errdetails.ErrorInfo{Reason: strings.ToUpper(reason), Domain: errorDomain, Metadata: facts},
 	}
 	if len(p.violations) > 0 {
 		details = append(details, &errdetails.BadRequest{FieldViolations: p.violations})
@@ -89,4 +93,13 @@ func (p *problem) with(key, value string) *problem {
 	}
 	altered.metadata[key] = value
 	return &altered
+}
+
+// addReasonTrailer repeats the reason of an error's ErrorInfo in a trailer. err may be nil.
+func addReasonTrailer(ctx context.Context, err error) {
+	for _, detail := range status.Convert(err).Details() {
+		if info, ok := detail.(*errdetails.ErrorInfo); ok {
+			_ = grpc.SetTrailer(ctx, metadata.Pairs(connection.ReasonTrailer, info.GetReason())) // the console's calls have no trailers
+		}
+	}
 }

@@ -69,5 +69,5 @@ func TestRollbackDoesNotCallItsTargetBroken(t *testing.T) {
 	check(&pb.PlanDeploymentRequest{Environment: "development", Rollback: true}, true, "contact-details")
 	check(&pb.PlanDeploymentRequest{Id: ids[0], Against: ids[1]}, false, all)
 	a.rollBack(ids[0])
-	check(&pb.PlanDeploymentRequest{Environment: "development", Id: ids[1], Rollback: true}, false, all+" rolled-back")
+	check(&pb.PlanDeploymentRequest{Environment: "development", Id: ids[1], Rollback: true}, false, all)
 }

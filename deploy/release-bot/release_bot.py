@@ -93,6 +93,8 @@ class Bot:
         return None
 
     def approve(self, deployment: types.Deployment) -> None:
+        if "corrected" in deployment.approval_reasons:
+            sys.exit(f"{deployment.id} is not approved, because {deployment.asked_again}")
         if deployment.approvals and deployment.plan_id in self.approved:  # it waits for other approvers
             return
         request = deployments.ApproveDeploymentRequest(

@@ -155,5 +155,9 @@ const (
 	SafeDefaults    = 13 // previews are private, unknown names get production's policy, and /ogc serves production (I40)
 	HiddenLayers    = 13 // an automatic rollback and a restore into a new cluster keep hidden data private (I40)
 	FixedColumns    = 13 // the state records the columns of a live layer without properties (I40)
+	LayerHolds      = 13 // a refusal holds layers (I39), and a waiting deployment is compared with the head (I21)
+	Returns         = 13 // a return to a version that was rolled back takes back those rollbacks (I35)
+	PersonalResumes = 13 // a resume ends only the caller's own pause, and one that nobody owns
+	Unapprovals     = 13 // an approver can take back an approval (I5)
 	ErasureEvidence = 13 // the state records what an erasure saw, so that its repetition can be verified (I30)
 )

@@ -78,7 +78,7 @@ func (p *DeploymentPolicy) describe(t *table) {
 	rule(t, "AutoRollback", flag(), p, "Roll back when verification fails. Default: false for development, else true.")
 	rule(t, "RollbackRequiresApproval", flag(), p, "Rollbacks wait for approval too. Default: false.")
 	rule(t, "AfterRollback", oneOf("approve", "auto"), p,
-		"Whether the first new deployment after a rollback needs approval. Default: auto for development, else approve.")
+		"Whether new data need approval if they replace all files that a rollback undid. Default: auto for development, else approve.")
 	rule(t, "ForcePush", oneOf("approve", "allow"), p, "Whether a rewritten branch needs approval. Default: allow for development, else approve.")
 	rule(t, "MinimumRiskLevelForApproval", oneOf("Low", "Medium", "High", "Critical"), p,
 		"Deployments of at least this risk wait for approval. Default: High for staging, Critical for development, else Medium.")
@@ -97,6 +97,11 @@ func (p *DeploymentPolicy) describe(t *table) {
 			p.set(policyAfter, gate)
 		}
 	})
+	var feeds []string
+	list(t, "Feeds", plain(), &feeds, "Layers whose data files may change again while a deployment waits.")
+	if len(feeds) > 0 {
+		p.set("feeds", feeds)
+	}
 	t.section("RemovedFeaturesRisk", func(t *table) {
 		var loss DeploymentPolicy
 		rule(t, "Share", share(), &loss, "A change that removes more than this part of a layer's features has at least the risk Risk. Default: 0.5.")

@@ -6,5 +6,5 @@ const (
 	ReasonFeaturesRemoved  = "features-removed"  // the layer loses more features than the policy allows
 	ReasonComparisonFailed = "comparison-failed" // the new data could not be compared with the old
 	ReasonRefusedRows      = "refused-rows"      // the same rows were rejected or rolled back under another table name
-	ReasonRolledBack       = "rolled-back"       // the layer returns as it was before a rollback
+	ReasonHeld             = "held"              // a change of the layer was rejected, cancelled or rolled back
 )

@@ -59,6 +59,8 @@ type Deployment struct {
 	PlanID     string `json:"planId,omitempty"`
 	PlanStale  bool   `json:"planStale,omitempty"`
 	AskedAgain string `json:"askedAgain,omitempty"`
+	// Held names the refusal because of which it needs approval.
+	Held string `json:"held,omitempty"`
 	// Notices say what an approver should know while it waits. Only `deployment show` has them.
 	Notices []string `json:"notices,omitempty"`
 	Gate    *Gate    `json:"gate,omitempty"`
@@ -199,7 +201,7 @@ func NewDeployment(d *pb.Deployment) Deployment {
 		ContributorsUnknown: d.GetContributorsUnknown(), Signature: newSignature(d.GetSignature()),
 		SupersededBy: d.GetSupersededBy(), RolledBackTo: d.GetRolledBackTo(), Imported: d.GetImported(),
 		Nodes: each(d.GetNodes(), newProgress), StateHistory: each(d.GetStateHistory(), newTransition),
-		PlanID: d.GetPlanId(), PlanStale: d.GetPlanStale(), AskedAgain: d.GetAskedAgain(), Gate: newGate(d.GetGate()),
+		PlanID: d.GetPlanId(), PlanStale: d.GetPlanStale(), AskedAgain: d.GetAskedAgain(), Held: d.GetHeld(), Gate: newGate(d.GetGate()),
 		Notices: each(d.GetNotices(), (*pb.DeploymentNotice).GetMessage),
 		Stopped: attention.Stopped(d), Replaced: attention.Replaced(d),
 	}

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"github.com/honua-io/honua-gitops/internal/health/attention"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -49,6 +50,8 @@ type Environment struct {
 	HeldTables []CapturedTable `json:"heldTables,omitempty"`
 	// Pauses has the pause of each person, beginning with Pause, which is the longest.
 	Pauses []Pause `json:"pauses,omitempty"`
+	// LayerHolds are the layers whose change was refused.
+	LayerHolds []LayerHold `json:"layerHolds,omitempty"`
 }
 
 // Planning is the leader's work on a commit that has no deployment yet.
@@ -169,7 +172,8 @@ func NewEnvironment(e *pb.Environment) Environment {
 		Faults: each(e.GetFaults(), newFault), RowFindings: each(e.GetRowFindings(), newRowFinding),
 		HeldTables:  each(e.GetHeldTables(), NewCapturedTable),
 		LastUpdated: moment(e.GetLastUpdated()), PollError: e.GetPollError(), FeedsNotice: e.GetFeedsNotice(), DataWarnings: e.GetDataWarnings(), Pause: newPause(e.GetPause()),
-		Holds: each(e.GetHolds(), newHold), PolicyDigest: e.GetPolicyDigest(), Sequence: e.GetSequence(), KeptPrivate: e.GetKeptPrivate(),
+		LayerHolds: each(e.GetLayerHolds(), newLayerHold),
+		Holds:      each(e.GetHolds(), newHold), PolicyDigest: e.GetPolicyDigest(), Sequence: e.GetSequence(), KeptPrivate: e.GetKeptPrivate(),
 		Reconciliations: e.GetReconciliations(), ReconciliationFailures: e.GetReconciliationFailures(),
 		ServedBy: each(e.GetServedBy(), newServed), Waiting: each(e.GetWaiting(), NewDeployment),
 		Policy: newEffectivePolicy(e.GetPolicy()), Pauses: newPauses(e.GetPause()),
@@ -260,5 +264,25 @@ func newActivation(a *pb.Activation) Activation {
 	return Activation{
 		Index: a.GetIndex(), Epoch: a.GetEpoch(), Kind: a.GetKind(), DeploymentID: a.GetDeploymentId(),
 		Commit: a.GetCommit(), Digest: a.GetDigest(), At: moment(a.GetAt()), Reason: a.GetReason(), Actor: a.GetActor(),
+	}
+}
+
+// LayerHold means that a deployment needs approval if it changes a layer.
+type LayerHold struct {
+	Layer        string `json:"layer"`
+	Reason       string `json:"reason"`
+	DeploymentID string `json:"deploymentId"`
+	Actor        string `json:"actor"`
+	Message      string `json:"message"`
+	Since        *Time  `json:"since"`
+	Dormant      bool   `json:"dormant"`
+	// Refusal is all of that in words.
+	Refusal string `json:"-"`
+}
+
+func newLayerHold(h *pb.LayerHold) LayerHold {
+	return LayerHold{
+		Layer: h.GetLayer(), Reason: h.GetReason(), DeploymentID: h.GetDeploymentId(), Actor: h.GetActor(), Message: h.GetMessage(),
+		Since: moment(h.GetSince()), Dormant: h.GetDormant(), Refusal: attention.Refusal(h),
 	}
 }

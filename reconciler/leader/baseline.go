@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -26,6 +27,8 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	if env.Active == nil {
 		b := &baseline{dialect: dialect, stored: w.storedData(state), refuses: state.RefusesData, compare: w.Compare, fallback: planning.FallbackPolicy(state, env.Name)}
 		b.signs = planning.SignRulesOf(state, env.Name)
+		b.base = env.Base()
+		b.holds = w.holds(state, env)
 		b.earlierDefaults = !state.FormatEnabled(format.SafeDefaults)
 		b.model = b.model.Restricted(state.Restrictions(env.Name)) // a restore can leave restrictions without a version
 		return b, nil
@@ -42,8 +45,8 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b := *known
 	b.policy = planning.ActivePolicy(env.Active, known.policy)
 	b.retained = retainedPolicy(env)
-	b.rolledBack = w.versions.RolledBackLayers(state, env)
-	b.activation = env.Active.Index
+	b.base = env.Base()
+	b.holds = w.holds(state, env)
 	b.model = b.model.Restricted(state.Restrictions(env.Name)).WithLimits(planning.RetainedLimits(env))
 	b.model = capture.InEffect(b.model, state, env)
 	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
@@ -63,6 +66,16 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	}
 	b.estimate = estimate(&env.Counters.Succeeded)
 	return &b, nil
+}
+
+// holds returns the function of that name in an environment's baseline.
+func (w *BranchWatcher) holds(state *fsm.State, env *fsm.Environment) func(planning.Version) ([]*pb.LayerChangeValue, []plans.Reason) {
+	versions := w.versions
+	return func(next planning.Version) ([]*pb.LayerChangeValue, []plans.Reason) {
+		served, _ := versions.Stored(state, env.Name, activeDigest(env)) // if it cannot be read, every layer counts as changed
+		changes := planning.FitChanges(planning.LayerChanges(served, next))
+		return changes, versions.HoldReasons(state, env, fsm.LayerChangesOf(changes), next)
+	}
 }
 
 // retainedPolicy identifies the policy and the change limits that a rollback retained. It is "" if there are none.

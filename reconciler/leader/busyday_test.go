@@ -92,7 +92,7 @@ func (b *busyDay) review(r Review) *pb.Payload {
 	case reviewPlan:
 		m := &pb.ReplanDeployment{
 			DeploymentId: d.ID, ExpectedPlanId: d.PlanID(), Activation: env.Base().Activation, Risk: pb.RiskValue_RISK_VALUE_LOW,
-			Lineage: &pb.LineageValue{PreviousCommit: env.DeployedCommit()},
+			Lineage: &pb.LineageValue{PreviousCommit: env.DeployedCommit()}, HoldsRevision: env.HoldsRevision,
 		}
 		return &pb.Payload{Command: &pb.Payload_ReplanDeployment{ReplanDeployment: m}}
 	default:

@@ -187,22 +187,17 @@ func TestI21TheNewestBegins(t *testing.T) {
 	}
 }
 
-// A rollback can turn what a waiting deployment keeps into a gain, so a new plan is compared with the newest commit too.
-func TestI21CorrectionInANewPlan(t *testing.T) {
+// A layer that is public already is no gain, even if the head hides it.
+func TestI21HeadCorrectsOnlyWhatADeploymentChanges(t *testing.T) {
 	r := newCorrectionRig(t, pb.RiskValue_RISK_VALUE_LOW)
 	older := r.record("c2", "roads", "parks", "wells")
 	r.approve(older)
-	newer := r.record("c3", "roads", "parks:private", "wells")
-	state, env := r.store.State(), *r.env()
-	if found := correctionOf(nil, state, &env, r.deployment(older)); found != nil {
+	newer := r.deployment(r.record("c3", "roads", "parks:private", "wells"))
+	if found := corrections(nil, r.store.State(), r.env(), "c3", newer.Digest); len(found) > 0 {
 		t.Errorf("parks are public already: %v", found)
 	}
-	env.Active = nil
-	if found := correctionOf(nil, state, &env, r.deployment(older)); !strings.Contains(found.GetSummary(), "c3 withholds what this one would publish: parks") {
-		t.Errorf("against another base: %v", found)
-	}
-	if found := correctionOf(nil, state, &env, r.deployment(newer)); found != nil {
-		t.Errorf("the newest one corrects itself: %v", found)
+	if found := corrections(nil, r.store.State(), r.env(), "c4", ""); len(found) != 2 {
+		t.Errorf("an invalid head corrects %v", found)
 	}
 }
 

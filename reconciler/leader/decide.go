@@ -26,7 +26,7 @@ func Decide(in Inputs) Decisions {
 		}
 		d.upcoming[env.Name] = ""
 		decidePause(in, env, &d)
-		decideHidden(in, env, &d)
+		decideComparison(in, env, &d)
 		decideHealth(in, env, &d)
 		decideTrials(in, env, &d)
 		if env.Operation != nil {
@@ -162,7 +162,7 @@ func decideActivation(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Dec
 		m.Lifted, m.Restrictions = changedRestrictions(in.versions, in.State, env, op)
 		addRollbackVerdicts(m, in.versions, in.State, env, op)
 		m.ChangeLimits = changeLimitsOf(in, env, op)
-		addRolledBackLayers(m, in.versions, in.State, env, op)
+		addUndoneLayers(m, in.versions, in.State, env, op)
 		addLayers(m, in.versions, in.State, env, op)
 		d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_Activate{Activate: m}})
 		return

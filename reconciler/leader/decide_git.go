@@ -37,15 +37,15 @@ func decideCandidate(in Inputs, env *fsm.Environment, d *Decisions) {
 	command.Risks = riskDigests(c.plan)
 	command.Voters = in.Voters
 	if len(c.Problems) == 0 {
-		command.Corrections = corrections(in.versions, in.State, env, env.Waiting, c.Commit, c.Digest)
+		command.Corrections = corrections(in.versions, in.State, env, c.Commit, c.Digest)
 	}
 	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: command}})
 }
 
 // Current reports whether a candidate was compared with the active version, with the newest commit that has that version,
-// and with the policy in effect. A plan from before a rollback to the same version would not say what that has withdrawn.
+// and with the policy in effect. A plan from before a refusal would not name it.
 func (c *Candidate) Current(env *fsm.Environment) bool {
-	sameBase := c.plan.FromCommit == env.DeployedCommit() && c.retained == retainedPolicy(env) && c.activation == env.Base().Activation
+	sameBase := c.plan.FromCommit == env.DeployedCommit() && c.retained == retainedPolicy(env) && c.base == env.Base()
 	return c.BasedOn == activeDigest(env) && (c.planJSON == nil || sameBase)
 }
 

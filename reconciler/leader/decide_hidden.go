@@ -25,25 +25,6 @@ func addHiddenLayers(m *pb.Activate, versions *planning.Versions, state *fsm.Sta
 	}
 }
 
-// decideHidden compares a valid head with the active version, if that decides which layers stay private.
-func decideHidden(in Inputs, env *fsm.Environment, d *Decisions) {
-	isKnown := env.AwaitedPoll == 0 && env.LatestCommit == env.KnownHead() // else the poll may be from before a restore
-	if !isKnown || env.LatestDigest == env.ComparedHead || (!env.AwaitsHead && len(env.HiddenLayers) == 0) {
-		return
-	}
-	head, err := in.versions.Stored(in.State, env.Name, env.LatestDigest)
-	if err != nil || head.Model == nil {
-		return
-	}
-	active, err := in.versions.Stored(in.State, env.Name, activeDigest(env))
-	if err != nil {
-		return
-	}
-	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Digest: env.LatestDigest}
-	m.HiddenLayers = stillHidden(in.State, env, active.Model, head.Model)
-	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: m}})
-}
-
 // stillHidden returns the layers that stay private. Only the first head after a restore can add any, and not if people
 // refused that head before the backup.
 func stillHidden(state *fsm.State, env *fsm.Environment, active, head *model.Model) []string {

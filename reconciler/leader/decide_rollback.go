@@ -34,22 +34,20 @@ func addRollbackVerdicts(m *pb.Activate, versions *planning.Versions, state *fsm
 	}
 }
 
-// addRolledBackLayers adds to an activation the digests of layers that it withdraws or serves again. For a rollback, it also names
-// the waiting deployments that have the target's files.
-func addRolledBackLayers(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
-	m.ServedAgain = versions.ServedAgain(state, env, op.Digest)
+// addUndoneLayers adds to the activation of a rollback the layers that it takes from readers, and the waiting deployments that
+// have the target's files.
+func addUndoneLayers(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
 	if op.Kind != fsm.Rollback {
 		return
 	}
-	m.Withdrawn = versions.RolledBackDigests(state, env.Name, activeDigest(env), op.Digest)
+	m.Undone = versions.StoredChanges(state, env.Name, op.Digest, activeDigest(env))
 	for _, id := range env.Waiting {
 		if haveSameFiles(state, op.Digest, state.Deployment(id).Digest) {
 			m.SameFiles = append(m.SameFiles, id)
 		}
 	}
 	if proto.Size(m) > maxActivationBytes { // nothing may stop a rollback
-		m.ServedAgain = nil
-		m.Withdrawn = nil
+		m.Undone = []*pb.LayerChangeValue{{Name: fsm.AllLayers}}
 	}
 }
 

@@ -38,7 +38,7 @@ func (r *reviewRig) compareHead(commit string) {
 	in.State = r.store.State()
 	in.Candidates = nil // a new leader does not read a head that is on record
 	var d Decisions
-	decideHidden(in, r.env(), &d)
+	decideComparison(in, r.env(), &d)
 	for _, p := range d.Proposals {
 		r.apply(p.Payload)
 	}
@@ -49,10 +49,11 @@ func TestAutomaticRollbackKeepsHiddenLayersPrivate(t *testing.T) {
 	for name, publish := range map[string]func(*reviewRig){
 		"the head": func(r *reviewRig) {
 			r.see("c4", "roads", "parks")
+			r.propose("head/")
 			r.compareHead("c4")
 		},
 		"a deployment": func(r *reviewRig) {
-			r.record("c4", "roads", "trees")
+			r.approve(r.record("c4", "roads", "trees")) // parks is on hold
 			r.deploy()
 		},
 	} {

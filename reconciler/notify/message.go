@@ -184,7 +184,8 @@ var approvalReasons = map[string]string{
 	fsm.ReasonRisk:          "The policy asks for an approval at this level of risk.",
 	fsm.ReasonRewritten:     "The branch was rewritten.",
 	fsm.ReasonAfterRollback: "It is the first change after a rollback.",
-	fsm.ReasonCorrected:     "A newer commit withholds or reverts something that this one would publish: better approve the newer commit.",
+	fsm.ReasonCorrected:     "A newer commit changes the same layers, hides their data, or is invalid: better approve a newer commit.",
+	fsm.ReasonHeld:          "It changes a layer whose change was rejected, cancelled or rolled back.",
 	fsm.ReasonAfterReplaced: "The environment that it waited for has replaced this change: better wait for the newer commit.",
 }
 

@@ -80,7 +80,7 @@ func TestProductionWaitsForApproval(t *testing.T) {
 	awaitState(t, c, production, second.Commit, "RolledBack")
 
 	after := awaitState(t, c, production, c.Repo.SetTitle(production, "Large cities"), "AwaitingApproval")
-	if !slices.ContainsFunc(after.ApprovalReasons, func(reason string) bool { return strings.Contains(reason, "after_rollback") }) {
+	if !slices.Contains(after.ApprovalReasons, "held") {
 		t.Errorf("approval is asked for because of %q", after.ApprovalReasons)
 	}
 	c.CLI("deployment", "approve", after.ID, "--approver", "grace").Expect(t, 0)

@@ -173,6 +173,7 @@ func TestKeyboardIsEnough(t *testing.T) {
 		}
 	}
 	p.enter("Approve")
+	p.enter("Approve anyway") // the rejected layer is on hold
 	p.shows("This is what production serves")
 	p.enter("Go to production")
 	p.enter("Pause")

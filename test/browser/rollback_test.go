@@ -29,7 +29,7 @@ func TestPagesAfterARollback(t *testing.T) {
 	p.shows("not tried in staging: cities")
 	c.CLI("deployment", "rollback", "-e", "production", "--reason", "faulty").Expect(t, 0)
 	p.shows("Asked again")
-	p.shows("brings back what was rolled back")
+	p.shows("is on hold, because")
 	p.await("the layer in the plan", "document.querySelector('.changes')?.innerText.includes('faults')")
 
 	p.open(address(c.Nodes[0]) + "/ui/environments/production")

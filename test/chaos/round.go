@@ -55,7 +55,7 @@ const (
 	mtu = 9000
 )
 
-// environments are the environments of every round: one deploys everything, one needs an approval after a rollback,
+// environments are the environments of every round: one deploys everything, one needs an approval for a layer on hold,
 // and one needs two approvals for each deployment.
 func environments() []history.Environment {
 	return []history.Environment{{Name: development}, {Name: "staging"}, {Name: "production", Approvers: 2}}

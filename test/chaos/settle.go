@@ -87,7 +87,7 @@ func (r *round) approve(ctx context.Context) error {
 func (r *round) settle(ctx context.Context) ([]history.End, error) {
 	for _, e := range environments() {
 		bounded, cancel := context.WithTimeout(ctx, settleWithin)
-		_, err := r.cluster.Client().Environments().ResumeEnvironment(bounded, &pb.ResumeEnvironmentRequest{Environment: e.Name, Actor: "gina"})
+		_, err := r.cluster.Client().Environments().ResumeEnvironment(bounded, &pb.ResumeEnvironmentRequest{Environment: e.Name, Actor: "gina", Force: true})
 		cancel()
 		if err != nil {
 			return nil, fmt.Errorf("I14: nothing is wrong any more, and a command does not commit: %w", err)

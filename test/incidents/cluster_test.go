@@ -21,6 +21,7 @@ import (
 
 const (
 	production, staging = "production", "staging"
+	development         = "development"
 	branch              = "main"
 	node                = "node1"
 	// onCall is the admin who handles the incident, and job a pipeline.
@@ -38,6 +39,8 @@ type setup struct {
 	noAutoRollback bool
 	gated, tags    bool
 	historyLimit   uint32
+	// chained has three environments, and a team instead of an operator.
+	chained bool
 }
 
 func (s setup) environment(name string) *pb.EnvironmentValue {
@@ -58,6 +61,10 @@ func (s setup) environment(name string) *pb.EnvironmentValue {
 	if s.gated {
 		p.After = policy.Gate{Environment: staging}
 	}
+	if position := slices.Index(chain[:], name); s.chained && position > 0 {
+		p.After = policy.Gate{Environment: chain[position-1]}
+	}
+	p.Feeds = layerOf[feed]
 	return &pb.EnvironmentValue{Name: name, Branch: branch, Policy: must(p.Value())}
 }
 
@@ -72,6 +79,7 @@ func must[T any](value T, err error) T {
 type incident struct {
 	operator
 	repository
+	team   team
 	state  *fsm.State
 	now    int64
 	api    *statusNode
@@ -101,12 +109,18 @@ func newIncident(t *testing.T, s setup, api *statusNode) *incident {
 	if s.gated {
 		settings.Environments = append(settings.Environments, setup{trusting: true}.environment(staging))
 	}
+	if s.chained {
+		settings.Environments = append(settings.Environments, s.environment(staging), setup{trusting: true}.environment(development))
+	}
 	i.decide(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: settings, Reason: "setup"}}})
 	for range 3 {
 		i.take("commit")
 		i.take("approve")
+		if s.chained {
+			i.takeAsTeam("approve-staging")
+		}
 	}
-	expect(i.served.revisions[data] == 3, "the first deployments end with %s", i.served)
+	expect(i.servedIn(production).revisions[data] == 3, "the first deployments end with %s", i.servedIn(production))
 	i.take("backup")
 	i.steps = nil
 	return i
@@ -120,6 +134,10 @@ func (i *incident) fork() *incident {
 }
 
 func (i *incident) env() *fsm.Environment { return i.state.Environment(production) }
+
+func (i *incident) servedIn(environment string) version {
+	return i.lookup(i.state.Environment(environment).Active.Commit).version
+}
 
 func (i *incident) lead(payload *pb.Payload) *fsm.Refusal {
 	return i.apply(fsm.Header{Term: 1}, payload).Refusal
@@ -151,10 +169,13 @@ func (i *incident) apply(header fsm.Header, payload *pb.Payload) fsm.Result {
 	before := i.env()
 	next, result, err := fsm.Apply(i.state, fsm.Entry{Index: i.state.Index() + 1, Term: 1, Data: must(fsm.Encode(header, payload))})
 	expect(err == nil, "the node halts: %v", err)
+	previous := i.state
 	i.state = next
 	after := i.env()
 	switch {
 	case before == nil, payload.GetRestoreBackup() != nil:
+	case i.rules.chained:
+		i.showTeam(previous)
 	case after.LastActivation != before.LastActivation:
 		i.seesReadersGet(i.lookup(after.Active.Commit).version)
 	case before.Operation == nil && after.Operation != nil && after.Operation.Kind == fsm.Deploy:
@@ -168,7 +189,7 @@ func (i *incident) commitOf(deployment string) *commit {
 	return i.lookup(i.state.Deployment(deployment).Commit)
 }
 
-// plan is what the plan of a deployment tells an approver about rollbacks.
+// plan is what the plan of a deployment tells an approver about refusals.
 type plan struct {
 	risk       model.Risk
 	rolledBack []string
@@ -185,7 +206,7 @@ func (i *incident) planOf(deployment string) plan {
 		return p
 	}
 	for _, reason := range must(plans.Decode(d.Plan)).Reasons {
-		if strings.Contains(reason.Message, "was rolled back with "+production) {
+		if strings.Contains(reason.Message, "is on hold, because "+production) {
 			p.rolledBack = append(p.rolledBack, reason.Subject)
 		}
 	}
@@ -207,14 +228,21 @@ func (i *incident) settle() {
 		i.decider.Heard(node, &pb.GetNodeStatusResponse{NowMs: i.now}, i.now)
 	}
 	for range 10 {
-		before := i.env().Base()
-		busy := i.env().Operation != nil
+		before := i.progress()
 		i.poll()
-		if reread := i.work(); !reread && before == i.env().Base() && busy == (i.env().Operation != nil) {
+		if reread := i.work(); !reread && before == i.progress() {
 			return
 		}
 	}
 	expect(false, "the cluster does not come to rest")
+}
+
+// progress changes whenever another poll could find something new.
+func (i *incident) progress() (text string) {
+	for env := range i.state.Environments() {
+		text += fmt.Sprint(env.Base(), env.Operation != nil)
+	}
+	return text
 }
 
 func (i *incident) tag() string {
@@ -296,7 +324,7 @@ func (i *incident) reportData() {
 // approveInStaging approves what waits there, because publishing a private layer needs that under any policy.
 func (i *incident) approveInStaging() bool {
 	env := i.state.Environment(staging)
-	if env == nil {
+	if env == nil || i.rules.chained {
 		return false
 	}
 	for _, id := range env.Waiting {

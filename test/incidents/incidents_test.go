@@ -136,6 +136,9 @@ func TestSequencesOfPastFaults(t *testing.T) {
 		"short-history readme reset rollback",
 		"short-history readme rollback lift restore",
 		"automatic pause restore",
+		"automatic pause commit stop title pause",
+		"automatic pause job-resume",
+		"automatic rollback forward revert",
 	} {
 		words := strings.Fields(sequence)
 		s := setups[slices.IndexFunc(setups, func(s setup) bool { return s.name == words[0] })]

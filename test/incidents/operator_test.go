@@ -9,14 +9,12 @@ import (
 type operator struct {
 	history
 	rules setup
-	// undoneRevisions has the revisions of layers that rollbacks took from readers, and that nobody has brought back.
+	// undoneRevisions has the revisions that were stopped or rolled back, of layers that have not been deployed since.
 	undoneRevisions set[partRevision]
 	// hidden means that layer b was private, and that no deployment has published it since.
 	hidden bool
 	// reverted has the commits that Git took back. They must not start automatically.
 	reverted set[*commit]
-	// everPaused has the callers who have or had a pause.
-	everPaused set[string]
 	// rollback is the version that a requested or automatic rollback should serve, or the zero value.
 	rollback version
 	// rollbackApproved means that somebody approved it, or that it needs no approval.
@@ -36,6 +34,9 @@ type history struct {
 	had    []version
 	// left is the version that a rollback has just undone, or the zero value.
 	left version
+	// hadBefore and badBefore are had and bad as they were before that rollback.
+	hadBefore []version
+	badBefore set[version]
 	// steppedBack means that a rollback has activated the served version.
 	steppedBack bool
 	// bad has the versions that were rolled back or failed, and were not served since.
@@ -138,10 +139,9 @@ func (o *operator) seesDeploymentStart(c *commit, p plan, head version) {
 	rewritten := len(o.had) > 0 && !c.finds(func(ancestor *commit) bool { return ancestor.version == o.served })
 	expect(approved || !rewritten || o.rules.trusting, "%s starts after a force push, without an approval", v)
 	for _, layer := range o.undoneLayers(v) {
-		expect(p.warnsOf(layer), "%s brings back the rolled-back layer %s, and its plan does not say so", v, layer)
-		needsApproval := o.rules.approvals || o.rules.cautious
+		expect(p.warnsOf(layer), "%s brings back the refused layer %s, and its plan does not say so", v, layer)
 		informed := approved && o.warned.has(warning{v, layer})
-		expect(informed || !needsApproval, "%s brings back the rolled-back layer %s, and nobody approved that", v, layer)
+		expect(informed, "%s brings back the refused layer %s, and nobody approved that", v, layer)
 	}
 	o.approved.remove(v)
 }
@@ -157,9 +157,11 @@ func (o *operator) undoneLayers(v version) (layers []string) {
 }
 
 func (o *operator) seesReadersGet(v version) {
-	o.undoneRevisions.removeFunc(func(f partRevision) bool { return f == v.revisionOf(f.part) && f != o.served.revisionOf(f.part) })
 	o.left = version{}
 	o.steppedBack = o.rollback != version{}
+	if !o.steppedBack || o.rollbackKind == forward {
+		o.undoneRevisions.removeFunc(func(f partRevision) bool { return v.touches(o.served, f) })
+	}
 	if o.steppedBack || o.activations > 0 {
 		o.activations++
 	}
@@ -196,13 +198,18 @@ func (o *operator) expectsRollback(to version, kind rollbackKind) {
 func (o *operator) seesRollback(to version) {
 	expect(to == o.rollback, "the rollback from %s serves %s, not %s", o.served, to, o.rollback)
 	expect(o.rollbackApproved, "the rollback had no approval")
-	o.refused.add(o.served)
 	o.rollback = version{}
 	if o.rollbackKind == forward {
+		o.had = o.hadBefore
+		o.bad.removeFunc(func(v version) bool { return v.flaw != failing && !o.badBefore.has(v) })
+		o.refused.removeFunc(func(v version) bool { return v.looksLike(to) && slices.Contains(o.had, v) })
 		return
 	}
+	o.refused.add(o.served)
 	o.left = o.served
-	o.noteUndone(to)
+	o.hadBefore = o.had
+	o.badBefore = o.bad
+	o.undoneRevisions.add(o.served.changes(to)...)
 	for o.had[len(o.had)-1] != to {
 		undone := o.had[len(o.had)-1]
 		if o.rollbackKind == manual && undone.looksLike(o.served) {
@@ -210,19 +217,6 @@ func (o *operator) seesRollback(to version) {
 		}
 		o.bad.add(undone)
 		o.had = o.had[:len(o.had)-1]
-	}
-}
-
-// noteUndone notes what a rollback takes from readers. A change of access counts only if nothing else of its layer changes.
-// A private layer stays private, so the rollback does not withdraw that.
-func (o *operator) noteUndone(to version) {
-	var layers []string
-	for p, layer := range layerOf {
-		staysPrivate := part(p) == access && o.served.private()
-		if f := o.served.revisionOf(part(p)); f != to.revisionOf(part(p)) && !staysPrivate && !slices.Contains(layers, layer) {
-			o.undoneRevisions.add(f)
-			layers = append(layers, layer)
-		}
 	}
 }
 
@@ -249,10 +243,7 @@ func (o *operator) seesRestore(backup history) {
 
 func (o *operator) pauses(caller string) {
 	o.paused.add(caller)
-	o.everPaused.add(caller)
 }
 
-// resumes ends the caller's pause. Somebody who never had one can only mean those of the others.
-func (o *operator) resumes(caller string) {
-	o.paused.removeFunc(func(owner string) bool { return owner == caller || !o.everPaused.has(caller) })
-}
+// resumes ends the caller's own pause, and no other.
+func (o *operator) resumes(caller string) { o.paused.remove(caller) }

@@ -186,6 +186,7 @@ func (i *incident) stop() bool {
 		return false
 	}
 	i.stops(i.commitOf(id).version)
+	i.undoneRevisions.add(i.commitOf(id).version.changes(i.served)...)
 	if slices.Contains(i.awaitingApproval(), id) {
 		i.decide(&pb.Payload{Command: &pb.Payload_Reject{Reject: &pb.RejectCommand{DeploymentId: id, Reason: "wrong"}}})
 	} else {

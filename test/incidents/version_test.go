@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync"
 )
@@ -21,15 +22,18 @@ const (
 type part int
 
 const (
-	data   part = iota // the data file of layer a
-	title              // the title of layer b
-	access             // layer b is private unless this is 0
-	readme             // a file that no layer reads
+	data    part = iota // the first data file of layer a
+	title               // the title of layer b
+	access              // layer b is private unless this is 0
+	sibling             // the second data file of layer a
+	name                // the id of layer a has this number, unless it is 0
+	feed                // the data file of layer f
+	readme              // a file that no layer reads
 	partCount
 )
 
 // layerOf names the layer to which each part belongs that readers can see.
-var layerOf = []string{data: "a", title: "b", access: "b"}
+var layerOf = []string{data: "a", title: "b", access: "b", sibling: "a", name: "a", feed: "f"}
 
 // partRevision is one revision of a part.
 type partRevision struct {
@@ -55,17 +59,32 @@ func (v version) with(p part, other version) version {
 	return v
 }
 
+// changes returns the revisions that readers would get instead of those of another version.
+func (v version) changes(other version) (revisions []partRevision) {
+	for p := range part(len(layerOf)) {
+		if v.revisionOf(p) != other.revisionOf(p) {
+			revisions = append(revisions, v.revisionOf(p))
+		}
+	}
+	return revisions
+}
+
+// touches reports whether a version differs from another in the layer of a revision.
+func (v version) touches(other version, r partRevision) bool {
+	return slices.ContainsFunc(v.changes(other), func(changed partRevision) bool { return layerOf[changed.part] == layerOf[r.part] })
+}
+
 // looksLike reports whether readers cannot tell two versions apart.
 func (v version) looksLike(other version) bool { return v.with(readme, other) == other }
 
 func (v version) String() string {
-	name := fmt.Sprintf("v%d%s", v.revisions[data], v.flaw)
-	for p, label := range []string{title: "title", access: "private", readme: "readme"} {
+	text := fmt.Sprintf("v%d%s", v.revisions[data], v.flaw)
+	for p, label := range []string{title: "title", access: "private", sibling: "sibling", name: "name", feed: "feed", readme: "readme"} {
 		if label != "" && v.revisions[p] != 0 {
-			name += fmt.Sprintf("+%s%d", label, v.revisions[p])
+			text += fmt.Sprintf("+%s%d", label, v.revisions[p])
 		}
 	}
-	return name
+	return text
 }
 
 func (v version) files(environment string) []gitsync.File {
@@ -73,19 +92,26 @@ func (v version) files(environment string) []gitsync.File {
 	if v.private() {
 		audience = `,"access":"private"`
 	}
+	id := strings.TrimSuffix(fmt.Sprintf("a-%d", v.revisions[name]), "-0")
 	metadata := fmt.Sprintf(`{"services":[{"id":"s","title":"S","layers":[`+
-		`{"id":"a","title":"A","datasource":"a","geometryType":"Point","srid":4326},`+
-		`{"id":"b","title":"B%d","datasource":"b","geometryType":"Point","srid":4326%s}]}]}`, v.revisions[title], audience)
+		`{"id":%q,"title":"A","datasource":"a","geometryType":"Point","srid":4326},`+
+		`{"id":"f","title":"F","datasource":"f","geometryType":"Point","srid":4326},`+
+		`{"id":"b","title":"B%d","datasource":"b","geometryType":"Point","srid":4326%s}]}]}`, id, v.revisions[title], audience)
 	if v.flaw == invalid {
 		metadata += "}"
 	}
-	const sources = `{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a.geojson"},` +
-		`{"id":"b","type":"GeoJSON","connectionString":"b.geojson"}]}`
-	features := fmt.Appendf(nil, `{"type":"FeatureCollection","name":"%d","features":[]}`, v.revisions[data])
+	const sources = `{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a/*.geojson"},` +
+		`{"id":"f","type":"GeoJSON","path":"data/f.geojson"},{"id":"b","type":"GeoJSON","connectionString":"b.geojson"}]}`
+	dataFile := func(path string, p part) gitsync.File {
+		features := fmt.Appendf(nil, `{"type":"FeatureCollection","name":"%s %d","features":[]}`, path, v.revisions[p])
+		return gitsync.File{
+			Path: "environments/common/data/" + path, Content: features, SHA256: fmt.Sprintf("%x", sha256.Sum256(features)), Size: int64(len(features)),
+		}
+	}
 	folder := "environments/" + environment
 	return []gitsync.File{
+		dataFile("a/north.geojson", data), dataFile("a/south.geojson", sibling), dataFile("f.geojson", feed),
 		{Path: folder + "/README.md", Content: fmt.Append(nil, v.revisions[readme])},
-		{Path: folder + "/data/a.geojson", Content: features, SHA256: fmt.Sprintf("%x", sha256.Sum256(features)), Size: int64(len(features))},
 		{Path: folder + "/datasources.json", Content: []byte(sources)},
 		{Path: folder + "/metadata.json", Content: []byte(metadata)},
 	}

@@ -76,7 +76,7 @@ const (
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join
 		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob
 		ConfirmLeaderLoss EndorseCandidate ReportTermEnd Leave CheckRepository Probe
-		TakeCaptures ApproveCapture RejectCapture RollbackCapture EraseCaptures RemoveEnvironment`
+		TakeCaptures ApproveCapture RejectCapture RollbackCapture EraseCaptures RemoveEnvironment UnapproveDeployment`
 )
 
 // everyMethod returns the methods of all services, and fails for one that the lists above lack.

@@ -70,6 +70,7 @@ func Emergency(t testing.TB, c Case, times Times) {
 
 	s.write(fixed, smallFile)
 	s.commit()
+	s.await("the approval", s.approveHead) // the rollback has put the layer on hold
 	times[Commit] = s.await("the commit", func() error { return s.checkServed(fixed, s.Sound...) })
 	s.await("the commit's verification", s.checkCompleted)
 
@@ -105,6 +106,15 @@ func (s *Site) injectDuringStaging(v version) {
 	for _, hold := range holds {
 		hold.Release()
 	}
+}
+
+// approveHead approves the deployment of the last commit.
+func (s *Site) approveHead() error {
+	commits := s.Repo.Commits()
+	if r := s.run(s.Sound, "deployment", "approve", "-e", environment, "--commit", commits[len(commits)-1], "--async"); r.Code != 0 {
+		return fmt.Errorf("the approval exited with %d:\n%s%s", r.Code, r.Out, r.Err)
+	}
+	return nil
 }
 
 // sickFirst returns all nodes in the order of the operator's addresses.

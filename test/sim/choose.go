@@ -98,7 +98,7 @@ func (cs *choices) environment(s *fsm.State, env *fsm.Environment) {
 		cs.add(0.6, conditional)
 		cs.add(0.6, rollback(env.Name, ""))
 	}
-	if w.aboutPolicies() && env.Operation == nil && env.LastActivation > 1 && !env.AfterRollback {
+	if w.aboutPolicies() && env.Operation == nil && env.LastActivation > 1 && env.Active.Kind != fsm.Rollback {
 		cs.add(20, rollback(env.Name, ""))
 	}
 	cs.add(0.3, pause(env.Name, 10_000, w))
@@ -161,5 +161,5 @@ func pause(environment string, atMost int64, w *world) *pb.Payload {
 }
 
 func resume(environment string) *pb.Payload {
-	return &pb.Payload{Command: &pb.Payload_Resume{Resume: &pb.ResumeCommand{Environment: environment, All: environment == ""}}}
+	return &pb.Payload{Command: &pb.Payload_Resume{Resume: &pb.ResumeCommand{Environment: environment, All: environment == "", Force: true}}}
 }

@@ -137,7 +137,7 @@ func gated(p *fsm.Policy, env *fsm.Environment, d *fsm.Deployment) bool {
 	risky := p.MinimumRisk != fsm.RiskNone && cmp.Or(d.DecidedRisk, d.Risk) >= p.MinimumRisk
 	rewritten := d.Rewritten && p.ApproveRewrite
 	afterRollback := env.AfterRollback && p.ApproveAfterRollback
-	return p.RequiresApproval || risky || rewritten || afterRollback || d.AfterReplaced || d.Corrected != ""
+	return p.RequiresApproval || risky || rewritten || afterRollback || d.AfterReplaced || d.Corrected != "" || d.Held != ""
 }
 
 // involved reports whether a person wrote or requested a deployment. It compares

@@ -62,14 +62,35 @@ func (b *book) service(v layerVersion, now int64) (first, current, longest int64
 // unobserved reports whether the entry ends a minute without any.
 func (t *transition) unobserved() bool { return t.next.Now()-t.prev.Now() >= outageMs }
 
+// waitingWithUndoneLayers returns the waiting deployments that change a layer which a rollback has just undone (I39).
+func (t *transition) waitingWithUndoneLayers(was, is *fsm.Environment) (ids []string) {
+	if t.prev.Deployment(was.Operation.TargetID).Ordinal > t.prev.Deployment(was.Operation.DeploymentID).Ordinal { // a return
+		return nil
+	}
+	library := t.b.w.library
+	undone := map[string]bool{}
+	for _, v := range library.changedLayers(digestOf(is.Active), digestOf(was.Active)) {
+		undone[v.name] = true
+	}
+	for _, id := range is.Waiting {
+		for _, v := range library.changedLayers(digestOf(is.Active), t.next.Deployment(id).Digest) {
+			if undone[v.name] {
+				ids = append(ids, id)
+				break
+			}
+		}
+	}
+	return ids
+}
+
 // noteLayers notes what staging activates, rolls back and refuses, and forgets the approvals that a rollback ends.
 func (t *transition) noteLayers(was, is *fsm.Environment) {
 	op, log := was.Operation, &t.b.layers
 	if op == nil {
 		return
 	}
-	if op.Kind == fsm.Rollback && op.Phase == fsm.Verifying && is.Operation == nil && t.payload.GetFinishDeployment() != nil {
-		for _, id := range is.Waiting {
+	if op.Kind == fsm.Rollback && t.payload.GetActivate() != nil && is.LastActivation > was.LastActivation {
+		for _, id := range t.waitingWithUndoneLayers(was, is) {
 			delete(t.b.votes, id)
 			delete(t.b.overrides, id)
 		}
@@ -149,6 +170,8 @@ func (t *transition) passesByLayers(env *fsm.Environment, d *fsm.Deployment, gat
 			w.count("gates: feed replaced")
 		case slices.ContainsFunc(t.b.votes[d.ID], func(v vote) bool { return v.at >= first+gate.HealthyFor }):
 			w.count("gates: replaced, and approved")
+		case d.Corrected != "" && len(t.b.votes[d.ID]) > 0: // the approver saw what the head corrects (I21)
+			w.count("gates: corrected, and approved")
 		default:
 			t.broken("gates", "deployment %s begins by itself, and staging served %v for %d ms only", d.ID, v, longest)
 		}

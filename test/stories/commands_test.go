@@ -63,14 +63,14 @@ func TestDecisionsAtTheCommandLine(t *testing.T) {
 	says(t, deployment("rollback", "--dry-run"), 1, "no earlier completed deployment")
 	says(t, deployment("rollback", "--dry-run", "--to", removal.GetId()), 0, "was rolled back itself")
 	says(t, s.CLI(append(wait, "--timeout", "1s")...), 3)
-	says(t, deployment("show"), 0, title.GetId(), "AwaitingApproval", "High", "wells: the layer is removed", "brings back what was rolled back")
+	says(t, deployment("show"), 0, title.GetId(), "AwaitingApproval", "High", "wells: the layer is removed", "is on hold, because")
 	says(t, s.CLI("environment", "sync", production), 0, "awaits approval")
 	says(t, s.CLI("deployment", "approve", title.GetId(), "--approver", "ana", "--plan", title.GetPlanId()), 1, "look again")
 	says(t, deployment("approve", "--approver", "ana", "--commit", title.GetCommit()[:7]), 0, "Pending")
 
 	newer := s.pushed(titled("roads", "Paths"))
 	says(t, deployment("show"), 1, "several", title.GetId(), newer.GetId())
-	says(t, s.CLI("deployment", "cancel", title.GetId(), "--reason", "wrong"), 0, newer.GetId()+" waits too, and brings the same change of wells;")
+	says(t, s.CLI("deployment", "cancel", title.GetId(), "--reason", "wrong"), 0, newer.GetId()+" waits with a change of the same layer, and now needs a new approval;")
 	says(t, deployment("reject", "--reason", "wrong"), 0, newer.GetId()+": Rejected by ")
 }
 

@@ -16,6 +16,12 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
+// These are the name of the policy's component, and the prefix of a service's.
+const (
+	policyComponent = "the policy"
+	servicePrefix   = "service "
+)
+
 // Components returns what a version consists of, sorted by name. The digests do not depend on the environment, nor on
 // where something is written.
 func (v Version) Components() []fsm.Component {
@@ -26,7 +32,7 @@ func (v Version) Components() []fsm.Component {
 	settings.Sources, settings.Overridden, settings.Ogc.Private = nil, nil, false
 	list := []fsm.Component{{Name: fsm.SettingsComponent, Definition: Digest(settings, v.Model.About)}}
 	if len(v.Policy) > 0 {
-		list = append(list, fsm.Component{Name: "the policy", Definition: Digest(string(v.Policy))})
+		list = append(list, fsm.Component{Name: policyComponent, Definition: Digest(string(v.Policy))})
 	}
 	sources := make(map[string]model.DataSource, len(v.Model.DataSources))
 	for _, s := range v.Model.DataSources {
@@ -48,7 +54,7 @@ func (v Version) Components() []fsm.Component {
 			list = append(list, fsm.Component{Name: strings.ToLower(layer.ID), Definition: Digest(layer, source.Type, source.Options), Data: dataDigest(source)})
 		}
 		service.Layers = nil
-		list = append(list, fsm.Component{Name: "service " + strings.ToLower(service.ID), Definition: Digest(service)})
+		list = append(list, fsm.Component{Name: servicePrefix + strings.ToLower(service.ID), Definition: Digest(service)})
 	}
 	slices.SortFunc(list, func(a, b fsm.Component) int { return cmp.Compare(a.Name, b.Name) })
 	return list
@@ -146,18 +152,4 @@ func formatValue(v reflect.Value) string {
 		return fmt.Sprint(plain)
 	}
 	return fmt.Sprint(v)
-}
-
-// SharedChanges names the components in which two versions bring the same change to a third one.
-func SharedChanges(base, one, other Version) (names []string) {
-	served, brings := base.Components(), map[string][]string{}
-	for was, is := range fsm.ChangedComponents(served, one.Components()) {
-		brings[is.Name] = is.Brings(was)
-	}
-	for _, is := range fsm.ChangedComponents(served, other.Components()) {
-		if slices.ContainsFunc(brings[is.Name], is.Has) {
-			names = append(names, is.Name)
-		}
-	}
-	return names
 }

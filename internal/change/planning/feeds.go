@@ -6,65 +6,67 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/plans"
 )
 
 const (
 	// feedHistory is the number of an environment's newest deployments in which feeds are looked for.
 	feedHistory = 30
-	// feedChanges is how often in a row a layer has to change within the time of a gate. Twice is a mistake and its correction.
+	// feedChanges is how often a layer has to change there. Twice is a mistake and its correction.
 	feedChanges = 3
 )
 
-// UnlistedFeeds returns the layers of an environment that have changed more often than its gate lasts, and are not in
-// after.feeds. Their ids are in lower case, and sorted.
-func UnlistedFeeds(state *fsm.State, environment string, gate *fsm.Gate) (feeds []string) {
-	if gate == nil || gate.HealthyFor == 0 {
-		return nil
-	}
-	for layer, times := range modifications(state, gate.Environment) {
-		run := 1
-		for i := 1; i < len(times) && run < feedChanges; i++ {
-			run++
-			if times[i-1]-times[i] >= gate.HealthyFor {
-				run = 1
-			}
+// Feeds returns the layers that a stored policy lists as feeds.
+func Feeds(p *fsm.Policy) []string {
+	parsed, _ := enforced(p) // one that cannot be read has none
+	return parsed.AllFeeds()
+}
+
+// UnlistedFeeds returns the layers that keep a deployment of an environment waiting, because their data files change again and
+// again before it can start. Their ids are in lower case, and sorted.
+func UnlistedFeeds(state *fsm.State, env *fsm.Environment) (feeds []string) {
+	for _, id := range env.Waiting {
+		d := state.Deployment(id)
+		isReplaced := d.Evidence != nil && len(d.Evidence.Replaced) > 0
+		if d.Corrected == "" && !isReplaced {
+			continue
 		}
-		if run == feedChanges && !gate.HasFeed(layer) {
-			feeds = append(feeds, layer)
+		listed := SignRules{Feeds: Feeds(d.Policy)}
+		for _, change := range d.Changes {
+			if change.FilesOnly && !listed.IsFeed(change.Name) {
+				feeds = append(feeds, change.Name)
+			}
 		}
 	}
 	if len(feeds) == 0 {
 		return nil
 	}
-	own := modifications(state, environment)
+	counts := overtakenChanges(state, env.Name)
 	slices.Sort(feeds)
-	return slices.DeleteFunc(feeds, func(layer string) bool { return own[layer] == nil })
+	return slices.DeleteFunc(slices.Compact(feeds), func(layer string) bool { return counts[layer] < feedChanges })
 }
 
-// modifications returns for each layer when commits were found that modify it, the newest first.
-func modifications(state *fsm.State, environment string) map[string][]int64 {
-	times, seen := map[string][]int64{}, 0
+// overtakenChanges counts for each layer the different data that recent deployments brought, and that did not go live.
+func overtakenChanges(state *fsm.State, environment string) map[string]int {
+	counts := map[string]int{}
+	known := map[string]bool{}
+	seen := 0
 	for d := range state.Deployments(environment) {
 		seen++
 		if seen > feedHistory {
 			break
 		}
-		plan, err := plans.Decode(d.Plan)
-		if err != nil || d.State == fsm.Failed { // one that failed its checks has no plan
-			continue
-		}
-		for _, change := range plan.Modified {
-			if layer := strings.ToLower(change.ID); change.Kind == plans.KindLayer {
-				times[layer] = append(times[layer], d.Created)
+		for _, change := range d.Changes {
+			if data := key(change.Name, change.Files); !known[data] && d.State != fsm.Failed {
+				known[data] = true
+				counts[change.Name]++
 			}
 		}
 	}
-	return times
+	return counts
 }
 
 // FeedsNotice says what becomes of unlisted feeds, and what to do.
-func FeedsNotice(gate *fsm.Gate, feeds []string) string {
-	return fmt.Sprintf("%s changed in %s more often than the gate lasts, and such changes need an approval; if that is a feed, write `feeds: [%s]` under `after` in the policy",
-		strings.Join(feeds, ", "), gate.Environment, strings.Join(append(strings.Fields(gate.Feeds), feeds...), ", "))
+func FeedsNotice(p *fsm.Policy, feeds []string) string {
+	return fmt.Sprintf("%s changed again before a deployment could start, and such changes need an approval; if that is a feed, write `feeds: [%s]` in the policy",
+		strings.Join(feeds, ", "), strings.Join(append(Feeds(p), feeds...), ", "))
 }

@@ -59,47 +59,10 @@ func TestVisibleDigestIgnoresOnlyFilesThatNothingReads(t *testing.T) {
 	}
 }
 
-// I21
-func TestRevertedLayers(t *testing.T) {
-	for name, test := range map[string]struct{ served, between, waiting, newest, want string }{
-		"behind another commit":       {"a:1 b:1", "", "a:2 b:1", "a:1 b:2", "a"},
-		"another layer changes":       {"a:1 b:1", "", "a:2 b:1", "a:2 b:2", ""},
-		"newer data":                  {"a:1", "", "a:2", "a:3", ""},
-		"under another title":         {"a:1", "", "a:2", "a:1:Other", "a"},
-		"access":                      {"a:1 b:1", "", "a:1:Title:private b:1", "a:1 b:2", "a"},
-		"a new layer":                 {"b:1", "", "a:1 b:1", "b:2", "a"},
-		"a removed layer":             {"a:1 b:1", "", "b:1", "a:1 b:2", "a"},
-		"to data that were not live":  {"a:1 b:1", "a:2 b:1", "a:3 b:1", "a:2 b:2", "a"},
-		"a layer that it leaves":      {"a:1 b:1", "a:2 b:1", "a:1 b:2", "a:2 b:2", ""},
-		"a feed returns to its value": {"feed:1 b:1", "", "feed:2 b:1", "feed:1 b:2", ""},
-	} {
-		var between []*model.Model
-		if test.between != "" {
-			between = append(between, withLayers(t, test.between).Model)
-		}
-		got := RevertedLayers(withLayers(t, test.served).Model, withLayers(t, test.waiting).Model, withLayers(t, test.newest).Model,
-			slices.Values(between), func(layer string) bool { return layer == "feed" })
-		if strings.Join(got, " ") != test.want {
-			t.Errorf("%s: %q, want %q", name, got, test.want)
-		}
-	}
-}
-
 // Clusters store these numbers. If they change, a rollback of an earlier release is forgotten.
 func TestDigestsOfLayersAreStable(t *testing.T) {
-	got := newLayerIndex(withLayers(t, "a:1").Model).digests("a").parts
-	if want := [partCount]uint64{0xb45177272c77d4ff, 0xba3c78ef183768e7, 0xc8e047ca323ea0ac}; got != want {
+	got := withLayers(t, "a:1").parts()["a"].format12Digests("a")
+	if want := [3]uint64{0xb45177272c77d4ff, 0xba3c78ef183768e7, 0xc8e047ca323ea0ac}; got != want {
 		t.Errorf("got %#x, want %#x", got, want)
-	}
-}
-
-func TestPlanNamesRolledBackDataUnderAnyTitle(t *testing.T) {
-	rolledBack := RolledBackLayers{newLayerIndex(withLayers(t, "a:2").Model).digests("a").parts[dataPart]: "production-1"}
-	for after, want := range map[string]bool{"a:2 b:2": true, "a:2:Other b:1": true, "a:3 b:1": false, "a:1 b:2": false} {
-		plan, _ := Make(Request{Environment: "production", Before: withLayers(t, "a:1 b:1"), After: withLayers(t, after), RolledBack: rolledBack})
-		named := slices.Contains(plan.RiskReasons, "Layer a: brings back what was rolled back with production-1")
-		if named != want || (plan.Risk >= model.RiskHigh) != want {
-			t.Errorf("%s: %s, because of %q", after, plan.Risk, plan.RiskReasons)
-		}
 	}
 }

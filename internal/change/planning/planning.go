@@ -55,8 +55,8 @@ type Request struct {
 	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
 	Compare Compare
-	// RolledBack is what earlier rollbacks took from readers. A plan that brings it back is High at least.
-	RolledBack RolledBackLayers
+	// Held are the HoldReasons of the change. With one, the plan is High at least.
+	Held []plans.Reason
 	// PrivateByDefault means that the environment is private unless its version sets Ogc.Access.
 	PrivateByDefault bool
 
@@ -99,7 +99,7 @@ func Make(r Request) (plans.Plan, []model.Problem) {
 	r.announceReassignedIDs(&plan, changes)
 	r.announceCorrections(&plan, changes)
 	plan, errs := r.complete(plan, changes)
-	r.addRolledBack(&plan)
+	addHighRisks(&plan, r.Held)
 	return plan, append(errs, parser.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
 

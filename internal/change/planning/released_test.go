@@ -159,7 +159,7 @@ func digestsOf(m *model.Model) string {
 		for _, fingerprint := range LayerFingerprints(m) {
 			fmt.Fprintln(&text, kind, "fingerprint", fingerprint.Definition, fingerprint.Full)
 		}
-		fmt.Fprintln(&text, kind, "form", newLayerIndex(m).digests(strings.ToLower(layer.ID)).parts)
+		fmt.Fprintln(&text, kind, "form", version.parts()[strings.ToLower(layer.ID)].format12Digests(strings.ToLower(layer.ID)))
 	}
 	return text.String()
 }

@@ -14,7 +14,7 @@ import (
 // SignRules are what a cluster adds to the judgement of the signs of a broken export. The zero value suits a plan that is
 // made offline.
 type SignRules struct {
-	// Feeds are the layers in after.feeds of the gates at which the environment waits, or is waited for.
+	// Feeds are those of the environment's policy, and of the gates that wait for it.
 	Feeds []string
 	// IgnoreLimits means that change limits do not judge the data, as in a rollback.
 	IgnoreLimits bool
@@ -26,7 +26,7 @@ type SignRules struct {
 
 // SignRulesOf returns the rules of an environment.
 func SignRulesOf(state *fsm.State, environment string) SignRules {
-	var rules SignRules
+	rules := SignRules{Feeds: Feeds(fsm.PolicyInForce(state, environment))}
 	for env, gate := range state.Gates() {
 		if env.Name == environment || gate.Environment == environment {
 			rules.Feeds = append(rules.Feeds, strings.Fields(gate.Feeds)...)

@@ -157,8 +157,7 @@ func (f field) span(limit time.Duration, limitText string) (time.Duration, bool)
 		return 0, false
 	}
 	if duration.HasDayUnit(text) {
-		at := model.Position{File: f.reader.file, Line: f.node.Line, Column: f.node.Column}
-		f.reader.dayUnit = &model.Problem{Position: at, Field: f.path, Message: "a duration in days"}
+		f.needsDialect13("a duration in days")
 	}
 	return d, true
 }
@@ -197,4 +196,10 @@ func (f field) wrongType(wanted string) {
 		return
 	}
 	f.fail(model.CodeWrongType, "must be %s", wanted)
+}
+
+// needsDialect13 notes that Honua 0.12 refuses the value.
+func (f field) needsDialect13(what string) {
+	at := model.Position{File: f.reader.file, Line: f.node.Line, Column: f.node.Column}
+	f.reader.dialect13 = &model.Problem{Position: at, Field: f.path, Message: what}
 }

@@ -97,19 +97,6 @@ func gate(f field) (Gate, bool) {
 	return g, true
 }
 
-// layerIDs reads a list of layers, and returns each once, sorted.
-func layerIDs(f field) (ids []string) {
-	for _, item := range f.list() {
-		if id, ok := item.text(); ok && model.ValidID(id) {
-			ids = append(ids, id)
-		} else if ok {
-			item.fail(model.CodeInvalid, "must be the id of a layer")
-		}
-	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
-}
-
 func environmentName(f field) (string, bool) {
 	name, ok := f.text()
 	if ok && !model.ValidID(name) {
@@ -242,17 +229,4 @@ func (d *Document) Misfits(environment string, known map[string]Follower) []mode
 	return []model.Problem{{
 		Position: d.positions[environment], Field: "environments." + environment + ".after", Code: model.CodeDangling, Message: reason,
 	}}
-}
-
-// Feeds returns the layers in after.feeds of the gates at which an environment waits, or is waited for. d may be nil.
-func (d *Document) Feeds(environment string) (feeds []string) {
-	if d == nil {
-		return nil
-	}
-	for name, entry := range d.Environments {
-		if entry.After != nil && (name == environment || entry.After.Environment == environment) {
-			feeds = append(feeds, strings.Fields(entry.After.Feeds)...)
-		}
-	}
-	return feeds
 }

@@ -103,6 +103,10 @@ func keys() []key {
 			func(p *Policy) *RemovedFeatures { return &p.RemovedFeaturesRisk }).
 			as(func(p *Policy) any { return canonicalRemovedFeatures(p.lossRule()) }).
 			guardedBy(weakensLossRule, keepLossRule),
+		control("feeds", feedList, addsFeeds, commonFeeds,
+			func(o *Override) **string { return &o.Feeds },
+			func(p *Policy) *string { return &p.Feeds }).
+			as(func(p *Policy) any { return canonicalFeeds(p.Feeds) }),
 	}
 }
 

@@ -23,8 +23,8 @@ const maxFile = 1 << 20
 // Document is a policy file, with an entry for each environment that it names.
 type Document struct {
 	Environments map[string]Override
-	// DayUnit is the place of a duration such as 3d, which needs dialects.DayUnit, or nil if there is none.
-	DayUnit *model.Problem
+	// Dialect13 is the place of a value that needs that dialect, such as the duration 3d, or nil if there is none.
+	Dialect13 *model.Problem
 	// positions has the position of each environment's name.
 	positions map[string]model.Position
 }
@@ -52,7 +52,7 @@ func Parse(file string, content []byte) (*Document, []model.Problem) {
 	if len(r.problems) > 0 {
 		return nil, r.problems
 	}
-	doc.DayUnit = r.dayUnit
+	doc.Dialect13 = r.dialect13
 	return doc, nil
 }
 
@@ -107,9 +107,9 @@ func (d *Document) For(environment string) *Override {
 
 // reader collects the problems of one file.
 type reader struct {
-	file     string
-	problems []model.Problem
-	dayUnit  *model.Problem
+	file      string
+	problems  []model.Problem
+	dialect13 *model.Problem
 }
 
 // root returns the only document of the content.

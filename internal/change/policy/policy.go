@@ -2,7 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -16,7 +15,7 @@ const File = ".gitops/deployment-policy.yaml"
 // The values of ForcePush and AfterRollback.
 const (
 	Approve = "approve" // needs approval
-	Auto    = "auto"    // AfterRollback: an earlier rollback is no reason for approval
+	Auto    = "auto"    // AfterRollback: replacing the files that were rolled back needs no approval
 	Allow   = "allow"   // ForcePush: a rewritten branch is no reason for approval
 )
 
@@ -30,7 +29,7 @@ type Policy struct {
 	Window                   Window        // when deployments may begin
 	AutoRollback             bool          // failed verification activates the last good configuration again
 	RollbackRequiresApproval bool
-	AfterRollback            string // Approve or Auto: the first new configuration after a rollback
+	AfterRollback            string // Approve or Auto: new data for a layer whose data were rolled back
 	ForcePush                string // Approve or Allow: a rewritten branch
 	// MinimumRiskLevelForApproval is the risk from which on a deployment needs approval, whatever RequiresApproval says.
 	MinimumRiskLevelForApproval model.Risk
@@ -38,6 +37,8 @@ type Policy struct {
 	StagingTimeout              time.Duration // how long staging may take; 1 s to 24 hours
 	After                       Gate          // what another environment has to serve first
 	RemovedFeaturesRisk         RemovedFeatures
+	// Feeds are the layers whose data files may change again while a deployment waits, in the form of Gate.Feeds.
+	Feeds string
 
 	// statesDefaultLossRule means that a stored policy states RemovedFeaturesRisk with the values of the default.
 	statesDefaultLossRule bool
@@ -97,6 +98,7 @@ type Override struct {
 	Blackouts                   []Blackout
 	After                       *Gate
 	RemovedFeaturesRisk         *RemovedFeatures
+	Feeds                       *string
 }
 
 // Hours are minutes since midnight; End may be 1440, and before Start if the hours go past midnight.
@@ -114,7 +116,7 @@ func (p Policy) Value() (*pb.PolicyValue, error) {
 	}
 	var after *pb.GateValue
 	if p.After != (Gate{}) {
-		after = &pb.GateValue{Environment: p.After.Environment, HealthyForMs: p.After.HealthyFor.Milliseconds(), Feeds: strings.Fields(p.After.Feeds)}
+		after = &pb.GateValue{Environment: p.After.Environment, HealthyForMs: p.After.HealthyFor.Milliseconds(), Feeds: p.AllFeeds()}
 	}
 	return &pb.PolicyValue{
 		RequiresApproval:         p.RequiresApproval,

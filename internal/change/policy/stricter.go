@@ -2,7 +2,6 @@ package policy
 
 import (
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -94,8 +93,6 @@ func stricterGate(current, target Gate) Gate {
 		g.Environment = target.Environment
 		g.HealthyFor = max(current.HealthyFor, target.HealthyFor)
 	}
-	listed := strings.Fields(target.Feeds)
-	feeds := slices.DeleteFunc(strings.Fields(current.Feeds), func(feed string) bool { return !slices.Contains(listed, feed) })
-	g.Feeds = strings.Join(feeds, " ")
+	g.Feeds = commonFeeds(current.Feeds, target.Feeds)
 	return g
 }

@@ -3,7 +3,6 @@ package policy
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -84,8 +83,7 @@ func (w Window) encloses(other Blackout) bool {
 // weakensGate counts new feeds even on a new gate, because feeds are also exempt from some signs of a broken export.
 func weakensGate(current, next Gate) bool {
 	otherSource := current.Environment != "" && next.Environment != current.Environment
-	moreFeeds := !subset(strings.Fields(next.Feeds), strings.Fields(current.Feeds))
-	return otherSource || moreFeeds || next.HealthyFor < current.HealthyFor
+	return otherSource || addsFeeds(current.Feeds, next.Feeds) || next.HealthyFor < current.HealthyFor
 }
 
 func subset[T comparable](part, whole []T) bool {

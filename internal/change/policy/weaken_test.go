@@ -65,6 +65,7 @@ func TestI24EveryKeyNamesItsWeakeningAndSurvivesARollback(t *testing.T) {
 		{"removedFeaturesRisk: {share: 0.5, risk: High}", "", "removedFeaturesRisk", "removedFeaturesRisk"},
 		{"removedFeaturesRisk: {share: 0.8, risk: Medium}", "", "removedFeaturesRisk", "removedFeaturesRisk"},
 		{"", "removedFeaturesRisk: {share: 1, risk: High}", "removedFeaturesRisk", ""},
+		{"feeds: [buses]", "feeds: [buses, trams]", "feeds", ""},
 		{"minimumApprovers: 2", "forbidAuthorApproval: true", "minimumApprovers", "forbidAuthorApproval"},
 		{"approvalTimeout: 1h, healthCheckTimeout: 1h, stagingTimeout: 1h", "", "", ""},
 	} {

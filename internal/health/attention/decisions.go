@@ -2,7 +2,10 @@ package attention
 
 import (
 	"fmt"
+	"strings"
+	"time"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -43,4 +46,43 @@ func stoppedCommit(e Environment) []health.Finding {
 	f := condition.With(short(e.GetLatestCommit()), outcome, e.GetName())
 	f.DeploymentID = id
 	return []health.Finding{f}
+}
+
+// heldLayers reports each refusal whose layers the newest commit still changes.
+func heldLayers(e Environment) (findings []health.Finding) {
+	var refusals []*pb.LayerHold
+	layers := map[string][]string{}
+	for _, h := range e.GetLayerHolds() {
+		if h.GetDormant() {
+			continue
+		}
+		if layers[h.GetDeploymentId()] == nil {
+			refusals = append(refusals, h)
+		}
+		layers[h.GetDeploymentId()] = append(layers[h.GetDeploymentId()], h.GetLayer())
+	}
+	for _, h := range refusals {
+		subject := enumerate(layers[h.GetDeploymentId()], "layers") + " are"
+		if len(layers[h.GetDeploymentId()]) == 1 {
+			subject = h.GetLayer() + " is"
+		}
+		f := health.LayerOnHold.With(subject, h.GetSince().AsTime().Format(time.RFC3339), Refusal(h))
+		f.DeploymentID = h.GetDeploymentId()
+		findings = append(findings, f)
+	}
+	return findings
+}
+
+// Refusal says who refused which deployment, and why.
+func Refusal(h *pb.LayerHold) string {
+	hold := fsm.LayerHold{Reason: h.GetReason(), DeploymentID: h.GetDeploymentId(), Actor: h.GetActor(), Message: h.GetMessage()}
+	return hold.Refusal()
+}
+
+// HeldWarning says that a waiting deployment needs a new approval, if held names the refusal of another one. Else it returns "".
+func HeldWarning(id, held, refused string) string {
+	if !strings.Contains(held, " because "+refused+" was ") {
+		return ""
+	}
+	return id + " waits with a change of the same layer, and now needs a new approval; to stop it: honua deployment cancel " + id + " --reason WHY"
 }

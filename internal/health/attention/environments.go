@@ -43,7 +43,7 @@ func environmentRules() []environmentRule {
 	return []environmentRule{
 		failedRollback, undoneRollback, privateUntilResume, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
 		pendingErasures, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
-		upgradeChanges, closedGates, onHold, stoppedCommit, notices, planning,
+		upgradeChanges, closedGates, onHold, stoppedCommit, heldLayers, notices, planning,
 	}
 }
 

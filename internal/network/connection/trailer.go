@@ -6,3 +6,6 @@ const PreferTrailer = "honua-prefer"
 // FailFastHeader in a request says that the client has other nodes to try. A node that is cut off from the leader then
 // refuses the call, instead of holding it until there is one.
 const FailFastHeader = "honua-fail-fast"
+
+// ReasonTrailer is the gRPC trailer that has the reason of an error, for clients that cannot decode its details.
+const ReasonTrailer = "honua-reason"

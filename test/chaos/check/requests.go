@@ -98,13 +98,8 @@ func approvals(v *Verdict, e *Evidence) {
 		}
 	}
 	for _, environment := range e.Round.Environments {
-		previous := fsm.Kind(0)
 		for _, a := range activations(state, environment.Name) {
 			needed := environment.Approvers
-			if previous == fsm.Rollback && environment.Name != "development" {
-				needed = max(needed, 1) // the first deployment after a rollback needs an approval
-			}
-			previous = a.Kind
 			if a.Kind != fsm.Deploy {
 				continue
 			}

@@ -30,7 +30,7 @@ func TestCommitAfterARollbackThatEndsCapturingIsHigh(t *testing.T) {
 
 	m.sources(`"gis"`, "null")
 	m.Define("homes", "gis:homes", named+", description: Homes")
-	m.Deploy("Describe the homes")
+	m.DeployApproved(production, "Describe the homes")
 	id := m.AwaitSettled(production).GetActiveDeploymentId()
 	m.Honua(0, "\n  - gis: changes of its tables reach readers without review", "deployment", "plan", "-e", production, "--id", id)
 }

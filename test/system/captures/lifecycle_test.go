@@ -127,7 +127,7 @@ func TestDeploymentsAndRollbacksUseOnlyCapturesThatServeThem(t *testing.T) {
 	// The published capture still has the secret rows, so it must not serve a version without the filter.
 	m.SQL("DELETE FROM places WHERE status = 'secret'")
 	m.Define("places", "gis:places", named)
-	m.Deploy("Remove the filter")
+	m.DeployApproved(production, "Remove the filter") // the rollback has put the layer on hold
 	m.serves("places", 90, "not captured yet")
 	m.Honua(1, "roll the environment back instead", "capture", "rollback", "places", "-e", production, "--reason", "x",
 		"--to", m.awaitTable("gis:places", func(view.CapturedTable) bool { return true }).Published.BaseID)
@@ -165,8 +165,9 @@ func TestDeploymentsAndRollbacksUseOnlyCapturesThatServeThem(t *testing.T) {
 	m.serves("places", 89, "10.0125")
 	m.Must(m.Database.Start(t.Context()))
 	m.Define("places", "gis:places", "properties: [{name: missing, type: string}]")
-	m.Repo.Commit("Name a column that does not exist")
-	m.Honua(1, `found no column "missing"`, "environment", "sync", production)
+	broken := m.Repo.Commit("Name a column that does not exist")
+	m.Honua(0, "is on hold", "environment", "sync", production)
+	m.Honua(1, `found no column "missing"`, "deployment", "approve", "-e", production, "--commit", broken, "--approver", "ann")
 	m.AwaitEqualStates()
 	m.CheckJournals(production)
 }

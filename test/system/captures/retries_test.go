@@ -131,6 +131,10 @@ func (m *retries) repeatDeployments() {
 	m.twice("deployment retry", id)
 	m.twice("deployment cancel", id, "--reason", "not today")
 	_, id = m.propose(70)
+	m.Honua(0, "", "environment", "pause", production, "--reason", "so that the approved deployment waits")
+	m.Honua(0, "", "deployment", "approve", id, "--async")
+	m.twice("deployment unapprove", id)
+	m.Honua(0, "", "environment", "resume", production)
 	m.twice("deployment approve", id)
 	m.twice("deployment rollback", "-e", production, "--reason", "wrong")
 }

@@ -64,6 +64,20 @@ export function page([name], redraw) {
 
 const wasServed = (d) => ['Completed', 'RolledBack'].includes(stateOf(d));
 
+// layerHolds lists the layers whose change was refused, and which the newest commit still changes.
+function layerHolds(e) {
+  const holds = (e.layerHolds || []).filter((hold) => !hold.dormant);
+  const item = (hold) => h('li',
+    h('strong', hold.layer), ': ',
+    h('a', { href: `/ui/deployments/${encodeURIComponent(hold.deploymentId)}` }, 'a change'),
+    ` was ${hold.reason.replace('_', ' ')} ${hold.actor ? `by ${hold.actor}` : 'automatically'} `, when(hold.since),
+    hold.message && `: ${hold.message}`);
+  return holds.length > 0 && h('details.notice.tone-wait', { 'data-key': 'layer-holds', open: holds.length < 4 },
+    h('summary', 'Layers on hold:'),
+    h('ul', holds.map(item)),
+    h('p', 'To end a hold, approve a deployment that changes the layer. Or revert the change in Git.'));
+}
+
 function notices(e) {
   const held = e.holds || [];
   const [corrected, retried] = [held.filter((one) => final(one) && ofNewest(e, one)), held.filter((one) => !final(one))];
@@ -79,6 +93,7 @@ function notices(e) {
     e.planning && !e.transfer && h('p.notice.tone-wait', { 'data-key': 'planning' }, planningText(e.planning)),
     e.dataWarnings?.length > 0 && h('div.notice.tone-wait', { 'data-key': 'data' }, e.dataWarnings.map((text) => h('p', text))),
     e.feedsNotice && h('p.notice.tone-wait', { 'data-key': 'feeds' }, e.feedsNotice),
+    layerHolds(e),
     list('corrected', 'Needs a new commit:', corrected),
     list('holds', 'Not deployed again until somebody retries it:', retried),
   ].filter(Boolean);

@@ -38,7 +38,7 @@ const topics = {
   Rollback: {
     autoRollback: (automatic) => `A deployment that fails its health check is ${automatic ? '' : 'not '}rolled back automatically.`,
     rollbackRequiresApproval: (required) => `A manual rollback needs ${required ? '' : 'no '}approval.`,
-    afterRollback: (rule) => rule === 'approve' && 'After a rollback, the next deployment needs approval.',
+    afterRollback: (rule) => rule === 'auto' && 'New data need no approval if they replace all files that a rollback undid.',
   },
 };
 

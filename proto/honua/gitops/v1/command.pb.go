@@ -492,6 +492,7 @@ type Payload struct {
 	//	*Payload_RemoveEnvironment
 	//	*Payload_RecordCommits
 	//	*Payload_CompareHead
+	//	*Payload_Unapprove
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1155,6 +1156,15 @@ func (x *Payload) GetCompareHead() *CompareHead {
 	return nil
 }
 
+func (x *Payload) GetUnapprove() *UnapproveCommand {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_Unapprove); ok {
+			return x.Unapprove
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1435,6 +1445,10 @@ type Payload_CompareHead struct {
 	CompareHead *CompareHead `protobuf:"bytes,141,opt,name=compare_head,json=compareHead,proto3,oneof"`
 }
 
+type Payload_Unapprove struct {
+	Unapprove *UnapproveCommand `protobuf:"bytes,142,opt,name=unapprove,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1572,6 +1586,8 @@ func (*Payload_RemoveEnvironment) isPayload_Command() {}
 func (*Payload_RecordCommits) isPayload_Command() {}
 
 func (*Payload_CompareHead) isPayload_Command() {}
+
+func (*Payload_Unapprove) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -3327,7 +3343,9 @@ type CreateDeployment struct {
 	// Equal for versions that differ in no layer, data source, access right, setting or policy. From format 12 on.
 	Form string `protobuf:"bytes,32,opt,name=form,proto3" json:"form,omitempty"`
 	// The plan has a difference that only comes from reading the files in a newer dialect. From format 13 on.
-	NewReading    bool `protobuf:"varint,33,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
+	NewReading bool `protobuf:"varint,33,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
+	// The layers in which the version differs from the active one. From format 13 on.
+	Changes       []*LayerChangeValue `protobuf:"bytes,34,rep,name=changes,proto3" json:"changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3593,6 +3611,13 @@ func (x *CreateDeployment) GetNewReading() bool {
 	return false
 }
 
+func (x *CreateDeployment) GetChanges() []*LayerChangeValue {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
 // CorrectionValue says that a waiting deployment gives an audience something which the newest commit withholds (I21).
 type CorrectionValue struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -3600,7 +3625,9 @@ type CorrectionValue struct {
 	// Identifies all that is withheld.
 	Digest string `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
 	// Says it in words.
-	Summary       string `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
+	Summary string `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"`
+	// The deployment's layers that the head has as they are served. From format 13 on.
+	Reverted      []string `protobuf:"bytes,4,rep,name=reverted,proto3" json:"reverted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3656,6 +3683,177 @@ func (x *CorrectionValue) GetSummary() string {
 	return ""
 }
 
+func (x *CorrectionValue) GetReverted() []string {
+	if x != nil {
+		return x.Reverted
+	}
+	return nil
+}
+
+// LayerChangeValue says how a layer differs between two versions; see fsm.LayerChange.
+type LayerChangeValue struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Sources       []string               `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"`
+	NewSources    bool                   `protobuf:"varint,3,opt,name=new_sources,json=newSources,proto3" json:"new_sources,omitempty"`
+	Files         []string               `protobuf:"bytes,4,rep,name=files,proto3" json:"files,omitempty"`
+	FilesOnly     bool                   `protobuf:"varint,5,opt,name=files_only,json=filesOnly,proto3" json:"files_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerChangeValue) Reset() {
+	*x = LayerChangeValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerChangeValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerChangeValue) ProtoMessage() {}
+
+func (x *LayerChangeValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerChangeValue.ProtoReflect.Descriptor instead.
+func (*LayerChangeValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *LayerChangeValue) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LayerChangeValue) GetSources() []string {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
+func (x *LayerChangeValue) GetNewSources() bool {
+	if x != nil {
+		return x.NewSources
+	}
+	return false
+}
+
+func (x *LayerChangeValue) GetFiles() []string {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *LayerChangeValue) GetFilesOnly() bool {
+	if x != nil {
+		return x.FilesOnly
+	}
+	return false
+}
+
+// EarlierRefusalValue is a refusal that was recorded without its layers, as before format 13.
+type EarlierRefusalValue struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// As in the hold of its version.
+	Reason  string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	SinceMs int64  `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	Actor   string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
+	Message string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	// The refused layers that the head still carries.
+	Changes       []*LayerChangeValue `protobuf:"bytes,6,rep,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EarlierRefusalValue) Reset() {
+	*x = EarlierRefusalValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EarlierRefusalValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EarlierRefusalValue) ProtoMessage() {}
+
+func (x *EarlierRefusalValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EarlierRefusalValue.ProtoReflect.Descriptor instead.
+func (*EarlierRefusalValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *EarlierRefusalValue) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *EarlierRefusalValue) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *EarlierRefusalValue) GetSinceMs() int64 {
+	if x != nil {
+		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *EarlierRefusalValue) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *EarlierRefusalValue) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *EarlierRefusalValue) GetChanges() []*LayerChangeValue {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
 // ReplanDeployment replaces the plan of a deployment that waits, because another version is active.
 type ReplanDeployment struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -3674,17 +3872,20 @@ type ReplanDeployment struct {
 	// From format 5 on: the plan is riskier than the replaced one only by changes that narrow exposure, so the earlier risk
 	// still decides about approvals.
 	NarrowingExempt bool `protobuf:"varint,9,opt,name=narrowing_exempt,json=narrowingExempt,proto3" json:"narrowing_exempt,omitempty"`
-	// Set if the newest commit withholds something of the new plan. From format 5 on.
+	// Formats 5 to 12: set if the newest commit withholds something of the new plan.
 	Correction *CorrectionValue `protobuf:"bytes,10,opt,name=correction,proto3" json:"correction,omitempty"`
 	// As in CreateDeployment.
-	NewReading    bool `protobuf:"varint,11,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
+	NewReading bool                `protobuf:"varint,11,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
+	Changes    []*LayerChangeValue `protobuf:"bytes,12,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The revision of the holds on layers against which the new plan was computed. From format 13 on.
+	HoldsRevision uint64 `protobuf:"varint,13,opt,name=holds_revision,json=holdsRevision,proto3" json:"holds_revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReplanDeployment) Reset() {
 	*x = ReplanDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3696,7 +3897,7 @@ func (x *ReplanDeployment) String() string {
 func (*ReplanDeployment) ProtoMessage() {}
 
 func (x *ReplanDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3709,7 +3910,7 @@ func (x *ReplanDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplanDeployment.ProtoReflect.Descriptor instead.
 func (*ReplanDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReplanDeployment) GetDeploymentId() string {
@@ -3789,6 +3990,20 @@ func (x *ReplanDeployment) GetNewReading() bool {
 	return false
 }
 
+func (x *ReplanDeployment) GetChanges() []*LayerChangeValue {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *ReplanDeployment) GetHoldsRevision() uint64 {
+	if x != nil {
+		return x.HoldsRevision
+	}
+	return 0
+}
+
 // LineageValue says how a commit follows the deployed one, as CreateDeployment does.
 type LineageValue struct {
 	state               protoimpl.MessageState `protogen:"open.v1"`
@@ -3805,7 +4020,7 @@ type LineageValue struct {
 
 func (x *LineageValue) Reset() {
 	*x = LineageValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3817,7 +4032,7 @@ func (x *LineageValue) String() string {
 func (*LineageValue) ProtoMessage() {}
 
 func (x *LineageValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3830,7 +4045,7 @@ func (x *LineageValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LineageValue.ProtoReflect.Descriptor instead.
 func (*LineageValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LineageValue) GetPreviousCommit() string {
@@ -3897,7 +4112,7 @@ type StoreManifest struct {
 
 func (x *StoreManifest) Reset() {
 	*x = StoreManifest{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4124,7 @@ func (x *StoreManifest) String() string {
 func (*StoreManifest) ProtoMessage() {}
 
 func (x *StoreManifest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4137,7 @@ func (x *StoreManifest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreManifest.ProtoReflect.Descriptor instead.
 func (*StoreManifest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StoreManifest) GetEnvironment() string {
@@ -3972,7 +4187,7 @@ type ComponentValue struct {
 
 func (x *ComponentValue) Reset() {
 	*x = ComponentValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3984,7 +4199,7 @@ func (x *ComponentValue) String() string {
 func (*ComponentValue) ProtoMessage() {}
 
 func (x *ComponentValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3997,7 +4212,7 @@ func (x *ComponentValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComponentValue.ProtoReflect.Descriptor instead.
 func (*ComponentValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ComponentValue) GetName() string {
@@ -4033,7 +4248,7 @@ type ObserveAncestry struct {
 
 func (x *ObserveAncestry) Reset() {
 	*x = ObserveAncestry{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4045,7 +4260,7 @@ func (x *ObserveAncestry) String() string {
 func (*ObserveAncestry) ProtoMessage() {}
 
 func (x *ObserveAncestry) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4058,7 +4273,7 @@ func (x *ObserveAncestry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveAncestry.ProtoReflect.Descriptor instead.
 func (*ObserveAncestry) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ObserveAncestry) GetDeploymentId() string {
@@ -4096,7 +4311,7 @@ type ObserveHead struct {
 
 func (x *ObserveHead) Reset() {
 	*x = ObserveHead{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4108,7 +4323,7 @@ func (x *ObserveHead) String() string {
 func (*ObserveHead) ProtoMessage() {}
 
 func (x *ObserveHead) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4121,7 +4336,7 @@ func (x *ObserveHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveHead.ProtoReflect.Descriptor instead.
 func (*ObserveHead) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ObserveHead) GetBranch() string {
@@ -4162,7 +4377,7 @@ type ObserveGates struct {
 
 func (x *ObserveGates) Reset() {
 	*x = ObserveGates{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4174,7 +4389,7 @@ func (x *ObserveGates) String() string {
 func (*ObserveGates) ProtoMessage() {}
 
 func (x *ObserveGates) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4187,7 +4402,7 @@ func (x *ObserveGates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveGates.ProtoReflect.Descriptor instead.
 func (*ObserveGates) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ObserveGates) GetDueMs() int64 {
@@ -4214,7 +4429,7 @@ type SignatureValue struct {
 
 func (x *SignatureValue) Reset() {
 	*x = SignatureValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4226,7 +4441,7 @@ func (x *SignatureValue) String() string {
 func (*SignatureValue) ProtoMessage() {}
 
 func (x *SignatureValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4239,7 +4454,7 @@ func (x *SignatureValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignatureValue.ProtoReflect.Descriptor instead.
 func (*SignatureValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SignatureValue) GetStatus() string {
@@ -4287,7 +4502,7 @@ type ParticipantValue struct {
 
 func (x *ParticipantValue) Reset() {
 	*x = ParticipantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4299,7 +4514,7 @@ func (x *ParticipantValue) String() string {
 func (*ParticipantValue) ProtoMessage() {}
 
 func (x *ParticipantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4312,7 +4527,7 @@ func (x *ParticipantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ParticipantValue.ProtoReflect.Descriptor instead.
 func (*ParticipantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ParticipantValue) GetNodeId() string {
@@ -4343,7 +4558,7 @@ type BeginStaging struct {
 
 func (x *BeginStaging) Reset() {
 	*x = BeginStaging{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4355,7 +4570,7 @@ func (x *BeginStaging) String() string {
 func (*BeginStaging) ProtoMessage() {}
 
 func (x *BeginStaging) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4368,7 +4583,7 @@ func (x *BeginStaging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginStaging.ProtoReflect.Descriptor instead.
 func (*BeginStaging) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *BeginStaging) GetEnvironment() string {
@@ -4420,7 +4635,7 @@ type AnswerValue struct {
 
 func (x *AnswerValue) Reset() {
 	*x = AnswerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4432,7 +4647,7 @@ func (x *AnswerValue) String() string {
 func (*AnswerValue) ProtoMessage() {}
 
 func (x *AnswerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4445,7 +4660,7 @@ func (x *AnswerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AnswerValue.ProtoReflect.Descriptor instead.
 func (*AnswerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AnswerValue) GetNodeId() string {
@@ -4504,7 +4719,7 @@ type RecordStaging struct {
 
 func (x *RecordStaging) Reset() {
 	*x = RecordStaging{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4516,7 +4731,7 @@ func (x *RecordStaging) String() string {
 func (*RecordStaging) ProtoMessage() {}
 
 func (x *RecordStaging) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4529,7 +4744,7 @@ func (x *RecordStaging) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordStaging.ProtoReflect.Descriptor instead.
 func (*RecordStaging) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RecordStaging) GetEnvironment() string {
@@ -4610,21 +4825,23 @@ type Activate struct {
 	PolicyComparison *PolicyComparison `protobuf:"bytes,8,opt,name=policy_comparison,json=policyComparison,proto3" json:"policy_comparison,omitempty"`
 	// Formats 6 to 12: a description of the hidden rows and columns that an automatic rollback publishes again.
 	Reexposed string `protobuf:"bytes,9,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
-	// From format 12 on: the digests of layers that a rollback withdraws. Only the leader interprets them.
+	// Format 12: the digests of layers that a rollback withdraws.
 	Withdrawn []uint64 `protobuf:"fixed64,32,rep,packed,name=withdrawn,proto3" json:"withdrawn,omitempty"`
-	// From format 12 on: the rolled-back digests that the version has.
+	// Format 12: the rolled-back digests that the version has.
 	ServedAgain []uint64 `protobuf:"fixed64,33,rep,packed,name=served_again,json=servedAgain,proto3" json:"served_again,omitempty"`
 	// From format 12 on: the waiting deployments that have the files of a rollback's target in another dialect.
 	SameFiles []string `protobuf:"bytes,34,rep,name=same_files,json=sameFiles,proto3" json:"same_files,omitempty"`
 	// From format 13 on: the layers of an automatic rollback's target whose data the failed deployment hid (I40).
-	HiddenLayers  []string `protobuf:"bytes,35,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
+	HiddenLayers []string `protobuf:"bytes,35,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
+	// From format 13 on: how the version that a rollback leaves differs from its target (I39).
+	Undone        []*LayerChangeValue `protobuf:"bytes,36,rep,name=undone,proto3" json:"undone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Activate) Reset() {
 	*x = Activate{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4636,7 +4853,7 @@ func (x *Activate) String() string {
 func (*Activate) ProtoMessage() {}
 
 func (x *Activate) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4649,7 +4866,7 @@ func (x *Activate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activate.ProtoReflect.Descriptor instead.
 func (*Activate) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Activate) GetEnvironment() string {
@@ -4757,22 +4974,36 @@ func (x *Activate) GetHiddenLayers() []string {
 	return nil
 }
 
+func (x *Activate) GetUndone() []*LayerChangeValue {
+	if x != nil {
+		return x.Undone
+	}
+	return nil
+}
+
 // CompareHead records how the head of an environment's branch differs from the active version. From format 13 on.
 type CompareHead struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Environment      string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
 	ExpectedSequence uint64                 `protobuf:"varint,2,opt,name=expected_sequence,json=expectedSequence,proto3" json:"expected_sequence,omitempty"`
-	// The head's version.
-	Digest string `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
+	// Identifies the head; see fsm.State.HeadKey.
+	Head string `protobuf:"bytes,3,opt,name=head,proto3" json:"head,omitempty"`
 	// The layers that stay private, because the head still hides their data (I40).
-	HiddenLayers  []string `protobuf:"bytes,4,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	HiddenLayers []string `protobuf:"bytes,4,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
+	// The head has no version. Hidden layers then stay as they are, and no hold is dormant.
+	Invalid bool `protobuf:"varint,5,opt,name=invalid,proto3" json:"invalid,omitempty"`
+	// How the head differs from the active version.
+	Changes []*LayerChangeValue `protobuf:"bytes,6,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The waiting deployments that the head corrects (I21).
+	Corrections     []*CorrectionValue     `protobuf:"bytes,7,rep,name=corrections,proto3" json:"corrections,omitempty"`
+	EarlierRefusals []*EarlierRefusalValue `protobuf:"bytes,8,rep,name=earlier_refusals,json=earlierRefusals,proto3" json:"earlier_refusals,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *CompareHead) Reset() {
 	*x = CompareHead{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4784,7 +5015,7 @@ func (x *CompareHead) String() string {
 func (*CompareHead) ProtoMessage() {}
 
 func (x *CompareHead) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4797,7 +5028,7 @@ func (x *CompareHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareHead.ProtoReflect.Descriptor instead.
 func (*CompareHead) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *CompareHead) GetEnvironment() string {
@@ -4814,9 +5045,9 @@ func (x *CompareHead) GetExpectedSequence() uint64 {
 	return 0
 }
 
-func (x *CompareHead) GetDigest() string {
+func (x *CompareHead) GetHead() string {
 	if x != nil {
-		return x.Digest
+		return x.Head
 	}
 	return ""
 }
@@ -4824,6 +5055,34 @@ func (x *CompareHead) GetDigest() string {
 func (x *CompareHead) GetHiddenLayers() []string {
 	if x != nil {
 		return x.HiddenLayers
+	}
+	return nil
+}
+
+func (x *CompareHead) GetInvalid() bool {
+	if x != nil {
+		return x.Invalid
+	}
+	return false
+}
+
+func (x *CompareHead) GetChanges() []*LayerChangeValue {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *CompareHead) GetCorrections() []*CorrectionValue {
+	if x != nil {
+		return x.Corrections
+	}
+	return nil
+}
+
+func (x *CompareHead) GetEarlierRefusals() []*EarlierRefusalValue {
+	if x != nil {
+		return x.EarlierRefusals
 	}
 	return nil
 }
@@ -4846,7 +5105,7 @@ type RecordSettingsFile struct {
 
 func (x *RecordSettingsFile) Reset() {
 	*x = RecordSettingsFile{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4858,7 +5117,7 @@ func (x *RecordSettingsFile) String() string {
 func (*RecordSettingsFile) ProtoMessage() {}
 
 func (x *RecordSettingsFile) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4871,7 +5130,7 @@ func (x *RecordSettingsFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordSettingsFile.ProtoReflect.Descriptor instead.
 func (*RecordSettingsFile) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RecordSettingsFile) GetNodeId() string {
@@ -4930,7 +5189,7 @@ type FollowSettingsFiles struct {
 
 func (x *FollowSettingsFiles) Reset() {
 	*x = FollowSettingsFiles{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4942,7 +5201,7 @@ func (x *FollowSettingsFiles) String() string {
 func (*FollowSettingsFiles) ProtoMessage() {}
 
 func (x *FollowSettingsFiles) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4955,7 +5214,7 @@ func (x *FollowSettingsFiles) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowSettingsFiles.ProtoReflect.Descriptor instead.
 func (*FollowSettingsFiles) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *FollowSettingsFiles) GetSettings() *SettingsValue {
@@ -4990,7 +5249,7 @@ type RemoveEnvironment struct {
 
 func (x *RemoveEnvironment) Reset() {
 	*x = RemoveEnvironment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5002,7 +5261,7 @@ func (x *RemoveEnvironment) String() string {
 func (*RemoveEnvironment) ProtoMessage() {}
 
 func (x *RemoveEnvironment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5015,7 +5274,7 @@ func (x *RemoveEnvironment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEnvironment.ProtoReflect.Descriptor instead.
 func (*RemoveEnvironment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RemoveEnvironment) GetEnvironment() string {
@@ -5048,7 +5307,7 @@ type PolicyComparison struct {
 
 func (x *PolicyComparison) Reset() {
 	*x = PolicyComparison{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5319,7 @@ func (x *PolicyComparison) String() string {
 func (*PolicyComparison) ProtoMessage() {}
 
 func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5332,7 @@ func (x *PolicyComparison) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PolicyComparison.ProtoReflect.Descriptor instead.
 func (*PolicyComparison) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PolicyComparison) GetCurrentDigest() string {
@@ -5117,7 +5376,7 @@ type LayerValue struct {
 
 func (x *LayerValue) Reset() {
 	*x = LayerValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5129,7 +5388,7 @@ func (x *LayerValue) String() string {
 func (*LayerValue) ProtoMessage() {}
 
 func (x *LayerValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5142,7 +5401,7 @@ func (x *LayerValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerValue.ProtoReflect.Descriptor instead.
 func (*LayerValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *LayerValue) GetFingerprint() uint64 {
@@ -5176,7 +5435,7 @@ type FinishDeployment struct {
 
 func (x *FinishDeployment) Reset() {
 	*x = FinishDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5188,7 +5447,7 @@ func (x *FinishDeployment) String() string {
 func (*FinishDeployment) ProtoMessage() {}
 
 func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5201,7 +5460,7 @@ func (x *FinishDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishDeployment.ProtoReflect.Descriptor instead.
 func (*FinishDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *FinishDeployment) GetEnvironment() string {
@@ -5257,7 +5516,7 @@ type ExpireApproval struct {
 
 func (x *ExpireApproval) Reset() {
 	*x = ExpireApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5269,7 +5528,7 @@ func (x *ExpireApproval) String() string {
 func (*ExpireApproval) ProtoMessage() {}
 
 func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5282,7 +5541,7 @@ func (x *ExpireApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireApproval.ProtoReflect.Descriptor instead.
 func (*ExpireApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ExpireApproval) GetEnvironment() string {
@@ -5316,7 +5575,7 @@ type ExpirePause struct {
 
 func (x *ExpirePause) Reset() {
 	*x = ExpirePause{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5328,7 +5587,7 @@ func (x *ExpirePause) String() string {
 func (*ExpirePause) ProtoMessage() {}
 
 func (x *ExpirePause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5341,7 +5600,7 @@ func (x *ExpirePause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpirePause.ProtoReflect.Descriptor instead.
 func (*ExpirePause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ExpirePause) GetEnvironment() string {
@@ -5367,7 +5626,7 @@ type ServedValue struct {
 
 func (x *ServedValue) Reset() {
 	*x = ServedValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5379,7 +5638,7 @@ func (x *ServedValue) String() string {
 func (*ServedValue) ProtoMessage() {}
 
 func (x *ServedValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5392,7 +5651,7 @@ func (x *ServedValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedValue.ProtoReflect.Descriptor instead.
 func (*ServedValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ServedValue) GetEnvironment() string {
@@ -5464,7 +5723,7 @@ type ObserveNode struct {
 
 func (x *ObserveNode) Reset() {
 	*x = ObserveNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5476,7 +5735,7 @@ func (x *ObserveNode) String() string {
 func (*ObserveNode) ProtoMessage() {}
 
 func (x *ObserveNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5489,7 +5748,7 @@ func (x *ObserveNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveNode.ProtoReflect.Descriptor instead.
 func (*ObserveNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ObserveNode) GetNodeId() string {
@@ -5585,7 +5844,7 @@ type RegisterNode struct {
 
 func (x *RegisterNode) Reset() {
 	*x = RegisterNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5597,7 +5856,7 @@ func (x *RegisterNode) String() string {
 func (*RegisterNode) ProtoMessage() {}
 
 func (x *RegisterNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5610,7 +5869,7 @@ func (x *RegisterNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegisterNode.ProtoReflect.Descriptor instead.
 func (*RegisterNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RegisterNode) GetNodeId() string {
@@ -5679,7 +5938,7 @@ type ForgetNode struct {
 
 func (x *ForgetNode) Reset() {
 	*x = ForgetNode{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5691,7 +5950,7 @@ func (x *ForgetNode) String() string {
 func (*ForgetNode) ProtoMessage() {}
 
 func (x *ForgetNode) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5704,7 +5963,7 @@ func (x *ForgetNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetNode.ProtoReflect.Descriptor instead.
 func (*ForgetNode) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ForgetNode) GetNodeId() string {
@@ -5737,7 +5996,7 @@ type RequestPoll struct {
 
 func (x *RequestPoll) Reset() {
 	*x = RequestPoll{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5749,7 +6008,7 @@ func (x *RequestPoll) String() string {
 func (*RequestPoll) ProtoMessage() {}
 
 func (x *RequestPoll) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5762,7 +6021,7 @@ func (x *RequestPoll) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestPoll.ProtoReflect.Descriptor instead.
 func (*RequestPoll) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RequestPoll) GetEnvironment() string {
@@ -5810,7 +6069,7 @@ type ApproveCommand struct {
 
 func (x *ApproveCommand) Reset() {
 	*x = ApproveCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5822,7 +6081,7 @@ func (x *ApproveCommand) String() string {
 func (*ApproveCommand) ProtoMessage() {}
 
 func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5835,7 +6094,7 @@ func (x *ApproveCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveCommand.ProtoReflect.Descriptor instead.
 func (*ApproveCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ApproveCommand) GetDeploymentId() string {
@@ -5904,7 +6163,7 @@ type RejectCommand struct {
 
 func (x *RejectCommand) Reset() {
 	*x = RejectCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5916,7 +6175,7 @@ func (x *RejectCommand) String() string {
 func (*RejectCommand) ProtoMessage() {}
 
 func (x *RejectCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5929,7 +6188,7 @@ func (x *RejectCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectCommand.ProtoReflect.Descriptor instead.
 func (*RejectCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *RejectCommand) GetDeploymentId() string {
@@ -5946,6 +6205,59 @@ func (x *RejectCommand) GetReason() string {
 	return ""
 }
 
+// UnapproveCommand takes back the caller's approval of a deployment that has not begun. From format 13 on.
+type UnapproveCommand struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId  string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnapproveCommand) Reset() {
+	*x = UnapproveCommand{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnapproveCommand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnapproveCommand) ProtoMessage() {}
+
+func (x *UnapproveCommand) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnapproveCommand.ProtoReflect.Descriptor instead.
+func (*UnapproveCommand) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
+}
+
+func (x *UnapproveCommand) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *UnapproveCommand) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type CancelCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	DeploymentId  string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
@@ -5956,7 +6268,7 @@ type CancelCommand struct {
 
 func (x *CancelCommand) Reset() {
 	*x = CancelCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5968,7 +6280,7 @@ func (x *CancelCommand) String() string {
 func (*CancelCommand) ProtoMessage() {}
 
 func (x *CancelCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5981,7 +6293,7 @@ func (x *CancelCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelCommand.ProtoReflect.Descriptor instead.
 func (*CancelCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CancelCommand) GetDeploymentId() string {
@@ -6009,7 +6321,7 @@ type RetryCommand struct {
 
 func (x *RetryCommand) Reset() {
 	*x = RetryCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6021,7 +6333,7 @@ func (x *RetryCommand) String() string {
 func (*RetryCommand) ProtoMessage() {}
 
 func (x *RetryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6034,7 +6346,7 @@ func (x *RetryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryCommand.ProtoReflect.Descriptor instead.
 func (*RetryCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RetryCommand) GetDeploymentId() string {
@@ -6071,7 +6383,7 @@ type RollbackCommand struct {
 
 func (x *RollbackCommand) Reset() {
 	*x = RollbackCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6083,7 +6395,7 @@ func (x *RollbackCommand) String() string {
 func (*RollbackCommand) ProtoMessage() {}
 
 func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6096,7 +6408,7 @@ func (x *RollbackCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackCommand.ProtoReflect.Descriptor instead.
 func (*RollbackCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RollbackCommand) GetEnvironment() string {
@@ -6139,7 +6451,7 @@ type PauseCommand struct {
 
 func (x *PauseCommand) Reset() {
 	*x = PauseCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6151,7 +6463,7 @@ func (x *PauseCommand) String() string {
 func (*PauseCommand) ProtoMessage() {}
 
 func (x *PauseCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6164,7 +6476,7 @@ func (x *PauseCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCommand.ProtoReflect.Descriptor instead.
 func (*PauseCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *PauseCommand) GetEnvironment() string {
@@ -6208,7 +6520,7 @@ type ResumeCommand struct {
 
 func (x *ResumeCommand) Reset() {
 	*x = ResumeCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6220,7 +6532,7 @@ func (x *ResumeCommand) String() string {
 func (*ResumeCommand) ProtoMessage() {}
 
 func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6233,7 +6545,7 @@ func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCommand.ProtoReflect.Descriptor instead.
 func (*ResumeCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ResumeCommand) GetEnvironment() string {
@@ -6280,7 +6592,7 @@ type StoreBackup struct {
 
 func (x *StoreBackup) Reset() {
 	*x = StoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6292,7 +6604,7 @@ func (x *StoreBackup) String() string {
 func (*StoreBackup) ProtoMessage() {}
 
 func (x *StoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6305,7 +6617,7 @@ func (x *StoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreBackup.ProtoReflect.Descriptor instead.
 func (*StoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *StoreBackup) GetUploadId() string {
@@ -6366,7 +6678,7 @@ type RestoreBackup struct {
 
 func (x *RestoreBackup) Reset() {
 	*x = RestoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6378,7 +6690,7 @@ func (x *RestoreBackup) String() string {
 func (*RestoreBackup) ProtoMessage() {}
 
 func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6391,7 +6703,7 @@ func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackup.ProtoReflect.Descriptor instead.
 func (*RestoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RestoreBackup) GetUploadId() string {
@@ -6461,7 +6773,7 @@ type RestrictionsValue struct {
 
 func (x *RestrictionsValue) Reset() {
 	*x = RestrictionsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6473,7 +6785,7 @@ func (x *RestrictionsValue) String() string {
 func (*RestrictionsValue) ProtoMessage() {}
 
 func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6486,7 +6798,7 @@ func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsValue.ProtoReflect.Descriptor instead.
 func (*RestrictionsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RestrictionsValue) GetEnvironment() string {
@@ -6513,7 +6825,7 @@ type RaiseFormat struct {
 
 func (x *RaiseFormat) Reset() {
 	*x = RaiseFormat{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6525,7 +6837,7 @@ func (x *RaiseFormat) String() string {
 func (*RaiseFormat) ProtoMessage() {}
 
 func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6538,7 +6850,7 @@ func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormat.ProtoReflect.Descriptor instead.
 func (*RaiseFormat) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RaiseFormat) GetFormat() uint32 {
@@ -6566,7 +6878,7 @@ type ImportHistory struct {
 
 func (x *ImportHistory) Reset() {
 	*x = ImportHistory{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6578,7 +6890,7 @@ func (x *ImportHistory) String() string {
 func (*ImportHistory) ProtoMessage() {}
 
 func (x *ImportHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6591,7 +6903,7 @@ func (x *ImportHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportHistory.ProtoReflect.Descriptor instead.
 func (*ImportHistory) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ImportHistory) GetEnvironment() string {
@@ -6649,7 +6961,7 @@ type ImportedDeployment struct {
 
 func (x *ImportedDeployment) Reset() {
 	*x = ImportedDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6661,7 +6973,7 @@ func (x *ImportedDeployment) String() string {
 func (*ImportedDeployment) ProtoMessage() {}
 
 func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6674,7 +6986,7 @@ func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedDeployment.ProtoReflect.Descriptor instead.
 func (*ImportedDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ImportedDeployment) GetId() string {
@@ -6758,7 +7070,7 @@ type RecordDenials struct {
 
 func (x *RecordDenials) Reset() {
 	*x = RecordDenials{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6770,7 +7082,7 @@ func (x *RecordDenials) String() string {
 func (*RecordDenials) ProtoMessage() {}
 
 func (x *RecordDenials) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6783,7 +7095,7 @@ func (x *RecordDenials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDenials.ProtoReflect.Descriptor instead.
 func (*RecordDenials) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RecordDenials) GetNodeId() string {
@@ -6814,7 +7126,7 @@ type DenialValue struct {
 
 func (x *DenialValue) Reset() {
 	*x = DenialValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6826,7 +7138,7 @@ func (x *DenialValue) String() string {
 func (*DenialValue) ProtoMessage() {}
 
 func (x *DenialValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6839,7 +7151,7 @@ func (x *DenialValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialValue.ProtoReflect.Descriptor instead.
 func (*DenialValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *DenialValue) GetIdentity() string {
@@ -6899,7 +7211,7 @@ type RecordFault struct {
 
 func (x *RecordFault) Reset() {
 	*x = RecordFault{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6911,7 +7223,7 @@ func (x *RecordFault) String() string {
 func (*RecordFault) ProtoMessage() {}
 
 func (x *RecordFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6924,7 +7236,7 @@ func (x *RecordFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFault.ProtoReflect.Descriptor instead.
 func (*RecordFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RecordFault) GetEnvironment() string {
@@ -6966,7 +7278,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6978,7 +7290,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6991,7 +7303,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GrantValue) GetEnvironment() string {
@@ -7028,7 +7340,7 @@ type CreateTokenCommand struct {
 
 func (x *CreateTokenCommand) Reset() {
 	*x = CreateTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7040,7 +7352,7 @@ func (x *CreateTokenCommand) String() string {
 func (*CreateTokenCommand) ProtoMessage() {}
 
 func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7053,7 +7365,7 @@ func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenCommand.ProtoReflect.Descriptor instead.
 func (*CreateTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CreateTokenCommand) GetHash() []byte {
@@ -7108,7 +7420,7 @@ type RevokeTokenCommand struct {
 
 func (x *RevokeTokenCommand) Reset() {
 	*x = RevokeTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7120,7 +7432,7 @@ func (x *RevokeTokenCommand) String() string {
 func (*RevokeTokenCommand) ProtoMessage() {}
 
 func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7133,7 +7445,7 @@ func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenCommand.ProtoReflect.Descriptor instead.
 func (*RevokeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RevokeTokenCommand) GetTokenId() string {
@@ -7164,7 +7476,7 @@ type RecordActionCommand struct {
 
 func (x *RecordActionCommand) Reset() {
 	*x = RecordActionCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7176,7 +7488,7 @@ func (x *RecordActionCommand) String() string {
 func (*RecordActionCommand) ProtoMessage() {}
 
 func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7189,7 +7501,7 @@ func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordActionCommand.ProtoReflect.Descriptor instead.
 func (*RecordActionCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RecordActionCommand) GetAction() string {
@@ -7238,7 +7550,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7250,7 +7562,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7263,7 +7575,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RecordDelivery) GetTarget() string {
@@ -7319,7 +7631,7 @@ type ReportHealth struct {
 
 func (x *ReportHealth) Reset() {
 	*x = ReportHealth{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7331,7 +7643,7 @@ func (x *ReportHealth) String() string {
 func (*ReportHealth) ProtoMessage() {}
 
 func (x *ReportHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7344,7 +7656,7 @@ func (x *ReportHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportHealth.ProtoReflect.Descriptor instead.
 func (*ReportHealth) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ReportHealth) GetEnvironment() string {
@@ -7363,7 +7675,7 @@ type ObserveOutages struct {
 
 func (x *ObserveOutages) Reset() {
 	*x = ObserveOutages{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7375,7 +7687,7 @@ func (x *ObserveOutages) String() string {
 func (*ObserveOutages) ProtoMessage() {}
 
 func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7388,7 +7700,7 @@ func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveOutages.ProtoReflect.Descriptor instead.
 func (*ObserveOutages) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
 }
 
 // RemindApproval puts on record that an approval is about to expire.
@@ -7401,7 +7713,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7413,7 +7725,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7426,7 +7738,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -7449,7 +7761,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7461,7 +7773,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7474,7 +7786,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -7509,7 +7821,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7521,7 +7833,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7534,7 +7846,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -7564,7 +7876,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7576,7 +7888,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7589,7 +7901,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -7673,7 +7985,7 @@ type ReserveData struct {
 
 func (x *ReserveData) Reset() {
 	*x = ReserveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7685,7 +7997,7 @@ func (x *ReserveData) String() string {
 func (*ReserveData) ProtoMessage() {}
 
 func (x *ReserveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7698,7 +8010,7 @@ func (x *ReserveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
 func (*ReserveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ReserveData) GetEnvironment() string {
@@ -7755,7 +8067,7 @@ type DataReference struct {
 
 func (x *DataReference) Reset() {
 	*x = DataReference{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7767,7 +8079,7 @@ func (x *DataReference) String() string {
 func (*DataReference) ProtoMessage() {}
 
 func (x *DataReference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7780,7 +8092,7 @@ func (x *DataReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
 func (*DataReference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *DataReference) GetSha256() string {
@@ -7821,7 +8133,7 @@ type RecordData struct {
 
 func (x *RecordData) Reset() {
 	*x = RecordData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7833,7 +8145,7 @@ func (x *RecordData) String() string {
 func (*RecordData) ProtoMessage() {}
 
 func (x *RecordData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7846,7 +8158,7 @@ func (x *RecordData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
 func (*RecordData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *RecordData) GetNodeId() string {
@@ -7902,7 +8214,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7914,7 +8226,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7927,7 +8239,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -7963,7 +8275,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7975,7 +8287,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7988,7 +8300,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -8055,7 +8367,7 @@ type ServingFaultValue struct {
 
 func (x *ServingFaultValue) Reset() {
 	*x = ServingFaultValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8067,7 +8379,7 @@ func (x *ServingFaultValue) String() string {
 func (*ServingFaultValue) ProtoMessage() {}
 
 func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8080,7 +8392,7 @@ func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultValue.ProtoReflect.Descriptor instead.
 func (*ServingFaultValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ServingFaultValue) GetKind() string {
@@ -8131,7 +8443,7 @@ type ObserveRows struct {
 
 func (x *ObserveRows) Reset() {
 	*x = ObserveRows{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8143,7 +8455,7 @@ func (x *ObserveRows) String() string {
 func (*ObserveRows) ProtoMessage() {}
 
 func (x *ObserveRows) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8156,7 +8468,7 @@ func (x *ObserveRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveRows.ProtoReflect.Descriptor instead.
 func (*ObserveRows) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ObserveRows) GetEnvironment() string {
@@ -8205,7 +8517,7 @@ type LayerRowsValue struct {
 
 func (x *LayerRowsValue) Reset() {
 	*x = LayerRowsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8217,7 +8529,7 @@ func (x *LayerRowsValue) String() string {
 func (*LayerRowsValue) ProtoMessage() {}
 
 func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8230,7 +8542,7 @@ func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsValue.ProtoReflect.Descriptor instead.
 func (*LayerRowsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *LayerRowsValue) GetLayer() string {
@@ -8321,7 +8633,7 @@ type TableColumnsValue struct {
 
 func (x *TableColumnsValue) Reset() {
 	*x = TableColumnsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8333,7 +8645,7 @@ func (x *TableColumnsValue) String() string {
 func (*TableColumnsValue) ProtoMessage() {}
 
 func (x *TableColumnsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8346,7 +8658,7 @@ func (x *TableColumnsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableColumnsValue.ProtoReflect.Descriptor instead.
 func (*TableColumnsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *TableColumnsValue) GetTable() string {
@@ -8375,7 +8687,7 @@ type RowFindingValue struct {
 
 func (x *RowFindingValue) Reset() {
 	*x = RowFindingValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8387,7 +8699,7 @@ func (x *RowFindingValue) String() string {
 func (*RowFindingValue) ProtoMessage() {}
 
 func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8400,7 +8712,7 @@ func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingValue.ProtoReflect.Descriptor instead.
 func (*RowFindingValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{89}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RowFindingValue) GetCode() string {
@@ -8434,7 +8746,7 @@ type RecordRemoval struct {
 
 func (x *RecordRemoval) Reset() {
 	*x = RecordRemoval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8446,7 +8758,7 @@ func (x *RecordRemoval) String() string {
 func (*RecordRemoval) ProtoMessage() {}
 
 func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8459,7 +8771,7 @@ func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRemoval.ProtoReflect.Descriptor instead.
 func (*RecordRemoval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{90}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RecordRemoval) GetNodeId() string {
@@ -8494,7 +8806,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xe5&\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xa9'\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -8572,7 +8884,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x15follow_settings_files\x18e \x01(\v2$.honua.gitops.v1.FollowSettingsFilesH\x00R\x13followSettingsFiles\x12S\n" +
 	"\x12remove_environment\x18f \x01(\v2\".honua.gitops.v1.RemoveEnvironmentH\x00R\x11removeEnvironment\x12H\n" +
 	"\x0erecord_commits\x18\x8c\x01 \x01(\v2\x1e.honua.gitops.v1.RecordCommitsH\x00R\rrecordCommits\x12B\n" +
-	"\fcompare_head\x18\x8d\x01 \x01(\v2\x1c.honua.gitops.v1.CompareHeadH\x00R\vcompareHeadB\t\n" +
+	"\fcompare_head\x18\x8d\x01 \x01(\v2\x1c.honua.gitops.v1.CompareHeadH\x00R\vcompareHead\x12B\n" +
+	"\tunapprove\x18\x8e\x01 \x01(\v2!.honua.gitops.v1.UnapproveCommandH\x00R\tunapproveB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -8724,7 +9037,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xb9\t\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xf6\t\n" +
 	"\x10CreateDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x17\n" +
@@ -8762,11 +9075,28 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vcorrections\x18\x1f \x03(\v2 .honua.gitops.v1.CorrectionValueR\vcorrections\x12\x12\n" +
 	"\x04form\x18  \x01(\tR\x04form\x12\x1f\n" +
 	"\vnew_reading\x18! \x01(\bR\n" +
-	"newReading\"h\n" +
+	"newReading\x12;\n" +
+	"\achanges\x18\" \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\"\x84\x01\n" +
 	"\x0fCorrectionValue\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x18\n" +
-	"\asummary\x18\x03 \x01(\tR\asummary\"\xbf\x03\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\x12\x1a\n" +
+	"\breverted\x18\x04 \x03(\tR\breverted\"\x96\x01\n" +
+	"\x10LayerChangeValue\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\asources\x18\x02 \x03(\tR\asources\x12\x1f\n" +
+	"\vnew_sources\x18\x03 \x01(\bR\n" +
+	"newSources\x12\x14\n" +
+	"\x05files\x18\x04 \x03(\tR\x05files\x12\x1d\n" +
+	"\n" +
+	"files_only\x18\x05 \x01(\bR\tfilesOnly\"\xda\x01\n" +
+	"\x13EarlierRefusalValue\x12#\n" +
+	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x19\n" +
+	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12\x14\n" +
+	"\x05actor\x18\x04 \x01(\tR\x05actor\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x12;\n" +
+	"\achanges\x18\x06 \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\"\xa3\x04\n" +
 	"\x10ReplanDeployment\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12(\n" +
 	"\x10expected_plan_id\x18\x02 \x01(\tR\x0eexpectedPlanId\x12\x1e\n" +
@@ -8784,7 +9114,9 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	" \x01(\v2 .honua.gitops.v1.CorrectionValueR\n" +
 	"correction\x12\x1f\n" +
 	"\vnew_reading\x18\v \x01(\bR\n" +
-	"newReading\"\xc2\x02\n" +
+	"newReading\x12;\n" +
+	"\achanges\x18\f \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\x12%\n" +
+	"\x0eholds_revision\x18\r \x01(\x04R\rholdsRevision\"\xc2\x02\n" +
 	"\fLineageValue\x12'\n" +
 	"\x0fprevious_commit\x18\x01 \x01(\tR\x0epreviousCommit\x12#\n" +
 	"\rchanged_files\x18\x02 \x01(\rR\fchangedFiles\x12%\n" +
@@ -8847,7 +9179,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bdeadline\x18\x05 \x01(\bR\bdeadline\x12\x1a\n" +
 	"\bservices\x18\x06 \x01(\rR\bservices\x12#\n" +
 	"\rfailed_checks\x18\a \x03(\tR\ffailedChecks\x12\x18\n" +
-	"\alagging\x18\b \x03(\tR\alagging\"\xd1\x04\n" +
+	"\alagging\x18\b \x03(\tR\alagging\"\x8c\x05\n" +
 	"\bActivate\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x1c\n" +
@@ -8864,12 +9196,17 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\fserved_again\x18! \x03(\x06R\vservedAgain\x12\x1d\n" +
 	"\n" +
 	"same_files\x18\" \x03(\tR\tsameFiles\x12#\n" +
-	"\rhidden_layers\x18# \x03(\tR\fhiddenLayers\"\x99\x01\n" +
+	"\rhidden_layers\x18# \x03(\tR\fhiddenLayers\x129\n" +
+	"\x06undone\x18$ \x03(\v2!.honua.gitops.v1.LayerChangeValueR\x06undone\"\x81\x03\n" +
 	"\vCompareHead\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
-	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x16\n" +
-	"\x06digest\x18\x03 \x01(\tR\x06digest\x12#\n" +
-	"\rhidden_layers\x18\x04 \x03(\tR\fhiddenLayers\"\xb4\x02\n" +
+	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x12\n" +
+	"\x04head\x18\x03 \x01(\tR\x04head\x12#\n" +
+	"\rhidden_layers\x18\x04 \x03(\tR\fhiddenLayers\x12\x18\n" +
+	"\ainvalid\x18\x05 \x01(\bR\ainvalid\x12;\n" +
+	"\achanges\x18\x06 \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\x12B\n" +
+	"\vcorrections\x18\a \x03(\v2 .honua.gitops.v1.CorrectionValueR\vcorrections\x12O\n" +
+	"\x10earlier_refusals\x18\b \x03(\v2$.honua.gitops.v1.EarlierRefusalValueR\x0fearlierRefusals\"\xb4\x02\n" +
 	"\x12RecordSettingsFile\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x16\n" +
@@ -8960,6 +9297,9 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06reason\x18\a \x01(\tR\x06reason\x12(\n" +
 	"\x10expected_plan_id\x18\b \x01(\tR\x0eexpectedPlanId\"L\n" +
 	"\rRejectCommand\x12#\n" +
+	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"O\n" +
+	"\x10UnapproveCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"L\n" +
 	"\rCancelCommand\x12#\n" +
@@ -9182,7 +9522,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),                 // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),                 // 1: honua.gitops.v1.RoleValue
@@ -9213,207 +9553,218 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*ContributorValue)(nil),       // 26: honua.gitops.v1.ContributorValue
 	(*CreateDeployment)(nil),       // 27: honua.gitops.v1.CreateDeployment
 	(*CorrectionValue)(nil),        // 28: honua.gitops.v1.CorrectionValue
-	(*ReplanDeployment)(nil),       // 29: honua.gitops.v1.ReplanDeployment
-	(*LineageValue)(nil),           // 30: honua.gitops.v1.LineageValue
-	(*StoreManifest)(nil),          // 31: honua.gitops.v1.StoreManifest
-	(*ComponentValue)(nil),         // 32: honua.gitops.v1.ComponentValue
-	(*ObserveAncestry)(nil),        // 33: honua.gitops.v1.ObserveAncestry
-	(*ObserveHead)(nil),            // 34: honua.gitops.v1.ObserveHead
-	(*ObserveGates)(nil),           // 35: honua.gitops.v1.ObserveGates
-	(*SignatureValue)(nil),         // 36: honua.gitops.v1.SignatureValue
-	(*ParticipantValue)(nil),       // 37: honua.gitops.v1.ParticipantValue
-	(*BeginStaging)(nil),           // 38: honua.gitops.v1.BeginStaging
-	(*AnswerValue)(nil),            // 39: honua.gitops.v1.AnswerValue
-	(*RecordStaging)(nil),          // 40: honua.gitops.v1.RecordStaging
-	(*Activate)(nil),               // 41: honua.gitops.v1.Activate
-	(*CompareHead)(nil),            // 42: honua.gitops.v1.CompareHead
-	(*RecordSettingsFile)(nil),     // 43: honua.gitops.v1.RecordSettingsFile
-	(*FollowSettingsFiles)(nil),    // 44: honua.gitops.v1.FollowSettingsFiles
-	(*RemoveEnvironment)(nil),      // 45: honua.gitops.v1.RemoveEnvironment
-	(*PolicyComparison)(nil),       // 46: honua.gitops.v1.PolicyComparison
-	(*LayerValue)(nil),             // 47: honua.gitops.v1.LayerValue
-	(*FinishDeployment)(nil),       // 48: honua.gitops.v1.FinishDeployment
-	(*ExpireApproval)(nil),         // 49: honua.gitops.v1.ExpireApproval
-	(*ExpirePause)(nil),            // 50: honua.gitops.v1.ExpirePause
-	(*ServedValue)(nil),            // 51: honua.gitops.v1.ServedValue
-	(*ObserveNode)(nil),            // 52: honua.gitops.v1.ObserveNode
-	(*RegisterNode)(nil),           // 53: honua.gitops.v1.RegisterNode
-	(*ForgetNode)(nil),             // 54: honua.gitops.v1.ForgetNode
-	(*RequestPoll)(nil),            // 55: honua.gitops.v1.RequestPoll
-	(*ApproveCommand)(nil),         // 56: honua.gitops.v1.ApproveCommand
-	(*RejectCommand)(nil),          // 57: honua.gitops.v1.RejectCommand
-	(*CancelCommand)(nil),          // 58: honua.gitops.v1.CancelCommand
-	(*RetryCommand)(nil),           // 59: honua.gitops.v1.RetryCommand
-	(*RollbackCommand)(nil),        // 60: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),           // 61: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),          // 62: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),            // 63: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),          // 64: honua.gitops.v1.RestoreBackup
-	(*RestrictionsValue)(nil),      // 65: honua.gitops.v1.RestrictionsValue
-	(*RaiseFormat)(nil),            // 66: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),          // 67: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),     // 68: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),          // 69: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),            // 70: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),            // 71: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),             // 72: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),     // 73: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),     // 74: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil),    // 75: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),         // 76: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),           // 77: honua.gitops.v1.ReportHealth
-	(*ObserveOutages)(nil),         // 78: honua.gitops.v1.ObserveOutages
-	(*RemindApproval)(nil),         // 79: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),         // 80: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),            // 81: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),          // 82: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),            // 83: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),          // 84: honua.gitops.v1.DataReference
-	(*RecordData)(nil),             // 85: honua.gitops.v1.RecordData
-	(*DetachData)(nil),             // 86: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),         // 87: honua.gitops.v1.RecordProgress
-	(*ServingFaultValue)(nil),      // 88: honua.gitops.v1.ServingFaultValue
-	(*ObserveRows)(nil),            // 89: honua.gitops.v1.ObserveRows
-	(*LayerRowsValue)(nil),         // 90: honua.gitops.v1.LayerRowsValue
-	(*TableColumnsValue)(nil),      // 91: honua.gitops.v1.TableColumnsValue
-	(*RowFindingValue)(nil),        // 92: honua.gitops.v1.RowFindingValue
-	(*RecordRemoval)(nil),          // 93: honua.gitops.v1.RecordRemoval
-	nil,                            // 94: honua.gitops.v1.SettingsValue.IdentitiesEntry
-	nil,                            // 95: honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	(*CreateCapture)(nil),          // 96: honua.gitops.v1.CreateCapture
-	(*RecordRead)(nil),             // 97: honua.gitops.v1.RecordRead
-	(*RecompareCapture)(nil),       // 98: honua.gitops.v1.RecompareCapture
-	(*PublishCapture)(nil),         // 99: honua.gitops.v1.PublishCapture
-	(*RecordCaptureImports)(nil),   // 100: honua.gitops.v1.RecordCaptureImports
-	(*RequestCapture)(nil),         // 101: honua.gitops.v1.RequestCapture
-	(*ApproveCaptureCommand)(nil),  // 102: honua.gitops.v1.ApproveCaptureCommand
-	(*RejectCaptureCommand)(nil),   // 103: honua.gitops.v1.RejectCaptureCommand
-	(*RollbackCaptureCommand)(nil), // 104: honua.gitops.v1.RollbackCaptureCommand
-	(*EraseCapturesCommand)(nil),   // 105: honua.gitops.v1.EraseCapturesCommand
-	(*IdentifyTable)(nil),          // 106: honua.gitops.v1.IdentifyTable
-	(*CaptureUse)(nil),             // 107: honua.gitops.v1.CaptureUse
+	(*LayerChangeValue)(nil),       // 29: honua.gitops.v1.LayerChangeValue
+	(*EarlierRefusalValue)(nil),    // 30: honua.gitops.v1.EarlierRefusalValue
+	(*ReplanDeployment)(nil),       // 31: honua.gitops.v1.ReplanDeployment
+	(*LineageValue)(nil),           // 32: honua.gitops.v1.LineageValue
+	(*StoreManifest)(nil),          // 33: honua.gitops.v1.StoreManifest
+	(*ComponentValue)(nil),         // 34: honua.gitops.v1.ComponentValue
+	(*ObserveAncestry)(nil),        // 35: honua.gitops.v1.ObserveAncestry
+	(*ObserveHead)(nil),            // 36: honua.gitops.v1.ObserveHead
+	(*ObserveGates)(nil),           // 37: honua.gitops.v1.ObserveGates
+	(*SignatureValue)(nil),         // 38: honua.gitops.v1.SignatureValue
+	(*ParticipantValue)(nil),       // 39: honua.gitops.v1.ParticipantValue
+	(*BeginStaging)(nil),           // 40: honua.gitops.v1.BeginStaging
+	(*AnswerValue)(nil),            // 41: honua.gitops.v1.AnswerValue
+	(*RecordStaging)(nil),          // 42: honua.gitops.v1.RecordStaging
+	(*Activate)(nil),               // 43: honua.gitops.v1.Activate
+	(*CompareHead)(nil),            // 44: honua.gitops.v1.CompareHead
+	(*RecordSettingsFile)(nil),     // 45: honua.gitops.v1.RecordSettingsFile
+	(*FollowSettingsFiles)(nil),    // 46: honua.gitops.v1.FollowSettingsFiles
+	(*RemoveEnvironment)(nil),      // 47: honua.gitops.v1.RemoveEnvironment
+	(*PolicyComparison)(nil),       // 48: honua.gitops.v1.PolicyComparison
+	(*LayerValue)(nil),             // 49: honua.gitops.v1.LayerValue
+	(*FinishDeployment)(nil),       // 50: honua.gitops.v1.FinishDeployment
+	(*ExpireApproval)(nil),         // 51: honua.gitops.v1.ExpireApproval
+	(*ExpirePause)(nil),            // 52: honua.gitops.v1.ExpirePause
+	(*ServedValue)(nil),            // 53: honua.gitops.v1.ServedValue
+	(*ObserveNode)(nil),            // 54: honua.gitops.v1.ObserveNode
+	(*RegisterNode)(nil),           // 55: honua.gitops.v1.RegisterNode
+	(*ForgetNode)(nil),             // 56: honua.gitops.v1.ForgetNode
+	(*RequestPoll)(nil),            // 57: honua.gitops.v1.RequestPoll
+	(*ApproveCommand)(nil),         // 58: honua.gitops.v1.ApproveCommand
+	(*RejectCommand)(nil),          // 59: honua.gitops.v1.RejectCommand
+	(*UnapproveCommand)(nil),       // 60: honua.gitops.v1.UnapproveCommand
+	(*CancelCommand)(nil),          // 61: honua.gitops.v1.CancelCommand
+	(*RetryCommand)(nil),           // 62: honua.gitops.v1.RetryCommand
+	(*RollbackCommand)(nil),        // 63: honua.gitops.v1.RollbackCommand
+	(*PauseCommand)(nil),           // 64: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),          // 65: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),            // 66: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),          // 67: honua.gitops.v1.RestoreBackup
+	(*RestrictionsValue)(nil),      // 68: honua.gitops.v1.RestrictionsValue
+	(*RaiseFormat)(nil),            // 69: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),          // 70: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),     // 71: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),          // 72: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),            // 73: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),            // 74: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),             // 75: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),     // 76: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),     // 77: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil),    // 78: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),         // 79: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),           // 80: honua.gitops.v1.ReportHealth
+	(*ObserveOutages)(nil),         // 81: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),         // 82: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),         // 83: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),            // 84: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),          // 85: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),            // 86: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),          // 87: honua.gitops.v1.DataReference
+	(*RecordData)(nil),             // 88: honua.gitops.v1.RecordData
+	(*DetachData)(nil),             // 89: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),         // 90: honua.gitops.v1.RecordProgress
+	(*ServingFaultValue)(nil),      // 91: honua.gitops.v1.ServingFaultValue
+	(*ObserveRows)(nil),            // 92: honua.gitops.v1.ObserveRows
+	(*LayerRowsValue)(nil),         // 93: honua.gitops.v1.LayerRowsValue
+	(*TableColumnsValue)(nil),      // 94: honua.gitops.v1.TableColumnsValue
+	(*RowFindingValue)(nil),        // 95: honua.gitops.v1.RowFindingValue
+	(*RecordRemoval)(nil),          // 96: honua.gitops.v1.RecordRemoval
+	nil,                            // 97: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	nil,                            // 98: honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	(*CreateCapture)(nil),          // 99: honua.gitops.v1.CreateCapture
+	(*RecordRead)(nil),             // 100: honua.gitops.v1.RecordRead
+	(*RecompareCapture)(nil),       // 101: honua.gitops.v1.RecompareCapture
+	(*PublishCapture)(nil),         // 102: honua.gitops.v1.PublishCapture
+	(*RecordCaptureImports)(nil),   // 103: honua.gitops.v1.RecordCaptureImports
+	(*RequestCapture)(nil),         // 104: honua.gitops.v1.RequestCapture
+	(*ApproveCaptureCommand)(nil),  // 105: honua.gitops.v1.ApproveCaptureCommand
+	(*RejectCaptureCommand)(nil),   // 106: honua.gitops.v1.RejectCaptureCommand
+	(*RollbackCaptureCommand)(nil), // 107: honua.gitops.v1.RollbackCaptureCommand
+	(*EraseCapturesCommand)(nil),   // 108: honua.gitops.v1.EraseCapturesCommand
+	(*IdentifyTable)(nil),          // 109: honua.gitops.v1.IdentifyTable
+	(*CaptureUse)(nil),             // 110: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
 	16,  // 1: honua.gitops.v1.Payload.observe_poll:type_name -> honua.gitops.v1.ObservePoll
 	25,  // 2: honua.gitops.v1.Payload.upload_chunk:type_name -> honua.gitops.v1.UploadChunk
 	27,  // 3: honua.gitops.v1.Payload.create_deployment:type_name -> honua.gitops.v1.CreateDeployment
-	38,  // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
-	40,  // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
-	41,  // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
-	48,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
-	49,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
-	52,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
+	40,  // 4: honua.gitops.v1.Payload.begin_staging:type_name -> honua.gitops.v1.BeginStaging
+	42,  // 5: honua.gitops.v1.Payload.record_staging:type_name -> honua.gitops.v1.RecordStaging
+	43,  // 6: honua.gitops.v1.Payload.activate:type_name -> honua.gitops.v1.Activate
+	50,  // 7: honua.gitops.v1.Payload.finish_deployment:type_name -> honua.gitops.v1.FinishDeployment
+	51,  // 8: honua.gitops.v1.Payload.expire_approval:type_name -> honua.gitops.v1.ExpireApproval
+	54,  // 9: honua.gitops.v1.Payload.observe_node:type_name -> honua.gitops.v1.ObserveNode
 	15,  // 10: honua.gitops.v1.Payload.set_settings:type_name -> honua.gitops.v1.SetSettings
-	53,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
-	54,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
-	55,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
-	56,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
-	57,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
-	58,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
-	59,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
-	60,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	61,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	62,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	55,  // 11: honua.gitops.v1.Payload.register_node:type_name -> honua.gitops.v1.RegisterNode
+	56,  // 12: honua.gitops.v1.Payload.forget_node:type_name -> honua.gitops.v1.ForgetNode
+	57,  // 13: honua.gitops.v1.Payload.request_poll:type_name -> honua.gitops.v1.RequestPoll
+	58,  // 14: honua.gitops.v1.Payload.approve:type_name -> honua.gitops.v1.ApproveCommand
+	59,  // 15: honua.gitops.v1.Payload.reject:type_name -> honua.gitops.v1.RejectCommand
+	61,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
+	62,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
+	63,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
+	64,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	65,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
 	8,   // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
-	50,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	69,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	71,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	73,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	74,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	75,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	67,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	63,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	64,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	66,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	76,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	77,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	79,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	80,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	81,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	52,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
+	72,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	74,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	76,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	77,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	78,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	70,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	66,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	67,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	69,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	79,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	80,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	82,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	83,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	84,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,   // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,   // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	23,  // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	24,  // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	83,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	85,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	86,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	87,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
-	29,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
-	31,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
-	33,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
-	35,  // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
-	34,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
+	86,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	88,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	89,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	90,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	31,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
+	33,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
+	35,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
+	37,  // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
+	36,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
 	20,  // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
-	78,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	96,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
-	97,  // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
-	98,  // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
-	99,  // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
-	100, // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
-	101, // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
-	102, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
-	103, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
-	104, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
-	105, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
-	106, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
-	89,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	93,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
-	43,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
-	44,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
-	45,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
+	81,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	99,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
+	100, // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
+	101, // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
+	102, // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
+	103, // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
+	104, // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
+	105, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
+	106, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
+	107, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
+	108, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
+	109, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
+	92,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	96,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	45,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
+	46,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
+	47,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
 	17,  // 68: honua.gitops.v1.Payload.record_commits:type_name -> honua.gitops.v1.RecordCommits
-	42,  // 69: honua.gitops.v1.Payload.compare_head:type_name -> honua.gitops.v1.CompareHead
-	13,  // 70: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,   // 71: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10,  // 72: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,   // 73: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12,  // 74: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11,  // 75: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	94,  // 76: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14,  // 77: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13,  // 78: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	22,  // 79: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18,  // 80: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
-	19,  // 81: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
-	21,  // 82: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	26,  // 83: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,   // 84: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,   // 85: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	36,  // 86: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	28,  // 87: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	0,   // 88: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	30,  // 89: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	28,  // 90: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	26,  // 91: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	32,  // 92: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	37,  // 93: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	39,  // 94: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	47,  // 95: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	107, // 96: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
-	46,  // 97: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	95,  // 98: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	13,  // 99: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
-	9,   // 100: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
-	39,  // 101: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	88,  // 102: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	51,  // 103: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	107, // 104: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
-	65,  // 105: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	68,  // 106: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	70,  // 107: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,   // 108: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	72,  // 109: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,   // 110: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	84,  // 111: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	90,  // 112: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	92,  // 113: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	91,  // 114: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
-	115, // [115:115] is the sub-list for method output_type
-	115, // [115:115] is the sub-list for method input_type
-	115, // [115:115] is the sub-list for extension type_name
-	115, // [115:115] is the sub-list for extension extendee
-	0,   // [0:115] is the sub-list for field type_name
+	44,  // 69: honua.gitops.v1.Payload.compare_head:type_name -> honua.gitops.v1.CompareHead
+	60,  // 70: honua.gitops.v1.Payload.unapprove:type_name -> honua.gitops.v1.UnapproveCommand
+	13,  // 71: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 72: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 73: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 74: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 75: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 76: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	97,  // 77: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 78: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 79: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	22,  // 80: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 81: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
+	19,  // 82: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
+	21,  // 83: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	26,  // 84: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 85: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 86: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	38,  // 87: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	28,  // 88: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	29,  // 89: honua.gitops.v1.CreateDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	29,  // 90: honua.gitops.v1.EarlierRefusalValue.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	0,   // 91: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	32,  // 92: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	28,  // 93: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	29,  // 94: honua.gitops.v1.ReplanDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	26,  // 95: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	34,  // 96: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	39,  // 97: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	41,  // 98: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	49,  // 99: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	110, // 100: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	48,  // 101: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	29,  // 102: honua.gitops.v1.Activate.undone:type_name -> honua.gitops.v1.LayerChangeValue
+	29,  // 103: honua.gitops.v1.CompareHead.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	28,  // 104: honua.gitops.v1.CompareHead.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	30,  // 105: honua.gitops.v1.CompareHead.earlier_refusals:type_name -> honua.gitops.v1.EarlierRefusalValue
+	98,  // 106: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	13,  // 107: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
+	9,   // 108: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
+	41,  // 109: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	91,  // 110: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	53,  // 111: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	110, // 112: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	68,  // 113: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	71,  // 114: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	73,  // 115: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 116: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	75,  // 117: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 118: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	87,  // 119: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	93,  // 120: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	95,  // 121: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	94,  // 122: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
+	123, // [123:123] is the sub-list for method output_type
+	123, // [123:123] is the sub-list for method input_type
+	123, // [123:123] is the sub-list for extension type_name
+	123, // [123:123] is the sub-list for extension extendee
+	0,   // [0:123] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -9492,6 +9843,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_RemoveEnvironment)(nil),
 		(*Payload_RecordCommits)(nil),
 		(*Payload_CompareHead)(nil),
+		(*Payload_Unapprove)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -9499,7 +9851,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   93,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -28,8 +28,12 @@ type ListDeploymentsRequest struct {
 	// At most so many; 0 means 50, the maximum is 1000.
 	PageSize uint32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// From an earlier answer's next_page_token.
-	PageToken     string      `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Consistency   Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	PageToken   string      `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Consistency Consistency `protobuf:"varint,4,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
+	// Only deployments of the commit with this id, or this beginning of it.
+	Commit string `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
+	// Only deployments in one of these states.
+	States        []DeploymentState `protobuf:"varint,6,rep,packed,name=states,proto3,enum=honua.gitops.v1.DeploymentState" json:"states,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -90,6 +94,20 @@ func (x *ListDeploymentsRequest) GetConsistency() Consistency {
 		return x.Consistency
 	}
 	return Consistency_CONSISTENCY_UNSPECIFIED
+}
+
+func (x *ListDeploymentsRequest) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+func (x *ListDeploymentsRequest) GetStates() []DeploymentState {
+	if x != nil {
+		return x.States
+	}
+	return nil
 }
 
 type ListDeploymentsResponse struct {
@@ -1204,7 +1222,7 @@ type RejectDeploymentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
 	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// Name the other deployments that wait and bring the same change.
+	// Name the other deployments that wait, here or behind a gate, and now need a new approval.
 	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1261,6 +1279,126 @@ func (x *RejectDeploymentResponse) GetWarnings() []string {
 	return nil
 }
 
+type UnapproveDeploymentRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Approver      string                 `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnapproveDeploymentRequest) Reset() {
+	*x = UnapproveDeploymentRequest{}
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnapproveDeploymentRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnapproveDeploymentRequest) ProtoMessage() {}
+
+func (x *UnapproveDeploymentRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnapproveDeploymentRequest.ProtoReflect.Descriptor instead.
+func (*UnapproveDeploymentRequest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *UnapproveDeploymentRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *UnapproveDeploymentRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *UnapproveDeploymentRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *UnapproveDeploymentRequest) GetApprover() string {
+	if x != nil {
+		return x.Approver
+	}
+	return ""
+}
+
+type UnapproveDeploymentResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Deployment    *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
+	AppliedIndex  uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnapproveDeploymentResponse) Reset() {
+	*x = UnapproveDeploymentResponse{}
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnapproveDeploymentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnapproveDeploymentResponse) ProtoMessage() {}
+
+func (x *UnapproveDeploymentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnapproveDeploymentResponse.ProtoReflect.Descriptor instead.
+func (*UnapproveDeploymentResponse) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *UnapproveDeploymentResponse) GetDeployment() *Deployment {
+	if x != nil {
+		return x.Deployment
+	}
+	return nil
+}
+
+func (x *UnapproveDeploymentResponse) GetAppliedIndex() uint64 {
+	if x != nil {
+		return x.AppliedIndex
+	}
+	return 0
+}
+
 type CancelDeploymentRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1273,7 +1411,7 @@ type CancelDeploymentRequest struct {
 
 func (x *CancelDeploymentRequest) Reset() {
 	*x = CancelDeploymentRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1285,7 +1423,7 @@ func (x *CancelDeploymentRequest) String() string {
 func (*CancelDeploymentRequest) ProtoMessage() {}
 
 func (x *CancelDeploymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1298,7 +1436,7 @@ func (x *CancelDeploymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelDeploymentRequest.ProtoReflect.Descriptor instead.
 func (*CancelDeploymentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CancelDeploymentRequest) GetRequestId() string {
@@ -1333,7 +1471,7 @@ type CancelDeploymentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
 	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// Name the other deployments that wait and bring the same change.
+	// Name the other deployments that wait, here or behind a gate, and now need a new approval.
 	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1341,7 +1479,7 @@ type CancelDeploymentResponse struct {
 
 func (x *CancelDeploymentResponse) Reset() {
 	*x = CancelDeploymentResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1491,7 @@ func (x *CancelDeploymentResponse) String() string {
 func (*CancelDeploymentResponse) ProtoMessage() {}
 
 func (x *CancelDeploymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1504,7 @@ func (x *CancelDeploymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelDeploymentResponse.ProtoReflect.Descriptor instead.
 func (*CancelDeploymentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CancelDeploymentResponse) GetDeployment() *Deployment {
@@ -1403,7 +1541,7 @@ type RetryDeploymentRequest struct {
 
 func (x *RetryDeploymentRequest) Reset() {
 	*x = RetryDeploymentRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1553,7 @@ func (x *RetryDeploymentRequest) String() string {
 func (*RetryDeploymentRequest) ProtoMessage() {}
 
 func (x *RetryDeploymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1566,7 @@ func (x *RetryDeploymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryDeploymentRequest.ProtoReflect.Descriptor instead.
 func (*RetryDeploymentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RetryDeploymentRequest) GetRequestId() string {
@@ -1476,7 +1614,7 @@ type RetryDeploymentResponse struct {
 
 func (x *RetryDeploymentResponse) Reset() {
 	*x = RetryDeploymentResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1488,7 +1626,7 @@ func (x *RetryDeploymentResponse) String() string {
 func (*RetryDeploymentResponse) ProtoMessage() {}
 
 func (x *RetryDeploymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1501,7 +1639,7 @@ func (x *RetryDeploymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryDeploymentResponse.ProtoReflect.Descriptor instead.
 func (*RetryDeploymentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RetryDeploymentResponse) GetDeployment() *Deployment {
@@ -1536,7 +1674,7 @@ type RollbackDeploymentRequest struct {
 
 func (x *RollbackDeploymentRequest) Reset() {
 	*x = RollbackDeploymentRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1686,7 @@ func (x *RollbackDeploymentRequest) String() string {
 func (*RollbackDeploymentRequest) ProtoMessage() {}
 
 func (x *RollbackDeploymentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1699,7 @@ func (x *RollbackDeploymentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackDeploymentRequest.ProtoReflect.Descriptor instead.
 func (*RollbackDeploymentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RollbackDeploymentRequest) GetRequestId() string {
@@ -1620,7 +1758,7 @@ type RollbackDeploymentResponse struct {
 
 func (x *RollbackDeploymentResponse) Reset() {
 	*x = RollbackDeploymentResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1770,7 @@ func (x *RollbackDeploymentResponse) String() string {
 func (*RollbackDeploymentResponse) ProtoMessage() {}
 
 func (x *RollbackDeploymentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1783,7 @@ func (x *RollbackDeploymentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RollbackDeploymentResponse.ProtoReflect.Descriptor instead.
 func (*RollbackDeploymentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RollbackDeploymentResponse) GetDeployment() *Deployment {
@@ -1690,7 +1828,7 @@ type OpenDataSourceRequest struct {
 
 func (x *OpenDataSourceRequest) Reset() {
 	*x = OpenDataSourceRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1702,7 +1840,7 @@ func (x *OpenDataSourceRequest) String() string {
 func (*OpenDataSourceRequest) ProtoMessage() {}
 
 func (x *OpenDataSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1715,7 +1853,7 @@ func (x *OpenDataSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDataSourceRequest.ProtoReflect.Descriptor instead.
 func (*OpenDataSourceRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OpenDataSourceRequest) GetRequestId() string {
@@ -1755,7 +1893,7 @@ type OpenDataSourceResponse struct {
 
 func (x *OpenDataSourceResponse) Reset() {
 	*x = OpenDataSourceResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1767,7 +1905,7 @@ func (x *OpenDataSourceResponse) String() string {
 func (*OpenDataSourceResponse) ProtoMessage() {}
 
 func (x *OpenDataSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1780,7 +1918,7 @@ func (x *OpenDataSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDataSourceResponse.ProtoReflect.Descriptor instead.
 func (*OpenDataSourceResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *OpenDataSourceResponse) GetAppliedIndex() uint64 {
@@ -1794,13 +1932,15 @@ var File_honua_gitops_v1_deployment_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
-	"(honua/gitops/v1/deployment_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\xb6\x01\n" +
+	"(honua/gitops/v1/deployment_service.proto\x12\x0fhonua.gitops.v1\x1a\x1bhonua/gitops/v1/types.proto\"\x88\x02\n" +
 	"\x16ListDeploymentsRequest\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12>\n" +
-	"\vconsistency\x18\x04 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\"\xa5\x01\n" +
+	"\vconsistency\x18\x04 \x01(\x0e2\x1c.honua.gitops.v1.ConsistencyR\vconsistency\x12\x16\n" +
+	"\x06commit\x18\x05 \x01(\tR\x06commit\x128\n" +
+	"\x06states\x18\x06 \x03(\x0e2 .honua.gitops.v1.DeploymentStateR\x06states\"\xa5\x01\n" +
 	"\x17ListDeploymentsResponse\x12=\n" +
 	"\vdeployments\x18\x01 \x03(\v2\x1b.honua.gitops.v1.DeploymentR\vdeployments\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12#\n" +
@@ -1907,7 +2047,18 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"v\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x7f\n" +
+	"\x1aUnapproveDeploymentRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bapprover\x18\x04 \x01(\tR\bapprover\"\x7f\n" +
+	"\x1bUnapproveDeploymentResponse\x12;\n" +
+	"\n" +
+	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
+	"deployment\x12#\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"v\n" +
 	"\x17CancelDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -1955,14 +2106,15 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"dataSource\x12\x14\n" +
 	"\x05actor\x18\x04 \x01(\tR\x05actor\"=\n" +
 	"\x16OpenDataSourceResponse\x12#\n" +
-	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex2\x9d\b\n" +
+	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex2\x8f\t\n" +
 	"\x11DeploymentService\x12d\n" +
 	"\x0fListDeployments\x12'.honua.gitops.v1.ListDeploymentsRequest\x1a(.honua.gitops.v1.ListDeploymentsResponse\x12^\n" +
 	"\rGetDeployment\x12%.honua.gitops.v1.GetDeploymentRequest\x1a&.honua.gitops.v1.GetDeploymentResponse\x12i\n" +
 	"\x10WatchDeployments\x12(.honua.gitops.v1.WatchDeploymentsRequest\x1a).honua.gitops.v1.WatchDeploymentsResponse0\x01\x12a\n" +
 	"\x0ePlanDeployment\x12&.honua.gitops.v1.PlanDeploymentRequest\x1a'.honua.gitops.v1.PlanDeploymentResponse\x12j\n" +
 	"\x11ApproveDeployment\x12).honua.gitops.v1.ApproveDeploymentRequest\x1a*.honua.gitops.v1.ApproveDeploymentResponse\x12g\n" +
-	"\x10RejectDeployment\x12(.honua.gitops.v1.RejectDeploymentRequest\x1a).honua.gitops.v1.RejectDeploymentResponse\x12g\n" +
+	"\x10RejectDeployment\x12(.honua.gitops.v1.RejectDeploymentRequest\x1a).honua.gitops.v1.RejectDeploymentResponse\x12p\n" +
+	"\x13UnapproveDeployment\x12+.honua.gitops.v1.UnapproveDeploymentRequest\x1a,.honua.gitops.v1.UnapproveDeploymentResponse\x12g\n" +
 	"\x10CancelDeployment\x12(.honua.gitops.v1.CancelDeploymentRequest\x1a).honua.gitops.v1.CancelDeploymentResponse\x12d\n" +
 	"\x0fRetryDeployment\x12'.honua.gitops.v1.RetryDeploymentRequest\x1a(.honua.gitops.v1.RetryDeploymentResponse\x12m\n" +
 	"\x12RollbackDeployment\x12*.honua.gitops.v1.RollbackDeploymentRequest\x1a+.honua.gitops.v1.RollbackDeploymentResponse\x12a\n" +
@@ -1980,85 +2132,92 @@ func file_honua_gitops_v1_deployment_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_deployment_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_deployment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_honua_gitops_v1_deployment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_honua_gitops_v1_deployment_service_proto_goTypes = []any{
-	(*ListDeploymentsRequest)(nil),     // 0: honua.gitops.v1.ListDeploymentsRequest
-	(*ListDeploymentsResponse)(nil),    // 1: honua.gitops.v1.ListDeploymentsResponse
-	(*GetDeploymentRequest)(nil),       // 2: honua.gitops.v1.GetDeploymentRequest
-	(*GetDeploymentResponse)(nil),      // 3: honua.gitops.v1.GetDeploymentResponse
-	(*WatchDeploymentsRequest)(nil),    // 4: honua.gitops.v1.WatchDeploymentsRequest
-	(*WatchDeploymentsResponse)(nil),   // 5: honua.gitops.v1.WatchDeploymentsResponse
-	(*PlanDeploymentRequest)(nil),      // 6: honua.gitops.v1.PlanDeploymentRequest
-	(*PlanDeploymentResponse)(nil),     // 7: honua.gitops.v1.PlanDeploymentResponse
-	(*PassedVersion)(nil),              // 8: honua.gitops.v1.PassedVersion
-	(*ChangedValue)(nil),               // 9: honua.gitops.v1.ChangedValue
-	(*PlannedCommit)(nil),              // 10: honua.gitops.v1.PlannedCommit
-	(*FileDifference)(nil),             // 11: honua.gitops.v1.FileDifference
-	(*ApproveDeploymentRequest)(nil),   // 12: honua.gitops.v1.ApproveDeploymentRequest
-	(*ApproveDeploymentResponse)(nil),  // 13: honua.gitops.v1.ApproveDeploymentResponse
-	(*RejectDeploymentRequest)(nil),    // 14: honua.gitops.v1.RejectDeploymentRequest
-	(*RejectDeploymentResponse)(nil),   // 15: honua.gitops.v1.RejectDeploymentResponse
-	(*CancelDeploymentRequest)(nil),    // 16: honua.gitops.v1.CancelDeploymentRequest
-	(*CancelDeploymentResponse)(nil),   // 17: honua.gitops.v1.CancelDeploymentResponse
-	(*RetryDeploymentRequest)(nil),     // 18: honua.gitops.v1.RetryDeploymentRequest
-	(*RetryDeploymentResponse)(nil),    // 19: honua.gitops.v1.RetryDeploymentResponse
-	(*RollbackDeploymentRequest)(nil),  // 20: honua.gitops.v1.RollbackDeploymentRequest
-	(*RollbackDeploymentResponse)(nil), // 21: honua.gitops.v1.RollbackDeploymentResponse
-	(*OpenDataSourceRequest)(nil),      // 22: honua.gitops.v1.OpenDataSourceRequest
-	(*OpenDataSourceResponse)(nil),     // 23: honua.gitops.v1.OpenDataSourceResponse
-	(Consistency)(0),                   // 24: honua.gitops.v1.Consistency
-	(*Deployment)(nil),                 // 25: honua.gitops.v1.Deployment
-	(*AuditRecord)(nil),                // 26: honua.gitops.v1.AuditRecord
-	(*DataTransfer)(nil),               // 27: honua.gitops.v1.DataTransfer
-	(*Plan)(nil),                       // 28: honua.gitops.v1.Plan
-	(*Activation)(nil),                 // 29: honua.gitops.v1.Activation
+	(*ListDeploymentsRequest)(nil),      // 0: honua.gitops.v1.ListDeploymentsRequest
+	(*ListDeploymentsResponse)(nil),     // 1: honua.gitops.v1.ListDeploymentsResponse
+	(*GetDeploymentRequest)(nil),        // 2: honua.gitops.v1.GetDeploymentRequest
+	(*GetDeploymentResponse)(nil),       // 3: honua.gitops.v1.GetDeploymentResponse
+	(*WatchDeploymentsRequest)(nil),     // 4: honua.gitops.v1.WatchDeploymentsRequest
+	(*WatchDeploymentsResponse)(nil),    // 5: honua.gitops.v1.WatchDeploymentsResponse
+	(*PlanDeploymentRequest)(nil),       // 6: honua.gitops.v1.PlanDeploymentRequest
+	(*PlanDeploymentResponse)(nil),      // 7: honua.gitops.v1.PlanDeploymentResponse
+	(*PassedVersion)(nil),               // 8: honua.gitops.v1.PassedVersion
+	(*ChangedValue)(nil),                // 9: honua.gitops.v1.ChangedValue
+	(*PlannedCommit)(nil),               // 10: honua.gitops.v1.PlannedCommit
+	(*FileDifference)(nil),              // 11: honua.gitops.v1.FileDifference
+	(*ApproveDeploymentRequest)(nil),    // 12: honua.gitops.v1.ApproveDeploymentRequest
+	(*ApproveDeploymentResponse)(nil),   // 13: honua.gitops.v1.ApproveDeploymentResponse
+	(*RejectDeploymentRequest)(nil),     // 14: honua.gitops.v1.RejectDeploymentRequest
+	(*RejectDeploymentResponse)(nil),    // 15: honua.gitops.v1.RejectDeploymentResponse
+	(*UnapproveDeploymentRequest)(nil),  // 16: honua.gitops.v1.UnapproveDeploymentRequest
+	(*UnapproveDeploymentResponse)(nil), // 17: honua.gitops.v1.UnapproveDeploymentResponse
+	(*CancelDeploymentRequest)(nil),     // 18: honua.gitops.v1.CancelDeploymentRequest
+	(*CancelDeploymentResponse)(nil),    // 19: honua.gitops.v1.CancelDeploymentResponse
+	(*RetryDeploymentRequest)(nil),      // 20: honua.gitops.v1.RetryDeploymentRequest
+	(*RetryDeploymentResponse)(nil),     // 21: honua.gitops.v1.RetryDeploymentResponse
+	(*RollbackDeploymentRequest)(nil),   // 22: honua.gitops.v1.RollbackDeploymentRequest
+	(*RollbackDeploymentResponse)(nil),  // 23: honua.gitops.v1.RollbackDeploymentResponse
+	(*OpenDataSourceRequest)(nil),       // 24: honua.gitops.v1.OpenDataSourceRequest
+	(*OpenDataSourceResponse)(nil),      // 25: honua.gitops.v1.OpenDataSourceResponse
+	(Consistency)(0),                    // 26: honua.gitops.v1.Consistency
+	(DeploymentState)(0),                // 27: honua.gitops.v1.DeploymentState
+	(*Deployment)(nil),                  // 28: honua.gitops.v1.Deployment
+	(*AuditRecord)(nil),                 // 29: honua.gitops.v1.AuditRecord
+	(*DataTransfer)(nil),                // 30: honua.gitops.v1.DataTransfer
+	(*Plan)(nil),                        // 31: honua.gitops.v1.Plan
+	(*Activation)(nil),                  // 32: honua.gitops.v1.Activation
 }
 var file_honua_gitops_v1_deployment_service_proto_depIdxs = []int32{
-	24, // 0: honua.gitops.v1.ListDeploymentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	25, // 1: honua.gitops.v1.ListDeploymentsResponse.deployments:type_name -> honua.gitops.v1.Deployment
-	24, // 2: honua.gitops.v1.GetDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	25, // 3: honua.gitops.v1.GetDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	25, // 4: honua.gitops.v1.WatchDeploymentsResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	26, // 5: honua.gitops.v1.WatchDeploymentsResponse.event:type_name -> honua.gitops.v1.AuditRecord
-	27, // 6: honua.gitops.v1.WatchDeploymentsResponse.transfer:type_name -> honua.gitops.v1.DataTransfer
-	24, // 7: honua.gitops.v1.PlanDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	28, // 8: honua.gitops.v1.PlanDeploymentResponse.plan:type_name -> honua.gitops.v1.Plan
-	25, // 9: honua.gitops.v1.PlanDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	11, // 10: honua.gitops.v1.PlanDeploymentResponse.files:type_name -> honua.gitops.v1.FileDifference
-	29, // 11: honua.gitops.v1.PlanDeploymentResponse.replaces:type_name -> honua.gitops.v1.Activation
-	9,  // 12: honua.gitops.v1.PlanDeploymentResponse.values:type_name -> honua.gitops.v1.ChangedValue
-	10, // 13: honua.gitops.v1.PlanDeploymentResponse.commits:type_name -> honua.gitops.v1.PlannedCommit
-	8,  // 14: honua.gitops.v1.PlanDeploymentResponse.passed_over:type_name -> honua.gitops.v1.PassedVersion
-	25, // 15: honua.gitops.v1.ApproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	25, // 16: honua.gitops.v1.RejectDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	25, // 17: honua.gitops.v1.CancelDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	25, // 18: honua.gitops.v1.RetryDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	25, // 19: honua.gitops.v1.RollbackDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	0,  // 20: honua.gitops.v1.DeploymentService.ListDeployments:input_type -> honua.gitops.v1.ListDeploymentsRequest
-	2,  // 21: honua.gitops.v1.DeploymentService.GetDeployment:input_type -> honua.gitops.v1.GetDeploymentRequest
-	4,  // 22: honua.gitops.v1.DeploymentService.WatchDeployments:input_type -> honua.gitops.v1.WatchDeploymentsRequest
-	6,  // 23: honua.gitops.v1.DeploymentService.PlanDeployment:input_type -> honua.gitops.v1.PlanDeploymentRequest
-	12, // 24: honua.gitops.v1.DeploymentService.ApproveDeployment:input_type -> honua.gitops.v1.ApproveDeploymentRequest
-	14, // 25: honua.gitops.v1.DeploymentService.RejectDeployment:input_type -> honua.gitops.v1.RejectDeploymentRequest
-	16, // 26: honua.gitops.v1.DeploymentService.CancelDeployment:input_type -> honua.gitops.v1.CancelDeploymentRequest
-	18, // 27: honua.gitops.v1.DeploymentService.RetryDeployment:input_type -> honua.gitops.v1.RetryDeploymentRequest
-	20, // 28: honua.gitops.v1.DeploymentService.RollbackDeployment:input_type -> honua.gitops.v1.RollbackDeploymentRequest
-	22, // 29: honua.gitops.v1.DeploymentService.OpenDataSource:input_type -> honua.gitops.v1.OpenDataSourceRequest
-	1,  // 30: honua.gitops.v1.DeploymentService.ListDeployments:output_type -> honua.gitops.v1.ListDeploymentsResponse
-	3,  // 31: honua.gitops.v1.DeploymentService.GetDeployment:output_type -> honua.gitops.v1.GetDeploymentResponse
-	5,  // 32: honua.gitops.v1.DeploymentService.WatchDeployments:output_type -> honua.gitops.v1.WatchDeploymentsResponse
-	7,  // 33: honua.gitops.v1.DeploymentService.PlanDeployment:output_type -> honua.gitops.v1.PlanDeploymentResponse
-	13, // 34: honua.gitops.v1.DeploymentService.ApproveDeployment:output_type -> honua.gitops.v1.ApproveDeploymentResponse
-	15, // 35: honua.gitops.v1.DeploymentService.RejectDeployment:output_type -> honua.gitops.v1.RejectDeploymentResponse
-	17, // 36: honua.gitops.v1.DeploymentService.CancelDeployment:output_type -> honua.gitops.v1.CancelDeploymentResponse
-	19, // 37: honua.gitops.v1.DeploymentService.RetryDeployment:output_type -> honua.gitops.v1.RetryDeploymentResponse
-	21, // 38: honua.gitops.v1.DeploymentService.RollbackDeployment:output_type -> honua.gitops.v1.RollbackDeploymentResponse
-	23, // 39: honua.gitops.v1.DeploymentService.OpenDataSource:output_type -> honua.gitops.v1.OpenDataSourceResponse
-	30, // [30:40] is the sub-list for method output_type
-	20, // [20:30] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	26, // 0: honua.gitops.v1.ListDeploymentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	27, // 1: honua.gitops.v1.ListDeploymentsRequest.states:type_name -> honua.gitops.v1.DeploymentState
+	28, // 2: honua.gitops.v1.ListDeploymentsResponse.deployments:type_name -> honua.gitops.v1.Deployment
+	26, // 3: honua.gitops.v1.GetDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	28, // 4: honua.gitops.v1.GetDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	28, // 5: honua.gitops.v1.WatchDeploymentsResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	29, // 6: honua.gitops.v1.WatchDeploymentsResponse.event:type_name -> honua.gitops.v1.AuditRecord
+	30, // 7: honua.gitops.v1.WatchDeploymentsResponse.transfer:type_name -> honua.gitops.v1.DataTransfer
+	26, // 8: honua.gitops.v1.PlanDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	31, // 9: honua.gitops.v1.PlanDeploymentResponse.plan:type_name -> honua.gitops.v1.Plan
+	28, // 10: honua.gitops.v1.PlanDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	11, // 11: honua.gitops.v1.PlanDeploymentResponse.files:type_name -> honua.gitops.v1.FileDifference
+	32, // 12: honua.gitops.v1.PlanDeploymentResponse.replaces:type_name -> honua.gitops.v1.Activation
+	9,  // 13: honua.gitops.v1.PlanDeploymentResponse.values:type_name -> honua.gitops.v1.ChangedValue
+	10, // 14: honua.gitops.v1.PlanDeploymentResponse.commits:type_name -> honua.gitops.v1.PlannedCommit
+	8,  // 15: honua.gitops.v1.PlanDeploymentResponse.passed_over:type_name -> honua.gitops.v1.PassedVersion
+	28, // 16: honua.gitops.v1.ApproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	28, // 17: honua.gitops.v1.RejectDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	28, // 18: honua.gitops.v1.UnapproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	28, // 19: honua.gitops.v1.CancelDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	28, // 20: honua.gitops.v1.RetryDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	28, // 21: honua.gitops.v1.RollbackDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	0,  // 22: honua.gitops.v1.DeploymentService.ListDeployments:input_type -> honua.gitops.v1.ListDeploymentsRequest
+	2,  // 23: honua.gitops.v1.DeploymentService.GetDeployment:input_type -> honua.gitops.v1.GetDeploymentRequest
+	4,  // 24: honua.gitops.v1.DeploymentService.WatchDeployments:input_type -> honua.gitops.v1.WatchDeploymentsRequest
+	6,  // 25: honua.gitops.v1.DeploymentService.PlanDeployment:input_type -> honua.gitops.v1.PlanDeploymentRequest
+	12, // 26: honua.gitops.v1.DeploymentService.ApproveDeployment:input_type -> honua.gitops.v1.ApproveDeploymentRequest
+	14, // 27: honua.gitops.v1.DeploymentService.RejectDeployment:input_type -> honua.gitops.v1.RejectDeploymentRequest
+	16, // 28: honua.gitops.v1.DeploymentService.UnapproveDeployment:input_type -> honua.gitops.v1.UnapproveDeploymentRequest
+	18, // 29: honua.gitops.v1.DeploymentService.CancelDeployment:input_type -> honua.gitops.v1.CancelDeploymentRequest
+	20, // 30: honua.gitops.v1.DeploymentService.RetryDeployment:input_type -> honua.gitops.v1.RetryDeploymentRequest
+	22, // 31: honua.gitops.v1.DeploymentService.RollbackDeployment:input_type -> honua.gitops.v1.RollbackDeploymentRequest
+	24, // 32: honua.gitops.v1.DeploymentService.OpenDataSource:input_type -> honua.gitops.v1.OpenDataSourceRequest
+	1,  // 33: honua.gitops.v1.DeploymentService.ListDeployments:output_type -> honua.gitops.v1.ListDeploymentsResponse
+	3,  // 34: honua.gitops.v1.DeploymentService.GetDeployment:output_type -> honua.gitops.v1.GetDeploymentResponse
+	5,  // 35: honua.gitops.v1.DeploymentService.WatchDeployments:output_type -> honua.gitops.v1.WatchDeploymentsResponse
+	7,  // 36: honua.gitops.v1.DeploymentService.PlanDeployment:output_type -> honua.gitops.v1.PlanDeploymentResponse
+	13, // 37: honua.gitops.v1.DeploymentService.ApproveDeployment:output_type -> honua.gitops.v1.ApproveDeploymentResponse
+	15, // 38: honua.gitops.v1.DeploymentService.RejectDeployment:output_type -> honua.gitops.v1.RejectDeploymentResponse
+	17, // 39: honua.gitops.v1.DeploymentService.UnapproveDeployment:output_type -> honua.gitops.v1.UnapproveDeploymentResponse
+	19, // 40: honua.gitops.v1.DeploymentService.CancelDeployment:output_type -> honua.gitops.v1.CancelDeploymentResponse
+	21, // 41: honua.gitops.v1.DeploymentService.RetryDeployment:output_type -> honua.gitops.v1.RetryDeploymentResponse
+	23, // 42: honua.gitops.v1.DeploymentService.RollbackDeployment:output_type -> honua.gitops.v1.RollbackDeploymentResponse
+	25, // 43: honua.gitops.v1.DeploymentService.OpenDataSource:output_type -> honua.gitops.v1.OpenDataSourceResponse
+	33, // [33:44] is the sub-list for method output_type
+	22, // [22:33] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_deployment_service_proto_init() }
@@ -2073,7 +2232,7 @@ func file_honua_gitops_v1_deployment_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_deployment_service_proto_rawDesc), len(file_honua_gitops_v1_deployment_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,16 +19,17 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	DeploymentService_ListDeployments_FullMethodName    = "/honua.gitops.v1.DeploymentService/ListDeployments"
-	DeploymentService_GetDeployment_FullMethodName      = "/honua.gitops.v1.DeploymentService/GetDeployment"
-	DeploymentService_WatchDeployments_FullMethodName   = "/honua.gitops.v1.DeploymentService/WatchDeployments"
-	DeploymentService_PlanDeployment_FullMethodName     = "/honua.gitops.v1.DeploymentService/PlanDeployment"
-	DeploymentService_ApproveDeployment_FullMethodName  = "/honua.gitops.v1.DeploymentService/ApproveDeployment"
-	DeploymentService_RejectDeployment_FullMethodName   = "/honua.gitops.v1.DeploymentService/RejectDeployment"
-	DeploymentService_CancelDeployment_FullMethodName   = "/honua.gitops.v1.DeploymentService/CancelDeployment"
-	DeploymentService_RetryDeployment_FullMethodName    = "/honua.gitops.v1.DeploymentService/RetryDeployment"
-	DeploymentService_RollbackDeployment_FullMethodName = "/honua.gitops.v1.DeploymentService/RollbackDeployment"
-	DeploymentService_OpenDataSource_FullMethodName     = "/honua.gitops.v1.DeploymentService/OpenDataSource"
+	DeploymentService_ListDeployments_FullMethodName     = "/honua.gitops.v1.DeploymentService/ListDeployments"
+	DeploymentService_GetDeployment_FullMethodName       = "/honua.gitops.v1.DeploymentService/GetDeployment"
+	DeploymentService_WatchDeployments_FullMethodName    = "/honua.gitops.v1.DeploymentService/WatchDeployments"
+	DeploymentService_PlanDeployment_FullMethodName      = "/honua.gitops.v1.DeploymentService/PlanDeployment"
+	DeploymentService_ApproveDeployment_FullMethodName   = "/honua.gitops.v1.DeploymentService/ApproveDeployment"
+	DeploymentService_RejectDeployment_FullMethodName    = "/honua.gitops.v1.DeploymentService/RejectDeployment"
+	DeploymentService_UnapproveDeployment_FullMethodName = "/honua.gitops.v1.DeploymentService/UnapproveDeployment"
+	DeploymentService_CancelDeployment_FullMethodName    = "/honua.gitops.v1.DeploymentService/CancelDeployment"
+	DeploymentService_RetryDeployment_FullMethodName     = "/honua.gitops.v1.DeploymentService/RetryDeployment"
+	DeploymentService_RollbackDeployment_FullMethodName  = "/honua.gitops.v1.DeploymentService/RollbackDeployment"
+	DeploymentService_OpenDataSource_FullMethodName      = "/honua.gitops.v1.DeploymentService/OpenDataSource"
 )
 
 // DeploymentServiceClient is the client API for DeploymentService service.
@@ -50,6 +51,8 @@ type DeploymentServiceClient interface {
 	ApproveDeployment(ctx context.Context, in *ApproveDeploymentRequest, opts ...grpc.CallOption) (*ApproveDeploymentResponse, error)
 	// RejectDeployment fails a deployment that awaits approval and holds its digest.
 	RejectDeployment(ctx context.Context, in *RejectDeploymentRequest, opts ...grpc.CallOption) (*RejectDeploymentResponse, error)
+	// UnapproveDeployment takes back the caller's approval of a deployment that has not begun.
+	UnapproveDeployment(ctx context.Context, in *UnapproveDeploymentRequest, opts ...grpc.CallOption) (*UnapproveDeploymentResponse, error)
 	// CancelDeployment fails a deployment that has not been activated.
 	CancelDeployment(ctx context.Context, in *CancelDeploymentRequest, opts ...grpc.CallOption) (*CancelDeploymentResponse, error)
 	// RetryDeployment begins a failed or rolled back deployment again and lifts its hold.
@@ -138,6 +141,16 @@ func (c *deploymentServiceClient) RejectDeployment(ctx context.Context, in *Reje
 	return out, nil
 }
 
+func (c *deploymentServiceClient) UnapproveDeployment(ctx context.Context, in *UnapproveDeploymentRequest, opts ...grpc.CallOption) (*UnapproveDeploymentResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UnapproveDeploymentResponse)
+	err := c.cc.Invoke(ctx, DeploymentService_UnapproveDeployment_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *deploymentServiceClient) CancelDeployment(ctx context.Context, in *CancelDeploymentRequest, opts ...grpc.CallOption) (*CancelDeploymentResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CancelDeploymentResponse)
@@ -197,6 +210,8 @@ type DeploymentServiceServer interface {
 	ApproveDeployment(context.Context, *ApproveDeploymentRequest) (*ApproveDeploymentResponse, error)
 	// RejectDeployment fails a deployment that awaits approval and holds its digest.
 	RejectDeployment(context.Context, *RejectDeploymentRequest) (*RejectDeploymentResponse, error)
+	// UnapproveDeployment takes back the caller's approval of a deployment that has not begun.
+	UnapproveDeployment(context.Context, *UnapproveDeploymentRequest) (*UnapproveDeploymentResponse, error)
 	// CancelDeployment fails a deployment that has not been activated.
 	CancelDeployment(context.Context, *CancelDeploymentRequest) (*CancelDeploymentResponse, error)
 	// RetryDeployment begins a failed or rolled back deployment again and lifts its hold.
@@ -233,6 +248,9 @@ func (UnimplementedDeploymentServiceServer) ApproveDeployment(context.Context, *
 }
 func (UnimplementedDeploymentServiceServer) RejectDeployment(context.Context, *RejectDeploymentRequest) (*RejectDeploymentResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RejectDeployment not implemented")
+}
+func (UnimplementedDeploymentServiceServer) UnapproveDeployment(context.Context, *UnapproveDeploymentRequest) (*UnapproveDeploymentResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method UnapproveDeployment not implemented")
 }
 func (UnimplementedDeploymentServiceServer) CancelDeployment(context.Context, *CancelDeploymentRequest) (*CancelDeploymentResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CancelDeployment not implemented")
@@ -368,6 +386,24 @@ func _DeploymentService_RejectDeployment_Handler(srv interface{}, ctx context.Co
 	return interceptor(ctx, in, info, handler)
 }
 
+func _DeploymentService_UnapproveDeployment_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UnapproveDeploymentRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DeploymentServiceServer).UnapproveDeployment(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: DeploymentService_UnapproveDeployment_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DeploymentServiceServer).UnapproveDeployment(ctx, req.(*UnapproveDeploymentRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _DeploymentService_CancelDeployment_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CancelDeploymentRequest)
 	if err := dec(in); err != nil {
@@ -466,6 +502,10 @@ var DeploymentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RejectDeployment",
 			Handler:    _DeploymentService_RejectDeployment_Handler,
+		},
+		{
+			MethodName: "UnapproveDeployment",
+			Handler:    _DeploymentService_UnapproveDeployment_Handler,
 		},
 		{
 			MethodName: "CancelDeployment",

@@ -1147,8 +1147,7 @@ type ResumeEnvironmentRequest struct {
 	All         bool                   `protobuf:"varint,3,opt,name=all,proto3" json:"all,omitempty"`
 	Reason      string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Actor       string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
-	// End the pauses of other people too. Without it, a caller who has a pause, or had one within the last day, ends only
-	// their own.
+	// End the pauses of other people too. Without it, only the caller's own pause ends, and one that nobody owns.
 	Force         bool `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1232,6 +1231,8 @@ type ResumeEnvironmentResponse struct {
 	AppliedIndex uint64                 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	// The people whose pauses the call has ended.
 	EndedPausesOf []string `protobuf:"bytes,3,rep,name=ended_pauses_of,json=endedPausesOf,proto3" json:"ended_pauses_of,omitempty"`
+	// The pause of all environments, if there is one.
+	Freeze        *Pause `protobuf:"bytes,4,opt,name=freeze,proto3" json:"freeze,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1283,6 +1284,13 @@ func (x *ResumeEnvironmentResponse) GetAppliedIndex() uint64 {
 func (x *ResumeEnvironmentResponse) GetEndedPausesOf() []string {
 	if x != nil {
 		return x.EndedPausesOf
+	}
+	return nil
+}
+
+func (x *ResumeEnvironmentResponse) GetFreeze() *Pause {
+	if x != nil {
+		return x.Freeze
 	}
 	return nil
 }
@@ -1694,11 +1702,12 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\x03all\x18\x03 \x01(\bR\x03all\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x05 \x01(\tR\x05actor\x12\x14\n" +
-	"\x05force\x18\x06 \x01(\bR\x05force\"\xa8\x01\n" +
+	"\x05force\x18\x06 \x01(\bR\x05force\"\xd8\x01\n" +
 	"\x19ResumeEnvironmentResponse\x12>\n" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12&\n" +
-	"\x0fended_pauses_of\x18\x03 \x03(\tR\rendedPausesOf\"\x96\x02\n" +
+	"\x0fended_pauses_of\x18\x03 \x03(\tR\rendedPausesOf\x12.\n" +
+	"\x06freeze\x18\x04 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\x96\x02\n" +
 	"\x18ImportEnvironmentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
@@ -1804,32 +1813,33 @@ var file_honua_gitops_v1_environment_service_proto_depIdxs = []int32{
 	29, // 17: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
 	23, // 18: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
 	23, // 19: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	25, // 20: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
-	23, // 21: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	23, // 22: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
-	0,  // 23: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
-	2,  // 24: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
-	10, // 25: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
-	12, // 26: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
-	14, // 27: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
-	16, // 28: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
-	18, // 29: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
-	7,  // 30: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
-	20, // 31: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
-	1,  // 32: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
-	3,  // 33: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
-	11, // 34: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
-	13, // 35: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
-	15, // 36: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
-	17, // 37: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
-	19, // 38: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
-	8,  // 39: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
-	21, // 40: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
-	32, // [32:41] is the sub-list for method output_type
-	23, // [23:32] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	24, // 20: honua.gitops.v1.ResumeEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
+	25, // 21: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
+	23, // 22: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	23, // 23: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
+	0,  // 24: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
+	2,  // 25: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
+	10, // 26: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
+	12, // 27: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
+	14, // 28: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
+	16, // 29: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
+	18, // 30: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
+	7,  // 31: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
+	20, // 32: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
+	1,  // 33: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
+	3,  // 34: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
+	11, // 35: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
+	13, // 36: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
+	15, // 37: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
+	17, // 38: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
+	19, // 39: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
+	8,  // 40: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
+	21, // 41: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
+	33, // [33:42] is the sub-list for method output_type
+	24, // [24:33] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_environment_service_proto_init() }

@@ -1800,6 +1800,8 @@ type EnvironmentRecord struct {
 	PrivateUntilResume bool                   `protobuf:"varint,59,opt,name=private_until_resume,json=privateUntilResume,proto3" json:"private_until_resume,omitempty"`
 	ComparedHead       string                 `protobuf:"bytes,60,opt,name=compared_head,json=comparedHead,proto3" json:"compared_head,omitempty"`
 	Upgraded           bool                   `protobuf:"varint,61,opt,name=upgraded,proto3" json:"upgraded,omitempty"`
+	LayerHolds         []*LayerHoldRecord     `protobuf:"bytes,62,rep,name=layer_holds,json=layerHolds,proto3" json:"layer_holds,omitempty"`
+	HoldsRevision      uint64                 `protobuf:"varint,63,opt,name=holds_revision,json=holdsRevision,proto3" json:"holds_revision,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2175,6 +2177,20 @@ func (x *EnvironmentRecord) GetUpgraded() bool {
 		return x.Upgraded
 	}
 	return false
+}
+
+func (x *EnvironmentRecord) GetLayerHolds() []*LayerHoldRecord {
+	if x != nil {
+		return x.LayerHolds
+	}
+	return nil
+}
+
+func (x *EnvironmentRecord) GetHoldsRevision() uint64 {
+	if x != nil {
+		return x.HoldsRevision
+	}
+	return 0
 }
 
 // WithdrawalRecord has the digests of layers that one rollback withdrew, and that were not served since. From format 12 on.
@@ -3622,6 +3638,11 @@ type DeploymentRecord struct {
 	Form                string                 `protobuf:"bytes,65,opt,name=form,proto3" json:"form,omitempty"`
 	DataRemoved         bool                   `protobuf:"varint,66,opt,name=data_removed,json=dataRemoved,proto3" json:"data_removed,omitempty"`
 	NewReading          bool                   `protobuf:"varint,67,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
+	Changes             []*LayerChangeRecord   `protobuf:"bytes,68,rep,name=changes,proto3" json:"changes,omitempty"`
+	Held                string                 `protobuf:"bytes,69,opt,name=held,proto3" json:"held,omitempty"`
+	HeldWhileWaiting    bool                   `protobuf:"varint,70,opt,name=held_while_waiting,json=heldWhileWaiting,proto3" json:"held_while_waiting,omitempty"`
+	Suspended           []*ApprovalRecord      `protobuf:"bytes,71,rep,name=suspended,proto3" json:"suspended,omitempty"`
+	Reverted            []string               `protobuf:"bytes,72,rep,name=reverted,proto3" json:"reverted,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -4125,6 +4146,41 @@ func (x *DeploymentRecord) GetNewReading() bool {
 	return false
 }
 
+func (x *DeploymentRecord) GetChanges() []*LayerChangeRecord {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+func (x *DeploymentRecord) GetHeld() string {
+	if x != nil {
+		return x.Held
+	}
+	return ""
+}
+
+func (x *DeploymentRecord) GetHeldWhileWaiting() bool {
+	if x != nil {
+		return x.HeldWhileWaiting
+	}
+	return false
+}
+
+func (x *DeploymentRecord) GetSuspended() []*ApprovalRecord {
+	if x != nil {
+		return x.Suspended
+	}
+	return nil
+}
+
+func (x *DeploymentRecord) GetReverted() []string {
+	if x != nil {
+		return x.Reverted
+	}
+	return nil
+}
+
 type SignatureRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
@@ -4265,6 +4321,7 @@ type BaseRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Activation    uint64                 `protobuf:"varint,1,opt,name=activation,proto3" json:"activation,omitempty"`
 	Digest        string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	Holds         uint64                 `protobuf:"varint,3,opt,name=holds,proto3" json:"holds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4311,6 +4368,13 @@ func (x *BaseRecord) GetDigest() string {
 		return x.Digest
 	}
 	return ""
+}
+
+func (x *BaseRecord) GetHolds() uint64 {
+	if x != nil {
+		return x.Holds
+	}
+	return 0
 }
 
 type ManifestRecord struct {
@@ -4894,6 +4958,7 @@ type ApprovalRecord struct {
 	Approver      string                 `protobuf:"bytes,1,opt,name=approver,proto3" json:"approver,omitempty"`
 	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`
 	Comment       string                 `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
+	Correction    string                 `protobuf:"bytes,4,opt,name=correction,proto3" json:"correction,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4945,6 +5010,13 @@ func (x *ApprovalRecord) GetAt() int64 {
 func (x *ApprovalRecord) GetComment() string {
 	if x != nil {
 		return x.Comment
+	}
+	return ""
+}
+
+func (x *ApprovalRecord) GetCorrection() string {
+	if x != nil {
+		return x.Correction
 	}
 	return ""
 }
@@ -5969,6 +6041,7 @@ type HoldRecord struct {
 	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	DeploymentId  string                 `protobuf:"bytes,5,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
 	Since         int64                  `protobuf:"varint,6,opt,name=since,proto3" json:"since,omitempty"`
+	HasLayers     bool                   `protobuf:"varint,7,opt,name=has_layers,json=hasLayers,proto3" json:"has_layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6045,6 +6118,197 @@ func (x *HoldRecord) GetSince() int64 {
 	return 0
 }
 
+func (x *HoldRecord) GetHasLayers() bool {
+	if x != nil {
+		return x.HasLayers
+	}
+	return false
+}
+
+type LayerChangeRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Sources       []string               `protobuf:"bytes,2,rep,name=sources,proto3" json:"sources,omitempty"`
+	NewSources    bool                   `protobuf:"varint,3,opt,name=new_sources,json=newSources,proto3" json:"new_sources,omitempty"`
+	Files         []string               `protobuf:"bytes,4,rep,name=files,proto3" json:"files,omitempty"`
+	FilesOnly     bool                   `protobuf:"varint,5,opt,name=files_only,json=filesOnly,proto3" json:"files_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerChangeRecord) Reset() {
+	*x = LayerChangeRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerChangeRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerChangeRecord) ProtoMessage() {}
+
+func (x *LayerChangeRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerChangeRecord.ProtoReflect.Descriptor instead.
+func (*LayerChangeRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *LayerChangeRecord) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *LayerChangeRecord) GetSources() []string {
+	if x != nil {
+		return x.Sources
+	}
+	return nil
+}
+
+func (x *LayerChangeRecord) GetNewSources() bool {
+	if x != nil {
+		return x.NewSources
+	}
+	return false
+}
+
+func (x *LayerChangeRecord) GetFiles() []string {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *LayerChangeRecord) GetFilesOnly() bool {
+	if x != nil {
+		return x.FilesOnly
+	}
+	return false
+}
+
+type LayerHoldRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Change        *LayerChangeRecord     `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	DeploymentId  string                 `protobuf:"bytes,3,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Actor         string                 `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
+	Message       string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Since         int64                  `protobuf:"varint,6,opt,name=since,proto3" json:"since,omitempty"`
+	Ordinal       uint64                 `protobuf:"varint,7,opt,name=ordinal,proto3" json:"ordinal,omitempty"`
+	Revision      uint64                 `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"`
+	Dormant       bool                   `protobuf:"varint,9,opt,name=dormant,proto3" json:"dormant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerHoldRecord) Reset() {
+	*x = LayerHoldRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerHoldRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerHoldRecord) ProtoMessage() {}
+
+func (x *LayerHoldRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerHoldRecord.ProtoReflect.Descriptor instead.
+func (*LayerHoldRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *LayerHoldRecord) GetChange() *LayerChangeRecord {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *LayerHoldRecord) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *LayerHoldRecord) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *LayerHoldRecord) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *LayerHoldRecord) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *LayerHoldRecord) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *LayerHoldRecord) GetOrdinal() uint64 {
+	if x != nil {
+		return x.Ordinal
+	}
+	return 0
+}
+
+func (x *LayerHoldRecord) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *LayerHoldRecord) GetDormant() bool {
+	if x != nil {
+		return x.Dormant
+	}
+	return false
+}
+
 type RequestRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -6060,7 +6324,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6072,7 +6336,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6085,7 +6349,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RequestRecord) GetId() string {
@@ -6153,7 +6417,7 @@ type ResultRecord struct {
 
 func (x *ResultRecord) Reset() {
 	*x = ResultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6165,7 +6429,7 @@ func (x *ResultRecord) String() string {
 func (*ResultRecord) ProtoMessage() {}
 
 func (x *ResultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6178,7 +6442,7 @@ func (x *ResultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRecord.ProtoReflect.Descriptor instead.
 func (*ResultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ResultRecord) GetIndex() uint64 {
@@ -6248,7 +6512,7 @@ type RefusalRecord struct {
 
 func (x *RefusalRecord) Reset() {
 	*x = RefusalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6260,7 +6524,7 @@ func (x *RefusalRecord) String() string {
 func (*RefusalRecord) ProtoMessage() {}
 
 func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6273,7 +6537,7 @@ func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalRecord.ProtoReflect.Descriptor instead.
 func (*RefusalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RefusalRecord) GetClass() string {
@@ -6318,7 +6582,7 @@ type AuditEntryRecord struct {
 
 func (x *AuditEntryRecord) Reset() {
 	*x = AuditEntryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6330,7 +6594,7 @@ func (x *AuditEntryRecord) String() string {
 func (*AuditEntryRecord) ProtoMessage() {}
 
 func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6343,7 +6607,7 @@ func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryRecord.ProtoReflect.Descriptor instead.
 func (*AuditEntryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AuditEntryRecord) GetSequence() uint64 {
@@ -6470,7 +6734,7 @@ type EventRecord struct {
 
 func (x *EventRecord) Reset() {
 	*x = EventRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6482,7 +6746,7 @@ func (x *EventRecord) String() string {
 func (*EventRecord) ProtoMessage() {}
 
 func (x *EventRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6495,7 +6759,7 @@ func (x *EventRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRecord.ProtoReflect.Descriptor instead.
 func (*EventRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *EventRecord) GetNumber() uint64 {
@@ -6709,7 +6973,7 @@ type CapturedTableRecord struct {
 
 func (x *CapturedTableRecord) Reset() {
 	*x = CapturedTableRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6721,7 +6985,7 @@ func (x *CapturedTableRecord) String() string {
 func (*CapturedTableRecord) ProtoMessage() {}
 
 func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6734,7 +6998,7 @@ func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTableRecord.ProtoReflect.Descriptor instead.
 func (*CapturedTableRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *CapturedTableRecord) GetEnvironment() string {
@@ -6986,7 +7250,7 @@ type ErasureEvidenceRecord struct {
 
 func (x *ErasureEvidenceRecord) Reset() {
 	*x = ErasureEvidenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6998,7 +7262,7 @@ func (x *ErasureEvidenceRecord) String() string {
 func (*ErasureEvidenceRecord) ProtoMessage() {}
 
 func (x *ErasureEvidenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7011,7 +7275,7 @@ func (x *ErasureEvidenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureEvidenceRecord.ProtoReflect.Descriptor instead.
 func (*ErasureEvidenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ErasureEvidenceRecord) GetFingerprint() uint32 {
@@ -7042,7 +7306,7 @@ type ErasureRecord struct {
 
 func (x *ErasureRecord) Reset() {
 	*x = ErasureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7054,7 +7318,7 @@ func (x *ErasureRecord) String() string {
 func (*ErasureRecord) ProtoMessage() {}
 
 func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7067,7 +7331,7 @@ func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureRecord.ProtoReflect.Descriptor instead.
 func (*ErasureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ErasureRecord) GetOrigin() string {
@@ -7117,7 +7381,7 @@ type TableUseRecord struct {
 
 func (x *TableUseRecord) Reset() {
 	*x = TableUseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7129,7 +7393,7 @@ func (x *TableUseRecord) String() string {
 func (*TableUseRecord) ProtoMessage() {}
 
 func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7142,7 +7406,7 @@ func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUseRecord.ProtoReflect.Descriptor instead.
 func (*TableUseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *TableUseRecord) GetCaptureId() string {
@@ -7208,7 +7472,7 @@ type CaptureRecord struct {
 
 func (x *CaptureRecord) Reset() {
 	*x = CaptureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7220,7 +7484,7 @@ func (x *CaptureRecord) String() string {
 func (*CaptureRecord) ProtoMessage() {}
 
 func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7233,7 +7497,7 @@ func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureRecord.ProtoReflect.Descriptor instead.
 func (*CaptureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *CaptureRecord) GetId() string {
@@ -7492,7 +7756,7 @@ type CaptureComparisonRecord struct {
 
 func (x *CaptureComparisonRecord) Reset() {
 	*x = CaptureComparisonRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7504,7 +7768,7 @@ func (x *CaptureComparisonRecord) String() string {
 func (*CaptureComparisonRecord) ProtoMessage() {}
 
 func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7517,7 +7781,7 @@ func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureComparisonRecord.ProtoReflect.Descriptor instead.
 func (*CaptureComparisonRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *CaptureComparisonRecord) GetRisk() RecordedRisk {
@@ -7646,7 +7910,7 @@ type OutageRecord struct {
 
 func (x *OutageRecord) Reset() {
 	*x = OutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7658,7 +7922,7 @@ func (x *OutageRecord) String() string {
 func (*OutageRecord) ProtoMessage() {}
 
 func (x *OutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7671,7 +7935,7 @@ func (x *OutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
 func (*OutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *OutageRecord) GetSubject() string {
@@ -7727,7 +7991,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7739,7 +8003,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7752,7 +8016,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -7877,7 +8141,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7889,7 +8153,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7902,7 +8166,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -7929,7 +8193,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7941,7 +8205,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7954,7 +8218,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -7981,7 +8245,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7993,7 +8257,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8006,7 +8270,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -8035,7 +8299,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8047,7 +8311,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8060,7 +8324,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -8101,7 +8365,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8113,7 +8377,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8126,7 +8390,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -8202,7 +8466,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8214,7 +8478,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8227,7 +8491,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -8255,7 +8519,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8267,7 +8531,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8280,7 +8544,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -8308,7 +8572,7 @@ type LayerTimesRecord struct {
 
 func (x *LayerTimesRecord) Reset() {
 	*x = LayerTimesRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8320,7 +8584,7 @@ func (x *LayerTimesRecord) String() string {
 func (*LayerTimesRecord) ProtoMessage() {}
 
 func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8333,7 +8597,7 @@ func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *LayerTimesRecord) GetEnvironment() string {
@@ -8360,7 +8624,7 @@ type LayerTimeRecord struct {
 
 func (x *LayerTimeRecord) Reset() {
 	*x = LayerTimeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8372,7 +8636,7 @@ func (x *LayerTimeRecord) String() string {
 func (*LayerTimeRecord) ProtoMessage() {}
 
 func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8385,7 +8649,7 @@ func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *LayerTimeRecord) GetFingerprint() uint64 {
@@ -8414,7 +8678,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8426,7 +8690,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8439,7 +8703,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -8479,7 +8743,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8491,7 +8755,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8504,7 +8768,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -8568,7 +8832,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8580,7 +8844,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8593,7 +8857,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -8632,7 +8896,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8644,7 +8908,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8657,7 +8921,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -8716,7 +8980,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8728,7 +8992,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8741,7 +9005,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -8780,7 +9044,7 @@ type ServingFaultRecord struct {
 
 func (x *ServingFaultRecord) Reset() {
 	*x = ServingFaultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8792,7 +9056,7 @@ func (x *ServingFaultRecord) String() string {
 func (*ServingFaultRecord) ProtoMessage() {}
 
 func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8805,7 +9069,7 @@ func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultRecord.ProtoReflect.Descriptor instead.
 func (*ServingFaultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ServingFaultRecord) GetEnvironment() string {
@@ -8865,7 +9129,7 @@ type LayerOutageRecord struct {
 
 func (x *LayerOutageRecord) Reset() {
 	*x = LayerOutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8877,7 +9141,7 @@ func (x *LayerOutageRecord) String() string {
 func (*LayerOutageRecord) ProtoMessage() {}
 
 func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8890,7 +9154,7 @@ func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerOutageRecord.ProtoReflect.Descriptor instead.
 func (*LayerOutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *LayerOutageRecord) GetLayer() string {
@@ -8956,7 +9220,7 @@ type LayerRowsRecord struct {
 
 func (x *LayerRowsRecord) Reset() {
 	*x = LayerRowsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8968,7 +9232,7 @@ func (x *LayerRowsRecord) String() string {
 func (*LayerRowsRecord) ProtoMessage() {}
 
 func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8981,7 +9245,7 @@ func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsRecord.ProtoReflect.Descriptor instead.
 func (*LayerRowsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *LayerRowsRecord) GetEnvironment() string {
@@ -9079,7 +9343,7 @@ type TableColumnsRecord struct {
 
 func (x *TableColumnsRecord) Reset() {
 	*x = TableColumnsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9091,7 +9355,7 @@ func (x *TableColumnsRecord) String() string {
 func (*TableColumnsRecord) ProtoMessage() {}
 
 func (x *TableColumnsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9104,7 +9368,7 @@ func (x *TableColumnsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableColumnsRecord.ProtoReflect.Descriptor instead.
 func (*TableColumnsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *TableColumnsRecord) GetTable() string {
@@ -9133,7 +9397,7 @@ type RowFindingRecord struct {
 
 func (x *RowFindingRecord) Reset() {
 	*x = RowFindingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9145,7 +9409,7 @@ func (x *RowFindingRecord) String() string {
 func (*RowFindingRecord) ProtoMessage() {}
 
 func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9158,7 +9422,7 @@ func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingRecord.ProtoReflect.Descriptor instead.
 func (*RowFindingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{82}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *RowFindingRecord) GetCode() string {
@@ -9193,7 +9457,7 @@ type RemovedNodeRecord struct {
 
 func (x *RemovedNodeRecord) Reset() {
 	*x = RemovedNodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9205,7 +9469,7 @@ func (x *RemovedNodeRecord) String() string {
 func (*RemovedNodeRecord) ProtoMessage() {}
 
 func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9218,7 +9482,7 @@ func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNodeRecord.ProtoReflect.Descriptor instead.
 func (*RemovedNodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{83}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *RemovedNodeRecord) GetId() string {
@@ -9353,7 +9617,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
 	"healthyFor\x12\x14\n" +
-	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\x94\x0f\n" +
+	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xfe\x0f\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\x1a\n" +
@@ -9409,7 +9673,10 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"awaitsHead\x120\n" +
 	"\x14private_until_resume\x18; \x01(\bR\x12privateUntilResume\x12#\n" +
 	"\rcompared_head\x18< \x01(\tR\fcomparedHead\x12\x1a\n" +
-	"\bupgraded\x18= \x01(\bR\bupgraded\"M\n" +
+	"\bupgraded\x18= \x01(\bR\bupgraded\x12A\n" +
+	"\vlayer_holds\x18> \x03(\v2 .honua.gitops.v1.LayerHoldRecordR\n" +
+	"layerHolds\x12%\n" +
+	"\x0eholds_revision\x18? \x01(\x04R\rholdsRevision\"M\n" +
 	"\x10WithdrawalRecord\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x14\n" +
 	"\x05forms\x18\x02 \x01(\fR\x05forms\"N\n" +
@@ -9519,7 +9786,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x02at\x18\a \x01(\x03R\x02at\"l\n" +
 	"\x0eRollbackRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x128\n" +
-	"\aoutcome\x18\x02 \x01(\v2\x1e.honua.gitops.v1.OutcomeRecordR\aoutcome\"\xc7\x13\n" +
+	"\aoutcome\x18\x02 \x01(\v2\x1e.honua.gitops.v1.OutcomeRecordR\aoutcome\"\xa2\x15\n" +
 	"\x10DeploymentRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12 \n" +
@@ -9598,7 +9865,12 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x04form\x18A \x01(\tR\x04form\x12!\n" +
 	"\fdata_removed\x18B \x01(\bR\vdataRemoved\x12\x1f\n" +
 	"\vnew_reading\x18C \x01(\bR\n" +
-	"newReading\"\x83\x01\n" +
+	"newReading\x12<\n" +
+	"\achanges\x18D \x03(\v2\".honua.gitops.v1.LayerChangeRecordR\achanges\x12\x12\n" +
+	"\x04held\x18E \x01(\tR\x04held\x12,\n" +
+	"\x12held_while_waiting\x18F \x01(\bR\x10heldWhileWaiting\x12=\n" +
+	"\tsuspended\x18G \x03(\v2\x1f.honua.gitops.v1.ApprovalRecordR\tsuspended\x12\x1a\n" +
+	"\breverted\x18H \x03(\tR\breverted\"\x83\x01\n" +
 	"\x0fSignatureRecord\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -9608,13 +9880,14 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eCrossingRecord\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
 	"\x06served\x18\x02 \x01(\x03R\x06served\x12\x1a\n" +
-	"\boriginal\x18\x03 \x01(\tR\boriginal\"D\n" +
+	"\boriginal\x18\x03 \x01(\tR\boriginal\"Z\n" +
 	"\n" +
 	"BaseRecord\x12\x1e\n" +
 	"\n" +
 	"activation\x18\x01 \x01(\x04R\n" +
 	"activation\x12\x16\n" +
-	"\x06digest\x18\x02 \x01(\tR\x06digest\"\xbc\x01\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
+	"\x05holds\x18\x03 \x01(\x04R\x05holds\"\xbc\x01\n" +
 	"\x0eManifestRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12@\n" +
@@ -9667,11 +9940,14 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x02to\x18\x02 \x01(\x0e2\x1e.honua.gitops.v1.RecordedStateR\x02to\x124\n" +
 	"\x05phase\x18\x03 \x01(\x0e2\x1e.honua.gitops.v1.RecordedPhaseR\x05phase\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x18\n" +
-	"\amessage\x18\x05 \x01(\tR\amessage\"V\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\"v\n" +
 	"\x0eApprovalRecord\x12\x1a\n" +
 	"\bapprover\x18\x01 \x01(\tR\bapprover\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x18\n" +
-	"\acomment\x18\x03 \x01(\tR\acomment\"\xb8\x03\n" +
+	"\acomment\x18\x03 \x01(\tR\acomment\x12\x1e\n" +
+	"\n" +
+	"correction\x18\x04 \x01(\tR\n" +
+	"correction\"\xb8\x03\n" +
 	"\x10ActivationRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x14\n" +
@@ -9777,7 +10053,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x16\n" +
 	"\x06digest\x18\x04 \x01(\tR\x06digest\x12\x18\n" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\"\xb1\x01\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\"\xd0\x01\n" +
 	"\n" +
 	"HoldRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
@@ -9785,7 +10061,27 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06commit\x18\x03 \x01(\tR\x06commit\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12#\n" +
 	"\rdeployment_id\x18\x05 \x01(\tR\fdeploymentId\x12\x14\n" +
-	"\x05since\x18\x06 \x01(\x03R\x05since\"\xcf\x01\n" +
+	"\x05since\x18\x06 \x01(\x03R\x05since\x12\x1d\n" +
+	"\n" +
+	"has_layers\x18\a \x01(\bR\thasLayers\"\x97\x01\n" +
+	"\x11LayerChangeRecord\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
+	"\asources\x18\x02 \x03(\tR\asources\x12\x1f\n" +
+	"\vnew_sources\x18\x03 \x01(\bR\n" +
+	"newSources\x12\x14\n" +
+	"\x05files\x18\x04 \x03(\tR\x05files\x12\x1d\n" +
+	"\n" +
+	"files_only\x18\x05 \x01(\bR\tfilesOnly\"\xa0\x02\n" +
+	"\x0fLayerHoldRecord\x12:\n" +
+	"\x06change\x18\x01 \x01(\v2\".honua.gitops.v1.LayerChangeRecordR\x06change\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12#\n" +
+	"\rdeployment_id\x18\x03 \x01(\tR\fdeploymentId\x12\x14\n" +
+	"\x05actor\x18\x04 \x01(\tR\x05actor\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x12\x14\n" +
+	"\x05since\x18\x06 \x01(\x03R\x05since\x12\x18\n" +
+	"\aordinal\x18\a \x01(\x04R\aordinal\x12\x1a\n" +
+	"\brevision\x18\b \x01(\x04R\brevision\x12\x18\n" +
+	"\adormant\x18\t \x01(\bR\adormant\"\xcf\x01\n" +
 	"\rRequestRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12\x1b\n" +
@@ -10224,7 +10520,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 86)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -10287,48 +10583,50 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*SettingsFileRecord)(nil),        // 58: honua.gitops.v1.SettingsFileRecord
 	(*ServedRecord)(nil),              // 59: honua.gitops.v1.ServedRecord
 	(*HoldRecord)(nil),                // 60: honua.gitops.v1.HoldRecord
-	(*RequestRecord)(nil),             // 61: honua.gitops.v1.RequestRecord
-	(*ResultRecord)(nil),              // 62: honua.gitops.v1.ResultRecord
-	(*RefusalRecord)(nil),             // 63: honua.gitops.v1.RefusalRecord
-	(*AuditEntryRecord)(nil),          // 64: honua.gitops.v1.AuditEntryRecord
-	(*EventRecord)(nil),               // 65: honua.gitops.v1.EventRecord
-	(*CapturedTableRecord)(nil),       // 66: honua.gitops.v1.CapturedTableRecord
-	(*ErasureEvidenceRecord)(nil),     // 67: honua.gitops.v1.ErasureEvidenceRecord
-	(*ErasureRecord)(nil),             // 68: honua.gitops.v1.ErasureRecord
-	(*TableUseRecord)(nil),            // 69: honua.gitops.v1.TableUseRecord
-	(*CaptureRecord)(nil),             // 70: honua.gitops.v1.CaptureRecord
-	(*CaptureComparisonRecord)(nil),   // 71: honua.gitops.v1.CaptureComparisonRecord
-	(*OutageRecord)(nil),              // 72: honua.gitops.v1.OutageRecord
-	(*DeliveryRecord)(nil),            // 73: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 74: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 75: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 76: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 77: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 78: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 79: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 80: honua.gitops.v1.RestrictionsRecord
-	(*LayerTimesRecord)(nil),          // 81: honua.gitops.v1.LayerTimesRecord
-	(*LayerTimeRecord)(nil),           // 82: honua.gitops.v1.LayerTimeRecord
-	(*DataCopyRecord)(nil),            // 83: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 84: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 85: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 86: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 87: honua.gitops.v1.BackupDataPart
-	(*ServingFaultRecord)(nil),        // 88: honua.gitops.v1.ServingFaultRecord
-	(*LayerOutageRecord)(nil),         // 89: honua.gitops.v1.LayerOutageRecord
-	(*LayerRowsRecord)(nil),           // 90: honua.gitops.v1.LayerRowsRecord
-	(*TableColumnsRecord)(nil),        // 91: honua.gitops.v1.TableColumnsRecord
-	(*RowFindingRecord)(nil),          // 92: honua.gitops.v1.RowFindingRecord
-	(*RemovedNodeRecord)(nil),         // 93: honua.gitops.v1.RemovedNodeRecord
-	nil,                               // 94: honua.gitops.v1.SettingsRecord.IdentitiesEntry
-	nil,                               // 95: honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	(*LayerChangeRecord)(nil),         // 61: honua.gitops.v1.LayerChangeRecord
+	(*LayerHoldRecord)(nil),           // 62: honua.gitops.v1.LayerHoldRecord
+	(*RequestRecord)(nil),             // 63: honua.gitops.v1.RequestRecord
+	(*ResultRecord)(nil),              // 64: honua.gitops.v1.ResultRecord
+	(*RefusalRecord)(nil),             // 65: honua.gitops.v1.RefusalRecord
+	(*AuditEntryRecord)(nil),          // 66: honua.gitops.v1.AuditEntryRecord
+	(*EventRecord)(nil),               // 67: honua.gitops.v1.EventRecord
+	(*CapturedTableRecord)(nil),       // 68: honua.gitops.v1.CapturedTableRecord
+	(*ErasureEvidenceRecord)(nil),     // 69: honua.gitops.v1.ErasureEvidenceRecord
+	(*ErasureRecord)(nil),             // 70: honua.gitops.v1.ErasureRecord
+	(*TableUseRecord)(nil),            // 71: honua.gitops.v1.TableUseRecord
+	(*CaptureRecord)(nil),             // 72: honua.gitops.v1.CaptureRecord
+	(*CaptureComparisonRecord)(nil),   // 73: honua.gitops.v1.CaptureComparisonRecord
+	(*OutageRecord)(nil),              // 74: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 75: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 76: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 77: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 78: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 79: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 80: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 81: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 82: honua.gitops.v1.RestrictionsRecord
+	(*LayerTimesRecord)(nil),          // 83: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 84: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 85: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 86: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 87: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 88: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 89: honua.gitops.v1.BackupDataPart
+	(*ServingFaultRecord)(nil),        // 90: honua.gitops.v1.ServingFaultRecord
+	(*LayerOutageRecord)(nil),         // 91: honua.gitops.v1.LayerOutageRecord
+	(*LayerRowsRecord)(nil),           // 92: honua.gitops.v1.LayerRowsRecord
+	(*TableColumnsRecord)(nil),        // 93: honua.gitops.v1.TableColumnsRecord
+	(*RowFindingRecord)(nil),          // 94: honua.gitops.v1.RowFindingRecord
+	(*RemovedNodeRecord)(nil),         // 95: honua.gitops.v1.RemovedNodeRecord
+	nil,                               // 96: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	nil,                               // 97: honua.gitops.v1.SettingsFileRecord.ChangesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	13, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	31, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	21, // 2: honua.gitops.v1.MetaRecord.ended_freezes:type_name -> honua.gitops.v1.EndedPausesRecord
 	15, // 3: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	94, // 4: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	96, // 4: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	14, // 5: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	17, // 6: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	16, // 7: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -10342,83 +10640,87 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	27, // 15: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
 	26, // 16: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
 	25, // 17: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
-	89, // 18: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
+	91, // 18: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
 	21, // 19: honua.gitops.v1.EnvironmentRecord.ended_pauses:type_name -> honua.gitops.v1.EndedPausesRecord
 	20, // 20: honua.gitops.v1.EnvironmentRecord.withdrawals:type_name -> honua.gitops.v1.WithdrawalRecord
-	22, // 21: honua.gitops.v1.EndedPausesRecord.pauses:type_name -> honua.gitops.v1.EndedPauseRecord
-	24, // 22: honua.gitops.v1.CommitGraphRecord.branch:type_name -> honua.gitops.v1.CommitRecord
-	24, // 23: honua.gitops.v1.CommitGraphRecord.detached:type_name -> honua.gitops.v1.CommitRecord
-	28, // 24: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
-	28, // 25: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
-	5,  // 26: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	17, // 27: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	30, // 28: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
-	17, // 29: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	32, // 30: honua.gitops.v1.PauseRecord.all:type_name -> honua.gitops.v1.PauseListRecord
-	33, // 31: honua.gitops.v1.PauseListRecord.pauses:type_name -> honua.gitops.v1.OwnPauseRecord
-	5,  // 32: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	2,  // 33: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	50, // 34: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	35, // 35: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	86, // 36: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	6,  // 37: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
-	6,  // 38: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
-	5,  // 39: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	36, // 40: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
-	48, // 41: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
-	4,  // 42: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	1,  // 43: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
-	2,  // 44: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	3,  // 45: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	49, // 46: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
-	17, // 47: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	17, // 48: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	50, // 49: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	39, // 50: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
-	35, // 51: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	40, // 52: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	41, // 53: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	46, // 54: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
-	4,  // 55: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
-	43, // 56: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	45, // 57: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	47, // 58: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
-	1,  // 59: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 60: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 61: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 62: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	83, // 63: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	59, // 64: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	88, // 65: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
-	95, // 66: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
-	62, // 67: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	63, // 68: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 69: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 70: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	69, // 71: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
-	69, // 72: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
-	67, // 73: honua.gitops.v1.CapturedTableRecord.evidence:type_name -> honua.gitops.v1.ErasureEvidenceRecord
-	8,  // 74: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
-	71, // 75: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
-	50, // 76: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	4,  // 77: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	74, // 78: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	65, // 79: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	75, // 80: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	76, // 81: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	65, // 82: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	79, // 83: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	9,  // 84: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	82, // 85: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	85, // 86: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	86, // 87: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	92, // 88: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
-	91, // 89: honua.gitops.v1.LayerRowsRecord.fixed_columns:type_name -> honua.gitops.v1.TableColumnsRecord
-	90, // [90:90] is the sub-list for method output_type
-	90, // [90:90] is the sub-list for method input_type
-	90, // [90:90] is the sub-list for extension type_name
-	90, // [90:90] is the sub-list for extension extendee
-	0,  // [0:90] is the sub-list for field type_name
+	62, // 21: honua.gitops.v1.EnvironmentRecord.layer_holds:type_name -> honua.gitops.v1.LayerHoldRecord
+	22, // 22: honua.gitops.v1.EndedPausesRecord.pauses:type_name -> honua.gitops.v1.EndedPauseRecord
+	24, // 23: honua.gitops.v1.CommitGraphRecord.branch:type_name -> honua.gitops.v1.CommitRecord
+	24, // 24: honua.gitops.v1.CommitGraphRecord.detached:type_name -> honua.gitops.v1.CommitRecord
+	28, // 25: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
+	28, // 26: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
+	5,  // 27: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	17, // 28: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	30, // 29: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
+	17, // 30: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	32, // 31: honua.gitops.v1.PauseRecord.all:type_name -> honua.gitops.v1.PauseListRecord
+	33, // 32: honua.gitops.v1.PauseListRecord.pauses:type_name -> honua.gitops.v1.OwnPauseRecord
+	5,  // 33: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	2,  // 34: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	50, // 35: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	35, // 36: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	88, // 37: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	6,  // 38: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
+	6,  // 39: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
+	5,  // 40: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	36, // 41: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	48, // 42: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	4,  // 43: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	1,  // 44: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
+	2,  // 45: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	3,  // 46: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
+	49, // 47: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	17, // 48: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	17, // 49: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
+	50, // 50: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	39, // 51: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
+	35, // 52: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	40, // 53: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
+	41, // 54: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	46, // 55: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	4,  // 56: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
+	61, // 57: honua.gitops.v1.DeploymentRecord.changes:type_name -> honua.gitops.v1.LayerChangeRecord
+	50, // 58: honua.gitops.v1.DeploymentRecord.suspended:type_name -> honua.gitops.v1.ApprovalRecord
+	43, // 59: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	45, // 60: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	47, // 61: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,  // 62: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,  // 63: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,  // 64: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,  // 65: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	85, // 66: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	59, // 67: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	90, // 68: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
+	97, // 69: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	61, // 70: honua.gitops.v1.LayerHoldRecord.change:type_name -> honua.gitops.v1.LayerChangeRecord
+	64, // 71: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	65, // 72: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,  // 73: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,  // 74: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	71, // 75: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
+	71, // 76: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
+	69, // 77: honua.gitops.v1.CapturedTableRecord.evidence:type_name -> honua.gitops.v1.ErasureEvidenceRecord
+	8,  // 78: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
+	73, // 79: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
+	50, // 80: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	4,  // 81: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	76, // 82: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	67, // 83: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	77, // 84: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	78, // 85: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	67, // 86: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	81, // 87: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	9,  // 88: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	84, // 89: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	87, // 90: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	88, // 91: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	94, // 92: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
+	93, // 93: honua.gitops.v1.LayerRowsRecord.fixed_columns:type_name -> honua.gitops.v1.TableColumnsRecord
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -10432,7 +10734,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   86,
+			NumMessages:   88,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

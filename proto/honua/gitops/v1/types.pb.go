@@ -777,9 +777,13 @@ type Deployment struct {
 	// Absent unless it waits and its policy names another environment.
 	Gate *GateStatus `protobuf:"bytes,46,opt,name=gate,proto3" json:"gate,omitempty"`
 	// What an approver should know while it waits. Only GetDeployment sets it.
-	Notices       []*DeploymentNotice `protobuf:"bytes,50,rep,name=notices,proto3" json:"notices,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Notices []*DeploymentNotice `protobuf:"bytes,50,rep,name=notices,proto3" json:"notices,omitempty"`
+	// Names the refusal because of which it needs approval, while it waits.
+	Held string `protobuf:"bytes,51,opt,name=held,proto3" json:"held,omitempty"`
+	// The branch has moved while it waits, and the leader has yet to see whether its commit is still there.
+	AncestryUnknown bool `protobuf:"varint,52,opt,name=ancestry_unknown,json=ancestryUnknown,proto3" json:"ancestry_unknown,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Deployment) Reset() {
@@ -1139,6 +1143,20 @@ func (x *Deployment) GetNotices() []*DeploymentNotice {
 		return x.Notices
 	}
 	return nil
+}
+
+func (x *Deployment) GetHeld() string {
+	if x != nil {
+		return x.Held
+	}
+	return ""
+}
+
+func (x *Deployment) GetAncestryUnknown() bool {
+	if x != nil {
+		return x.AncestryUnknown
+	}
+	return false
 }
 
 // GateStatus says what the environment at a gate has made of the changes of a deployment. The lists name layers and other
@@ -1623,6 +1641,105 @@ func (x *Hold) GetSince() *timestamppb.Timestamp {
 	return nil
 }
 
+// LayerHold means that a change of a layer was refused. It ends when an approved deployment that changes the layer completes.
+type LayerHold struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The layer's id in lower case, "service ID", "the settings" or "the policy". "*" stands for all of them.
+	Layer string `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	// rejected, cancelled or rolled_back.
+	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The deployment that was refused.
+	DeploymentId string `protobuf:"bytes,3,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// Who refused it. It is empty for an automatic rollback.
+	Actor string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Why it was refused.
+	Message string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	Since   *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=since,proto3" json:"since,omitempty"`
+	// The newest commit has the layer as it is served, so nothing waits for the hold. A later change still meets it.
+	Dormant       bool `protobuf:"varint,7,opt,name=dormant,proto3" json:"dormant,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LayerHold) Reset() {
+	*x = LayerHold{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LayerHold) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LayerHold) ProtoMessage() {}
+
+func (x *LayerHold) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LayerHold.ProtoReflect.Descriptor instead.
+func (*LayerHold) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *LayerHold) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *LayerHold) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *LayerHold) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *LayerHold) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *LayerHold) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *LayerHold) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *LayerHold) GetDormant() bool {
+	if x != nil {
+		return x.Dormant
+	}
+	return false
+}
+
 // Pause says that nothing new is applied, why and until when.
 type Pause struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1639,7 +1756,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1768,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1781,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Pause) GetReason() string {
@@ -1741,7 +1858,7 @@ type Environment struct {
 	// The layers that stay private after a rollback or a restore, although the active
 	// version calls them public. Only GetEnvironment and ListEnvironments set it.
 	KeptPrivate []string `protobuf:"bytes,27,rep,name=kept_private,json=keptPrivate,proto3" json:"kept_private,omitempty"`
-	// Names the layers that change more often than the gate lasts and are not in after.feeds; empty if there are none.
+	// Names the layers whose data change faster than their deployments start, and that are not in the policy's feeds.
 	FeedsNotice string `protobuf:"bytes,28,opt,name=feeds_notice,json=feedsNotice,proto3" json:"feeds_notice,omitempty"`
 	// The data files of a commit that are on their way to the nodes. Its deployment follows.
 	Transfer *DataTransfer `protobuf:"bytes,29,opt,name=transfer,proto3" json:"transfer,omitempty"`
@@ -1767,13 +1884,15 @@ type Environment struct {
 	PrivateByDefault bool `protobuf:"varint,63,opt,name=private_by_default,json=privateByDefault,proto3" json:"private_by_default,omitempty"`
 	// Every layer is private after a restore, until the leader has read a valid head or somebody resumes the environment.
 	PrivateUntilResume bool `protobuf:"varint,64,opt,name=private_until_resume,json=privateUntilResume,proto3" json:"private_until_resume,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// The layers whose change somebody refused. A deployment that changes one of them needs approval.
+	LayerHolds    []*LayerHold `protobuf:"bytes,65,rep,name=layer_holds,json=layerHolds,proto3" json:"layer_holds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Environment) Reset() {
 	*x = Environment{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1785,7 +1904,7 @@ func (x *Environment) String() string {
 func (*Environment) ProtoMessage() {}
 
 func (x *Environment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1798,7 +1917,7 @@ func (x *Environment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Environment.ProtoReflect.Descriptor instead.
 func (*Environment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Environment) GetName() string {
@@ -2088,6 +2207,13 @@ func (x *Environment) GetPrivateUntilResume() bool {
 	return false
 }
 
+func (x *Environment) GetLayerHolds() []*LayerHold {
+	if x != nil {
+		return x.LayerHolds
+	}
+	return nil
+}
+
 // EffectivePolicy is the policy in effect for an environment, and where it comes from.
 type EffectivePolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2105,7 +2231,7 @@ type EffectivePolicy struct {
 
 func (x *EffectivePolicy) Reset() {
 	*x = EffectivePolicy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2117,7 +2243,7 @@ func (x *EffectivePolicy) String() string {
 func (*EffectivePolicy) ProtoMessage() {}
 
 func (x *EffectivePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2130,7 +2256,7 @@ func (x *EffectivePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectivePolicy.ProtoReflect.Descriptor instead.
 func (*EffectivePolicy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *EffectivePolicy) GetPolicyJson() string {
@@ -2182,7 +2308,7 @@ type Planning struct {
 
 func (x *Planning) Reset() {
 	*x = Planning{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2194,7 +2320,7 @@ func (x *Planning) String() string {
 func (*Planning) ProtoMessage() {}
 
 func (x *Planning) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2207,7 +2333,7 @@ func (x *Planning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Planning.ProtoReflect.Descriptor instead.
 func (*Planning) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Planning) GetCommit() string {
@@ -2284,7 +2410,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2422,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2309,7 +2435,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Operation) GetId() uint64 {
@@ -2412,7 +2538,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2424,7 +2550,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2437,7 +2563,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Outcome) GetOperationId() uint64 {
@@ -2506,7 +2632,7 @@ type ServedBy struct {
 
 func (x *ServedBy) Reset() {
 	*x = ServedBy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2518,7 +2644,7 @@ func (x *ServedBy) String() string {
 func (*ServedBy) ProtoMessage() {}
 
 func (x *ServedBy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2531,7 +2657,7 @@ func (x *ServedBy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedBy.ProtoReflect.Descriptor instead.
 func (*ServedBy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ServedBy) GetNodeId() string {
@@ -2599,7 +2725,7 @@ type DriftFinding struct {
 
 func (x *DriftFinding) Reset() {
 	*x = DriftFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2737,7 @@ func (x *DriftFinding) String() string {
 func (*DriftFinding) ProtoMessage() {}
 
 func (x *DriftFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2750,7 @@ func (x *DriftFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriftFinding.ProtoReflect.Descriptor instead.
 func (*DriftFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DriftFinding) GetKind() string {
@@ -2681,7 +2807,7 @@ type PlanChange struct {
 
 func (x *PlanChange) Reset() {
 	*x = PlanChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2693,7 +2819,7 @@ func (x *PlanChange) String() string {
 func (*PlanChange) ProtoMessage() {}
 
 func (x *PlanChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2706,7 +2832,7 @@ func (x *PlanChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanChange.ProtoReflect.Descriptor instead.
 func (*PlanChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PlanChange) GetKind() string {
@@ -2805,7 +2931,7 @@ type FieldChange struct {
 
 func (x *FieldChange) Reset() {
 	*x = FieldChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2943,7 @@ func (x *FieldChange) String() string {
 func (*FieldChange) ProtoMessage() {}
 
 func (x *FieldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2956,7 @@ func (x *FieldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldChange.ProtoReflect.Descriptor instead.
 func (*FieldChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *FieldChange) GetField() string {
@@ -2873,7 +2999,7 @@ type ColumnChanges struct {
 
 func (x *ColumnChanges) Reset() {
 	*x = ColumnChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2885,7 +3011,7 @@ func (x *ColumnChanges) String() string {
 func (*ColumnChanges) ProtoMessage() {}
 
 func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2898,7 +3024,7 @@ func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges.ProtoReflect.Descriptor instead.
 func (*ColumnChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ColumnChanges) GetAdded() []string {
@@ -3016,7 +3142,7 @@ type DataChange struct {
 
 func (x *DataChange) Reset() {
 	*x = DataChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3028,7 +3154,7 @@ func (x *DataChange) String() string {
 func (*DataChange) ProtoMessage() {}
 
 func (x *DataChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3041,7 +3167,7 @@ func (x *DataChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataChange.ProtoReflect.Descriptor instead.
 func (*DataChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DataChange) GetAdded() uint64 {
@@ -3293,7 +3419,7 @@ type ExportSign struct {
 
 func (x *ExportSign) Reset() {
 	*x = ExportSign{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3305,7 +3431,7 @@ func (x *ExportSign) String() string {
 func (*ExportSign) ProtoMessage() {}
 
 func (x *ExportSign) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3318,7 +3444,7 @@ func (x *ExportSign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSign.ProtoReflect.Descriptor instead.
 func (*ExportSign) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ExportSign) GetCode() string {
@@ -3387,7 +3513,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3399,7 +3525,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3412,7 +3538,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Plan) GetEnvironment() string {
@@ -3541,7 +3667,7 @@ type PlanSuggestion struct {
 
 func (x *PlanSuggestion) Reset() {
 	*x = PlanSuggestion{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3553,7 +3679,7 @@ func (x *PlanSuggestion) String() string {
 func (*PlanSuggestion) ProtoMessage() {}
 
 func (x *PlanSuggestion) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3566,7 +3692,7 @@ func (x *PlanSuggestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanSuggestion.ProtoReflect.Descriptor instead.
 func (*PlanSuggestion) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PlanSuggestion) GetPlace() string {
@@ -3607,7 +3733,7 @@ type PlanReason struct {
 
 func (x *PlanReason) Reset() {
 	*x = PlanReason{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3745,7 @@ func (x *PlanReason) String() string {
 func (*PlanReason) ProtoMessage() {}
 
 func (x *PlanReason) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3758,7 @@ func (x *PlanReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReason.ProtoReflect.Descriptor instead.
 func (*PlanReason) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PlanReason) GetCode() string {
@@ -3695,7 +3821,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3707,7 +3833,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3720,7 +3846,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -3835,7 +3961,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3847,7 +3973,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3860,7 +3986,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -3926,7 +4052,7 @@ type DataProgress struct {
 
 func (x *DataProgress) Reset() {
 	*x = DataProgress{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3938,7 +4064,7 @@ func (x *DataProgress) String() string {
 func (*DataProgress) ProtoMessage() {}
 
 func (x *DataProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3951,7 +4077,7 @@ func (x *DataProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
 func (*DataProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DataProgress) GetNodeId() string {
@@ -3994,7 +4120,7 @@ type DataTransfer struct {
 
 func (x *DataTransfer) Reset() {
 	*x = DataTransfer{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4006,7 +4132,7 @@ func (x *DataTransfer) String() string {
 func (*DataTransfer) ProtoMessage() {}
 
 func (x *DataTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4019,7 +4145,7 @@ func (x *DataTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
 func (*DataTransfer) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DataTransfer) GetEnvironment() string {
@@ -4066,7 +4192,7 @@ type ServingFault struct {
 
 func (x *ServingFault) Reset() {
 	*x = ServingFault{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4078,7 +4204,7 @@ func (x *ServingFault) String() string {
 func (*ServingFault) ProtoMessage() {}
 
 func (x *ServingFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4091,7 +4217,7 @@ func (x *ServingFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFault.ProtoReflect.Descriptor instead.
 func (*ServingFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ServingFault) GetKind() string {
@@ -4158,7 +4284,7 @@ type RowFinding struct {
 
 func (x *RowFinding) Reset() {
 	*x = RowFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4170,7 +4296,7 @@ func (x *RowFinding) String() string {
 func (*RowFinding) ProtoMessage() {}
 
 func (x *RowFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4183,7 +4309,7 @@ func (x *RowFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFinding.ProtoReflect.Descriptor instead.
 func (*RowFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RowFinding) GetLayer() string {
@@ -4222,7 +4348,7 @@ type RowReport struct {
 
 func (x *RowReport) Reset() {
 	*x = RowReport{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4234,7 +4360,7 @@ func (x *RowReport) String() string {
 func (*RowReport) ProtoMessage() {}
 
 func (x *RowReport) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4247,7 +4373,7 @@ func (x *RowReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowReport.ProtoReflect.Descriptor instead.
 func (*RowReport) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RowReport) GetCheckedAt() *timestamppb.Timestamp {
@@ -4315,7 +4441,7 @@ type CapturedTable struct {
 
 func (x *CapturedTable) Reset() {
 	*x = CapturedTable{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4327,7 +4453,7 @@ func (x *CapturedTable) String() string {
 func (*CapturedTable) ProtoMessage() {}
 
 func (x *CapturedTable) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4340,7 +4466,7 @@ func (x *CapturedTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTable.ProtoReflect.Descriptor instead.
 func (*CapturedTable) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CapturedTable) GetEnvironment() string {
@@ -4548,7 +4674,7 @@ type Capture struct {
 
 func (x *Capture) Reset() {
 	*x = Capture{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4560,7 +4686,7 @@ func (x *Capture) String() string {
 func (*Capture) ProtoMessage() {}
 
 func (x *Capture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4573,7 +4699,7 @@ func (x *Capture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capture.ProtoReflect.Descriptor instead.
 func (*Capture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Capture) GetId() string {
@@ -4819,7 +4945,7 @@ type LayerChanges struct {
 
 func (x *LayerChanges) Reset() {
 	*x = LayerChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4831,7 +4957,7 @@ func (x *LayerChanges) String() string {
 func (*LayerChanges) ProtoMessage() {}
 
 func (x *LayerChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4844,7 +4970,7 @@ func (x *LayerChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerChanges.ProtoReflect.Descriptor instead.
 func (*LayerChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LayerChanges) GetLayer() string {
@@ -4943,7 +5069,7 @@ type LayerLimits struct {
 
 func (x *LayerLimits) Reset() {
 	*x = LayerLimits{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4955,7 +5081,7 @@ func (x *LayerLimits) String() string {
 func (*LayerLimits) ProtoMessage() {}
 
 func (x *LayerLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4968,7 +5094,7 @@ func (x *LayerLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerLimits.ProtoReflect.Descriptor instead.
 func (*LayerLimits) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LayerLimits) GetLayer() string {
@@ -5041,7 +5167,7 @@ type LayerBounds struct {
 
 func (x *LayerBounds) Reset() {
 	*x = LayerBounds{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5053,7 +5179,7 @@ func (x *LayerBounds) String() string {
 func (*LayerBounds) ProtoMessage() {}
 
 func (x *LayerBounds) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5066,7 +5192,7 @@ func (x *LayerBounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerBounds.ProtoReflect.Descriptor instead.
 func (*LayerBounds) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LayerBounds) GetMin() uint64 {
@@ -5103,7 +5229,7 @@ type DeploymentNotice struct {
 
 func (x *DeploymentNotice) Reset() {
 	*x = DeploymentNotice{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5115,7 +5241,7 @@ func (x *DeploymentNotice) String() string {
 func (*DeploymentNotice) ProtoMessage() {}
 
 func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5128,7 +5254,7 @@ func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentNotice.ProtoReflect.Descriptor instead.
 func (*DeploymentNotice) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *DeploymentNotice) GetCode() string {
@@ -5156,7 +5282,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5294,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5307,7 @@ func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Renamed.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Renamed) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19, 0}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20, 0}
 }
 
 func (x *ColumnChanges_Renamed) GetFrom() string {
@@ -5210,7 +5336,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5222,7 +5348,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5235,7 +5361,7 @@ func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Retyped.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Retyped) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19, 1}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20, 1}
 }
 
 func (x *ColumnChanges_Retyped) GetName() string {
@@ -5286,7 +5412,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04data\x18\t \x01(\v2\x1d.honua.gitops.v1.DataProgressR\x04data\x12\x1c\n" +
 	"\tabstained\x18\n" +
 	" \x01(\bR\tabstained\x12\x18\n" +
-	"\alagging\x18\v \x01(\bR\alagging\"\xd4\x0f\n" +
+	"\alagging\x18\v \x01(\bR\alagging\"\x93\x10\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -5344,7 +5470,9 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\vasked_again\x18- \x01(\tR\n" +
 	"askedAgain\x12/\n" +
 	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\x12;\n" +
-	"\anotices\x182 \x03(\v2!.honua.gitops.v1.DeploymentNoticeR\anotices\"\xfc\x02\n" +
+	"\anotices\x182 \x03(\v2!.honua.gitops.v1.DeploymentNoticeR\anotices\x12\x12\n" +
+	"\x04held\x183 \x01(\tR\x04held\x12)\n" +
+	"\x10ancestry_unknown\x184 \x01(\bR\x0fancestryUnknown\"\xfc\x02\n" +
 	"\n" +
 	"GateStatus\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -5389,13 +5517,21 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12#\n" +
 	"\rdeployment_id\x18\x04 \x01(\tR\fdeploymentId\x120\n" +
-	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xc9\x01\n" +
+	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xda\x01\n" +
+	"\tLayerHold\x12\x14\n" +
+	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12#\n" +
+	"\rdeployment_id\x18\x03 \x01(\tR\fdeploymentId\x12\x14\n" +
+	"\x05actor\x18\x04 \x01(\tR\x05actor\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x120\n" +
+	"\x05since\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
+	"\adormant\x18\a \x01(\bR\adormant\"\xc9\x01\n" +
 	"\x05Pause\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12.\n" +
-	"\x06others\x18\x05 \x03(\v2\x16.honua.gitops.v1.PauseR\x06others\"\x82\x0f\n" +
+	"\x06others\x18\x05 \x03(\v2\x16.honua.gitops.v1.PauseR\x06others\"\xbf\x0f\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -5441,7 +5577,9 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"heldTables\x12,\n" +
 	"\x12rollback_target_id\x18> \x01(\tR\x10rollbackTargetId\x12,\n" +
 	"\x12private_by_default\x18? \x01(\bR\x10privateByDefault\x120\n" +
-	"\x14private_until_resume\x18@ \x01(\bR\x12privateUntilResume\"~\n" +
+	"\x14private_until_resume\x18@ \x01(\bR\x12privateUntilResume\x12;\n" +
+	"\vlayer_holds\x18A \x03(\v2\x1a.honua.gitops.v1.LayerHoldR\n" +
+	"layerHolds\"~\n" +
 	"\x0fEffectivePolicy\x12\x1f\n" +
 	"\vpolicy_json\x18\x01 \x01(\tR\n" +
 	"policyJson\x12\x16\n" +
@@ -5829,7 +5967,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -5847,134 +5985,137 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*CommitSignature)(nil),       // 13: honua.gitops.v1.CommitSignature
 	(*Activation)(nil),            // 14: honua.gitops.v1.Activation
 	(*Hold)(nil),                  // 15: honua.gitops.v1.Hold
-	(*Pause)(nil),                 // 16: honua.gitops.v1.Pause
-	(*Environment)(nil),           // 17: honua.gitops.v1.Environment
-	(*EffectivePolicy)(nil),       // 18: honua.gitops.v1.EffectivePolicy
-	(*Planning)(nil),              // 19: honua.gitops.v1.Planning
-	(*Operation)(nil),             // 20: honua.gitops.v1.Operation
-	(*Outcome)(nil),               // 21: honua.gitops.v1.Outcome
-	(*ServedBy)(nil),              // 22: honua.gitops.v1.ServedBy
-	(*DriftFinding)(nil),          // 23: honua.gitops.v1.DriftFinding
-	(*PlanChange)(nil),            // 24: honua.gitops.v1.PlanChange
-	(*FieldChange)(nil),           // 25: honua.gitops.v1.FieldChange
-	(*ColumnChanges)(nil),         // 26: honua.gitops.v1.ColumnChanges
-	(*DataChange)(nil),            // 27: honua.gitops.v1.DataChange
-	(*ExportSign)(nil),            // 28: honua.gitops.v1.ExportSign
-	(*Plan)(nil),                  // 29: honua.gitops.v1.Plan
-	(*PlanSuggestion)(nil),        // 30: honua.gitops.v1.PlanSuggestion
-	(*PlanReason)(nil),            // 31: honua.gitops.v1.PlanReason
-	(*AuditRecord)(nil),           // 32: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 33: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 34: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 35: honua.gitops.v1.DataTransfer
-	(*ServingFault)(nil),          // 36: honua.gitops.v1.ServingFault
-	(*RowFinding)(nil),            // 37: honua.gitops.v1.RowFinding
-	(*RowReport)(nil),             // 38: honua.gitops.v1.RowReport
-	(*CapturedTable)(nil),         // 39: honua.gitops.v1.CapturedTable
-	(*Capture)(nil),               // 40: honua.gitops.v1.Capture
-	(*LayerChanges)(nil),          // 41: honua.gitops.v1.LayerChanges
-	(*LayerLimits)(nil),           // 42: honua.gitops.v1.LayerLimits
-	(*LayerBounds)(nil),           // 43: honua.gitops.v1.LayerBounds
-	(*DeploymentNotice)(nil),      // 44: honua.gitops.v1.DeploymentNotice
-	(*ColumnChanges_Renamed)(nil), // 45: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 46: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 47: honua.gitops.v1.ColumnChanges.ChangedEntry
-	nil,                           // 48: honua.gitops.v1.LayerLimits.ColumnsEntry
-	(*timestamppb.Timestamp)(nil), // 49: google.protobuf.Timestamp
+	(*LayerHold)(nil),             // 16: honua.gitops.v1.LayerHold
+	(*Pause)(nil),                 // 17: honua.gitops.v1.Pause
+	(*Environment)(nil),           // 18: honua.gitops.v1.Environment
+	(*EffectivePolicy)(nil),       // 19: honua.gitops.v1.EffectivePolicy
+	(*Planning)(nil),              // 20: honua.gitops.v1.Planning
+	(*Operation)(nil),             // 21: honua.gitops.v1.Operation
+	(*Outcome)(nil),               // 22: honua.gitops.v1.Outcome
+	(*ServedBy)(nil),              // 23: honua.gitops.v1.ServedBy
+	(*DriftFinding)(nil),          // 24: honua.gitops.v1.DriftFinding
+	(*PlanChange)(nil),            // 25: honua.gitops.v1.PlanChange
+	(*FieldChange)(nil),           // 26: honua.gitops.v1.FieldChange
+	(*ColumnChanges)(nil),         // 27: honua.gitops.v1.ColumnChanges
+	(*DataChange)(nil),            // 28: honua.gitops.v1.DataChange
+	(*ExportSign)(nil),            // 29: honua.gitops.v1.ExportSign
+	(*Plan)(nil),                  // 30: honua.gitops.v1.Plan
+	(*PlanSuggestion)(nil),        // 31: honua.gitops.v1.PlanSuggestion
+	(*PlanReason)(nil),            // 32: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 33: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 34: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 35: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 36: honua.gitops.v1.DataTransfer
+	(*ServingFault)(nil),          // 37: honua.gitops.v1.ServingFault
+	(*RowFinding)(nil),            // 38: honua.gitops.v1.RowFinding
+	(*RowReport)(nil),             // 39: honua.gitops.v1.RowReport
+	(*CapturedTable)(nil),         // 40: honua.gitops.v1.CapturedTable
+	(*Capture)(nil),               // 41: honua.gitops.v1.Capture
+	(*LayerChanges)(nil),          // 42: honua.gitops.v1.LayerChanges
+	(*LayerLimits)(nil),           // 43: honua.gitops.v1.LayerLimits
+	(*LayerBounds)(nil),           // 44: honua.gitops.v1.LayerBounds
+	(*DeploymentNotice)(nil),      // 45: honua.gitops.v1.DeploymentNotice
+	(*ColumnChanges_Renamed)(nil), // 46: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 47: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 48: honua.gitops.v1.ColumnChanges.ChangedEntry
+	nil,                           // 49: honua.gitops.v1.LayerLimits.ColumnsEntry
+	(*timestamppb.Timestamp)(nil), // 50: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	49, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	50, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	49, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	34, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	50, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	35, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	49, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	49, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	49, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	50, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	50, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	50, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	7,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	8,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	49, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	50, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	9,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	49, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	50, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
 	13, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
 	12, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	11, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	44, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
-	49, // 23: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
-	49, // 24: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	49, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	49, // 26: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	49, // 27: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	16, // 28: honua.gitops.v1.Pause.others:type_name -> honua.gitops.v1.Pause
-	10, // 29: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
-	2,  // 30: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
-	3,  // 31: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	49, // 32: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	16, // 33: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	15, // 34: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	22, // 35: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	20, // 36: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	21, // 37: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	10, // 38: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	35, // 39: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	19, // 40: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
-	18, // 41: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	36, // 42: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
-	37, // 43: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
-	39, // 44: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
-	49, // 45: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 46: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	8,  // 47: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	49, // 48: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	49, // 49: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	49, // 50: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	27, // 51: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	25, // 52: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	45, // 53: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	46, // 54: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	47, // 55: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 56: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	26, // 57: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	28, // 58: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	49, // 59: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
-	4,  // 60: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	24, // 61: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	24, // 62: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	24, // 63: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	31, // 64: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	30, // 65: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
-	4,  // 66: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	49, // 67: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	34, // 68: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	49, // 69: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
-	37, // 70: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
-	40, // 71: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
-	40, // 72: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
-	40, // 73: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
-	49, // 74: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
-	49, // 75: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
-	40, // 76: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
-	49, // 77: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
-	6,  // 78: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
-	49, // 79: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
-	49, // 80: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
-	49, // 81: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
-	4,  // 82: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
-	8,  // 83: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
-	41, // 84: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
-	48, // 85: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
-	43, // 86: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
-	87, // [87:87] is the sub-list for method output_type
-	87, // [87:87] is the sub-list for method input_type
-	87, // [87:87] is the sub-list for extension type_name
-	87, // [87:87] is the sub-list for extension extendee
-	0,  // [0:87] is the sub-list for field type_name
+	45, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
+	50, // 23: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
+	50, // 24: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	50, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	50, // 26: honua.gitops.v1.LayerHold.since:type_name -> google.protobuf.Timestamp
+	50, // 27: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	50, // 28: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	17, // 29: honua.gitops.v1.Pause.others:type_name -> honua.gitops.v1.Pause
+	10, // 30: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	2,  // 31: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
+	3,  // 32: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	50, // 33: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	17, // 34: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	15, // 35: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	23, // 36: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	21, // 37: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	22, // 38: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	10, // 39: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	36, // 40: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	20, // 41: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	19, // 42: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
+	37, // 43: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	38, // 44: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	40, // 45: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
+	16, // 46: honua.gitops.v1.Environment.layer_holds:type_name -> honua.gitops.v1.LayerHold
+	50, // 47: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 48: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	8,  // 49: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	50, // 50: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	50, // 51: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	50, // 52: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	28, // 53: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	26, // 54: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	46, // 55: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	47, // 56: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	48, // 57: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 58: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	27, // 59: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	29, // 60: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	50, // 61: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	4,  // 62: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	25, // 63: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	25, // 64: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	25, // 65: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	32, // 66: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	31, // 67: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
+	4,  // 68: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	50, // 69: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	35, // 70: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	50, // 71: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	38, // 72: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	41, // 73: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
+	41, // 74: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
+	41, // 75: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
+	50, // 76: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
+	50, // 77: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
+	41, // 78: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
+	50, // 79: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
+	6,  // 80: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
+	50, // 81: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	50, // 82: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	50, // 83: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	4,  // 84: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
+	8,  // 85: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
+	42, // 86: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
+	49, // 87: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
+	44, // 88: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
+	89, // [89:89] is the sub-list for method output_type
+	89, // [89:89] is the sub-list for method input_type
+	89, // [89:89] is the sub-list for extension type_name
+	89, // [89:89] is the sub-list for extension extendee
+	0,  // [0:89] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -5982,15 +6123,15 @@ func file_honua_gitops_v1_types_proto_init() {
 	if File_honua_gitops_v1_types_proto != nil {
 		return
 	}
-	file_honua_gitops_v1_types_proto_msgTypes[20].OneofWrappers = []any{}
-	file_honua_gitops_v1_types_proto_msgTypes[34].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[21].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[35].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   42,
+			NumMessages:   43,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -129,6 +129,15 @@ func (m *Team) Deploy(message string) {
 	m.AwaitDeployed(m.Repo.Commit(message))
 }
 
+// DeployApproved is Deploy for a commit that needs an approval in one environment.
+func (m *Team) DeployApproved(environment, message string) {
+	m.T.Helper()
+	commit := m.Repo.Commit(message)
+	m.Honua(0, "", "environment", "sync", environment)
+	m.Honua(0, "", "deployment", "approve", "-e", environment, "--commit", commit, "--approver", "ann", "--async")
+	m.AwaitDeployed(commit)
+}
+
 // AwaitDeployed waits until every environment serves the given commit, and has no deployment in progress.
 func (m *Team) AwaitDeployed(commit string) {
 	m.T.Helper()

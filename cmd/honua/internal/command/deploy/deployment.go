@@ -19,6 +19,7 @@ func NewDeploymentCommand(s *cli.Session) *cobra.Command {
 		withID(newDeploymentWatchCommand(s)),
 		withID(newDeploymentPlanCommand(s)),
 		withID(newDeploymentApproveCommand(s)),
+		withID(newDeploymentUnapproveCommand(s)),
 		withID(newDeploymentRejectCommand(s)),
 		withID(newDeploymentCancelCommand(s)),
 		withID(newDeploymentRetryCommand(s)),

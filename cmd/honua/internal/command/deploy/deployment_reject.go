@@ -14,7 +14,7 @@ func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
 	choice := deploymentChoice{undecided: true}
 	command := &cobra.Command{
 		Use:     "reject ID | -e ENVIRONMENT --reason WHY",
-		Short:   "Reject a deployment that awaits approval; its files are then on hold",
+		Short:   "Reject a deployment that awaits approval; its layers are then on hold",
 		Example: `  honua deployment reject production-20261121-143022 --reason "wrong table"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			choice.requestID = write.ID()
@@ -32,6 +32,27 @@ func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
 	}
 	write.RequireReason(command)
 	choice.register(command)
+	write.Register(command.Flags())
+	return command
+}
+
+func newDeploymentUnapproveCommand(s *cli.Session) *cobra.Command {
+	var write cli.WriteFlags
+	command := &cobra.Command{
+		Use:     "unapprove ID",
+		Short:   "Take back your approval of a deployment that has not started",
+		Example: `  honua deployment unapprove production-20261121-143022 --reason "I misread the plan"`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			request := &pb.UnapproveDeploymentRequest{RequestId: write.ID(), Id: args[0], Reason: write.Reason, Approver: write.Approver}
+			answer, err := pb.NewDeploymentServiceClient(s).UnapproveDeployment(cmd.Context(), request)
+			if err != nil {
+				return err
+			}
+			return printDeployment(s, answer.GetDeployment())
+		},
+	}
+	command.Flags().StringVar(&write.Reason, "reason", "", "why")
 	write.Register(command.Flags())
 	return command
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
+	"github.com/honua-io/honua-gitops/internal/health/attention"
 	"github.com/honua-io/honua-gitops/internal/view"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -27,8 +28,8 @@ func newDeploymentRollbackCommand(s *cli.Session) *cobra.Command {
 		Short: "Roll back to an earlier deployment, and wait until it is served",
 		Long: `Roll back to an earlier completed deployment, and wait until it is served. Without --to, the target is the version
 that readers had before, unless that was rolled back, failed its verification, or differs only in files that nothing
-reads. Commits that never went live make no difference: even after an invalid commit, the served version is undone. Its
-files are then on hold: they are not deployed again until someone retries that deployment or syncs with --lift-hold.
+reads. Commits that never went live make no difference: even after an invalid commit, the served version is undone. The
+layers that differ are then on hold: a deployment that changes one of them needs approval.
 
 Use --from in scripts: it undoes exactly that deployment, and if another one is active by then, the rollback is refused
 and changes nothing. At a terminal, the displayed plan is binding in the same way. A rollback never weakens the policy.`,
@@ -233,7 +234,21 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 		fmt.Fprintf(s.Err, "Warning: %s\n", terminal.Sanitize(outcome.GetMessage()))
 	}
 	warnUnconfirmed(ctx, s, last)
+	warnOfHeld(ctx, s, answer.GetDeployment().GetId())
 	return nil
+}
+
+// warnOfHeld names the waiting deployments that need a new approval, because a deployment was rolled back.
+func warnOfHeld(ctx context.Context, s *cli.Session, rolledBack string) {
+	ctx, cancel := context.WithTimeout(ctx, rollbackPlanWait)
+	defer cancel()
+	request := &pb.ListDeploymentsRequest{States: []pb.DeploymentState{pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL}}
+	answer, _ := pb.NewDeploymentServiceClient(s).ListDeployments(ctx, request) // the rollback has succeeded anyway
+	for _, d := range answer.GetDeployments() {
+		if warning := attention.HeldWarning(d.GetId(), d.GetHeld(), rolledBack); warning != "" {
+			s.Warn([]string{warning})
+		}
+	}
 }
 
 // rollbackOutcome looks up a finished rollback. It returns nil if the cluster does not retain it.

@@ -179,14 +179,9 @@ func environmentDetails(s *cli.Session, w io.Writer, e view.Environment, why exp
 		cli.PrintField(w, "Access", "private after a restore, until a valid commit is read or the environment is resumed")
 	}
 	for _, pause := range e.Pauses {
-		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s\n", pauseText(pause), e.Name)
+		fmt.Fprintf(w, "Paused%s. Next: honua environment resume %s (with --force, if the pause is not your own)\n", pauseText(pause), e.Name)
 	}
-	for _, hold := range e.Holds {
-		fmt.Fprintf(w, "On hold: %s: %s\n", view.Short(hold.Commit), terminal.Sanitize(hold.Reason))
-	}
-	if len(e.Holds) > 0 {
-		fmt.Fprintf(w, "Next: fix it with a new commit, or honua environment sync %s --lift-hold\n", e.Name)
-	}
+	printHolds(w, e)
 	printPending(w, e.Waiting, why)
 	if d := e.CurrentDeployment; d != nil {
 		cli.Newline(w)
@@ -228,4 +223,20 @@ func newEnvironmentHistoryCommand(s *cli.Session) *cobra.Command {
 	command.Flags().Uint32Var(&limit, "limit", 50, "maximum number of rows; 0 shows all")
 	read.Register(command.Flags())
 	return command
+}
+
+// printHolds prints the hold of the newest commit's files, and those of layers.
+func printHolds(w io.Writer, e view.Environment) {
+	if hold := e.HoldOfLatest(); hold != nil {
+		fmt.Fprintf(w, "On hold: %s: %s\n", view.Short(hold.Commit), terminal.Sanitize(hold.Reason))
+		fmt.Fprintf(w, "Next: fix it with a new commit, or honua environment sync %s --lift-hold\n", e.Name)
+	}
+	for _, hold := range e.LayerHolds {
+		fmt.Fprintf(w, "On hold since %s: %s, because %s\n", cli.UTC(hold.Since), hold.Layer, terminal.Sanitize(hold.Refusal))
+		if hold.Dormant {
+			fmt.Fprintln(w, "  The newest commit has it as it is served. Its next change needs approval, which ends the hold.")
+		} else {
+			fmt.Fprintln(w, "  Next: approve a deployment that changes it, or revert the change in Git.")
+		}
+	}
 }

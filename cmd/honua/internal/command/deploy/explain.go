@@ -43,6 +43,8 @@ func printReasons(ctx context.Context, s *cli.Session, d view.Deployment) {
 	case len(lines) == 0:
 	case d.RollbackAwaitsApproval():
 		fmt.Fprintf(s.Err, "Before you approve the rollback of %s:\n%s", d.ID, reasons.List("  ", lines))
+	case len(d.Approvals) > 0: // perhaps by the caller
+		fmt.Fprintf(s.Err, "For the next approver of %s (risk %s):\n%s", d.ID, d.Risk, reasons.List("  ", lines))
 	default:
 		fmt.Fprintf(s.Err, "Before you approve %s (risk %s):\n%s", d.ID, d.Risk, reasons.List("  ", lines))
 	}

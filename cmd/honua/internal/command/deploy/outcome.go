@@ -52,7 +52,7 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 		return syncDone, e.GetName() + " serves " + view.Short(latest)
 	}
 	current = latestDeployment(e)
-	sameDigest := e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest()
+	sameDigest := e.GetLatestDigest() != "" && current.GetDigest() == e.GetLatestDigest() && !current.GetAncestryUnknown()
 	if latest != "" && (current.GetCommit() == latest || sameDigest) {
 		if result, text := currentOutcome(e, current); result != syncRunning {
 			return result, text

@@ -236,6 +236,9 @@ func printPending(w io.Writer, deployments []view.Deployment, why explanations) 
 
 // decisionNotes prints why people are asked again about a deployment, and what its gate does not vouch for.
 func decisionNotes(w io.Writer, d view.Deployment) {
+	if d.Held != "" && d.Held != d.AskedAgain { // else it is printed next
+		fmt.Fprintf(w, "    %s\n", terminal.Sanitize(d.Held))
+	}
 	if d.AskedAgain != "" {
 		fmt.Fprintf(w, "    asked again: %s\n", terminal.Sanitize(d.AskedAgain))
 	}

@@ -32,7 +32,7 @@ func (e *Environment) RolledBackLayers() iter.Seq2[uint64, string] {
 
 // noteRolledBackLayers records what the leader found when it compared an activation's version with the one before.
 func (c *change) noteRolledBackLayers(env *Environment, op *Operation, command *pb.Activate) {
-	if c.meta.Format < format.RolledBackLayers {
+	if c.meta.Format < format.RolledBackLayers || c.meta.Format >= format.LayerHolds {
 		return
 	}
 	env.forgetRolledBack(command.GetServedAgain())

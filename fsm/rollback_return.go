@@ -1,0 +1,61 @@
+package fsm
+
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm/format"
+)
+
+// After a false alarm, people return to the version that they rolled back. That says nothing against the versions in between.
+
+// isReturn reports whether an operation takes back the rollbacks that led to the active version. If a deployment is active,
+// leaving it is an ordinary rollback: without a hold, the next poll would deploy it again.
+func (c *change) isReturn(env *Environment, op *Operation) bool {
+	if c.meta.Format < format.Returns {
+		return c.takesBackRollback(env, op)
+	}
+	return c.targetsRolledBack(env, op) && env.Active.Kind == Rollback
+}
+
+// targetsRolledBack reports whether an operation is a person's rollback to a version that was rolled back itself.
+func (c *change) targetsRolledBack(env *Environment, op *Operation) bool {
+	return c.meta.Format >= format.Returns && op.Kind == Rollback && !op.Automatic && c.wasRolledBack(env, op.Digest)
+}
+
+// clearRollbacks ends the holds that rollbacks placed for a deployment and for older ones. Call it before the deployment's
+// version is active again.
+func (c *change) clearRollbacks(env *Environment, op *Operation, target *Deployment) error {
+	if !c.targetsRolledBack(env, op) {
+		return nil
+	}
+	c.endHolds(env, "returned to deployment "+target.ID, func(h LayerHold) bool { return h.Ordinal <= target.Ordinal })
+	for _, h := range slices.Collect(c.holds.all(env.Name + "\x00")) {
+		if d := c.deployments.get(h.DeploymentID); d != nil && h.Reason == holdRolledBack && d.looksLike(target) && d.Ordinal < target.Ordinal {
+			c.lift(env, d)
+		}
+	}
+	for a := range c.activations.back(env.Name+"\x00", join(env.Name, number(env.LastActivation))) {
+		if a.Digest == target.Digest {
+			break
+		}
+		known := c.deploymentOf(a)
+		if known == nil || known.State != RolledBack || known.ReasonCode != holdRolledBack || known.Ordinal > target.Ordinal {
+			continue
+		}
+		d := *known
+		d.RolledBackTo = ""
+		d.Error = ""
+		d.ReasonCode = ""
+		if err := c.move(&d, Completed, "its rollback was taken back"); err != nil {
+			return err
+		}
+		c.lift(env, &d)
+		c.deployments.put(&d)
+	}
+	return nil
+}
+
+// looksLike reports whether readers cannot tell the versions of two deployments apart, so that one rollback has held both.
+func (d *Deployment) looksLike(other *Deployment) bool {
+	return d.visibleDigest != "" && d.visibleDigest == other.visibleDigest
+}

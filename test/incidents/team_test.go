@@ -1,0 +1,190 @@
+package incidents
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// chain has the environments of a team. Each waits for the one before it, and development has `afterRollback: auto`.
+var chain = [...]string{development, staging, production}
+
+// team is what the people who share a chain of environments expect (I39). It judges by what readers get.
+type team struct {
+	// refusals are those of layers that their environment has not deployed since.
+	refusals set[refusal]
+	// approved has the versions that somebody approved after the last refusal of one of their layers. suspect has those that
+	// were waiting at that time.
+	approved, suspect set[placed]
+	feedRefused       bool
+}
+
+// refusal is a revision that was refused in an environment, which is a position in the chain.
+type refusal struct {
+	environment int
+	revision    partRevision
+}
+
+// placed is a version in an environment.
+type placed struct {
+	environment int
+	version     version
+}
+
+// showTeam lets the team see what a command has deployed.
+func (i *incident) showTeam(previous *fsm.State) {
+	for e, environment := range chain {
+		before := previous.Environment(environment)
+		after := i.state.Environment(environment)
+		if before != nil && before.Active != nil && before.LastActivation != after.LastActivation && after.Active.Kind == fsm.Deploy {
+			i.team.seesDeployed(placed{e, i.servedIn(environment)}, i.lookup(before.Active.Commit).version, i.head.version)
+		}
+	}
+}
+
+func (t *team) seesDeployed(p placed, served, head version) {
+	v := p.version
+	approved := t.approved.has(p)
+	expect(approved || !t.suspect.has(p), "%s waited in %s when its layer was refused, and goes live without an approval", v, chain[p.environment])
+	for _, r := range t.refusals {
+		returns := r.environment <= p.environment && slices.Contains(v.changes(served), r.revision)
+		expect(approved || !returns, "%s was refused in %s, and goes live in %s without an approval", v, chain[r.environment], chain[p.environment])
+	}
+	corrected := slices.ContainsFunc(v.changes(served), func(r partRevision) bool { return r.part != feed && head.touches(v, r) })
+	expect(approved || (!corrected && head.flaw != invalid), "%s goes live in %s without an approval, while the head is %s", v, chain[p.environment], head)
+	t.refusals.removeFunc(func(r refusal) bool { return r.environment == p.environment && v.touches(served, r.revision) })
+	t.approved.remove(p)
+	t.suspect.remove(p)
+}
+
+// noteRefusal tells the team that somebody refuses a version in an environment, whose readers then get another.
+func (i *incident) noteRefusal(e int, refused, served version) {
+	for _, r := range refused.changes(served) {
+		i.team.refusals.add(refusal{e, r})
+		i.team.feedRefused = i.team.feedRefused || r.part == feed
+		for downstream := e; downstream < len(chain); downstream++ {
+			base := i.servedIn(chain[downstream])
+			for _, id := range i.state.Environment(chain[downstream]).Waiting {
+				if p := (placed{downstream, i.commitOf(id).version}); slices.Contains(p.version.changes(base), r) {
+					i.team.approved.remove(p)
+					i.team.suspect.add(p)
+				}
+			}
+		}
+	}
+}
+
+// teamSteps returns what can happen to a team. The steps that only commit come first.
+func teamSteps() []step {
+	steps := []step{
+		{"north", edits(data)}, {"south", edits(sibling)}, {"title", edits(title)}, {"feed", edits(feed)}, {"rename", edits(name)},
+		{"typo", (*incident).toggleTypo}, {"undo", (*incident).undoLayer},
+	}
+	for e, environment := range chain {
+		for verb, do := range map[string]func(*incident, int) bool{
+			"approve": (*incident).approveIn, "stop": (*incident).stopIn, "rollback": (*incident).rollBackIn, "pause": (*incident).togglePauseIn,
+		} {
+			steps = append(steps, step{verb + "-" + environment, func(i *incident) bool { return do(i, e) }})
+		}
+	}
+	slices.SortFunc(steps[commitSteps:], func(a, b step) int { return cmp.Compare(a.name, b.name) })
+	return steps
+}
+
+// commitSteps is the number of teamSteps that only commit.
+const commitSteps = 7
+
+// takeAsTeam plays a step. No poll sees a commit whose step ends in "+", unless it is still the head at the next step.
+func (i *incident) takeAsTeam(word string) {
+	steps := teamSteps()
+	wanted, unseen := strings.CutSuffix(word, "+")
+	position := slices.IndexFunc(steps, func(s step) bool { return s.name == wanted })
+	if position >= commitSteps {
+		i.settle()
+	}
+	if !steps[position].do(i) {
+		return
+	}
+	i.steps = append(slices.Clip(i.steps), word)
+	if !unseen {
+		i.settle()
+		i.checkFeed()
+	}
+}
+
+// checkFeed checks the cost of the rules: a feed that nobody refused never waits for a person.
+func (i *incident) checkFeed() {
+	for _, environment := range chain {
+		for _, id := range i.state.Environment(environment).Waiting {
+			v := i.commitOf(id).version
+			onlyFeed := v.with(feed, i.servedIn(environment)) == i.servedIn(environment)
+			waits := i.state.Deployment(id).State == fsm.AwaitingApproval
+			excused := i.rules.approvals || i.team.feedRefused || i.head.version.flaw == invalid
+			expect(!onlyFeed || !waits || excused, "the feed of %s awaits approval in %s: %q", v, environment, i.state.Deployment(id).ApprovalReasons)
+		}
+	}
+}
+
+func (i *incident) toggleTypo() bool {
+	v := i.head.version
+	v.flaw = map[flaw]flaw{"": invalid}[v.flaw]
+	i.commit(v)
+	return true
+}
+
+// undoLayer commits the first file of layer a as production serves it.
+func (i *incident) undoLayer() bool {
+	v := i.head.version
+	v.revisions[data] = i.servedIn(production).revisions[data]
+	if v == i.head.version {
+		return false
+	}
+	i.commit(v)
+	return true
+}
+
+// approveIn approves the newest deployment that awaits that.
+func (i *incident) approveIn(e int) bool {
+	for _, id := range slices.Backward(i.state.Environment(chain[e]).Waiting) {
+		if i.state.Deployment(id).State == fsm.AwaitingApproval {
+			i.team.approved.add(placed{e, i.commitOf(id).version})
+			i.decide(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+			return true
+		}
+	}
+	return false
+}
+
+// stopIn cancels the newest deployment that waits.
+func (i *incident) stopIn(e int) bool {
+	waiting := i.state.Environment(chain[e]).Waiting
+	if len(waiting) == 0 {
+		return false
+	}
+	id := waiting[len(waiting)-1]
+	i.noteRefusal(e, i.commitOf(id).version, i.servedIn(chain[e]))
+	i.decide(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: id, Reason: "wrong"}}})
+	return true
+}
+
+func (i *incident) rollBackIn(e int) bool {
+	target := i.state.PreviousVersion(i.state.Environment(chain[e]))
+	if target == nil {
+		return false
+	}
+	i.noteRefusal(e, i.servedIn(chain[e]), i.lookup(target.Commit).version)
+	i.decide(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: chain[e], Reason: "wrong"}}})
+	return true
+}
+
+func (i *incident) togglePauseIn(e int) bool {
+	payload := &pb.Payload{Command: &pb.Payload_Resume{Resume: &pb.ResumeCommand{Environment: chain[e]}}}
+	if i.state.Environment(chain[e]).Pause == nil {
+		payload.Command = &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: chain[e], Reason: "work"}}
+	}
+	i.decide(payload)
+	return true
+}
