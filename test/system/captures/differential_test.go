@@ -58,12 +58,13 @@ INSERT INTO keyed VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 1, 'open', 'SR
   ('b0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 2, 'secret', 'SRID=4326;POINT(8.4 47)')`
 
 func differentialLayers() map[string]string {
+	const types = "table: types, geometryType: Point, srid: 4326, expectedChanges: [outliers]" // one point is in Antarctica
 	const listed = "properties: [{name: small, type: integer}, {name: name, type: string}]"
 	return map[string]string{
-		"types": "table: types, geometryType: Point, srid: 4326",
-		"declared": "table: types, geometryType: Point, srid: 4326, filter: 'id <> 7', properties: [{name: small, type: number}, " +
+		"types": types,
+		"declared": types + ", filter: 'id <> 7', properties: [{name: small, type: number}, " +
 			"{name: name, type: string}, {name: day, type: datetime}, {name: key, type: uuid}, {name: clock, type: time}, {name: large, type: json}]",
-		"unlisted": "table: types, geometryType: Point, srid: 4326, idColumn: id, " + listed,
+		"unlisted": types + ", idColumn: id, " + listed,
 		"heights":  "table: heights, geometryType: Point, srid: 4326",
 		"clusters": "table: clusters, geometryType: MultiPoint, srid: 4326, properties: [{name: id, type: string}, {name: name, type: string}]",
 		"lines":    "table: lines, geometryType: LineString, srid: 3857",
