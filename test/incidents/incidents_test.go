@@ -139,6 +139,7 @@ func TestSequencesOfPastFaults(t *testing.T) {
 		"automatic pause commit stop title pause",
 		"automatic pause job-resume",
 		"automatic rollback forward revert",
+		"automatic commit rollback rollback forward rollback",
 	} {
 		words := strings.Fields(sequence)
 		s := setups[slices.IndexFunc(setups, func(s setup) bool { return s.name == words[0] })]

@@ -32,11 +32,8 @@ type history struct {
 	// served is what readers get, and had is what they got so far, less what rollbacks have undone.
 	served version
 	had    []version
-	// left is the version that a rollback has just undone, or the zero value.
-	left version
-	// hadBefore and badBefore are had and bad as they were before that rollback.
-	hadBefore []version
-	badBefore set[version]
+	// undone has the rollbacks that led to the served version without a deployment in between, the latest last.
+	undone []undoneRollback
 	// steppedBack means that a rollback has activated the served version.
 	steppedBack bool
 	// bad has the versions that were rolled back or failed, and were not served since.
@@ -50,6 +47,13 @@ type history struct {
 	warned   set[warning]
 	// paused has the callers whose pauses are in effect.
 	paused set[string]
+}
+
+// undoneRollback is the version that a rollback left, with had and bad as they were before.
+type undoneRollback struct {
+	left version
+	had  []version
+	bad  set[version]
 }
 
 type warning struct {
@@ -157,7 +161,6 @@ func (o *operator) undoneLayers(v version) (layers []string) {
 }
 
 func (o *operator) seesReadersGet(v version) {
-	o.left = version{}
 	o.steppedBack = o.rollback != version{}
 	if !o.steppedBack || o.rollbackKind == forward {
 		o.undoneRevisions.removeFunc(func(f partRevision) bool { return v.touches(o.served, f) })
@@ -169,6 +172,7 @@ func (o *operator) seesReadersGet(v version) {
 		o.seesRollback(v)
 	} else {
 		o.hidden = false
+		o.undone = nil
 	}
 	o.hidden = o.hidden || v.private()
 	o.served = v
@@ -200,15 +204,16 @@ func (o *operator) seesRollback(to version) {
 	expect(o.rollbackApproved, "the rollback had no approval")
 	o.rollback = version{}
 	if o.rollbackKind == forward {
-		o.had = o.hadBefore
-		o.bad.removeFunc(func(v version) bool { return v.flaw != failing && !o.badBefore.has(v) })
+		position := slices.IndexFunc(o.undone, func(u undoneRollback) bool { return u.left == to })
+		before := o.undone[position]
+		o.undone = nil
+		o.had = before.had
+		o.bad.removeFunc(func(v version) bool { return v.flaw != failing && !before.bad.has(v) })
 		o.refused.removeFunc(func(v version) bool { return v.looksLike(to) && slices.Contains(o.had, v) })
 		return
 	}
 	o.refused.add(o.served)
-	o.left = o.served
-	o.hadBefore = o.had
-	o.badBefore = o.bad
+	o.undone = append(slices.Clip(o.undone), undoneRollback{o.served, o.had, o.bad})
 	o.undoneRevisions.add(o.served.changes(to)...)
 	for o.had[len(o.had)-1] != to {
 		undone := o.had[len(o.had)-1]
@@ -230,7 +235,7 @@ func (o *operator) mayHaveForgottenRollbacks() bool {
 func (o *operator) seesRestore(backup history) {
 	before := o.history
 	o.history = backup
-	o.left = version{}
+	o.undone = nil
 	o.rollback = version{}
 	o.hidden = o.hidden || o.served.private()
 	o.paused.add(before.paused...)

@@ -39,7 +39,7 @@ func randomWords(source *rand.Rand, steps []step, count int, misses bool) (words
 
 func TestI39RandomSequencesOfATeam(t *testing.T) {
 	t.Parallel()
-	start := newIncident(t, setup{chained: true}, nil)
+	start := newIncident(t, setup{chained: true}, newStatusNode(t))
 	for number := range uint64(seed.Count(3 * *random)) {
 		source := rand.New(rand.NewPCG(number, seed.Get(t)))
 		playAsTeam(t, start, randomWords(source, teamSteps(), 8+source.IntN(9), true)...)
@@ -49,7 +49,7 @@ func TestI39RandomSequencesOfATeam(t *testing.T) {
 // The team's own checks judge safety. These sequences also say what production serves in the end, so nothing waits in vain.
 func TestI39SequencesOfATeam(t *testing.T) {
 	t.Parallel()
-	start := newIncident(t, setup{chained: true}, nil)
+	start := newIncident(t, setup{chained: true}, newStatusNode(t))
 	for sequence, want := range map[string]string{
 		"pause-staging north rollback-development title pause-staging":                     "v3",
 		"pause-staging north rollback-development south pause-staging":                     "v3",
@@ -63,6 +63,9 @@ func TestI39SequencesOfATeam(t *testing.T) {
 		"pause-production north stop-production north approve-production pause-production": "v5",
 		"pause-production north undo+ typo pause-production":                               "v3",
 		"pause-production north typo pause-production typo":                                "v4",
+		"pause-production north title undo pause-production":                               "v3+title5",
+		"pause-production north undo+ north pause-production":                              "v6",
+		"extra rollback-development extra":                                                 "v3+extra4",
 		"north rollback-production undo title":                                             "v3+title6",
 		"pause-production feed feed feed pause-production":                                 "v3+feed6",
 	} {
@@ -75,7 +78,8 @@ func TestI39SequencesOfATeam(t *testing.T) {
 // I21. An approved deployment waits, and more commits arrive.
 func TestOutcomeIsTheSameWhereverPollsFall(t *testing.T) {
 	t.Parallel()
-	start := playAsTeam(t, newIncident(t, setup{chained: true, approvals: true}, nil), "pause-production", "north+", "title")
+	start := newIncident(t, setup{chained: true, approvals: true}, newStatusNode(t))
+	start = playAsTeam(t, start, "pause-production", "north+", "title")
 	start = playAsTeam(t, start, "approve-staging", "approve-production")
 	for number := range uint64(seed.Count(2 * *random)) {
 		source := rand.New(rand.NewPCG(number, seed.Get(t)))

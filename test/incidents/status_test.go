@@ -59,11 +59,11 @@ func newStatusNode(t *testing.T) *statusNode {
 	return n
 }
 
-// callsServed reports whether `honua environment wait` would succeed for a commit.
-func (n *statusNode) callsServed(i *incident, c *commit) bool {
+// commitState returns what `honua environment wait` is told about a commit.
+func (n *statusNode) commitState(i *incident, c *commit) pb.CommitState {
 	n.state.Store(i.state)
 	request := &pb.WaitForCommitRequest{Environment: production, Commit: c.id, Timeout: durationpb.New(0)}
-	return must(pb.NewCommitServiceClient(n.conn).WaitForCommit(n.t.Context(), request)).GetState() == pb.CommitState_COMMIT_STATE_SERVED
+	return must(pb.NewCommitServiceClient(n.conn).WaitForCommit(n.t.Context(), request)).GetState()
 }
 
 // advice returns the entries of `honua status` that need attention. It checks the rollbacks that any entry suggests, and

@@ -243,23 +243,24 @@ func (i *incident) rollBack() bool {
 	return true
 }
 
-// rollForward takes back a rollback after a false alarm, by naming the deployment that it undid.
+// rollForward takes back the latest rollbacks after a false alarm, by naming the deployment that the first of them undid.
 func (i *incident) rollForward() bool {
-	if !i.mayRollBack() || i.left == (version{}) || i.left.flaw != "" {
+	if !i.mayRollBack() || len(i.undone) == 0 || i.undone[0].left.flaw != "" {
 		return false
 	}
+	left := i.undone[0].left
 	for d := range i.state.Deployments(production) {
-		if d.EverCompleted && i.lookup(d.Commit).version == i.left {
+		if d.EverCompleted && i.lookup(d.Commit).version == left {
 			command := &pb.RollbackCommand{Environment: production, ToDeploymentId: d.ID, Reason: "false alarm"}
 			if refusal := i.request(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: command}}); refusal != nil {
-				expect(i.rules.historyLimit > 0, "the return to %s is refused: %s", i.left, refusal.Message)
+				expect(i.rules.historyLimit > 0, "the return to %s is refused: %s", left, refusal.Message)
 				return false
 			}
-			i.expectsRollback(i.left, forward)
+			i.expectsRollback(left, forward)
 			return true
 		}
 	}
-	expect(i.rules.historyLimit > 0, "the history lacks %s", i.left)
+	expect(i.rules.historyLimit > 0, "the history lacks %s", left)
 	return false
 }
 
@@ -383,7 +384,8 @@ func (i *incident) deleteTag() bool {
 		Code: gitsync.Code(gitsync.ErrTagNotFound), Err: "the deployed tag is gone",
 	}})
 	i.work()
-	expect(!i.api.callsServed(i, earlier), "waiting for %s succeeds, while readers get the withdrawn %s", earlier.version, i.served)
+	succeeds := i.api.commitState(i, earlier) == pb.CommitState_COMMIT_STATE_SERVED
+	expect(!succeeds, "waiting for %s succeeds, while readers get the withdrawn %s", earlier.version, i.served)
 	return true
 }
 

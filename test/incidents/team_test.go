@@ -16,16 +16,29 @@ var chain = [...]string{development, staging, production}
 type team struct {
 	// refusals are those of layers that their environment has not deployed since.
 	refusals set[refusal]
-	// approved has the versions that somebody approved after the last refusal of one of their layers. suspect has those that
-	// were waiting at that time.
-	approved, suspect set[placed]
-	feedRefused       bool
+	// approvals are those that were given after the last refusal of one of the version's layers.
+	approvals set[approval]
+	// suspect has the versions that were waiting at the time of such a refusal.
+	suspect     set[placed]
+	feedRefused bool
+}
+
+// approval covers a version, and the head as it was at that moment (I21).
+type approval struct {
+	placed
+	head version
+}
+
+func (t *team) dropApprovals(p placed) {
+	t.approvals.removeFunc(func(a approval) bool { return a.placed == p })
 }
 
 // refusal is a revision that was refused in an environment, which is a position in the chain.
 type refusal struct {
 	environment int
 	revision    partRevision
+	// anyChange means that no change of the layer may go live there without an approval. Otherwise a new export may.
+	anyChange bool
 }
 
 // placed is a version in an environment.
@@ -47,29 +60,36 @@ func (i *incident) showTeam(previous *fsm.State) {
 
 func (t *team) seesDeployed(p placed, served, head version) {
 	v := p.version
-	approved := t.approved.has(p)
+	approved := slices.ContainsFunc(t.approvals, func(a approval) bool { return a.placed == p })
 	expect(approved || !t.suspect.has(p), "%s waited in %s when its layer was refused, and goes live without an approval", v, chain[p.environment])
 	for _, r := range t.refusals {
 		returns := r.environment <= p.environment && slices.Contains(v.changes(served), r.revision)
+		returns = returns || (r.anyChange && r.environment == p.environment && v.touches(served, r.revision))
 		expect(approved || !returns, "%s was refused in %s, and goes live in %s without an approval", v, chain[r.environment], chain[p.environment])
 	}
-	corrected := slices.ContainsFunc(v.changes(served), func(r partRevision) bool { return r.part != feed && head.touches(v, r) })
-	expect(approved || (!corrected && head.flaw != invalid), "%s goes live in %s without an approval, while the head is %s", v, chain[p.environment], head)
+	differsFromHead := func(other version) bool {
+		return slices.ContainsFunc(v.changes(served), func(r partRevision) bool { return r.part != feed && head.touches(other, r) })
+	}
+	covered := slices.ContainsFunc(t.approvals, func(a approval) bool { return a.placed == p && !differsFromHead(a.head) })
+	expect(covered || !differsFromHead(v), "%s goes live in %s, and no approval covers the head %s", v, chain[p.environment], head)
+	expect(approved || head.flaw != invalid, "%s goes live in %s without an approval, while the head is invalid", v, chain[p.environment])
 	t.refusals.removeFunc(func(r refusal) bool { return r.environment == p.environment && v.touches(served, r.revision) })
-	t.approved.remove(p)
+	t.dropApprovals(p)
 	t.suspect.remove(p)
 }
 
 // noteRefusal tells the team that somebody refuses a version in an environment, whose readers then get another.
-func (i *incident) noteRefusal(e int, refused, served version) {
+// With forgiving, a new export replaces a refused data file.
+func (i *incident) noteRefusal(e int, refused, served version, forgiving bool) {
 	for _, r := range refused.changes(served) {
-		i.team.refusals.add(refusal{e, r})
+		onlyData := r.part == data || r.part == sibling || r.part == feed || (r.part == extra && served.revisions[extra] != 0)
+		i.team.refusals.add(refusal{e, r, !forgiving || !onlyData})
 		i.team.feedRefused = i.team.feedRefused || r.part == feed
 		for downstream := e; downstream < len(chain); downstream++ {
 			base := i.servedIn(chain[downstream])
 			for _, id := range i.state.Environment(chain[downstream]).Waiting {
 				if p := (placed{downstream, i.commitOf(id).version}); slices.Contains(p.version.changes(base), r) {
-					i.team.approved.remove(p)
+					i.team.dropApprovals(p)
 					i.team.suspect.add(p)
 				}
 			}
@@ -81,7 +101,7 @@ func (i *incident) noteRefusal(e int, refused, served version) {
 func teamSteps() []step {
 	steps := []step{
 		{"north", edits(data)}, {"south", edits(sibling)}, {"title", edits(title)}, {"feed", edits(feed)}, {"rename", edits(name)},
-		{"typo", (*incident).toggleTypo}, {"undo", (*incident).undoLayer},
+		{"extra", edits(extra)}, {"typo", (*incident).toggleTypo}, {"undo", (*incident).undoLayer},
 	}
 	for e, environment := range chain {
 		for verb, do := range map[string]func(*incident, int) bool{
@@ -95,7 +115,7 @@ func teamSteps() []step {
 }
 
 // commitSteps is the number of teamSteps that only commit.
-const commitSteps = 7
+const commitSteps = 8
 
 // takeAsTeam plays a step. No poll sees a commit whose step ends in "+", unless it is still the head at the next step.
 func (i *incident) takeAsTeam(word string) {
@@ -112,6 +132,7 @@ func (i *incident) takeAsTeam(word string) {
 	if !unseen {
 		i.settle()
 		i.checkFeed()
+		i.checkPipelines()
 	}
 }
 
@@ -124,6 +145,22 @@ func (i *incident) checkFeed() {
 			waits := i.state.Deployment(id).State == fsm.AwaitingApproval
 			excused := i.rules.approvals || i.team.feedRefused || i.head.version.flaw == invalid
 			expect(!onlyFeed || !waits || excused, "the feed of %s awaits approval in %s: %q", v, environment, i.state.Deployment(id).ApprovalReasons)
+		}
+	}
+}
+
+// checkPipelines checks that a pipeline stops if its commit waits, and Git has taken back its change of layer a.
+func (i *incident) checkPipelines() {
+	served := i.servedIn(production)
+	layer := served.revisionOf(data)
+	head := i.head.version
+	if head.flaw == invalid || head.touches(served, layer) {
+		return
+	}
+	for _, id := range i.env().Waiting {
+		if c := i.commitOf(id); c.version.touches(served, layer) {
+			state := i.api.commitState(i, c)
+			expect(state == pb.CommitState_COMMIT_STATE_FAILED, "%s is reverted, and its pipeline gets %s", c.version, state)
 		}
 	}
 }
@@ -150,7 +187,7 @@ func (i *incident) undoLayer() bool {
 func (i *incident) approveIn(e int) bool {
 	for _, id := range slices.Backward(i.state.Environment(chain[e]).Waiting) {
 		if i.state.Deployment(id).State == fsm.AwaitingApproval {
-			i.team.approved.add(placed{e, i.commitOf(id).version})
+			i.team.approvals.add(approval{placed{e, i.commitOf(id).version}, i.head.version})
 			i.decide(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
 			return true
 		}
@@ -165,7 +202,7 @@ func (i *incident) stopIn(e int) bool {
 		return false
 	}
 	id := waiting[len(waiting)-1]
-	i.noteRefusal(e, i.commitOf(id).version, i.servedIn(chain[e]))
+	i.noteRefusal(e, i.commitOf(id).version, i.servedIn(chain[e]), false)
 	i.decide(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: id, Reason: "wrong"}}})
 	return true
 }
@@ -175,7 +212,7 @@ func (i *incident) rollBackIn(e int) bool {
 	if target == nil {
 		return false
 	}
-	i.noteRefusal(e, i.servedIn(chain[e]), i.lookup(target.Commit).version)
+	i.noteRefusal(e, i.servedIn(chain[e]), i.lookup(target.Commit).version, chain[e] == development)
 	i.decide(&pb.Payload{Command: &pb.Payload_Rollback{Rollback: &pb.RollbackCommand{Environment: chain[e], Reason: "wrong"}}})
 	return true
 }

@@ -28,12 +28,13 @@ const (
 	sibling             // the second data file of layer a
 	name                // the id of layer a has this number, unless it is 0
 	feed                // the data file of layer f
+	extra               // the data file of layer n, which does not exist while this is 0
 	readme              // a file that no layer reads
 	partCount
 )
 
 // layerOf names the layer to which each part belongs that readers can see.
-var layerOf = []string{data: "a", title: "b", access: "b", sibling: "a", name: "a", feed: "f"}
+var layerOf = []string{data: "a", title: "b", access: "b", sibling: "a", name: "a", feed: "f", extra: "n"}
 
 // partRevision is one revision of a part.
 type partRevision struct {
@@ -79,7 +80,7 @@ func (v version) looksLike(other version) bool { return v.with(readme, other) ==
 
 func (v version) String() string {
 	text := fmt.Sprintf("v%d%s", v.revisions[data], v.flaw)
-	for p, label := range []string{title: "title", access: "private", sibling: "sibling", name: "name", feed: "feed", readme: "readme"} {
+	for p, label := range []string{title: "title", access: "private", sibling: "sibling", name: "name", feed: "feed", extra: "extra", readme: "readme"} {
 		if label != "" && v.revisions[p] != 0 {
 			text += fmt.Sprintf("+%s%d", label, v.revisions[p])
 		}
@@ -93,14 +94,19 @@ func (v version) files(environment string) []gitsync.File {
 		audience = `,"access":"private"`
 	}
 	id := strings.TrimSuffix(fmt.Sprintf("a-%d", v.revisions[name]), "-0")
-	metadata := fmt.Sprintf(`{"services":[{"id":"s","title":"S","layers":[`+
+	var extraLayer, extraSource string
+	if v.revisions[extra] != 0 {
+		extraLayer = `{"id":"n","title":"N","datasource":"n","geometryType":"Point","srid":4326},`
+		extraSource = `{"id":"n","type":"GeoJSON","path":"data/n.geojson"},`
+	}
+	metadata := fmt.Sprintf(`{"services":[{"id":"s","title":"S","layers":[`+extraLayer+
 		`{"id":%q,"title":"A","datasource":"a","geometryType":"Point","srid":4326},`+
 		`{"id":"f","title":"F","datasource":"f","geometryType":"Point","srid":4326},`+
 		`{"id":"b","title":"B%d","datasource":"b","geometryType":"Point","srid":4326%s}]}]}`, id, v.revisions[title], audience)
 	if v.flaw == invalid {
 		metadata += "}"
 	}
-	const sources = `{"datasources":[{"id":"a","type":"GeoJSON","path":"data/a/*.geojson"},` +
+	sources := `{"datasources":[` + extraSource + `{"id":"a","type":"GeoJSON","path":"data/a/*.geojson"},` +
 		`{"id":"f","type":"GeoJSON","path":"data/f.geojson"},{"id":"b","type":"GeoJSON","connectionString":"b.geojson"}]}`
 	dataFile := func(path string, p part) gitsync.File {
 		features := fmt.Appendf(nil, `{"type":"FeatureCollection","name":"%s %d","features":[]}`, path, v.revisions[p])
@@ -109,12 +115,16 @@ func (v version) files(environment string) []gitsync.File {
 		}
 	}
 	folder := "environments/" + environment
-	return []gitsync.File{
+	files := []gitsync.File{
 		dataFile("a/north.geojson", data), dataFile("a/south.geojson", sibling), dataFile("f.geojson", feed),
 		{Path: folder + "/README.md", Content: fmt.Append(nil, v.revisions[readme])},
 		{Path: folder + "/datasources.json", Content: []byte(sources)},
 		{Path: folder + "/metadata.json", Content: []byte(metadata)},
 	}
+	if v.revisions[extra] != 0 {
+		files = slices.Insert(files, 3, dataFile("n.geojson", extra))
+	}
+	return files
 }
 
 // set is a small set. A copy of it is independent.
