@@ -19,8 +19,9 @@ type linkPeers struct{ n *Node }
 
 // View also works for a node that has left Raft.
 func (p linkPeers) View() linkmon.View {
-	current := p.n.Status()
 	var view linkmon.View
+	view.LogTerm, view.LogIndex = p.n.disk.LastEntry() // first, so that the members are at least as new
+	current := p.n.Status()
 	if current.HasQuorum {
 		view.Leader = current.LeaderID
 		view.Term = current.Term

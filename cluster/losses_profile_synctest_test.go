@@ -84,6 +84,8 @@ func scenarios() []fault[machineFault] {
 	return []fault[machineFault]{
 		{"new addresses", 2, (*lossRun).moveAll},
 		{"old disk", 3, (*lossRun).putBackOldDisk},
+		{"restore in place", 3, (*lossRun).restoreInPlace},
+		{"missed replacements", 3, (*lossRun).missReplacements},
 		{"clone", 1, (*lossRun).startClone},
 		{"foreign node", 1, (*lossRun).addForeignNode},
 		{"lost majority", 6, (*lossRun).loseMajority},

@@ -50,6 +50,9 @@ func (r *lossRun) loseMajority(leader *machine) {
 		r.begin(m)
 	}
 
+	if r.chance(0.4) {
+		r.failRecovery(outdated)
+	}
 	chosen := r.chooseSurvivor(survivors)
 	if chosen == nil {
 		return

@@ -46,7 +46,7 @@ func TestLeaderLosses(t *testing.T) {
 				if failFast && runs.Failed() { // go test only starts no new tests, and all parallel ones have started
 					return
 				}
-				seed.LogCommand(t, "-count=20", "-failfast")
+				logRepeatCommand(t)
 				faults := newFaultLog(t)
 				defer faults.watchForHang()()
 				runLab(t, func(l *lab) {
@@ -68,6 +68,21 @@ func TestLeaderLosses(t *testing.T) {
 	if lost.Load() >= 2*lossesPerRun && (fast.Load() == 0 || installed.Load() == 0) {
 		t.Error("no failover took the fast path, or no snapshot was installed, so the checks do not cover that")
 	}
+}
+
+// logRepeatCommand logs the command that repeats a run. With -v, which shows the log of every run, it does so only after a
+// failure.
+func logRepeatCommand(t *testing.T) {
+	log := func() { seed.LogCommand(t, "-count=20", "-failfast") }
+	if !testing.Verbose() {
+		log()
+		return
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			log()
+		}
+	})
 }
 
 // faultLog lists the faults of a run, and prints them if the run fails. It is a file, so that it also outlives a panic.

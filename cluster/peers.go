@@ -93,7 +93,24 @@ func (n *Node) fetchPeerStatesExcept(ctx context.Context, skip func(Member) bool
 	peers := slices.DeleteFunc(n.gossip.All(), func(m Member) bool {
 		return m.ID == n.cfg.NodeID || m.Status != MemberAlive || skip(m)
 	})
-	return n.stateFetcher().all(ctx, peers)
+	replies := n.stateFetcher().all(ctx, peers)
+	n.reports.NoteVoters(n.newestVoters(replies))
+	return replies
+}
+
+// newestVoters returns the voters by the newest log among this node's and those of the peers that could lead its timeline.
+func (n *Node) newestVoters(replies peerStates) peerreport.VoterList {
+	var newest peerreport.VoterList
+	newest.Term, newest.Index = n.disk.LastEntry()
+	newest.IDs = n.group.Voters()
+	self := n.self()
+	for id, reply := range replies {
+		peer := peerconn.IdentityOf(reply.GetIdentity())
+		if peer.Cluster == self.Cluster && peer.RecoveryID == self.RecoveryID && slices.Contains(reply.GetVoters(), id) {
+			newest = newest.Newer(peerreport.VoterList{Term: reply.GetLastLogTerm(), Index: reply.GetLastLogIndex(), IDs: reply.GetVoters()})
+		}
+	}
+	return newest
 }
 
 // aliveAddresses returns the gRPC addresses of the nodes that are alive in gossip, by id.
@@ -186,6 +203,7 @@ func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
 	response.CallerNonvoter = known && server.Suffrage == raft.Nonvoter
 	response.CallerLearns = response.GetCallerNonvoter() && n.leading.Load() != nil
 	response.LastLogTerm, response.LastLogIndex = n.disk.LastEntry()
+	response.Voters = n.group.Voters()
 	if id, _ := n.group.Leader(); id != "" {
 		response.LeaderId, response.LeaderGrpcAddress = id, n.grpcAddress(id)
 	}

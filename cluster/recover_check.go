@@ -72,7 +72,7 @@ func checkRecoveryNeeded(plan Recovery, known map[string]registration, replies p
 	}
 	slices.Sort(holders)
 	switch {
-	case len(holders) <= voters/2:
+	case len(holders) <= voters/2, plan.interrupted:
 		return nil
 	case slices.Equal(holders, []string{plan.NodeID}):
 		return fmt.Errorf("%w: %s is its only voter: start it", ErrRecoveryNotNeeded, plan.NodeID)

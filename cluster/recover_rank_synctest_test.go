@@ -133,6 +133,7 @@ func TestInterruptedRecoveryCanBeRepeated(t *testing.T) {
 		if err := CheckRecovery(l.t.Context(), m.cfg); err != nil {
 			l.t.Fatalf("the second attempt: %v", err)
 		}
+		time.Sleep(time.Second) // Raft names a snapshot after the millisecond
 		m.mustRecover()
 		if m.node.Recovery() == "" {
 			l.t.Error("the node is alone on the old timeline")
@@ -167,5 +168,36 @@ func TestRecoveryIgnoresEntriesThatASnapshotSuperseded(t *testing.T) {
 			l.t.Errorf("the recovery ends at index %d, want %d: %v", done.AppliedIndex, want.Index(), err)
 		}
 		l.settle(old.start())
+	})
+}
+
+// The operator gives up on a recovery that has failed, because the other voters return.
+func TestFailedRecoveryLeavesTheNodeOnItsTimeline(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		l.halt(ms[:]...)
+		if _, err := Recover(ms[0].cfg.NodeID, ms[0].cfg.DataDirectory, "", l.logger()); err == nil {
+			l.t.Fatal("a recovery succeeds without an address")
+		}
+		l.settle(ms[0].start(), ms[1].start())
+		if id := ms[0].node.Recovery(); id != "" {
+			l.t.Errorf("the node is on the timeline %s", id)
+		}
+	})
+}
+
+// A recovery is interrupted after it has made the node the only member, and the operator just starts the node.
+func TestInterruptedRecoveryBeginsItsTimelineAtTheStart(t *testing.T) {
+	bubble(t, func(l *lab) {
+		ms := l.three()
+		l.halt(ms[:]...)
+		m := ms[0]
+		if err := m.withUnwritableLineage(m.recoverAlone); err == nil {
+			l.t.Fatal("the recovery did not need the lineage")
+		}
+		l.settle(m.start())
+		if m.node.Recovery() == "" {
+			l.t.Error("the node is alone on the old timeline")
+		}
 	})
 }

@@ -57,6 +57,9 @@ func (n *Node) stop(cancel context.CancelFunc, background *task.Loops, leaves bo
 	}
 	if n.disk.Failure() == nil { // nothing is written to a disk that failed
 		problems = append(problems, n.progress.Save())
+		if n.group.Enabled() { // else the files may be a copy that nobody has confirmed
+			n.claimOrigin()
+		}
 	}
 	return errors.Join(append(problems, n.disk.Close())...)
 }

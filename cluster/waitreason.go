@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
 	"google.golang.org/grpc/status"
 )
 
@@ -137,11 +136,10 @@ func (n *Node) explainNoLeader(replies peerStates) string {
 		return fmt.Sprintf("%s belong to another cluster with the same names, and no node of this one responds: correct Cluster.Join, or start this node on the data directory that it had",
 			strings.Join(conflicts, ", "))
 	}
-	for _, s := range n.group.Servers() {
-		id, reply := string(s.ID), replies[string(s.ID)]
+	for _, id := range n.newestVoters(replies).IDs {
+		reply := replies[id]
 		has := id == n.cfg.NodeID || (reply.GetHasState() && reply.GetClusterId() == n.expectedClusterID())
 		switch {
-		case s.Suffrage != raft.Voter:
 		case has, reply == nil && n.reports.Fresh().Unreachable(id): // the status then names the failing link
 			holders = append(holders, id)
 		case reply == nil:

@@ -198,6 +198,8 @@ func commandOf(payload *pb.Payload) command {
 		return c
 	case *pb.Payload_RecordData:
 		return requested(m.RecordData, (*change).recordData).since(format.DataOutsideLog)
+	case *pb.Payload_ReportLostActivation:
+		return requested(m.ReportLostActivation, (*change).reportLostActivation).since(format.LostDecisions)
 	case *pb.Payload_RecordCaptureImports:
 		return requested(m.RecordCaptureImports, (*change).recordCaptureImports).since(format.Captures)
 	case *pb.Payload_RequestCapture:

@@ -45,7 +45,7 @@ func TestI23NodeThatMissesACaptureRollbackReportsTheEarlierWithdrawal(t *testing
 	}}
 	expect := func(when string, want uint64) {
 		t.Helper()
-		if got := tracker.Index(l.state); got != want {
+		if got := tracker.Rank(l.state).Withdrawal; got != want {
 			t.Errorf("%s: %d, want %d", when, got, want)
 		}
 	}

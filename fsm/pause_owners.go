@@ -62,7 +62,7 @@ func (c *change) resumePauses(scope pauseScope, force bool) (owners []string) {
 	if c.meta.Format < format.PersonalResumes {
 		return c.resumePausesInFormat12(scope, force)
 	}
-	return c.endPauses(scope, func(p ownPause) bool { return force || c.isOwn(p) || p.Reason == StartPausedReason })
+	return c.endPauses(scope, func(p ownPause) bool { return force || c.isOwn(p) || p.hasNoOwner() })
 }
 
 // endPauses ends the selected pauses, and returns their owners.
@@ -103,6 +103,10 @@ func (c *change) keepPauses(restored, before pauseScope) {
 func (c *change) isCaller(actor string) bool { return c.text().equalFold(actor, c.actor()) }
 func (c *change) isOwn(p ownPause) bool      { return c.isCaller(p.Actor) }
 func (c *change) hasExpired(p ownPause) bool { return p.Until != 0 && p.Until <= c.now() }
+
+func (p ownPause) hasNoOwner() bool {
+	return p.Reason == StartPausedReason || p.Actor == LostDecisionActor
+}
 
 func (p ownPause) outlasts(other ownPause) bool {
 	return other.Until != 0 && (p.Until == 0 || p.Until > other.Until)

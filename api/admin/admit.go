@@ -3,11 +3,15 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"runtime/debug"
 
 	"google.golang.org/grpc"
+
+	"github.com/honua-io/honua-gitops/internal/network/connection"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // admit identifies the caller, and checks whether they may make the call.
@@ -20,6 +24,9 @@ func (c *core) admit(ctx context.Context, method string) (context.Context, error
 		return ctx, nil
 	}
 	identity, err := c.Authenticator.Identify(ctx)
+	if errors.Is(err, ErrUnverifiable) {
+		return nil, &problem{failure: NoQuorum, message: err.Error()}
+	}
 	if err != nil {
 		c.Logger.Warn("call without valid credentials", "method", method, "source", source(ctx), "error", err)
 		c.Denied(false)
@@ -34,6 +41,20 @@ func (c *core) admit(ctx context.Context, method string) (context.Context, error
 		return nil, c.deny(identity, method, fmt.Sprintf("this needs the role %s", need.least))
 	}
 	return withIdentity(ctx, identity), nil
+}
+
+// checkNotRevoked refuses a call whose credentials were revoked since it was admitted. Call it after reading a state, so that
+// the call is authorised by a state at least as new as the one that answers it. A change needs no such check, because the
+// leader and the state machine authorise it again.
+func (c *core) checkNotRevoked(ctx context.Context) error {
+	if identity := identityOf(ctx); identity.Node || !identity.authenticated() {
+		return nil
+	}
+	if _, err := c.Authenticator.Identify(ctx); errors.Is(err, ErrRevoked) {
+		c.Denied(false)
+		return &problem{failure: Unauthenticated, message: err.Error()}
+	}
+	return nil
 }
 
 func (c *core) deny(i Identity, method, why string) error {
@@ -98,6 +119,7 @@ func visibleOnly[T any](list iter.Seq[T], environment func(T) string, visible fu
 func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (response any, err error) {
 	defer func() { addReasonTrailer(ctx, err) }()
 	defer c.recovered(info.FullMethod, &err)
+	before := c.Store.State()
 	admitted, err := c.admit(ctx, info.FullMethod)
 	if err != nil {
 		return nil, err
@@ -108,6 +130,11 @@ func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInf
 		admitted = bounded
 	}
 	response, err = handle(admitted, request)
+	if connection.ReadOnly(info.FullMethod) && c.Store.State() != before {
+		if err := c.checkNotRevoked(admitted); err != nil {
+			return nil, err
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -117,11 +144,15 @@ func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInf
 func (c *core) stream(service any, s grpc.ServerStream, info *grpc.StreamServerInfo, handle grpc.StreamHandler) (err error) {
 	defer func() { addReasonTrailer(s.Context(), err) }()
 	defer c.recovered(info.FullMethod, &err)
+	before := c.Store.State()
 	admitted, err := c.admit(s.Context(), info.FullMethod)
 	if err != nil {
 		return err
 	}
-	return handle(service, &filteredStream{admittedStream{ServerStream: s, ctx: admitted}, c})
+	filtered := &filteredStream{admittedStream: admittedStream{ServerStream: s, ctx: admitted}, core: c, authorizedBy: before.Index()}
+	// A restore replaces the tokens, and its caller must learn that it has succeeded.
+	filtered.changes = info.FullMethod == pb.ClusterService_RestoreSnapshot_FullMethodName
+	return handle(service, filtered)
 }
 
 // recovered turns a panic of a handler into an error of this one call.
@@ -145,8 +176,17 @@ func (s *admittedStream) Context() context.Context { return s.ctx }
 type filteredStream struct {
 	admittedStream
 	core *core
+	// authorizedBy is the index of the newest state that has accepted the caller.
+	authorizedBy uint64
+	changes      bool
 }
 
 func (s *filteredStream) SendMsg(m any) error {
+	if index := s.core.Store.State().Index(); index != s.authorizedBy && !s.changes {
+		if err := s.core.checkNotRevoked(s.ctx); err != nil {
+			return err
+		}
+		s.authorizedBy = index
+	}
 	return s.ServerStream.SendMsg(s.core.withoutOtherEnvironments(identityOf(s.ctx), m))
 }

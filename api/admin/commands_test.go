@@ -28,7 +28,7 @@ func everyPayload() map[protoreflect.Name]*pb.Payload {
 // nodesAlone reports whether only nodes may submit a command: decisions of the leader's control loop, and what nodes
 // count. Every other command must be in requirementOf.
 func nodesAlone(name protoreflect.Name, payload *pb.Payload) bool {
-	reports := []protoreflect.Name{"record_denials", "record_data", "record_progress", "record_capture_imports"}
+	reports := []protoreflect.Name{"record_denials", "record_data", "record_progress", "record_capture_imports", "report_lost_activation"}
 	return fsm.Decision(payload) || slices.Contains(reports, name)
 }
 

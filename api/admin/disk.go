@@ -52,8 +52,20 @@ func (c *core) diskRefusal(err error) error {
 	return c.withLeader(&problem{failure: NoQuorum, reason: "disk_hangs", message: err.Error() + "; ask another node"})
 }
 
-// linearize returns a current state (I8). It gives up once another node would serve the caller better.
+// linearize returns a current state (I8), unless that state has revoked the caller's credentials.
 func (c *core) linearize(ctx context.Context) (*fsm.State, error) {
+	state, err := c.awaitCurrentState(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.checkNotRevoked(ctx); err != nil {
+		return nil, err
+	}
+	return state, nil
+}
+
+// awaitCurrentState gives up once another node would serve the caller better.
+func (c *core) awaitCurrentState(ctx context.Context) (*fsm.State, error) {
 	if err := c.checkUsable(ctx); err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"google.golang.org/grpc/peer"
@@ -89,6 +90,13 @@ type Authenticator interface {
 	// shown to the caller as UNAUTHENTICATED and must not quote a secret.
 	Identify(ctx context.Context) (Identity, error)
 }
+
+var (
+	// ErrRevoked is wrapped by an Authenticator's error if the state does not have the credentials, or has revoked them.
+	ErrRevoked = errors.New("it was revoked")
+	// ErrUnverifiable is wrapped by an Authenticator's error if this node cannot tell yet, and another one may.
+	ErrUnverifiable = errors.New("this node cannot check the credentials until it has a leader")
+)
 
 // NoAuthentication lets everybody do everything, under the name they give. It
 // is for one machine.

@@ -56,6 +56,8 @@ type Config struct {
 	// looked up there, so that a new token works on every node at once. If it is nil, only the state of this node
 	// counts.
 	Current func(context.Context) (*fsm.State, error)
+	// Joining reports whether this node has never caught up, and so has no tokens yet. It may be nil.
+	Joining func() bool
 	// Cluster is the name of the cluster, which the roles in certificates have to name. Required.
 	Cluster string
 	// Node reports whether a connection comes from another node. If it is nil, none does.

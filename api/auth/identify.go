@@ -22,7 +22,7 @@ import (
 var (
 	errNoCredentials = errors.New("no credentials: show a client certificate (--cert, --key) or a token (--token, HONUA_TOKEN), or sign in with honua login")
 	errHeader        = errors.New(`the authorization header is not "Bearer" and a token`)
-	errUnknownToken  = errors.New("the token is not known here: it was never made, or it was revoked")
+	errUnknownToken  = fmt.Errorf("the token is not known here: it was never made, or %w", admin.ErrRevoked)
 	errExpiredToken  = errors.New("the token has expired")
 	errCertificate   = errors.New("the client's certificate is not accepted")
 )
@@ -168,8 +168,12 @@ func (a *Authenticator) byHash(ctx context.Context, hash [sha256.Size]byte, to *
 	if token == nil && a.config.Current != nil {
 		ctx, cancel := context.WithTimeout(ctx, lookupWait)
 		defer cancel()
-		if state, err := a.config.Current(ctx); err == nil {
+		state, err := a.config.Current(ctx)
+		switch {
+		case err == nil:
 			token = tokenOf(state, hash)
+		case a.config.Joining != nil && a.config.Joining():
+			return admin.ErrUnverifiable
 		}
 	}
 	if token == nil {

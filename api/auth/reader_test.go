@@ -35,7 +35,7 @@ func TestWhatRolesRead(t *testing.T) {
 func TestReadersOnAnOutdatedNode(t *testing.T) {
 	r := newRig(t)
 	r.config.Groups["others"], _ = ParseGrants("reader@test")
-	for token, want := range map[string]error{r.token: ErrOutdated, sessionPrefix + "x": ErrOutdated, r.admin: nil, "a.b.c": nil, "wrong": errUnknownToken} {
+	for token, want := range map[string]error{r.token: admin.ErrUnverifiable, sessionPrefix + "x": admin.ErrUnverifiable, r.admin: nil, "a.b.c": nil, "wrong": errUnknownToken} {
 		if identity, err := r.IdentifyReader(t.Context(), token, false); !errors.Is(err, want) || identity.Reads("test", "water") != (want == nil) {
 			t.Errorf("%s: %+v, %v", token, identity, err)
 		}
@@ -71,7 +71,7 @@ func TestCachedReaderEndsWithItsToken(t *testing.T) {
 		t.Error("the reader is not cached")
 	}
 	expect(true, nil)
-	expect(false, ErrOutdated)
+	expect(false, admin.ErrUnverifiable)
 	r.revoke(t)
 	expect(true, errUnknownToken)
 }

@@ -53,3 +53,11 @@ func (x *exchange) readsAny(page http.ResponseWriter, environment string, servic
 	}
 	return identified && slices.ContainsFunc(services, func(service string) bool { return reader.Reads(environment, service) })
 }
+
+// isUnknown reports whether the environment of an address, which is not served, is not expected to be served either.
+func (h *Handler) isUnknown(at target) bool {
+	if h.config.Deleted != nil && h.config.Deleted(at.environment) {
+		return true
+	}
+	return !at.isStandard() && !slices.Contains(h.config.Environments, at.environment)
+}

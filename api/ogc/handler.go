@@ -144,7 +144,7 @@ func (x *exchange) resolve(ctx context.Context, handle func(context.Context)) {
 	}
 	if active {
 		defer release()
-	} else if !at.isStandard() && !slices.Contains(x.h.config.Environments, at.environment) {
+	} else if x.h.isUnknown(at) {
 		x.notFound()
 		return
 	}

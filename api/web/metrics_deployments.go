@@ -65,6 +65,8 @@ func newDeploymentCollector(node Node, now func() time.Time) prometheus.Collecto
 			func(e environmentState) int { return len(slices.Collect(e.state.Holds(e.Name))) }),
 		gauge("honua_gitops_paused", "1 while the environment is paused, or all of them are.",
 			func(e environmentState) float64 { return truth(e.Pause != nil || e.state.Meta().Freeze != nil) }),
+		gauge("honua_gitops_decision_lost", "1 while the environment is paused because the cluster has lost an activation.",
+			func(e environmentState) float64 { return truth(e.DecisionLost()) }),
 		gauge("honua_gitops_last_poll_timestamp_seconds",
 			"Unix time of the last successful poll; 0 if there was none.",
 			func(e environmentState) float64 { return float64(e.LastPoll) / 1000 }),

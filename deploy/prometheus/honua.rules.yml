@@ -245,6 +245,15 @@ groups:
           description: "The active version failed its verification, and was not rolled back"
           remedy: "honua environment show {{ $labels.environment }}; then roll back or commit a correction"
 
+      - alert: HonuaDecisionLost
+        expr: max by (job, environment) (honua_gitops_decision_lost) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "The cluster has lost a deployment or rollback of {{ $labels.environment }}"
+          description: "Readers may get a version that was withdrawn, and the environment is paused"
+          remedy: "honua status names the activation; repeat it, and run honua environment resume {{ $labels.environment }}"
+
       - alert: HonuaOutOfSync
         expr: |-
           max by (job, environment) (honua_gitops_out_of_sync) == 1

@@ -159,5 +159,6 @@ const (
 	Returns         = 13 // a return to a version that was rolled back takes back those rollbacks (I35)
 	PersonalResumes = 13 // a resume ends only the caller's own pause, and one that nobody owns
 	Unapprovals     = 13 // an approver can take back an approval (I5)
+	LostDecisions   = 13 // a node can report an activation that the cluster lacks, which pauses the environment (I3)
 	ErasureEvidence = 13 // the state records what an erasure saw, so that its repetition can be verified (I30)
 )

@@ -12,7 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/health"
-	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
@@ -87,8 +86,8 @@ type Config struct {
 	// this process started. Until then the node does not act on the entries
 	// that raft replays.
 	CaughtUp func() bool
-	// Withdrawals, if set, is told what this node serves.
-	Withdrawals *withdrawal.Tracker
+	// Timeline returns the id of the cluster's last recovery, or ""; optional.
+	Timeline func() string
 	// Settings returns the digest and the encoded value of the settings in this
 	// node's own file.
 	Settings func() (digest string, value []byte)
@@ -118,6 +117,8 @@ type Config struct {
 	// ScrubIndexes verifies the indexes of the files that include selects, and reports whether one was damaged and will be
 	// rebuilt. It calls pace with the size of each read. It is optional.
 	ScrubIndexes func(ctx context.Context, include func(sha256 string) bool, pace func(bytes int)) bool
+	// ScrubDownloads is like ScrubIndexes, for the cached downloads of one environment, or of all if that is "".
+	ScrubDownloads func(ctx context.Context, environment string, pace func(bytes int)) bool
 	// FreeBytes returns the free space on the disk of the data directory; optional.
 	FreeBytes func() int64
 	// DiskHealth returns the latency of that disk; optional.

@@ -71,6 +71,7 @@ func (n *Node) inspect(ctx context.Context, s Serving, files bool) inspection {
 		scope = registry.ProbeAll
 		found.drift = append(found.drift, n.inspectFiles(ctx, s.Environment)...)
 		found.drift = append(found.drift, n.inspectIndexes(ctx, s.Environment)...)
+		found.drift = append(found.drift, n.inspectDownloads(ctx, s.Environment)...)
 	}
 	results, ok := n.probeLayers(ctx, s.Environment, scope)
 	if (files || slices.ContainsFunc(results, n.failsOnDataFile(s.Environment))) && n.repairData(ctx, s.Environment) {
@@ -241,11 +242,24 @@ type fileCheck struct {
 	result      chan []Drift // buffered, so that the writer does not wait for a caller that gave up
 }
 
-// scrubIndexes verifies all indexes in the background. The next request or probe rebuilds a damaged one.
-func (n *Node) scrubIndexes(ctx context.Context, pace func(bytes int)) {
+// scrubDerived verifies all indexes in the background. The next request or probe rebuilds a damaged one.
+func (n *Node) scrubDerived(ctx context.Context, pace func(bytes int)) {
 	if n.config.ScrubIndexes != nil {
 		n.config.ScrubIndexes(ctx, func(string) bool { return true }, pace)
 	}
+	if n.config.ScrubDownloads != nil {
+		n.config.ScrubDownloads(ctx, "", pace)
+	}
+}
+
+// inspectDownloads verifies the cached downloads of an environment at full speed. The next request builds a damaged one again.
+func (n *Node) inspectDownloads(ctx context.Context, environment string) []Drift {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout/4) // the background scrub gets to the rest
+	defer cancel()
+	if n.config.ScrubDownloads == nil || !n.config.ScrubDownloads(ctx, environment, func(int) {}) {
+		return nil
+	}
+	return []Drift{{Kind: driftVersion, Object: environment, Message: "a cached download was damaged on this node's disk", Corrected: true}}
 }
 
 // inspectIndexes verifies the indexes of an environment at full speed. The probe that follows rebuilds a damaged one.

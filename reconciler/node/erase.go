@@ -14,31 +14,6 @@ func (n *Node) Erase() error {
 	return errors.Join(n.eraseCaptures(), n.data.Blobs().Erase(), n.Prune())
 }
 
-// ErasureIndex returns the log index of the latest `capture erase` or `data remove` that this node has applied.
-// The index does not advance while the node still serves a deleted capture.
-func (n *Node) ErasureIndex() uint64 {
-	state := n.config.Store.State()
-	latest := state.DataRemovedAt()
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if latest != n.erasureIndex && !n.servesDeletedCapture(state) {
-		n.erasureIndex = latest
-	}
-	return n.erasureIndex
-}
-
-// servesDeletedCapture reports whether this node serves a capture that the state does not retain. The caller holds n.mu.
-func (n *Node) servesDeletedCapture(state *fsm.State) bool {
-	for _, served := range n.serves {
-		for _, file := range served.captures {
-			if file.SHA256 != "" && !isRetained(state, file.SHA256) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // eraseCaptures deletes every capture that the state does not retain, because reads that never became one have the rows too.
 func (n *Node) eraseCaptures() error {
 	var erased []string

@@ -31,8 +31,13 @@ func (n *Node) Run(ctx context.Context) error {
 		return nil
 	}
 	next := n.config.Store.State().Meta().AuditSequence + 1 // before anything is served
+	if err := n.findLostActivations(ctx); err != nil {
+		return err
+	}
 	var workers sync.WaitGroup
 	defer workers.Wait()
+	workers.Go(func() { n.followStanding(ctx) })
+	workers.Go(func() { n.reportLostActivations(ctx) })
 	workers.Go(func() { n.followRestrictions(ctx) })
 	workers.Go(func() { n.writeViews(ctx) })
 	workers.Go(func() { n.logAuditEvents(ctx, next) })

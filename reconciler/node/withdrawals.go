@@ -5,7 +5,10 @@ import (
 	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
 )
 
-// servedEnvironments describes this node for Config.Withdrawals.
+// Rank returns the withdrawals that are in effect for this node's readers (I23).
+func (n *Node) Rank() withdrawal.Rank { return n.withdrawals.Rank(n.config.Store.State()) }
+
+// servedEnvironments describes this node for its withdrawal.Tracker.
 func (n *Node) servedEnvironments(state *fsm.State) (all []withdrawal.Served) {
 	for _, environment := range n.Serves() {
 		s, _, _ := n.served(environment.Environment)

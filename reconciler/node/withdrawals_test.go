@@ -4,18 +4,15 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 func TestRollbackIsServedOnceItIsActivatedOrItsLayersAreWithheld(t *testing.T) {
 	for _, activates := range []bool{true, false} {
 		l := newLab(t)
-		var tracker withdrawal.Tracker
 		now := time.UnixMilli(l.store.State().Now())
 		l.alter = func(c *Config) {
 			c.Now = func() time.Time { return now }
-			c.Withdrawals = &tracker
 		}
 		n := l.open()
 		for _, layer := range []string{"roads", "rivers"} {
@@ -28,7 +25,7 @@ func TestRollbackIsServedOnceItIsActivatedOrItsLayersAreWithheld(t *testing.T) {
 		l.beginRecorded("")
 		l.activate()
 		rollback := l.index
-		if got := tracker.Index(l.store.State()); got != 0 {
+		if got := n.Rank().Withdrawal; got != 0 {
 			t.Errorf("the node still serves the layer, and reports %d", got)
 		}
 		if activates {
@@ -36,7 +33,7 @@ func TestRollbackIsServedOnceItIsActivatedOrItsLayersAreWithheld(t *testing.T) {
 		} else {
 			now = now.Add(time.Hour)
 		}
-		if got := tracker.Index(l.store.State()); got != rollback {
+		if got := n.Rank().Withdrawal; got != rollback {
 			t.Errorf("activates: %t: the node reports %d, want %d", activates, got, rollback)
 		}
 		if err := n.Close(); err != nil {

@@ -110,7 +110,7 @@ func TestRetiredEnvironmentIsListedUntilItIsRemoved(t *testing.T) {
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	served := func(want bool) error {
 		r, err := node.Get(t.Context(), "/environments/staging/ogc/collections")
-		if err == nil && (r.Code == http.StatusOK) != want {
+		if err == nil && r.Code != map[bool]int{true: http.StatusOK, false: http.StatusNotFound}[want] {
 			err = fmt.Errorf("staging answers %d", r.Code)
 		}
 		return err

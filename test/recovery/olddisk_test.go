@@ -80,3 +80,51 @@ func replaceDirectory(t *testing.T, from, to string) {
 		t.Fatal(err)
 	}
 }
+
+// I3. A voter's whole disk is reverted while the only node that knows better is down, so the cluster loses a rollback. That
+// node then returns.
+func TestLostRollbackIsReported(t *testing.T) {
+	t.Parallel()
+	const environment = "development"
+	c := harness.Start(t, harness.Options{PollSeconds: 3600})
+	c.StopReader("the cluster goes back to a version that it has withdrawn")
+	c.AwaitServed(environment, c.Repo.Commits()[0])
+	wrong := c.Repo.AddLayer(environment, "wrong")
+	c.CLI("environment", "sync", environment).Expect(t, 0)
+	c.AwaitServed(environment, wrong)
+	c.AwaitSettled(environment)
+	witness := c.Leader()
+	reverted, away := c.Others(witness)[0], c.Others(witness)[1]
+	disk, saved := filepath.Join(reverted.Dir, "cluster"), filepath.Join(c.Dir, "copy")
+	away.Stop()
+	reverted.Stop()
+	replaceDirectory(t, disk, saved)
+	reverted.Start()
+	reverted.AwaitReady()
+	witness.CLI("deployment", "rollback", "-e", environment, "--reason", "wrong").Expect(t, 0)
+	witness.Kill()
+	reverted.Kill()
+
+	replaceDirectory(t, saved, disk)
+	if err := os.Remove(filepath.Join(disk, "origin")); err != nil { // nothing on a reverted disk shows that
+		t.Fatal(err)
+	}
+	reverted.Start()
+	away.Start()
+	c.Leader()
+	witness.Start()
+	harness.Eventually(t, harness.StartWithin, func() error {
+		if status := away.CLI("status", "--exit-code"); !strings.Contains(status.Out, "the cluster has lost activation 3") || status.Code == 0 {
+			return fmt.Errorf("status exits with %d, and says:\n%s", status.Code, status.Out)
+		}
+		return nil
+	})
+	c.AwaitServed(environment, wrong)
+	if records := audited(t, c, "environment.decision_lost"); len(records) != 1 || records[0].Detail != "reported by "+witness.ID {
+		t.Errorf("the audit log has %+v", records)
+	}
+	c.CLI("environment", "resume", environment).Expect(t, 0)
+	if status := c.CLI("status", "-o", "json"); strings.Contains(status.Out, "decision_lost") {
+		t.Errorf("after a resume, status says:\n%s", status.Out)
+	}
+}

@@ -42,6 +42,18 @@ type View struct {
 	Term   uint64
 	// Members includes this node.
 	Members []Member
+	// LogTerm and LogIndex identify the last entry of the log that names the members.
+	LogTerm, LogIndex uint64
+}
+
+func (v View) voters() peerreport.VoterList {
+	list := peerreport.VoterList{Term: v.LogTerm, Index: v.LogIndex}
+	for _, member := range v.Members {
+		if member.Voter {
+			list.IDs = append(list.IDs, member.ID)
+		}
+	}
+	return list
 }
 
 // Member is a member of the Raft configuration.
@@ -86,6 +98,8 @@ type Monitor struct {
 	mu    sync.Mutex
 	view  View
 	peers map[string]*peer
+	// voters are those of the view, or of a newer log.
+	voters peerreport.VoterList
 	// now counts the ticks. The view's leader and term have not changed since leaderSince.
 	now, leaderSince int
 	// alertUntil is the tick until which a peer wants reports.
@@ -152,13 +166,18 @@ func (m *Monitor) setView(view View) {
 		}
 	}
 	m.view = view
-	var voters []string
-	peers := make(map[string]*peer, len(view.Members))
-	for _, member := range view.Members {
-		if member.Voter {
-			voters = append(voters, member.ID)
+	m.voters = view.voters()
+	members := view.Members
+	if !m.leads() {
+		m.voters = m.voters.Newer(m.cfg.Reports.Voters())
+		members = nil
+		for _, id := range m.voters.IDs {
+			members = append(members, Member{ID: id, Voter: true})
 		}
-		if member.ID == m.cfg.Self || (!member.Voter && !m.leads()) {
+	}
+	peers := make(map[string]*peer, len(members))
+	for _, member := range members {
+		if member.ID == m.cfg.Self {
 			continue
 		}
 		p := m.peers[member.ID]
@@ -169,8 +188,8 @@ func (m *Monitor) setView(view View) {
 		peers[member.ID] = p
 	}
 	m.peers = peers
-	if len(voters) > 0 {
-		m.contact.Voters = voters
+	if len(m.voters.IDs) > 0 {
+		m.contact.Voters = m.voters.IDs
 	}
 	if view.Leader != "" {
 		m.contact.LastLeader = time.Now()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -41,6 +42,7 @@ func (m *Monitor) receive(payload *pb.ProbePayload) {
 		return
 	}
 	m.cfg.Reports.Add(payload.GetSenderId(), payload.GetReports()...)
+	m.cfg.Reports.NoteVoters(peerreport.VoterList{Term: payload.GetLastLogTerm(), Index: payload.GetLastLogIndex(), IDs: payload.GetVoters()})
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if p := m.peers[payload.GetSenderId()]; p != nil {
@@ -50,9 +52,6 @@ func (m *Monitor) receive(payload *pb.ProbePayload) {
 	if payload.GetWantsReports() {
 		m.alertUntil = m.now + alertTicks
 	}
-	if len(m.view.Members) == 0 {
-		m.contact.Voters = payload.GetVoters()
-	}
 }
 
 // payload returns the content of a request or a response. This node creates no report while nobody wants one.
@@ -60,7 +59,9 @@ func (m *Monitor) payload(requested bool) *pb.ProbePayload {
 	payload := &pb.ProbePayload{SenderId: m.cfg.Self, RecoveryId: m.cfg.Timeline(), Padding: m.padding}
 	m.mu.Lock()
 	payload.WantsReports = m.wantsReports()
-	payload.Voters = m.contact.Voters
+	payload.Voters = m.voters.IDs
+	payload.LastLogTerm = m.voters.Term
+	payload.LastLogIndex = m.voters.Index
 	alert := m.alert()
 	m.mu.Unlock()
 	// Peers must also learn at once that a link has recovered, or they could replace a healthy leader.

@@ -930,3 +930,24 @@ tests:
       - alertname: HonuaReadersQueued
         eval_time: 20m
         exp_alerts: []
+
+  - name: HonuaDecisionLost fires
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_decision_lost{job="honua",instance="node1:5000",environment="production"}', values: '0 1x5'}
+    alert_rule_test:
+      - alertname: HonuaDecisionLost
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: 'critical', job: 'honua', environment: 'production'}
+            exp_annotations:
+              summary: 'The cluster has lost a deployment or rollback of production'
+              description: 'Readers may get a version that was withdrawn, and the environment is paused'
+              remedy: 'honua status names the activation; repeat it, and run honua environment resume production'
+
+  - name: HonuaDecisionLost does not fire, somebody has resumed
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_decision_lost{job="honua",instance="node1:5000",environment="production"}', values: '1 0x5'}
+    alert_rule_test:
+      - {alertname: HonuaDecisionLost, eval_time: 2m, exp_alerts: []}

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -173,8 +174,16 @@ func unlistedChanges(e Environment) []health.Finding {
 }
 
 func paused(e Environment) (findings []health.Finding) {
-	for _, pause := range describePauses(e.GetPause()) {
-		findings = append(findings, health.Paused.With(pause, e.GetName()))
+	if e.GetPause() == nil {
+		return nil
+	}
+	pauses := append([]*pb.Pause{e.GetPause()}, e.GetPause().GetOthers()...)
+	for i, text := range describePauses(e.GetPause()) {
+		if pauses[i].GetActor() == fsm.LostDecisionActor {
+			findings = append(findings, health.DecisionLost.With(pauses[i].GetReason(), e.GetName()))
+		} else {
+			findings = append(findings, health.Paused.With(text, e.GetName()))
+		}
 	}
 	return findings
 }

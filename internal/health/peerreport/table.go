@@ -35,6 +35,7 @@ type Table struct {
 	mu      sync.Mutex
 	reports map[string]entry
 	contact Contact
+	voters  VoterList
 }
 
 type entry struct {

@@ -21,24 +21,63 @@ type Served struct {
 // Capture is the capture from which a node serves a table.
 type Capture struct{ Table, ID, SHA256 string }
 
-// Tracker remembers the newest withdrawal that a node has served. It is safe for concurrent use.
-type Tracker struct {
-	// Served returns the environments that the node serves. The node sets it when it opens.
-	Served func(*fsm.State) []Served
-
-	mu    sync.Mutex
-	index uint64
+// Rank says which withdrawals a node serves. It may understate that while the node lags.
+type Rank struct {
+	// Withdrawal is the log index of the newest withdrawal that the node serves together with all earlier ones.
+	Withdrawal uint64 `json:"withdrawalIndex"`
+	// Erasure is that of the newest erasure or removal of data. It does not advance while the node serves a deleted capture.
+	Erasure uint64 `json:"erasureIndex"`
 }
 
-// Index returns the log index of the newest withdrawal that the node serves together with all earlier ones. It may
-// understate that while the node lags. Before format 12 it is 0 on every node, so it then decides nothing.
-func (t *Tracker) Index(state *fsm.State) uint64 {
+// Tracker remembers the Rank of a node. It is safe for concurrent use.
+type Tracker struct {
+	// Served returns the environments that the node serves.
+	Served func(*fsm.State) []Served
+
+	mu   sync.Mutex
+	rank Rank
+}
+
+// Resume continues from the rank that the node had before a restart. Raft applies no log without a leader, so the state
+// may be much older than what the node serves.
+func (t *Tracker) Resume(rank Rank) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if newest := state.Meta().LastWithdrawal; newest > t.index && t.servesAll(state) {
-		t.index = newest
+	t.rank = rank
+}
+
+// Limit forgets the withdrawals that a current state lacks. Otherwise a node that has seen a lost decision would outrank
+// all others for good.
+func (t *Tracker) Limit(current *fsm.State) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.rank.Withdrawal > current.Meta().LastWithdrawal || t.rank.Erasure > current.DataRemovedAt() {
+		t.rank = Rank{}
 	}
-	return t.index
+}
+
+// Rank advances the rank to the withdrawals of a state that the node serves, and returns it.
+func (t *Tracker) Rank(state *fsm.State) Rank {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if newest := state.Meta().LastWithdrawal; newest > t.rank.Withdrawal && t.servesAll(state) {
+		t.rank.Withdrawal = newest
+	}
+	if newest := state.DataRemovedAt(); newest > t.rank.Erasure && !t.servesDeletedCapture(state) {
+		t.rank.Erasure = newest
+	}
+	return t.rank
+}
+
+func (t *Tracker) servesDeletedCapture(state *fsm.State) bool {
+	for _, served := range t.Served(state) {
+		for _, c := range served.Captures {
+			if c.SHA256 != "" && c.isDeleted(state) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (t *Tracker) servesAll(state *fsm.State) bool {
@@ -78,7 +117,7 @@ func (c Capture) isWithdrawn(state *fsm.State, environment string) bool {
 	if c.ID == "" || table == nil || table.Published() == c.ID {
 		return false
 	}
-	if file := state.DataFile(c.SHA256); file == nil || file.RemovedAtMs != 0 {
+	if c.isDeleted(state) {
 		return true
 	}
 	for later := range state.Captures(environment, c.Table) {
@@ -90,4 +129,9 @@ func (c Capture) isWithdrawn(state *fsm.State, environment string) bool {
 		}
 	}
 	return true // its record is gone
+}
+
+func (c Capture) isDeleted(state *fsm.State) bool {
+	file := state.DataFile(c.SHA256)
+	return file == nil || file.RemovedAtMs != 0
 }

@@ -1,6 +1,7 @@
 package clock
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 	"time"
@@ -21,6 +22,8 @@ type Cluster struct {
 	machine    func() time.Time
 	replicated func() int64
 	last       atomic.Pointer[setting]
+	// resumed is the LowerBound of the previous process. It counts until the leader sends its time.
+	resumed atomic.Pointer[setting]
 }
 
 // setting is the leader's time, with the reading of the machine's clock at which it arrived.
@@ -71,9 +74,28 @@ func (c *Cluster) Earliest() time.Time {
 	return time.UnixMilli(c.replicated())
 }
 
-// Latest returns the later of Now and the machine's time. Credentials expire by it, because Now is behind for a minute
-// after all machines were suspended.
-func (c *Cluster) Latest() time.Time { return later(c.Now(), c.machine().Round(0)) }
+// Latest returns the latest of Now, the machine's time and LowerBound. Credentials expire by it, because Now is behind for a
+// minute after all machines were suspended.
+func (c *Cluster) Latest() time.Time {
+	return later(later(c.Now(), c.machine().Round(0)), time.UnixMilli(c.LowerBound()))
+}
+
+// LowerBound returns the leader's last time plus the time since then, in Unix milliseconds, or 0 if there was none. A slow
+// clock of the machine does not lower it.
+func (c *Cluster) LowerBound() int64 {
+	s := cmp.Or(c.last.Load(), c.resumed.Load())
+	if s == nil {
+		return 0
+	}
+	return s.time.Add(c.machine().Sub(s.arrived)).UnixMilli()
+}
+
+// Resume continues from the LowerBound of an earlier process.
+func (c *Cluster) Resume(unixMilli int64) {
+	if unixMilli != 0 {
+		c.resumed.Store(&setting{time: time.UnixMilli(unixMilli), arrived: c.machine()})
+	}
+}
 
 // Await waits until the clock has the leader's time, or until ctx is done.
 func (c *Cluster) Await(ctx context.Context) {

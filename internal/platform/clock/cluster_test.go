@@ -24,10 +24,10 @@ func TestClusterClock(t *testing.T) {
 		"a slow machine is not set":    {machine: -day, setAgo: never, now: -time.Hour, earliest: -time.Hour, latest: -time.Hour},
 		"the leader's time is too old": {sent: -day, setAgo: time.Minute, earliest: -time.Hour},
 		"a slow machine loses the leader": {
-			machine: -day, setAgo: time.Minute, now: -time.Hour, earliest: -time.Hour, latest: -time.Hour,
+			machine: -day, setAgo: time.Minute, now: -time.Hour, earliest: -time.Hour,
 		},
 		"a machine that is a little slow loses the leader": {
-			machine: -time.Minute, setAgo: time.Minute, now: -time.Minute, earliest: -time.Hour, latest: -time.Minute,
+			machine: -time.Minute, setAgo: time.Minute, now: -time.Minute, earliest: -time.Hour,
 		},
 		"a fast machine loses the leader": {machine: day, setAgo: time.Minute, now: day, earliest: -time.Hour, latest: day},
 		"the leader's time is behind":     {sent: -day, now: -day, earliest: -day},
@@ -87,5 +87,20 @@ func TestMedian(t *testing.T) {
 		if got := Median(readings, noon).Sub(noon); got != test.want {
 			t.Errorf("the median of %v is %s, want %s", test.offsets, got, test.want)
 		}
+	}
+}
+
+// I38. The time by which credentials expire survives a restart, until the leader corrects it.
+func TestResumedTimeCountsUntilTheLeaderSendsItsOwn(t *testing.T) {
+	machine := noon.Add(-day)
+	c := NewCluster(func() time.Time { return machine }, func() int64 { return 0 })
+	c.Resume(noon.UnixMilli())
+	machine = machine.Add(time.Hour)
+	if got := c.Latest(); !got.Equal(noon.Add(time.Hour)) {
+		t.Errorf("an hour after a restart at noon, it is %v", got)
+	}
+	c.Set(noon.Add(-time.Hour).UnixMilli())
+	if got := c.Latest(); !got.Equal(noon.Add(-time.Hour)) {
+		t.Errorf("the leader says that it is eleven, but it is %v", got)
 	}
 }

@@ -29,7 +29,7 @@ func (srv *Server) authenticator() (admin.Authenticator, error) {
 	}
 	c := auth.Config{
 		Tokens: srv.credentials, Cluster: srv.config.Cluster.Name, Node: srv.isNode, Trusted: srv.trusted,
-		Current: srv.cluster.Linearize, Now: srv.clock.Latest, Logger: srv.component("admin"),
+		Current: srv.cluster.Linearize, Joining: srv.credentials.joining, Now: srv.clock.Latest, Logger: srv.component("admin"),
 	}
 	if srv.config.Auth.AdminToken != "" {
 		c.AdminToken = srv.config.Auth.AdminToken.Expand

@@ -37,7 +37,7 @@ func (srv *Server) openConsole() (web.Console, error) {
 		NodeID: srv.config.Cluster.NodeID, Version: buildinfo.Get().Build(), RepositoryName: srv.repositoryName,
 	}
 	if srv.config.AuthEnabled() {
-		c.Joining = func() bool { return srv.credentials.leaderSeen.Load() == 0 && !srv.cluster.Status().CaughtUp }
+		c.Joining = srv.credentials.joining
 	}
 	if srv.issuer != nil && srv.config.Auth.OIDC.ClientID != "" {
 		c.SignIn, c.Sessions = srv.issuer.SignIn(srv.config.Auth.OIDC.ClientID, srv.config.Auth.OIDC.ClientSecret.Expand), srv.sessions

@@ -22,6 +22,10 @@ type credentialStore struct {
 	path   string
 	logger *slog.Logger
 	now    func() time.Time
+	// clock gets the saved time, so that a restart does not revive expired credentials (I38).
+	clock *clock.Cluster
+	// caughtUp reports whether the state has been current at some time since the start.
+	caughtUp func() bool
 	// connected reports whether this node has caught up, and is in contact with a leader.
 	connected func() bool
 	// limit is Auth.ReadersWithoutLeader.
@@ -35,6 +39,7 @@ type credentialStore struct {
 	// What the file has. Only load and save use them.
 	saved     *fsm.State
 	savedSeen int64
+	savedTime int64
 	failing   bool
 }
 
@@ -42,6 +47,8 @@ type credentialStore struct {
 type credentialRecord struct {
 	LeaderSeen int64  `json:"leaderSeenMs"`
 	Snapshot   []byte `json:"snapshot"`
+	// ClusterTime is clock.Cluster.LowerBound.
+	ClusterTime int64 `json:"clusterTimeMs,omitempty"`
 }
 
 // contactInterval is how often a node notes that it has a leader.
@@ -56,6 +63,8 @@ func (c *credentialStore) load() {
 	switch {
 	case err == nil:
 		c.savedSeen = record.LeaderSeen
+		c.savedTime = record.ClusterTime
+		c.clock.Resume(record.ClusterTime)
 		c.loaded.Store(c.saved)
 		c.leaderSeen.Store(record.LeaderSeen)
 	case !errors.Is(err, fs.ErrNotExist):
@@ -63,16 +72,23 @@ func (c *credentialStore) load() {
 	}
 }
 
-// State returns a state with the newest tokens and sessions that this node knows.
+// State returns a state with the newest tokens and sessions that this node knows. A joining node has none, because the
+// log that it replays has tokens that were revoked later.
 func (c *credentialStore) State() *fsm.State {
+	if c.joining() {
+		return fsm.New()
+	}
 	if loaded := c.loaded.Load(); loaded != nil {
-		if c.store.State().Index() < loaded.Index() && !c.connected() {
+		if c.store.State().Index() < loaded.Index() && !c.caughtUp() {
 			return loaded
 		}
 		c.loaded.Store(nil)
 	}
 	return c.store.State()
 }
+
+// joining reports whether this node has neither caught up, nor saved its credentials in an earlier run.
+func (c *credentialStore) joining() bool { return c.leaderSeen.Load() == 0 && !c.caughtUp() }
 
 // upToDate reports whether this node has had a leader recently enough to honour its tokens for private layers.
 func (c *credentialStore) upToDate() bool {
@@ -84,8 +100,9 @@ func (c *credentialStore) upToDate() bool {
 func (c *credentialStore) Run(ctx context.Context) error {
 	for {
 		changed := c.store.Changed()
-		c.save(ctx.Err() == nil && c.connected())
-		if ctx.Err() != nil {
+		stops := ctx.Err() != nil
+		c.save(!stops && c.connected(), stops)
+		if stops {
 			return nil //nolint:nilerr // the end of the context is the normal way to stop
 		}
 		select {
@@ -96,9 +113,9 @@ func (c *credentialStore) Run(ctx context.Context) error {
 	}
 }
 
-// save writes each change of the credentials. While there is a leader it writes the time only now and then, which can shorten
+// save writes each change of the credentials, each expiry of a token, and the time at which the node stops. While there is a leader it writes the time only now and then, which can shorten
 // the limit after a crash by a twentieth.
-func (c *credentialStore) save(connected bool) {
+func (c *credentialStore) save(connected, stops bool) {
 	lag := int64(0)
 	if connected {
 		c.leaderSeen.Store(c.now().UnixMilli())
@@ -106,17 +123,20 @@ func (c *credentialStore) save(connected bool) {
 	}
 	state, seen := c.State(), c.leaderSeen.Load()
 	same := c.saved != nil && c.saved.SameCredentials(state) && c.saved.Meta().ClusterID == state.Meta().ClusterID
-	if seen == 0 || (same && seen-c.savedSeen <= lag) {
+	now := c.clock.LowerBound()
+	timeIsDue := seen-c.savedSeen > lag || (stops && now > c.savedTime) || expiresBetween(state, c.savedTime, now)
+	if seen == 0 || (same && !timeIsDue) {
 		return
 	}
 	state = state.Credentials()
 	var snapshot bytes.Buffer
 	err := fsm.WriteSnapshot(&snapshot, state)
 	if err == nil {
-		err = c.files.WriteRecord(c.path, credentialRecord{LeaderSeen: seen, Snapshot: snapshot.Bytes()})
+		err = c.files.WriteRecord(c.path, credentialRecord{LeaderSeen: seen, Snapshot: snapshot.Bytes(), ClusterTime: now})
 	}
 	if err == nil {
 		c.saved, c.savedSeen, c.failing = state, seen, false
+		c.savedTime = now
 		return
 	}
 	if !same { // a revoked token must not come back at the next start
@@ -126,4 +146,14 @@ func (c *credentialStore) save(connected bool) {
 		c.logger.Warn("the tokens cannot be stored for a start without a leader", "error", err)
 	}
 	c.failing = true
+}
+
+// expiresBetween reports whether a token expires after one time, and no later than another.
+func expiresBetween(state *fsm.State, from, to int64) bool {
+	for token := range state.Tokens() {
+		if from < token.Expires && token.Expires <= to {
+			return true
+		}
+	}
+	return false
 }

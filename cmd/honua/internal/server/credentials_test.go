@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -25,9 +26,10 @@ func TestCredentialsOutliveTheProcess(t *testing.T) {
 		c := &credentialStore{
 			store: store, files: durable.Files{FS: disk}, path: path, logger: slog.New(slog.DiscardHandler), limit: time.Hour,
 			now: func() time.Time { return now }, connected: func() bool { return connected },
+			caughtUp: func() bool { return connected }, clock: clock.NewCluster(func() time.Time { return now }, func() int64 { return 0 }),
 		}
 		c.load()
-		c.save(connected)
+		c.save(connected, false)
 		return c
 	}
 	startAlone := func() *credentialStore { return open(fsm.NewStore(fsm.New()), durable.Unwritten{}, false) }
@@ -56,4 +58,57 @@ func TestCredentialsOutliveTheProcess(t *testing.T) {
 	cluster.Apply(header("revoke"), &pb.Payload{Command: &pb.Payload_RevokeToken{RevokeToken: &pb.RevokeTokenCommand{TokenId: id}}})
 	open(cluster.Store(), fullDisk{}, true)
 	expect("after a revocation that the disk did not take", false, false)
+}
+
+// openStore starts the credentials of a node whose machine's clock shows a time.
+func openStore(store *fsm.Store, path string, machine *time.Time, caughtUp *bool) *credentialStore {
+	now := func() time.Time { return *machine }
+	current := func() bool { return *caughtUp }
+	c := &credentialStore{
+		store: store, files: durable.Files{FS: durable.Disk{}}, path: path, logger: slog.New(slog.DiscardHandler), limit: 1000 * time.Hour,
+		now: now, clock: clock.NewCluster(now, func() int64 { return 0 }), connected: current, caughtUp: current,
+	}
+	c.load()
+	return c
+}
+
+func createToken(cluster *admintest.Node, expires time.Time) (id string) {
+	header := fsm.Header{RequestID: "create", IssuedAt: admintest.Epoch.UnixMilli(), Caller: &pb.Caller{Identity: "root"}}
+	return cluster.Apply(header, &pb.Payload{Command: &pb.Payload_CreateToken{CreateToken: &pb.CreateTokenCommand{
+		Hash: make([]byte, 32), ExpiresAtMs: expires.UnixMilli(), Grants: []*pb.GrantValue{{Environment: "*", Role: pb.RoleValue_ROLE_VALUE_VIEWER}},
+	}}}).Message
+}
+
+// The log that a joining node replays has tokens that a later entry revokes.
+func TestJoiningNodeHasNoTokensUntilItHasCaughtUp(t *testing.T) {
+	cluster := admintest.New(t)
+	id := createToken(cluster, admintest.Epoch.Add(time.Hour))
+	caughtUp := false
+	c := openStore(cluster.Store(), filepath.Join(t.TempDir(), "credentials.json"), new(admintest.Epoch), &caughtUp)
+	if c.State().Token(id) != nil || !c.joining() {
+		t.Error("the node has a token while it replays the log")
+	}
+	caughtUp = true
+	if c.State().Token(id) == nil || c.joining() {
+		t.Error("the node lacks a token after it has caught up")
+	}
+}
+
+// I38. The machine's clock is a day slow, and the node crashes just after a token has expired.
+func TestRestartRevivesNoExpiredToken(t *testing.T) {
+	cluster := admintest.New(t)
+	expires := admintest.Epoch.Add(time.Hour)
+	createToken(cluster, expires)
+	path := filepath.Join(t.TempDir(), "credentials.json")
+	machine := admintest.Epoch.Add(-24 * time.Hour)
+	c := openStore(cluster.Store(), path, &machine, new(true))
+	c.clock.Set(admintest.Epoch.UnixMilli())
+	c.save(true, false)
+	machine = machine.Add(time.Hour)
+	c.save(true, false)
+
+	restarted := openStore(fsm.NewStore(fsm.New()), path, &machine, new(false))
+	if now := restarted.clock.Latest(); now.Before(expires) {
+		t.Errorf("credentials expire by %v, which is before %v", now, expires)
+	}
 }

@@ -33,9 +33,10 @@ func (r localReport) Behind() bool {
 
 func (r localReport) served() *pb.PeerReport {
 	state := r.server.cluster.Store().State()
+	rank := r.server.node.Rank()
 	report := &pb.PeerReport{
 		NodeId: r.server.cluster.NodeID(), Environment: r.server.defaultEnvironment(),
-		ErasureIndex: r.server.node.ErasureIndex(), WithdrawalIndex: r.server.withdrawals.Index(state),
+		ErasureIndex: rank.Erasure, WithdrawalIndex: rank.Withdrawal,
 	}
 	for env := range state.Environments() {
 		if _, serves := r.server.registry.Digest(env.Name); !serves && env.Active != nil && !env.Retired {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/api/auth"
 	"github.com/honua-io/honua-gitops/api/ogc"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
@@ -26,6 +27,7 @@ func (srv *Server) openCredentials() {
 	srv.credentials = &credentialStore{
 		store: srv.cluster.Store(), files: srv.files(), path: filepath.Join(srv.config.Cluster.DataDirectory, "credentials.json"),
 		logger: srv.component("admin"), now: time.Now, limit: srv.config.Auth.ReadersWithoutLeader,
+		clock: srv.clock, caughtUp: func() bool { return srv.cluster.Status().CaughtUp },
 		connected: func() bool {
 			status := srv.cluster.Status()
 			return status.CaughtUp && status.HasQuorum && status.Fatal == nil
@@ -35,6 +37,7 @@ func (srv *Server) openCredentials() {
 	if srv.before != nil { // it may know what the disk did not take
 		srv.credentials.loaded.Store(srv.before.credentials.State().Credentials())
 		srv.credentials.leaderSeen.Store(srv.before.credentials.leaderSeen.Load())
+		srv.clock.Resume(srv.before.clock.LowerBound())
 	}
 }
 
@@ -59,7 +62,7 @@ func (srv *Server) identifyReader(w http.ResponseWriter, r *http.Request) (ogc.R
 	switch {
 	case err == nil:
 		return identity, nil
-	case errors.Is(err, auth.ErrOutdated), errors.Is(err, auth.ErrIssuerUnavailable):
+	case errors.Is(err, admin.ErrUnverifiable), errors.Is(err, auth.ErrIssuerUnavailable):
 		return nil, fmt.Errorf("%w: %w", ogc.ErrUnverifiable, err)
 	case inHeader:
 		srv.metrics.ObserveDenial(false)

@@ -14,8 +14,10 @@ spec:
         remedy: honua deployment list -e {{ $labels.environment }}; honua deployment
           show ID says why
         summary: GitOps reconciliation failing repeatedly
-      expr: max by (job, environment) (increase(honua_gitops_reconciliations_failure[5m]))
-        > 2
+      expr: |-
+        max by (job, environment) (
+          increase(honua_gitops_reconciliations_failure[5m]) or increase(honua_gitops_reconciliations_failure_total[5m])
+        ) > 2
       for: 5m
       labels:
         severity: critical
@@ -60,8 +62,10 @@ spec:
           }}
         remedy: honua deployment retry ID asks for approval again
         summary: Deployment approval timed out
-      expr: max by (job, environment) (increase(honua_gitops_approval_timeout[1h]))
-        > 0
+      expr: |-
+        max by (job, environment) (
+          increase(honua_gitops_approval_timeout[1h]) or increase(honua_gitops_approval_timeout_total[1h])
+        ) > 0
       for: 1m
       labels:
         severity: warning
@@ -246,6 +250,17 @@ spec:
       expr: max by (job, environment) (honua_gitops_environment_health{health="Unhealthy"})
         == 1
       for: 1m
+      labels:
+        severity: critical
+    - alert: HonuaDecisionLost
+      annotations:
+        description: Readers may get a version that was withdrawn, and the environment
+          is paused
+        remedy: honua status names the activation; repeat it, and run honua environment
+          resume {{ $labels.environment }}
+        summary: The cluster has lost a deployment or rollback of {{ $labels.environment
+          }}
+      expr: max by (job, environment) (honua_gitops_decision_lost) == 1
       labels:
         severity: critical
     - alert: HonuaOutOfSync

@@ -493,6 +493,7 @@ type Payload struct {
 	//	*Payload_RecordCommits
 	//	*Payload_CompareHead
 	//	*Payload_Unapprove
+	//	*Payload_ReportLostActivation
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1165,6 +1166,15 @@ func (x *Payload) GetUnapprove() *UnapproveCommand {
 	return nil
 }
 
+func (x *Payload) GetReportLostActivation() *ReportLostActivation {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ReportLostActivation); ok {
+			return x.ReportLostActivation
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1449,6 +1459,10 @@ type Payload_Unapprove struct {
 	Unapprove *UnapproveCommand `protobuf:"bytes,142,opt,name=unapprove,proto3,oneof"`
 }
 
+type Payload_ReportLostActivation struct {
+	ReportLostActivation *ReportLostActivation `protobuf:"bytes,143,opt,name=report_lost_activation,json=reportLostActivation,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1588,6 +1602,8 @@ func (*Payload_RecordCommits) isPayload_Command() {}
 func (*Payload_CompareHead) isPayload_Command() {}
 
 func (*Payload_Unapprove) isPayload_Command() {}
+
+func (*Payload_ReportLostActivation) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -8203,6 +8219,83 @@ func (x *RecordData) GetNoRoom() []string {
 	return nil
 }
 
+// ReportLostActivation says that a node has performed an activation which the cluster lacks.
+type ReportLostActivation struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	NodeId          string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	Environment     string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	ActivationIndex uint64                 `protobuf:"varint,3,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
+	DeploymentId    string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Commit          string                 `protobuf:"bytes,5,opt,name=commit,proto3" json:"commit,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *ReportLostActivation) Reset() {
+	*x = ReportLostActivation{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportLostActivation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportLostActivation) ProtoMessage() {}
+
+func (x *ReportLostActivation) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportLostActivation.ProtoReflect.Descriptor instead.
+func (*ReportLostActivation) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
+}
+
+func (x *ReportLostActivation) GetNodeId() string {
+	if x != nil {
+		return x.NodeId
+	}
+	return ""
+}
+
+func (x *ReportLostActivation) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ReportLostActivation) GetActivationIndex() uint64 {
+	if x != nil {
+		return x.ActivationIndex
+	}
+	return 0
+}
+
+func (x *ReportLostActivation) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *ReportLostActivation) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
 // DetachData takes the bytes of files out of the state, once a majority of the voters has them on disk.
 type DetachData struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8214,7 +8307,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8226,7 +8319,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8239,7 +8332,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -8275,7 +8368,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8287,7 +8380,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8300,7 +8393,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -8367,7 +8460,7 @@ type ServingFaultValue struct {
 
 func (x *ServingFaultValue) Reset() {
 	*x = ServingFaultValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8379,7 +8472,7 @@ func (x *ServingFaultValue) String() string {
 func (*ServingFaultValue) ProtoMessage() {}
 
 func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8392,7 +8485,7 @@ func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultValue.ProtoReflect.Descriptor instead.
 func (*ServingFaultValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ServingFaultValue) GetKind() string {
@@ -8443,7 +8536,7 @@ type ObserveRows struct {
 
 func (x *ObserveRows) Reset() {
 	*x = ObserveRows{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8455,7 +8548,7 @@ func (x *ObserveRows) String() string {
 func (*ObserveRows) ProtoMessage() {}
 
 func (x *ObserveRows) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8468,7 +8561,7 @@ func (x *ObserveRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveRows.ProtoReflect.Descriptor instead.
 func (*ObserveRows) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{89}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ObserveRows) GetEnvironment() string {
@@ -8517,7 +8610,7 @@ type LayerRowsValue struct {
 
 func (x *LayerRowsValue) Reset() {
 	*x = LayerRowsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8529,7 +8622,7 @@ func (x *LayerRowsValue) String() string {
 func (*LayerRowsValue) ProtoMessage() {}
 
 func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8542,7 +8635,7 @@ func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsValue.ProtoReflect.Descriptor instead.
 func (*LayerRowsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{90}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *LayerRowsValue) GetLayer() string {
@@ -8633,7 +8726,7 @@ type TableColumnsValue struct {
 
 func (x *TableColumnsValue) Reset() {
 	*x = TableColumnsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8645,7 +8738,7 @@ func (x *TableColumnsValue) String() string {
 func (*TableColumnsValue) ProtoMessage() {}
 
 func (x *TableColumnsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8658,7 +8751,7 @@ func (x *TableColumnsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableColumnsValue.ProtoReflect.Descriptor instead.
 func (*TableColumnsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{91}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TableColumnsValue) GetTable() string {
@@ -8687,7 +8780,7 @@ type RowFindingValue struct {
 
 func (x *RowFindingValue) Reset() {
 	*x = RowFindingValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8699,7 +8792,7 @@ func (x *RowFindingValue) String() string {
 func (*RowFindingValue) ProtoMessage() {}
 
 func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8712,7 +8805,7 @@ func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingValue.ProtoReflect.Descriptor instead.
 func (*RowFindingValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{92}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RowFindingValue) GetCode() string {
@@ -8746,7 +8839,7 @@ type RecordRemoval struct {
 
 func (x *RecordRemoval) Reset() {
 	*x = RecordRemoval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8758,7 +8851,7 @@ func (x *RecordRemoval) String() string {
 func (*RecordRemoval) ProtoMessage() {}
 
 func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8771,7 +8864,7 @@ func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRemoval.ProtoReflect.Descriptor instead.
 func (*RecordRemoval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{93}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RecordRemoval) GetNodeId() string {
@@ -8806,7 +8899,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xa9'\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\x89(\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -8885,7 +8978,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x12remove_environment\x18f \x01(\v2\".honua.gitops.v1.RemoveEnvironmentH\x00R\x11removeEnvironment\x12H\n" +
 	"\x0erecord_commits\x18\x8c\x01 \x01(\v2\x1e.honua.gitops.v1.RecordCommitsH\x00R\rrecordCommits\x12B\n" +
 	"\fcompare_head\x18\x8d\x01 \x01(\v2\x1c.honua.gitops.v1.CompareHeadH\x00R\vcompareHead\x12B\n" +
-	"\tunapprove\x18\x8e\x01 \x01(\v2!.honua.gitops.v1.UnapproveCommandH\x00R\tunapproveB\t\n" +
+	"\tunapprove\x18\x8e\x01 \x01(\v2!.honua.gitops.v1.UnapproveCommandH\x00R\tunapprove\x12^\n" +
+	"\x16report_lost_activation\x18\x8f\x01 \x01(\v2%.honua.gitops.v1.ReportLostActivationH\x00R\x14reportLostActivationB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -9443,7 +9537,13 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04held\x18\x04 \x03(\tR\x04held\x12\x18\n" +
 	"\amissing\x18\x05 \x03(\tR\amissing\x12\x17\n" +
-	"\ano_room\x18\x06 \x03(\tR\x06noRoom\"<\n" +
+	"\ano_room\x18\x06 \x03(\tR\x06noRoom\"\xb9\x01\n" +
+	"\x14ReportLostActivation\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
+	"\venvironment\x18\x02 \x01(\tR\venvironment\x12)\n" +
+	"\x10activation_index\x18\x03 \x01(\x04R\x0factivationIndex\x12#\n" +
+	"\rdeployment_id\x18\x04 \x01(\tR\fdeploymentId\x12\x16\n" +
+	"\x06commit\x18\x05 \x01(\tR\x06commit\"<\n" +
 	"\n" +
 	"DetachData\x12\x16\n" +
 	"\x06sha256\x18\x01 \x03(\tR\x06sha256\x12\x16\n" +
@@ -9522,7 +9622,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),                 // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),                 // 1: honua.gitops.v1.RoleValue
@@ -9613,28 +9713,29 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*ReserveData)(nil),            // 86: honua.gitops.v1.ReserveData
 	(*DataReference)(nil),          // 87: honua.gitops.v1.DataReference
 	(*RecordData)(nil),             // 88: honua.gitops.v1.RecordData
-	(*DetachData)(nil),             // 89: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),         // 90: honua.gitops.v1.RecordProgress
-	(*ServingFaultValue)(nil),      // 91: honua.gitops.v1.ServingFaultValue
-	(*ObserveRows)(nil),            // 92: honua.gitops.v1.ObserveRows
-	(*LayerRowsValue)(nil),         // 93: honua.gitops.v1.LayerRowsValue
-	(*TableColumnsValue)(nil),      // 94: honua.gitops.v1.TableColumnsValue
-	(*RowFindingValue)(nil),        // 95: honua.gitops.v1.RowFindingValue
-	(*RecordRemoval)(nil),          // 96: honua.gitops.v1.RecordRemoval
-	nil,                            // 97: honua.gitops.v1.SettingsValue.IdentitiesEntry
-	nil,                            // 98: honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	(*CreateCapture)(nil),          // 99: honua.gitops.v1.CreateCapture
-	(*RecordRead)(nil),             // 100: honua.gitops.v1.RecordRead
-	(*RecompareCapture)(nil),       // 101: honua.gitops.v1.RecompareCapture
-	(*PublishCapture)(nil),         // 102: honua.gitops.v1.PublishCapture
-	(*RecordCaptureImports)(nil),   // 103: honua.gitops.v1.RecordCaptureImports
-	(*RequestCapture)(nil),         // 104: honua.gitops.v1.RequestCapture
-	(*ApproveCaptureCommand)(nil),  // 105: honua.gitops.v1.ApproveCaptureCommand
-	(*RejectCaptureCommand)(nil),   // 106: honua.gitops.v1.RejectCaptureCommand
-	(*RollbackCaptureCommand)(nil), // 107: honua.gitops.v1.RollbackCaptureCommand
-	(*EraseCapturesCommand)(nil),   // 108: honua.gitops.v1.EraseCapturesCommand
-	(*IdentifyTable)(nil),          // 109: honua.gitops.v1.IdentifyTable
-	(*CaptureUse)(nil),             // 110: honua.gitops.v1.CaptureUse
+	(*ReportLostActivation)(nil),   // 89: honua.gitops.v1.ReportLostActivation
+	(*DetachData)(nil),             // 90: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),         // 91: honua.gitops.v1.RecordProgress
+	(*ServingFaultValue)(nil),      // 92: honua.gitops.v1.ServingFaultValue
+	(*ObserveRows)(nil),            // 93: honua.gitops.v1.ObserveRows
+	(*LayerRowsValue)(nil),         // 94: honua.gitops.v1.LayerRowsValue
+	(*TableColumnsValue)(nil),      // 95: honua.gitops.v1.TableColumnsValue
+	(*RowFindingValue)(nil),        // 96: honua.gitops.v1.RowFindingValue
+	(*RecordRemoval)(nil),          // 97: honua.gitops.v1.RecordRemoval
+	nil,                            // 98: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	nil,                            // 99: honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	(*CreateCapture)(nil),          // 100: honua.gitops.v1.CreateCapture
+	(*RecordRead)(nil),             // 101: honua.gitops.v1.RecordRead
+	(*RecompareCapture)(nil),       // 102: honua.gitops.v1.RecompareCapture
+	(*PublishCapture)(nil),         // 103: honua.gitops.v1.PublishCapture
+	(*RecordCaptureImports)(nil),   // 104: honua.gitops.v1.RecordCaptureImports
+	(*RequestCapture)(nil),         // 105: honua.gitops.v1.RequestCapture
+	(*ApproveCaptureCommand)(nil),  // 106: honua.gitops.v1.ApproveCaptureCommand
+	(*RejectCaptureCommand)(nil),   // 107: honua.gitops.v1.RejectCaptureCommand
+	(*RollbackCaptureCommand)(nil), // 108: honua.gitops.v1.RollbackCaptureCommand
+	(*EraseCapturesCommand)(nil),   // 109: honua.gitops.v1.EraseCapturesCommand
+	(*IdentifyTable)(nil),          // 110: honua.gitops.v1.IdentifyTable
+	(*CaptureUse)(nil),             // 111: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -9680,8 +9781,8 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	24,  // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
 	86,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
 	88,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	89,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	90,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	90,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	91,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
 	31,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
 	33,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
 	35,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
@@ -9689,82 +9790,83 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	36,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
 	20,  // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
 	81,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	99,  // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
-	100, // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
-	101, // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
-	102, // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
-	103, // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
-	104, // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
-	105, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
-	106, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
-	107, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
-	108, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
-	109, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
-	92,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	96,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	100, // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
+	101, // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
+	102, // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
+	103, // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
+	104, // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
+	105, // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
+	106, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
+	107, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
+	108, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
+	109, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
+	110, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
+	93,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	97,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
 	45,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
 	46,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
 	47,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
 	17,  // 68: honua.gitops.v1.Payload.record_commits:type_name -> honua.gitops.v1.RecordCommits
 	44,  // 69: honua.gitops.v1.Payload.compare_head:type_name -> honua.gitops.v1.CompareHead
 	60,  // 70: honua.gitops.v1.Payload.unapprove:type_name -> honua.gitops.v1.UnapproveCommand
-	13,  // 71: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,   // 72: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10,  // 73: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,   // 74: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12,  // 75: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11,  // 76: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	97,  // 77: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14,  // 78: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13,  // 79: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	22,  // 80: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18,  // 81: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
-	19,  // 82: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
-	21,  // 83: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	26,  // 84: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,   // 85: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,   // 86: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	38,  // 87: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	28,  // 88: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	29,  // 89: honua.gitops.v1.CreateDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	29,  // 90: honua.gitops.v1.EarlierRefusalValue.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	0,   // 91: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	32,  // 92: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	28,  // 93: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	29,  // 94: honua.gitops.v1.ReplanDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	26,  // 95: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	34,  // 96: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	39,  // 97: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	41,  // 98: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	49,  // 99: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	110, // 100: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
-	48,  // 101: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	29,  // 102: honua.gitops.v1.Activate.undone:type_name -> honua.gitops.v1.LayerChangeValue
-	29,  // 103: honua.gitops.v1.CompareHead.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	28,  // 104: honua.gitops.v1.CompareHead.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	30,  // 105: honua.gitops.v1.CompareHead.earlier_refusals:type_name -> honua.gitops.v1.EarlierRefusalValue
-	98,  // 106: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	13,  // 107: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
-	9,   // 108: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
-	41,  // 109: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	91,  // 110: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	53,  // 111: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	110, // 112: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
-	68,  // 113: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	71,  // 114: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	73,  // 115: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,   // 116: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	75,  // 117: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,   // 118: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	87,  // 119: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	93,  // 120: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	95,  // 121: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	94,  // 122: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
-	123, // [123:123] is the sub-list for method output_type
-	123, // [123:123] is the sub-list for method input_type
-	123, // [123:123] is the sub-list for extension type_name
-	123, // [123:123] is the sub-list for extension extendee
-	0,   // [0:123] is the sub-list for field type_name
+	89,  // 71: honua.gitops.v1.Payload.report_lost_activation:type_name -> honua.gitops.v1.ReportLostActivation
+	13,  // 72: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 73: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 74: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 75: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 76: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 77: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	98,  // 78: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 79: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 80: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	22,  // 81: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 82: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
+	19,  // 83: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
+	21,  // 84: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	26,  // 85: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 86: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 87: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	38,  // 88: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	28,  // 89: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	29,  // 90: honua.gitops.v1.CreateDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	29,  // 91: honua.gitops.v1.EarlierRefusalValue.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	0,   // 92: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	32,  // 93: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	28,  // 94: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	29,  // 95: honua.gitops.v1.ReplanDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	26,  // 96: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	34,  // 97: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	39,  // 98: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	41,  // 99: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	49,  // 100: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	111, // 101: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	48,  // 102: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	29,  // 103: honua.gitops.v1.Activate.undone:type_name -> honua.gitops.v1.LayerChangeValue
+	29,  // 104: honua.gitops.v1.CompareHead.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	28,  // 105: honua.gitops.v1.CompareHead.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	30,  // 106: honua.gitops.v1.CompareHead.earlier_refusals:type_name -> honua.gitops.v1.EarlierRefusalValue
+	99,  // 107: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	13,  // 108: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
+	9,   // 109: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
+	41,  // 110: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	92,  // 111: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	53,  // 112: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	111, // 113: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	68,  // 114: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	71,  // 115: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	73,  // 116: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 117: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	75,  // 118: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 119: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	87,  // 120: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	94,  // 121: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	96,  // 122: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	95,  // 123: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
+	124, // [124:124] is the sub-list for method output_type
+	124, // [124:124] is the sub-list for method input_type
+	124, // [124:124] is the sub-list for extension type_name
+	124, // [124:124] is the sub-list for extension extendee
+	0,   // [0:124] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -9844,6 +9946,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_RecordCommits)(nil),
 		(*Payload_CompareHead)(nil),
 		(*Payload_Unapprove)(nil),
+		(*Payload_ReportLostActivation)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -9851,7 +9954,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   96,
+			NumMessages:   97,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

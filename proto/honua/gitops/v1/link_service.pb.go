@@ -119,8 +119,10 @@ type ProbePayload struct {
 	WantsReports bool `protobuf:"varint,3,opt,name=wants_reports,json=wantsReports,proto3" json:"wants_reports,omitempty"`
 	// The sender's own report, and those that it has received. Empty unless some node wants them.
 	Reports []*PeerReport `protobuf:"bytes,4,rep,name=reports,proto3" json:"reports,omitempty"`
-	// The voters, for a receiver that cannot read its Raft configuration.
-	Voters []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
+	// The voters by the newest log that the sender knows of, and the last entry of that log.
+	Voters       []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
+	LastLogTerm  uint64   `protobuf:"varint,7,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
+	LastLogIndex uint64   `protobuf:"varint,8,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
 	// Makes the message longer than one packet, to detect a path that drops full packets.
 	Padding       []byte `protobuf:"bytes,6,opt,name=padding,proto3" json:"padding,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -190,6 +192,20 @@ func (x *ProbePayload) GetVoters() []string {
 		return x.Voters
 	}
 	return nil
+}
+
+func (x *ProbePayload) GetLastLogTerm() uint64 {
+	if x != nil {
+		return x.LastLogTerm
+	}
+	return 0
+}
+
+func (x *ProbePayload) GetLastLogIndex() uint64 {
+	if x != nil {
+		return x.LastLogIndex
+	}
+	return 0
 }
 
 func (x *ProbePayload) GetPadding() []byte {
@@ -455,14 +471,16 @@ const file_honua_gitops_v1_link_service_proto_rawDesc = "" +
 	"\fProbeRequest\x127\n" +
 	"\apayload\x18\x01 \x01(\v2\x1d.honua.gitops.v1.ProbePayloadR\apayload\"H\n" +
 	"\rProbeResponse\x127\n" +
-	"\apayload\x18\x01 \x01(\v2\x1d.honua.gitops.v1.ProbePayloadR\apayload\"\xda\x01\n" +
+	"\apayload\x18\x01 \x01(\v2\x1d.honua.gitops.v1.ProbePayloadR\apayload\"\xa4\x02\n" +
 	"\fProbePayload\x12\x1b\n" +
 	"\tsender_id\x18\x01 \x01(\tR\bsenderId\x12\x1f\n" +
 	"\vrecovery_id\x18\x02 \x01(\tR\n" +
 	"recoveryId\x12#\n" +
 	"\rwants_reports\x18\x03 \x01(\bR\fwantsReports\x125\n" +
 	"\areports\x18\x04 \x03(\v2\x1b.honua.gitops.v1.PeerReportR\areports\x12\x16\n" +
-	"\x06voters\x18\x05 \x03(\tR\x06voters\x12\x18\n" +
+	"\x06voters\x18\x05 \x03(\tR\x06voters\x12\"\n" +
+	"\rlast_log_term\x18\a \x01(\x04R\vlastLogTerm\x12$\n" +
+	"\x0elast_log_index\x18\b \x01(\x04R\flastLogIndex\x12\x18\n" +
 	"\apadding\x18\x06 \x01(\fR\apadding\"\xd6\x03\n" +
 	"\n" +
 	"PeerReport\x12\x17\n" +

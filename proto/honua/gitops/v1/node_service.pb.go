@@ -698,8 +698,10 @@ type GetPeerStateResponse struct {
 	PeerGrpcAddresses map[string]string `protobuf:"bytes,38,rep,name=peer_grpc_addresses,json=peerGrpcAddresses,proto3" json:"peer_grpc_addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Like caller_learns, but also from a peer that does not lead.
 	CallerNonvoter bool `protobuf:"varint,39,opt,name=caller_nonvoter,json=callerNonvoter,proto3" json:"caller_nonvoter,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The voters, as the peer's log names them. Empty from 0.12.
+	Voters        []string `protobuf:"bytes,40,rep,name=voters,proto3" json:"voters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetPeerStateResponse) Reset() {
@@ -954,6 +956,13 @@ func (x *GetPeerStateResponse) GetCallerNonvoter() bool {
 		return x.CallerNonvoter
 	}
 	return false
+}
+
+func (x *GetPeerStateResponse) GetVoters() []string {
+	if x != nil {
+		return x.Voters
+	}
+	return nil
 }
 
 type RaiseFormatRequest struct {
@@ -3015,7 +3024,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\x04from\x18\x02 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\"Z\n" +
 	"\vRaftWelcome\x121\n" +
 	"\x04from\x18\x01 \x01(\v2\x1d.honua.gitops.v1.PeerIdentityR\x04from\x12\x18\n" +
-	"\arefusal\x18\x02 \x01(\tR\arefusal\"\xb2\n" +
+	"\arefusal\x18\x02 \x01(\tR\arefusal\"\xca\n" +
 	"\n" +
 	"\x14GetPeerStateResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
@@ -3053,7 +3062,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\tephemeral\x18$ \x01(\bR\tephemeral\x12\x16\n" +
 	"\x06copied\x18% \x01(\bR\x06copied\x12l\n" +
 	"\x13peer_grpc_addresses\x18& \x03(\v2<.honua.gitops.v1.GetPeerStateResponse.PeerGrpcAddressesEntryR\x11peerGrpcAddresses\x12'\n" +
-	"\x0fcaller_nonvoter\x18' \x01(\bR\x0ecallerNonvoter\x1aD\n" +
+	"\x0fcaller_nonvoter\x18' \x01(\bR\x0ecallerNonvoter\x12\x16\n" +
+	"\x06voters\x18( \x03(\tR\x06voters\x1aD\n" +
 	"\x16PeerGrpcAddressesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"E\n" +

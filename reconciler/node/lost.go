@@ -1,0 +1,129 @@
+package node
+
+import (
+	"context"
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/internal/health"
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// A lost decision is never silent (I3). Voters whose whole disks were reverted can elect a leader that lacks acknowledged
+// entries, and nothing shows that in advance. But a node that had applied them still has its journal.
+
+// findLostActivations compares the journal with the state, once the node has caught up. The node then follows the cluster,
+// and keeps the evidence until it is reported. An error means that this node must stop.
+func (n *Node) findLostActivations(ctx context.Context) error {
+	state := n.config.Store.State()
+	n.withdrawals.Limit(state)
+	before := n.standing
+	if before.Incarnation == "" { // 0.12 wrote no standing
+		before = standing{ClusterID: state.Meta().ClusterID, Timeline: n.timeline(), Incarnation: n.config.Incarnation}
+	}
+	// A recovery and a new cluster give up decisions on purpose.
+	sameHistory := before.ClusterID == state.Meta().ClusterID && before.Timeline == n.timeline()
+	var unreported, lost []Entry
+	if sameHistory {
+		unreported = slices.Clone(before.Unreported)
+	}
+	for _, environment := range sortedKeys(n.journaled) {
+		entry := n.journaled[environment]
+		if !entry.isMissingFrom(state) {
+			continue
+		}
+		lost = append(lost, entry)
+		if sameHistory && entry.Incarnation == before.Incarnation && !slices.ContainsFunc(unreported, entry.isSameActivation) {
+			unreported = append(unreported, entry)
+			n.config.Logger.ErrorContext(ctx, "this node has performed an activation that the cluster lacks", "environment", environment,
+				"activation_index", entry.ActivationIndex, "deployment", entry.Deployment)
+		}
+	}
+	n.setUnreported(unreported)
+	if err := n.saveStanding(); err != nil {
+		return err
+	}
+	for _, entry := range lost {
+		if err := n.abandon(state, entry); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isMissingFrom reports whether a current state lacks the entry's activation, although no restore has replaced it.
+func (e Entry) isMissingFrom(state *fsm.State) bool {
+	env := state.Environment(e.Environment)
+	switch {
+	case e.Phase == removed, e.Epoch < state.Meta().Epoch:
+		return false
+	case e.Epoch > state.Meta().Epoch, env == nil, e.ActivationIndex > env.LastActivation:
+		return true
+	}
+	recorded := state.Activation(e.Environment, e.ActivationIndex) // nil if it has left the history
+	return recorded != nil && recorded.Digest != e.Digest
+}
+
+func (e Entry) isSameActivation(other Entry) bool {
+	return e.Environment == other.Environment && e.ActivationIndex == other.ActivationIndex && e.Digest == other.Digest
+}
+
+// abandon makes the node give up a lost activation, if it serves that.
+func (n *Node) abandon(state *fsm.State, entry Entry) error {
+	known, serves, _ := n.served(entry.Environment)
+	if !serves || known.Incarnation != n.config.Incarnation {
+		return nil
+	}
+	if env := state.Environment(entry.Environment); env == nil || env.Active == nil {
+		return n.stopServing(known.Entry)
+	}
+	n.update(entry.Environment, func(s *serving) { s.lost = true })
+	return nil
+}
+
+// reportLostActivations proposes a report of each lost activation, until the cluster has them all.
+func (n *Node) reportLostActivations(ctx context.Context) {
+	for n.config.Cluster != nil {
+		unreported := n.unreportedActivations()
+		if len(unreported) == 0 {
+			return
+		}
+		entry := unreported[0]
+		report := &pb.Payload{Command: &pb.Payload_ReportLostActivation{ReportLostActivation: &pb.ReportLostActivation{
+			NodeId: n.config.NodeID, Environment: entry.Environment, ActivationIndex: entry.ActivationIndex,
+			DeploymentId: entry.Deployment, Commit: entry.Commit,
+		}}}
+		if n.config.Store.State().FormatEnabled(format.LostDecisions) && n.config.Cluster.Propose(ctx, report) == nil {
+			n.setUnreported(unreported[1:])
+		} else if !clock.Sleep(ctx, retryInterval) {
+			return
+		}
+	}
+}
+
+func (n *Node) unreportedActivations() []Entry {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.unreported
+}
+
+func (n *Node) setUnreported(entries []Entry) {
+	if len(entries) == 0 {
+		entries = nil // as it is read from the file
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.unreported = entries
+	close(n.advanced)
+	n.advanced = make(chan struct{})
+}
+
+// unreportedWarnings shows lost activations in the status while the cluster cannot record them, as during an upgrade.
+func (n *Node) unreportedWarnings() (warnings []string) {
+	for _, entry := range n.unreportedActivations() {
+		warnings = append(warnings, health.DecisionLostOnNode.With(entry.Deployment, entry.Environment).String())
+	}
+	return warnings
+}

@@ -1,0 +1,95 @@
+package node
+
+import (
+	"context"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/health/withdrawal"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+	"github.com/honua-io/honua-gitops/reconciler/replicator"
+)
+
+// rolledBack returns a lab whose stopped node has served two versions and then a rollback, and the state before the rollback.
+func rolledBack(t *testing.T) (l *lab, before *fsm.State) {
+	l = newLab(t)
+	l.caughtUp.Store(true)
+	for _, layer := range []string{"roads", "rivers"} {
+		l.begin("points.geojson", layer)
+		l.activate()
+		l.finish()
+	}
+	before = l.store.State()
+	n := l.open()
+	stop := l.run(n)
+	l.rollBack()
+	l.awaitServing(n, 3)
+	stop()
+	return l, before
+}
+
+// labCluster commits a node's proposals in a lab.
+type labCluster struct {
+	replicator.Cluster
+	l *lab
+}
+
+func (c labCluster) Propose(_ context.Context, payload *pb.Payload) error {
+	return c.l.lead(payload).Err()
+}
+
+// I3. The cluster has lost a rollback that this node has served.
+func TestLostActivationIsReportedUnlessItWasGivenUp(t *testing.T) {
+	for name, test := range map[string]struct {
+		alter    func(*Config)
+		reported bool
+	}{
+		"the same node":    {func(*Config) {}, true},
+		"after an upgrade": {func(c *Config) { _ = os.Remove(c.DataDirectory + "/standing.json") }, true},
+		"after a rejoin":   {func(c *Config) { c.Incarnation = "i2" }, true},
+		"after a recovery": {func(c *Config) { c.Timeline = func() string { return "recovered" } }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l, before := rolledBack(t)
+			l.store = fsm.NewStore(before)
+			l.index = before.Index()
+			l.alter = func(c *Config) {
+				c.Cluster = labCluster{l: l}
+				test.alter(c)
+			}
+			n := l.open()
+			defer n.Close()
+			if err := n.findLostActivations(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if warned := len(n.unreportedWarnings()) > 0; warned != test.reported {
+				t.Errorf("the node warns: %t", warned)
+			}
+			n.reportLostActivations(t.Context())
+			l.catchUp(n)
+
+			env := l.environment()
+			if env.DecisionLost() != test.reported || (test.reported && !strings.Contains(env.Pause.Reason, "activation 3")) {
+				t.Errorf("the pause is %+v", env.Pause)
+			}
+			if served := n.Serves(); len(served) != 1 || served[0].Digest != env.Active.Digest || n.Rank() != (withdrawal.Rank{}) {
+				t.Errorf("the node does not follow the cluster: it serves %+v with the rank %+v", served, n.Rank())
+			}
+			l.decide("ann", &pb.Payload{Command: &pb.Payload_Resume{Resume: &pb.ResumeCommand{Environment: l.focus}}})
+			if pause := l.environment().Pause; pause != nil {
+				t.Errorf("after a resume, the pause is %+v", pause)
+			}
+		})
+	}
+}
+
+func TestOrdinaryRestartLosesNoActivation(t *testing.T) {
+	l, _ := rolledBack(t)
+	n := l.open()
+	defer n.Close()
+	if err := n.findLostActivations(t.Context()); err != nil || len(n.unreportedActivations()) > 0 {
+		t.Errorf("the node reports %+v, %v", n.unreportedActivations(), err)
+	}
+}
