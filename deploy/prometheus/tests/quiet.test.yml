@@ -28,6 +28,9 @@ tests:
       - {series: 'honua_gitops_out_of_sync{job="honua",instance="node1:5000",environment="production"}', values: '0x1440'}
       - {series: 'honua_gitops_out_of_sync{job="honua",instance="node2:5000",environment="production"}', values: '0x1440'}
       - {series: 'honua_gitops_out_of_sync{job="honua",instance="node3:5000",environment="production"}', values: '0x1440'}
+      - {series: 'honua_gitops_decision_lost{job="honua",instance="node1:5000",environment="production"}', values: '0x1440'}
+      - {series: 'honua_gitops_decision_lost{job="honua",instance="node2:5000",environment="production"}', values: '0x1440'}
+      - {series: 'honua_gitops_decision_lost{job="honua",instance="node3:5000",environment="production"}', values: '0x1440'}
       - {series: 'honua_gitops_paused{job="honua",instance="node1:5000",environment="production"}', values: '0x1440'}
       - {series: 'honua_gitops_paused{job="honua",instance="node2:5000",environment="production"}', values: '0x1440'}
       - {series: 'honua_gitops_paused{job="honua",instance="node3:5000",environment="production"}', values: '0x1440'}
@@ -245,6 +248,8 @@ tests:
       - {alertname: HonuaCaptureFailed, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaEnvironmentUnhealthy, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaEnvironmentUnhealthy, eval_time: 23h, exp_alerts: []}
+      - {alertname: HonuaDecisionLost, eval_time: 2h, exp_alerts: []}
+      - {alertname: HonuaDecisionLost, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaOutOfSync, eval_time: 2h, exp_alerts: []}
       - {alertname: HonuaOutOfSync, eval_time: 23h, exp_alerts: []}
       - {alertname: HonuaGitErrors, eval_time: 2h, exp_alerts: []}
