@@ -5,8 +5,7 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // While a majority is alive, commands commit within 3 s (I14). Callers with a later deadline do not notice that the
@@ -105,7 +104,7 @@ func TestHealedFollowerKeepsTheLeader(t *testing.T) {
 				away, other := l.followers()[0], l.followers()[1]
 				l.net.Isolate(away.ip, leader.ip, other.ip)
 				for range cut / (50 * time.Millisecond) {
-					leader.mustPropose(uuid.NewString())
+					leader.mustPropose(uuid.New().String())
 					time.Sleep(50 * time.Millisecond)
 				}
 				l.net.Heal()

@@ -5,8 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/format"
@@ -42,7 +41,7 @@ func (n *Node) initialise(ctx context.Context, term Term) error {
 			settings, digest = n.cfg.InitialSettings()
 		}
 		err := n.proposeInTerm(ctx, term.Number, &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
-			ClusterId: cmp.Or(n.identity.Lineage().ClusterID, uuid.NewString()), ClusterName: n.cfg.ClusterName, Settings: settings, SettingsDigest: digest,
+			ClusterId: cmp.Or(n.identity.Lineage().ClusterID, uuid.New().String()), ClusterName: n.cfg.ClusterName, Settings: settings, SettingsDigest: digest,
 		}}})
 		if err != nil {
 			return fmt.Errorf("initialising the cluster: %w", err)

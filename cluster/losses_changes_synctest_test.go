@@ -6,8 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/network/requestid"
@@ -139,7 +138,7 @@ func (r *lossRun) removeVoter() func() {
 }
 
 func newRequest() requestid.Request {
-	return requestid.Request{ID: uuid.NewString(), IssuedAt: time.Now().UnixMilli()}
+	return requestid.Request{ID: uuid.New().String(), IssuedAt: time.Now().UnixMilli()}
 }
 
 func (r *lossRun) remove(m *machine, request requestid.Request) (await func()) {

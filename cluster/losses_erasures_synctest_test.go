@@ -11,8 +11,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
@@ -79,7 +78,7 @@ func (r *lossRun) removeSecret() (await func() uint64) {
 			r.must(os.WriteFile(filepath.Join(m.cfg.DataDirectory, copyFile), r.secret, 0o600))
 		}
 	}
-	command := poll(uuid.NewString())
+	command := poll(uuid.New().String())
 	command.Payload = &pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: versioncodec.Digest(r.secret), Reason: "personal data"}}}
 	var index uint64
 	removed := r.insistently("an erasure", func(ctx context.Context, n *Node) error {

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
 	"github.com/honua-io/honua-gitops/test/lib/memnet"
@@ -118,7 +118,7 @@ func TestAddressesFollowIdentities(t *testing.T) {
 				}
 				for range ms { // the cluster also works with other leaders
 					leader := l.awaitLeader()
-					leader.mustPropose(uuid.NewString())
+					leader.mustPropose(uuid.New().String())
 					if err := leader.node.Transfer(l.t.Context(), nil, ""); err != nil {
 						l.t.Error(err)
 					}

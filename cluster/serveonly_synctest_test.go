@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"google.golang.org/grpc"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -17,7 +17,7 @@ import (
 // and the node has acknowledged nothing that it lacks (I3, I15). It rejoins after a restart.
 func TestNodeLeavesRaftWhenItsDiskFails(t *testing.T) {
 	for name, write := range map[string]func(l *lab, m *machine){
-		"an entry": func(l *lab, m *machine) { _, _ = l.leader().node.Propose(l.t.Context(), poll(uuid.NewString())) },
+		"an entry": func(l *lab, m *machine) { _, _ = l.leader().node.Propose(l.t.Context(), poll(uuid.New().String())) },
 		"its term": func(l *lab, m *machine) { _ = l.leader().node.Transfer(l.t.Context(), nil, "") },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestNodeLeavesRaftWhenItsDiskFails(t *testing.T) {
 				}
 				m.cancel = nil
 				l.eventually(10*time.Second, "the others have a leader", func() bool { return l.leader() != nil && l.leader() != m })
-				l.leader().mustPropose(uuid.NewString())
+				l.leader().mustPropose(uuid.New().String())
 
 				disk := m.disk
 				m.disk, m.cfg.Aside = nil, "the disk is full"

@@ -15,8 +15,7 @@ func TestStatusAndStatsOfEachNode(t *testing.T) {
 		ms := l.three()
 		leader := l.leader()
 		result := l.followers()[0].mustPropose("first")
-		time.Sleep(time.Second)
-		synctest.Wait()
+		synctest.Sleep(time.Second)
 		term := leader.node.leading.Load().Number
 		servers := []Server{{"a", "10.0.0.1:7701", true}, {"b", "10.0.0.2:7701", true}, {"c", "10.0.0.3:7701", true}}
 		for _, m := range ms {

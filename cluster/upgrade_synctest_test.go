@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/clustertest"
 	"github.com/honua-io/honua-gitops/fsm"
@@ -65,7 +64,7 @@ func TestLaterCommandsNeverSplitTheCluster(t *testing.T) {
 				payload *pb.Payload
 			}{{fsm.FormatVersion, unknown}, {fsm.FormatVersion + 1, pause}} {
 				data, err := fsm.Encode(fsm.Header{
-					Format: c.format, RequestID: uuid.NewString(), IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli(),
+					Format: c.format, RequestID: uuid.New().String(), IssuedAt: time.Now().UnixMilli(), ProposedAt: time.Now().UnixMilli(),
 				}, c.payload)
 				if err != nil {
 					l.t.Fatal(err)

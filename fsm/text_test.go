@@ -127,7 +127,7 @@ func TestReplayLetterCaseFollowsGoBeforeFormat13(t *testing.T) {
 	}
 }
 
-// I5: Go 1.26 stores the capital letter in format 12, and format 13 looks for the small one.
+// I5: a build with Go 1.26 stored the capital letter in format 12, and format 13 looks for the small one.
 func TestReplayMappedIdentityOutlastsTheUpgradeToFormat13(t *testing.T) {
 	l := newLab(t)
 	l.raise(format.PinnedUnicode - 1)

@@ -16,8 +16,7 @@ func TestProgressExtendsTheTimeUpToALimit(t *testing.T) {
 			ctx, stop := c.watch(t.Context(), time.Minute)
 			defer stop()
 			for i := 0; i < steps && ctx.Err() == nil; i++ {
-				time.Sleep(30 * time.Second)
-				synctest.Wait()
+				synctest.Sleep(30 * time.Second)
 				c.progress(0)
 			}
 			<-ctx.Done()

@@ -26,7 +26,7 @@ jobs:
           - { name: slow, stages: test-slow test-kubernetes }
     # The system tests install packages of Debian 12, and create network namespaces and loop devices.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       env:
         XDG_CACHE_HOME: /cache # for Go's build cache, the linter's, and the binary of the latest release
         GOMODCACHE: /cache/modules

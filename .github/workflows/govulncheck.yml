@@ -14,5 +14,5 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: actions/setup-go@v6
-        with: { go-version: "1.26", check-latest: true } # as for a release
+        with: { go-version: "1.27", check-latest: true } # as for a release
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./... # it still fetches the newest advisories

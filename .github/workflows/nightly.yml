@@ -16,7 +16,7 @@ jobs:
       matrix:
         target: [test-release, chaos]
     container: # as in ci.yml
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --privileged --init --volume /dev:/dev
     steps:
       - uses: actions/checkout@v5

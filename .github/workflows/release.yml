@@ -21,7 +21,7 @@ jobs:
       - uses: actions/checkout@v5
         with: { fetch-depth: 0, persist-credentials: false }
       - uses: actions/setup-go@v6
-        with: { go-version: "1.26", check-latest: true, cache: false } # the newest security fixes, and nothing from other runs
+        with: { go-version: "1.27", check-latest: true, cache: false } # the newest security fixes, and nothing from other runs
       - name: Check the version, and extract the release notes
         run: deploy/packages/release-notes.sh "$GITHUB_REF_NAME" >"$RUNNER_TEMP/notes.md"
       - name: Build the archives, packages, SBOMs and checksums

@@ -40,8 +40,7 @@ func TestPreviewCacheAgainstModel(t *testing.T) {
 			var model []cached // the least recently used first
 			var built []*preview
 			for step := range 40 {
-				time.Sleep(seed.Pick(random, 0, 0, previewAge/2, previewAge/2-1))
-				synctest.Wait()
+				synctest.Sleep(seed.Pick(random, 0, 0, previewAge/2, previewAge/2-1))
 				model = slices.DeleteFunc(model, func(c cached) bool { return time.Since(c.askedAt) >= previewAge })
 				id, outdated := fmt.Sprint("production-", random.IntN(previews+1)), random.IntN(6) == 0
 				if outdated {

@@ -18,8 +18,7 @@ func TestPreviewsThatNobodyUsesAreReleased(t *testing.T) {
 		}
 		keeps := func(after time.Duration, want ...string) {
 			t.Helper()
-			time.Sleep(after)
-			synctest.Wait()
+			synctest.Sleep(after)
 			h.previews.mu.Lock()
 			defer h.previews.mu.Unlock()
 			if !slices.EqualFunc(h.previews.entries, want, func(p *preview, id string) bool { return p.deployment == id }) {

@@ -104,8 +104,7 @@ func (v *visitor) Write(part []byte) (int, error) {
 
 func (v *visitor) read() *visitor {
 	close(v.reads)
-	time.Sleep(time.Minute)
-	synctest.Wait()
+	synctest.Sleep(time.Minute)
 	return v
 }
 

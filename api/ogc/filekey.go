@@ -31,8 +31,7 @@ const (
 
 // fileKey returns the key of the layer's current file in a format.
 func fileKey(layer *registry.Layer, chosen *downloadFormat) string {
-	// The false once selected older writers. Without it, the URLs that clients have stored would change.
-	inputs := []any{export.Version, false, chosen.name, layer.Edition(), embeddedTexts(layer.Definition())}
+	inputs := []any{export.Version, chosen.name, layer.Edition(), embeddedTexts(layer.Definition())}
 	if !chosen.omitsTime {
 		inputs = append(inputs, lastChange(layer).UnixMilli())
 	}

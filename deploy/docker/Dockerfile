@@ -2,7 +2,7 @@
 # and runs it as an unprivileged user.
 #
 #   docker build -f deploy/docker/Dockerfile -t honua-gitops:local .
-FROM golang:1.26-bookworm AS build
+FROM golang:1.27-bookworm AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download

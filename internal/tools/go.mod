@@ -2,7 +2,7 @@
 // dependencies never reach the product's.
 module github.com/honua-io/honua-gitops/internal/tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	golang.org/x/perf/cmd/benchstat
@@ -13,7 +13,7 @@ tool (
 require (
 	github.com/aclements/go-moremath v0.0.0-20210112150236-f10218a38794 // indirect
 	golang.org/x/net v0.65.0 // indirect
-	golang.org/x/perf v0.0.0-20260908200009-22c9c6c9d4da // indirect
+	golang.org/x/perf v0.0.0-20260929162123-406019bb8b68 // indirect
 	google.golang.org/grpc/cmd/protoc-gen-go-grpc v1.6.2 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 )

@@ -26,8 +26,7 @@ func faultsOf(state *fsm.State) map[string]int {
 }
 
 func sleep(d time.Duration) {
-	time.Sleep(d)
-	synctest.Wait()
+	synctest.Sleep(d)
 }
 
 // I16: a repository that fails in the same way for an hour causes one audit record, and another kind of failure causes

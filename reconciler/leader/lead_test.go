@@ -208,16 +208,13 @@ func (f *fakes) completed(t *testing.T, commit string) {
 
 func TestLeadTakesACommitToCompleted(t *testing.T) {
 	leading(t, nil, func(t *testing.T, f *fakes) {
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Second)
 		f.completed(t, "c1")
 		f.push("c2", `{"services": [ ]}`, nil)
-		time.Sleep(31 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(31 * time.Second)
 		f.completed(t, "c2")
 		before := f.rig.env().LastActivation
-		time.Sleep(5 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(5 * time.Minute)
 		if deployments, _, _ := f.rig.store.State().Counts(); deployments != 2 || f.rig.env().LastActivation != before {
 			t.Fatalf("I12: %d records after more polls", deployments)
 		}
@@ -239,8 +236,7 @@ func TestDeploymentsBeginWhileOthersAreRead(t *testing.T) {
 			begun.Store(err == nil)
 		}
 	}, func(t *testing.T, f *fakes) {
-		time.Sleep(2 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Minute)
 		if !begun.Load() {
 			t.Error("the first environment waits until all are read")
 		}
@@ -261,8 +257,7 @@ func TestHintPollsAtOnce(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(500 * time.Millisecond)
-		synctest.Wait()
+		synctest.Sleep(500 * time.Millisecond)
 		asked := f.asked()
 		if len(asked) != polls+1 || asked[polls].Sub(at) > 100*time.Millisecond {
 			t.Fatalf("%d polls after the hint", len(asked)-polls)
@@ -279,8 +274,7 @@ func TestHintPollsAtOnce(t *testing.T) {
 
 func TestPollsOfAFailingRepositoryBackOff(t *testing.T) {
 	leading(t, func(f *fakes) { f.err = errors.New("no route") }, func(t *testing.T, f *fakes) {
-		time.Sleep(8 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(8 * time.Minute)
 		asked := f.asked()
 		for i := 2; i < len(asked); i++ {
 			pause, before := asked[i].Sub(asked[i-1]), asked[i-1].Sub(asked[i-2])
@@ -292,8 +286,7 @@ func TestPollsOfAFailingRepositoryBackOff(t *testing.T) {
 			t.Fatalf("asked %d times, the error on record is %q", len(asked), f.rig.env().PollErrorCode)
 		}
 		f.push("c1", emptyCatalog, nil)
-		time.Sleep(6 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(6 * time.Minute)
 		f.completed(t, "c1")
 		if code := f.rig.env().PollErrorCode; code != "" {
 			t.Fatalf("it recovered, and says %q", code)
@@ -305,8 +298,7 @@ func TestRepositoryThatCannotBeOpenedIsOpenedLater(t *testing.T) {
 	leading(t, func(f *fakes) { f.err = errDisk }, func(t *testing.T, f *fakes) {
 		time.Sleep(time.Second)
 		f.push("c1", emptyCatalog, nil)
-		time.Sleep(2 * time.Minute)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Minute)
 		f.completed(t, "c1")
 	})
 }

@@ -88,8 +88,7 @@ func checkHeld(t *testing.T, f *fakes, status gitsync.SignatureStatus) {
 
 func TestWarningsLetCommitsIn(t *testing.T) {
 	leading(t, wanting("warn"), func(t *testing.T, f *fakes) {
-		time.Sleep(2 * time.Second)
-		synctest.Wait()
+		synctest.Sleep(2 * time.Second)
 		f.completed(t, "c1")
 		if d := f.rig.store.State().Deployment(f.rig.env().LastCompletedID); d.Signature.Status != "unknown_signer" {
 			t.Errorf("%+v", d.Signature)

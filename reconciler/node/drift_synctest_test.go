@@ -16,8 +16,7 @@ func TestDriftIsFoundOnTheInterval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, n := deployed(t)
 		wait := func() {
-			time.Sleep(2*defaultProbeInterval + time.Second)
-			synctest.Wait()
+			synctest.Sleep(2*defaultProbeInterval + time.Second)
 		}
 		wait()
 		if n.Serves()[0].Drift != "" {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-const module = "module example.com/shop\n\ngo 1.26\n"
+const module = "module example.com/shop\n\ngo 1.27\n"
 
 // Each function has one check that the tests notice, and one that they do not.
 const source = `package shop

@@ -7,8 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
@@ -88,7 +87,7 @@ func Archive(directory string) (archive string, err error) {
 		if _, err := os.Stat(filepath.Join(directory, storage.LogFile)); errors.Is(err, fs.ErrNotExist) {
 			return "", nil // it was moved before a crash
 		}
-		d = Directory{Incarnation: uuid.NewString(), Started: true}
+		d = Directory{Incarnation: uuid.New().String(), Started: true}
 		if err := write(path, d); err != nil {
 			return "", err
 		}

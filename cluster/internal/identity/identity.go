@@ -3,8 +3,7 @@ package identity
 import (
 	"fmt"
 	"path/filepath"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/cluster/internal/storage"
@@ -58,7 +57,7 @@ func Open(directory string, hasState bool) (*Identity, error) {
 	}
 	i := &Identity{directory: newFile(path, d)}
 	if !found || (!hasState && d.Started) {
-		err := i.Update(func(d *Directory) { *d = Directory{Incarnation: uuid.NewString(), Started: hasState} })
+		err := i.Update(func(d *Directory) { *d = Directory{Incarnation: uuid.New().String(), Started: hasState} })
 		if err != nil {
 			return nil, err
 		}

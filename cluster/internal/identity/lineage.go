@@ -2,8 +2,7 @@ package identity
 
 import (
 	"path/filepath"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // LineageFile is a file of its own. Older builds refuse unknown members in the file of the incarnation, and could not
@@ -76,11 +75,11 @@ func (i *Identity) UpdateLineage(change func(*Lineage)) error {
 func (i *Identity) BeginTimeline() error {
 	return i.UpdateLineage(func(l *Lineage) {
 		l.Recovery++
-		l.RecoveryID = uuid.NewString()
+		l.RecoveryID = uuid.New().String()
 	})
 }
 
 // Begin stores the number and id of a new process, before another node hears of it.
 func (i *Identity) Begin(nodeID string) error {
-	return i.UpdateLineage(func(l *Lineage) { l.NodeID, l.Start, l.StartID = nodeID, l.Start+1, uuid.NewString() })
+	return i.UpdateLineage(func(l *Lineage) { l.NodeID, l.Start, l.StartID = nodeID, l.Start+1, uuid.New().String() })
 }

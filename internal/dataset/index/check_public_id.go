@@ -1,7 +1,7 @@
 package index
 
 import (
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
@@ -29,7 +29,7 @@ func (x *Index) checkPublicID(layer *model.Layer) []geo.Finding {
 // hasOnlyUUIDs reports whether each id in a column is a UUID. Files have no such type.
 func (x *Index) hasOnlyUUIDs(column string) bool {
 	for i := range x.Len() {
-		if uuid.Validate(string(rawjson.Plain(x.GivenID(column, i)))) != nil {
+		if _, err := uuid.Parse(string(rawjson.Plain(x.GivenID(column, i)))); err != nil {
 			return false
 		}
 	}

@@ -117,8 +117,7 @@ func TestQuietTableDoesNotWaitForALongTurn(t *testing.T) {
 					if got := stats.Queued.Load(); got != want {
 						t.Errorf("%d requests for busy tables wait, want %d", got, want)
 					}
-					time.Sleep(longTurnLength)
-					synctest.Wait()
+					synctest.Sleep(longTurnLength)
 				}
 			})
 		})

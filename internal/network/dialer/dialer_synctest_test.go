@@ -69,8 +69,7 @@ func TestDialSurvivesFaultsOfTheDNS(t *testing.T) {
 			if got.address != step.want {
 				t.Errorf("%s: %q, %v; want %q", step.name, got.address, err, step.want)
 			}
-			time.Sleep(time.Minute)
-			synctest.Wait()
+			synctest.Sleep(time.Minute)
 		}
 	})
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // Version changes whenever a writer, or a library that it uses, may write other bytes for the same Layer and features.
-const Version = 2
+const Version = 3
 
 // Layer describes the features of a file.
 type Layer struct {

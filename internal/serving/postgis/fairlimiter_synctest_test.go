@@ -166,8 +166,7 @@ func TestConnectionsAreOpenedSlowly(t *testing.T) {
 		if took := ask("quiet", 1, 0); took != 0 || used() != warmConnections+1 {
 			t.Errorf("a table without a connection waited for %v with %d connections", took, used())
 		}
-		time.Sleep(5 * openAfter)
-		synctest.Wait()
+		synctest.Sleep(5 * openAfter)
 		if used() != 8 {
 			t.Errorf("a slow table has %d connections, not 8", used())
 		}

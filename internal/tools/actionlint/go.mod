@@ -2,7 +2,7 @@
 // that its dependencies meet neither the product's nor those of the other tools.
 module github.com/honua-io/honua-gitops/internal/tools/actionlint
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

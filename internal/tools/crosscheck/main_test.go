@@ -10,7 +10,7 @@ import (
 func TestAUnixSystemCallFailsOnlyForWindows(t *testing.T) {
 	dir := t.TempDir()
 	for name, content := range map[string]string{
-		"go.mod":  "module example\n\ngo 1.26\n",
+		"go.mod":  "module example\n\ngo 1.27\n",
 		"main.go": "package main\n\nimport \"syscall\"\n\nfunc main() { _ = syscall.Flock(0, 0) }\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {

@@ -2,7 +2,7 @@
 // dependencies do not affect those of the product.
 module github.com/honua-io/honua-gitops/internal/tools/grpcurl
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/fullstorydev/grpcurl/cmd/grpcurl
 

@@ -2,7 +2,7 @@
 // dependencies meet neither the product's nor those of the other tools.
 module github.com/honua-io/honua-gitops/internal/tools/nfpm
 
-go 1.26.4
+go 1.27.0
 
 tool github.com/goreleaser/nfpm/v2/cmd/nfpm
 

@@ -35,7 +35,7 @@ func ofReplication() []Defect {
 		{
 			// Nodes of the timeline before a recovery are treated as nodes of the recovered cluster.
 			Name: "forget a recovery", Breaks: []string{"I3"}, Losses: true,
-			Edits: []Edit{{"cluster/internal/identity/lineage.go", "l.Recovery++\n\t\tl.RecoveryID = uuid.NewString()", "l.Start++"}},
+			Edits: []Edit{{"cluster/internal/identity/lineage.go", "l.Recovery++\n\t\tl.RecoveryID = uuid.New().String()", "l.Start++"}},
 		},
 		{
 			// A slow disk then also installs one snapshot again and again.
@@ -66,10 +66,20 @@ func ofReplication() []Defect {
 			Edits: []Edit{{"cluster/recover_rank.go", "cmp.Compare(a.term, b.term), ", ""}},
 		},
 		{
-			Name: "begin the timeline last", Breaks: []string{"I14"}, Losses: true,
+			// A failed recovery then makes an outdated log the newest.
+			Name: "begin the timeline first", Breaks: []string{"I3", "I14"}, Losses: true,
+			Edits: []Edit{before("cluster/recover.go", "before, err := newestSnapshot(disk)", "if err := stored.BeginTimeline(); err != nil { return err }")},
+		},
+		{
+			Name: "go by the own list of voters", Breaks: []string{"I14"}, Losses: true,
+			Edits: []Edit{{"cluster/peers.go", "if peer.Cluster == self.Cluster &&", "if false && peer.Cluster == self.Cluster &&"}},
+		},
+		{
+			// A copy of the data directory then goes unnoticed if it is restored in place.
+			Name: "claim the origin once", Breaks: []string{"I3", "I8"}, Losses: true,
 			Edits: []Edit{
-				{"cluster/recover.go", "if err := stored.BeginTimeline(); err != nil {", "if false {"},
-				before("cluster/recover.go", "done.Timeline = ", "if err := stored.BeginTimeline(); err != nil { return err }"),
+				{"cluster/staledisk.go", "if err != nil || !clock.Sleep(ctx, originDelay) {", "if true || err != nil || !clock.Sleep(ctx, originDelay) {"},
+				{"cluster/stop.go", "if n.group.Enabled() {", "if false {"},
 			},
 		},
 		{

@@ -1,6 +1,6 @@
 module github.com/honua-io/honua-gitops/test/kubernetes/dns
 
-go 1.26.0
+go 1.27.0
 
 require github.com/coredns/coredns v1.15.0
 

@@ -1,8 +1,8 @@
 module github.com/honua-io/honua-gitops/test/kubernetes/kube
 
-go 1.26.0
+go 1.27.0
 
-godebug default=go1.26
+godebug default=go1.27
 
 require (
 	github.com/spf13/cobra v1.10.2

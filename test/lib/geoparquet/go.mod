@@ -1,6 +1,6 @@
 module github.com/honua-io/honua-gitops/test/lib/geoparquet
 
-go 1.26.0
+go 1.27.0
 
 require github.com/apache/arrow-go/v18 v18.9.0
 

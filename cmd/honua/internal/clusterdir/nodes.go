@@ -123,7 +123,8 @@ func explainNodes(err error) error {
 	}
 	wanted := map[reflect.Kind]string{reflect.Int: "an integer without quotes", reflect.Bool: "true or false", reflect.String: "a string"}
 	if want := wanted[mismatch.Type.Kind()]; want != "" {
-		return fmt.Errorf("%s must be %s", mismatch.Field, want)
+		_, key, _ := strings.CutLast("."+mismatch.Field, ".") // the path begins with the node's position
+		return fmt.Errorf("%s must be %s", key, want)
 	}
 	return errors.New(`it must be a list of nodes, such as [{"name": "node1", "host": "10.0.0.1"}]`)
 }
