@@ -51,8 +51,7 @@ func refuse(class Class, reason, format string, args ...any) error {
 
 // AsRefusal returns the refusal in an error's chain, or nil.
 func AsRefusal(err error) *Refusal {
-	var refusal *Refusal
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*Refusal](err); ok {
 		return refusal
 	}
 	return nil

@@ -23,12 +23,10 @@ func packError(err error) *wireError {
 	if errors.Is(err, context.DeadlineExceeded) {
 		wire.Code = Code(ErrTimeout)
 	}
-	var rejected *RejectedTreeError
-	if errors.As(err, &rejected) {
+	if rejected, ok := errors.AsType[*RejectedTreeError](err); ok {
 		wire.Path, wire.Reason = rejected.Path, rejected.Reason
 	}
-	var wait *failure.WaitError
-	if errors.As(err, &wait) {
+	if wait, ok := errors.AsType[*failure.WaitError](err); ok {
 		wire.Until = wait.Until
 	}
 	return wire

@@ -42,8 +42,7 @@ func (c *core) changeFailed(err error, requestID string) error {
 
 // recognise returns the problem for a known error, or nil.
 func (c *core) recognise(err error) *problem {
-	var p *problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*problem](err); ok {
 		return p
 	}
 	if refusal := fsm.AsRefusal(err); refusal != nil {

@@ -230,8 +230,7 @@ func (o *OIDC) ready(ctx context.Context) (*keySet, error) {
 
 // reason says which check a signed token failed. The library's texts are not passed on: they quote the token.
 func (o *OIDC) reason(payload []byte, err error) error {
-	var expired *oidc.TokenExpiredError
-	if errors.As(err, &expired) {
+	if expired, ok := errors.AsType[*oidc.TokenExpiredError](err); ok {
 		return fmt.Errorf("it expired at %s", expired.Expiry.UTC().Format(time.RFC3339))
 	}
 	var token struct {

@@ -140,8 +140,7 @@ func receive[M indexed](ctx context.Context, after cursor, open opener[M], yield
 
 // watchEnds returns the reason why a watch cannot continue, or nil if it can.
 func watchEnds(err error) error {
-	var own *Error
-	if errors.As(err, &own) {
+	if _, ok := errors.AsType[*Error](err); ok {
 		return nil
 	}
 	st, ok := status.FromError(err)

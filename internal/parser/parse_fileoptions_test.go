@@ -26,12 +26,12 @@ func TestFileOptions(t *testing.T) {
 		t.Errorf("%+v", layer)
 	}
 	for source, want := range map[string]string{
-		csv + "x: a":                                  "required together with x",
-		csv + "y: a":                                  "required together with y",
-		csv + "x: a, y: a":                            "the same column",
-		csv + "x: a, y: b, wkt: c":                    "together with x and y",
-		csv + "delimiter: ';;'":                       "cannot separate",
-		csv + "encoding: System":                      "unknown encoding",
+		csv + "x: a":               "required together with x",
+		csv + "y: a":               "required together with y",
+		csv + "x: a, y: a":         "the same column",
+		csv + "x: a, y: b, wkt: c": "together with x and y",
+		csv + "delimiter: ';;'":    "cannot separate",
+		csv + "encoding: System":   "unknown encoding",
 		"type: GeoPackage, path: data/a, encoding: a": "an option of CSV and Shapefile",
 		"type: CSV, connectionString: a.csv":          "from this repository only",
 		"type: GeoJSON, connectionString: a":          "srid: is required",

@@ -42,9 +42,9 @@ func TestIneffectiveKeys(t *testing.T) {
 	const unread = "services:\n  - id: city\n    layers:\n      - {id: homes, access: private}\n"
 	clean := hidingFiles{}.model(t)
 	for files, want := range map[hidingFiles]string{
-		{common: isPrivate}:        `repeat "access"`,
-		{commonService: isPrivate}: `repeat "access"`,
-		{common: filter}:           "repeat the filter",
+		{common: isPrivate}:                                             `repeat "access"`,
+		{commonService: isPrivate}:                                      `repeat "access"`,
+		{common: filter}:                                                "repeat the filter",
 		{common: `"query":{"autoFilter":{"cql":"a = 1"}}`}:              "repeat the filter",
 		{own: `"properties":[]`}:                                        "publishes every column",
 		{own: `"fields":[]`}:                                            "publishes every column",

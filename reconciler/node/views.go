@@ -310,8 +310,7 @@ func (n *Node) Unwritten() string {
 
 // unwritten returns the system's error for a file, without the temporary name under which it was written.
 func unwritten(path string, err error) error {
-	var failed *fs.PathError
-	if errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		err = failed.Err
 	}
 	return &fs.PathError{Op: "write", Path: path, Err: err}

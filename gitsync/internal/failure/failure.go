@@ -83,8 +83,7 @@ func Code(err error) string {
 	if err == nil {
 		return ""
 	}
-	var f *failure
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*failure](err); ok {
 		return f.code
 	}
 	return "internal"
@@ -92,8 +91,7 @@ func Code(err error) string {
 
 // KindOf returns what to do about err; Transient for errors of other origin.
 func KindOf(err error) Kind {
-	var f *failure
-	if errors.As(err, &f) {
+	if f, ok := errors.AsType[*failure](err); ok {
 		return f.kind
 	}
 	return Transient

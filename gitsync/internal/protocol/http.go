@@ -248,15 +248,13 @@ func (h *HTTPRemote) do(request *http.Request, login Login, contentType string) 
 
 // requestError keeps our own errors and drops the address from the others.
 func requestError(err error) error {
-	var wrapped *url.Error
-	if errors.As(err, &wrapped) {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
 	if failure.Known(err) {
 		return err
 	}
-	var unknown x509.UnknownAuthorityError
-	if errors.As(err, &unknown) {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return fmt.Errorf("%w: %w; name the CA certificate in GitOps.Credentials.CaFile", failure.ErrUnavailable, err)
 	}
 	return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)

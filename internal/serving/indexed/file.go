@@ -51,8 +51,7 @@ func hashFile(directory, path string, limit int64) (model.DataFile, error) {
 
 // withoutPath removes the file's path from the error of an import, for a message that names the file itself.
 func withoutPath(err error) error {
-	var fileErr *dataset.FileError
-	if errors.As(err, &fileErr) {
+	if fileErr, ok := errors.AsType[*dataset.FileError](err); ok {
 		return errors.New(fileErr.Reason)
 	}
 	return err

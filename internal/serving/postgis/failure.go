@@ -216,8 +216,7 @@ func isFull(err error) bool {
 
 // isBroken reports whether a statement may have failed because its connection was already broken.
 func isBroken(err error) bool {
-	var answer *pgconn.PgError
-	if errors.As(err, &answer) {
+	if answer, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return isAboutSession(answer) && hasClass(answer, "57P", "08")
 	}
 	return true

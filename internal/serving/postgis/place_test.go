@@ -13,7 +13,7 @@ func TestPlaceIsWhereTheConnectionLeads(t *testing.T) {
 		"postgres://u:${DB_PASSWORD}@good.example/gis?host=evil.example":                    "evil.example:5432",
 		"postgres://u:secret/with@slash@db.example.org/gis":                                 "",
 		"Host=db;Username=61000;Password=${DB_PASSWORD};Database=${file:/run/secrets/name}": "db:5432",
-		"not a connection string": "",
+		"not a connection string":                                                           "",
 	} {
 		if got := (&Driver{}).Place(text); got != want {
 			t.Errorf("%s: %q, not %q", text, got, want)

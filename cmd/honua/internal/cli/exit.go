@@ -69,8 +69,7 @@ func ExitCode(err error) int {
 	if err == nil {
 		return ExitDone
 	}
-	var failure *client.Error
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*client.Error](err); ok {
 		if failure.Outcome == client.Unknown {
 			return ExitUnknown
 		}
@@ -123,8 +122,7 @@ func (s *Session) Report(err error) {
 
 // hints returns the next steps after an error.
 func hints(err error, address string) []string {
-	var usage *UsageError
-	if errors.As(err, &usage) {
+	if usage, ok := errors.AsType[*UsageError](err); ok {
 		return usage.hints()
 	}
 	var failure *client.Error
