@@ -64,7 +64,7 @@ func checkLogFile(path string) error {
 	if err != nil {
 		err = fmt.Errorf("%w: %s: %w: %s", failure.ErrDamagedLog, path, err, JoinAnew)
 	}
-	return errors.Join(err, file.Close())
+	return errors.Join(err, unlock(file), file.Close())
 }
 
 // boltWalk visits every page that is in use.
