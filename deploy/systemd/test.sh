@@ -489,6 +489,8 @@ pid=$(of node1 MainPID) from=$(cursor node1)
 root node1 "sed -i 's/\"Information\"/\"Debug\"/' /etc/honua/appsettings.Production.json"
 run node1 'systemd reload'
 eventually 'node1 read its log levels again' logged node1 "$from" '^\[Information\] .*log levels were read again'
+next=$(commit Boroughs) # an idle follower has nothing to log
+eventually "all serve $next" approved "$next"
 eventually 'node1 logs at Debug' logged node1 "$from" '^\[Debug\] '
 root node1 "sed -i 's/\"Debug\"/\"Information\"/' /etc/honua/appsettings.Production.json"
 run node1 'systemd reload'
