@@ -26,6 +26,11 @@ func (n *Node) stopRemoved(ctx context.Context, state *fsm.State) error {
 	return nil
 }
 
+// RemovedBeforeStart reports whether an earlier process has stopped serving an environment because it was removed.
+func (n *Node) RemovedBeforeStart(environment string) bool {
+	return n.journaled[environment].Phase == removed
+}
+
 func (n *Node) stopServing(last Entry) error {
 	n.activating.Lock()
 	defer n.activating.Unlock()
