@@ -198,6 +198,14 @@ func outcomeOf(t *testing.T, c *harness.Cluster) deployedOutcome {
 	}
 	outcome := deployedOutcome{Digest: d.GetDigest(), Plan: planned.GetPlan(), Responses: map[string]string{}}
 	outcome.Plan.EstimatedDurationSeconds = 0
+	// A hold names a deployment, whose id has the time.
+	deploymentID := regexp.MustCompile(development + `-\d{8}-[\d-]+`)
+	for _, reason := range outcome.Plan.GetReasons() {
+		reason.Message = deploymentID.ReplaceAllString(reason.GetMessage(), "ID")
+	}
+	for i, reason := range outcome.Plan.GetRiskReasons() {
+		outcome.Plan.RiskReasons[i] = deploymentID.ReplaceAllString(reason, "ID")
+	}
 	node := c.Nodes[0]
 	layers, err := node.Collections(t.Context(), development)
 	if err != nil {

@@ -61,7 +61,7 @@ func Look(t testing.TB, server, commandLine string) Surface {
 
 var (
 	subcommand = regexp.MustCompile(`(?m)^  ([a-z][a-z-]*)  +\S`)
-	flagLine   = regexp.MustCompile(`(?m)^ +(?:(-\w), )?--([a-z][a-z-]*)(?: (\S+))?  +(.*)$`)
+	flagLine   = regexp.MustCompile(`(?m)^ +(?:(-\w), )?--([a-z][a-z-]*)(?:\[=true\|false\])?(?: (\S+))?  +(.*)$`)
 	byDefault  = regexp.MustCompile(`\(default (.*)\)$`)
 	headings   = regexp.MustCompile(`(?m)^(\S[^\n]*):$`)
 )
