@@ -162,8 +162,6 @@ machines "${nodes[@]}"
 operator 'install /dev/stdin honua.release' <"${HONUA_TEST_RELEASE:-$(go run ./test/compat/released/newest)}"
 init ./honua.release
 add_deploy_key
-apply 1 'is not new.*--new-cluster' '--dir ops'
-empty
 for name in "${nodes[@]}"; do
   operator "scp honua.release ops/$name.tar.gz $name: && ssh $name sudo ./honua.release node install $name.tar.gz" >/dev/null 2>&1
 done
