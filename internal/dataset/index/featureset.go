@@ -104,7 +104,7 @@ func (s *featureSet) shuffled() iter.Seq[int] {
 				blocks = append(blocks, block)
 			}
 		}
-		rand.Shuffle(len(blocks), func(i, j int) { blocks[i], blocks[j] = blocks[j], blocks[i] }) //nolint:gosec // it only balances work
+		rand.Shuffle(len(blocks), func(i, j int) { blocks[i], blocks[j] = blocks[j], blocks[i] }) // it only balances work
 		for _, block := range blocks {
 			for feature := range s.block(block) {
 				if !yield(feature) {

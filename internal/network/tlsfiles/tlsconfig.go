@@ -89,7 +89,7 @@ func (s *Source) PeerConfig(role string, protocols ...string) (*tls.Config, erro
 	// The built-in check would always use the authorities of today.
 	// VerifyConnection makes the same checks with those at the time of the
 	// handshake.
-	config.InsecureSkipVerify = true
+	config.InsecureSkipVerify = true //nolint:gosec // VerifyConnection replaces that check
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		if err := s.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth); err != nil {
 			return fmt.Errorf("server's certificate: %w", err)
