@@ -42,6 +42,9 @@ func logs(v *Verdict, e *Evidence) {
 				}
 				leaders[term] = n.ID
 			}
+			if bytes.Contains(line, []byte(logtext.LostActivation)) { // no fault reverts a disk
+				v.fail("I3", "%s: %s", n.ID, bytes.TrimSpace(line))
+			}
 			if bytes.HasPrefix(line, []byte("panic:")) || bytes.HasPrefix(line, []byte("fatal error:")) || bytes.Contains(line, []byte(logtext.Halted)) {
 				v.fail("crash", "%s: %s", n.ID, bytes.TrimSpace(line))
 			}

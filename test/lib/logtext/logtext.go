@@ -10,6 +10,7 @@ const (
 	FastFailover         = "the leader's process has exited: starting an election"
 	FetchProcessEnded    = "fetch process ended"
 	FetchedWhole         = "a data file could not be rebuilt, and is fetched whole"
+	LostActivation       = "this node has performed an activation that the cluster lacks"
 	Halted               = "this node has halted"
 	ImportProcessStarted = "starting an import process"
 	LeadershipWon        = "leadership won"
