@@ -127,7 +127,8 @@ func TestReplayLetterCaseFollowsGoBeforeFormat13(t *testing.T) {
 	}
 }
 
-// I5: a build with Go 1.26 stored the capital letter in format 12, and format 13 looks for the small one.
+// I5: Go 1.26 cannot lowercase letters that are new in Unicode 16, so format 12 may have stored an identity in upper case.
+// Format 13 must still find it.
 func TestReplayMappedIdentityOutlastsTheUpgradeToFormat13(t *testing.T) {
 	l := newLab(t)
 	l.raise(format.PinnedUnicode - 1)

@@ -124,7 +124,8 @@ func TestNodeCatchesUpWithAKey(t *testing.T) {
 	b.get(path, "Range", "bytes=10-").expect(t, http.StatusPartialContent, cacheable)
 }
 
-// Clients store these URLs, so they may change only with export.Version. wget names the saved file after their end.
+// Clients store these URLs, so they must not change unless export.Version does. They end in a file name, which wget uses
+// for the download.
 func TestLinksToFilesArePinned(t *testing.T) {
 	b := fileBench(t, nil)
 	b.publishAt(towns(3, "a"), time.Unix(1e9, 0), func(m *model.Model) { m.DataSources[0].Dialect = 12 })

@@ -25,19 +25,15 @@ func faultsOf(state *fsm.State) map[string]int {
 	return found
 }
 
-func sleep(d time.Duration) {
-	synctest.Sleep(d)
-}
-
 // I16: a repository that fails in the same way for an hour causes one audit record, and another kind of failure causes
 // a second one. The active version stays.
 func TestI16FaultOfThePollIsRecordedOnce(t *testing.T) {
 	leading(t, nil, func(t *testing.T, f *fakes) {
-		sleep(2 * time.Second)
+		synctest.Sleep(2 * time.Second)
 		f.completed(t, "c1")
 		f.push("c2", emptyCatalog, fmt.Errorf("away: %w", gitsync.ErrGarbage))
 		before := len(f.asked())
-		sleep(time.Hour)
+		synctest.Sleep(time.Hour)
 		want := map[string]int{"fault.garbage_answer prod": 1}
 		if got := faultsOf(f.rig.store.State()); !maps.Equal(got, want) {
 			t.Fatalf("after an hour: %v", got)
@@ -47,7 +43,7 @@ func TestI16FaultOfThePollIsRecordedOnce(t *testing.T) {
 			t.Errorf("%d polls in an hour of failures", polls)
 		}
 		f.push("c2", emptyCatalog, gitsync.ErrAuth)
-		sleep(time.Hour)
+		synctest.Sleep(time.Hour)
 		want["fault.authentication_failed prod"] = 1
 		if got := faultsOf(f.rig.store.State()); !maps.Equal(got, want) {
 			t.Fatalf("after another fault: %v", got)
@@ -56,7 +52,7 @@ func TestI16FaultOfThePollIsRecordedOnce(t *testing.T) {
 			t.Fatalf("%+v", env)
 		}
 		f.push("c2", `{"services": [ ]}`, nil)
-		sleep(6 * time.Minute)
+		synctest.Sleep(6 * time.Minute)
 		f.completed(t, "c2")
 	})
 }
@@ -66,7 +62,7 @@ func TestI16NextLeaderRecordsNothingAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakes{rig: newRigInBubble(t), head: "c1", text: emptyCatalog, err: gitsync.ErrRedirect}
 		for term := uint64(1); term <= 3; term++ {
-			f.lead(t, term, func() { sleep(5 * time.Minute) })
+			f.lead(t, term, func() { synctest.Sleep(5 * time.Minute) })
 		}
 		if got := faultsOf(f.rig.store.State()); !maps.Equal(got, map[string]int{"fault.redirect_refused prod": 1}) {
 			t.Fatalf("three leaders recorded %v", got)
@@ -80,10 +76,10 @@ func TestI16FaultOfOneEnvironment(t *testing.T) {
 		f.settings("prod", "lab")
 		f.fails = map[string]error{"lab": gitsync.ErrMemory}
 	}, func(t *testing.T, f *fakes) {
-		sleep(10 * time.Minute)
+		synctest.Sleep(10 * time.Minute)
 		f.completed(t, "c1")
 		f.push("c2", `{"services": [ ]}`, nil)
-		sleep(6 * time.Minute)
+		synctest.Sleep(6 * time.Minute)
 		f.completed(t, "c2")
 		state := f.rig.store.State()
 		if got := faultsOf(state); !maps.Equal(got, map[string]int{"fault.fetch_memory lab": 1}) {
@@ -101,7 +97,7 @@ func TestI16FaultOfAllEnvironments(t *testing.T) {
 		f.settings("prod", "lab", "staging")
 		f.fails = map[string]error{"prod": gitsync.ErrTimeout, "lab": gitsync.ErrTimeout, "staging": gitsync.ErrTimeout}
 	}, func(t *testing.T, f *fakes) {
-		sleep(10 * time.Minute)
+		synctest.Sleep(10 * time.Minute)
 		if got := faultsOf(f.rig.store.State()); !maps.Equal(got, map[string]int{"fault.fetch_timeout": 1}) {
 			t.Fatalf("recorded %v", got)
 		}
@@ -173,7 +169,7 @@ func TestI12RefusedTreeIsTheSameRecord(t *testing.T) {
 		f.fails = map[string]error{"prod": &gitsync.RejectedTreeError{Path: "environments/prod/metadata.json", Reason: "has 20 bytes, more than 10"}}
 	}
 	leading(t, refuse, func(t *testing.T, f *fakes) {
-		sleep(5 * time.Minute)
+		synctest.Sleep(5 * time.Minute)
 		state := f.rig.store.State()
 		refused := state.DeploymentByDigest("prod", "c1", "")
 		if refused == nil || refused.State != fsm.Failed || refused.ReasonCode != "rejected_tree" || f.timesRead() != 1 {
@@ -186,7 +182,7 @@ func TestI12RefusedTreeIsTheSameRecord(t *testing.T) {
 		if _, err := f.Propose(t.Context(), 1, &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Environment: "prod", LiftHold: true}}}); err != nil {
 			t.Fatal(err)
 		}
-		sleep(2 * time.Second)
+		synctest.Sleep(2 * time.Second)
 		f.completed(t, "c1")
 		state = f.rig.store.State()
 		if n, _, _ := state.Counts(); n != 1 || f.rig.env().LastCompletedID != refused.ID {
@@ -208,11 +204,11 @@ func TestI12RefusedTreeIsTheSameRecord(t *testing.T) {
 // has the refusal.
 func TestI12CommitThatCannotBeReadAnyMore(t *testing.T) {
 	leading(t, nil, func(t *testing.T, f *fakes) {
-		sleep(2 * time.Second)
+		synctest.Sleep(2 * time.Second)
 		f.completed(t, "c1")
 		first := f.rig.env().LastCompletedID
 		f.push("c2", `{"services": [ ]}`, nil)
-		sleep(time.Minute)
+		synctest.Sleep(time.Minute)
 		f.completed(t, "c2")
 		f.mu.Lock()
 		f.fails = map[string]error{"prod": &gitsync.RejectedTreeError{Path: "environments/prod", Reason: "has 2 files, more than 1"}}
@@ -220,7 +216,7 @@ func TestI12CommitThatCannotBeReadAnyMore(t *testing.T) {
 		f.limit(t, 10)
 		before := f.timesRead()
 		f.push("c1", emptyCatalog, nil)
-		sleep(10 * time.Minute)
+		synctest.Sleep(10 * time.Minute)
 		state, env := f.rig.store.State(), f.rig.env()
 		if d := state.Deployment(first); d.ReasonCode != "rejected_tree" || d.State != fsm.Completed || state.Hold("prod", "commit:c1") == nil {
 			t.Errorf("%+v", d)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -74,15 +75,15 @@ func TestBusyFeedIsDeployed(t *testing.T) {
 				test.feed.fakes = f
 				f.repository = test.feed
 			}, func(t *testing.T, f *fakes) {
-				sleep(10 * time.Second)
+				synctest.Sleep(10 * time.Second)
 				for i := 1; i <= test.commits; i++ {
 					f.push(fmt.Sprint(i), "", nil)
 					if _, err := f.Propose(t.Context(), 1, &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{}}}); err != nil {
 						t.Error(err)
 					}
-					sleep(2 * time.Second)
+					synctest.Sleep(2 * time.Second)
 				}
-				sleep(10 * time.Second)
+				synctest.Sleep(10 * time.Second)
 				got := ""
 				for a := range f.rig.store.State().Activations("prod") {
 					got = a.Commit + " " + got

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/honua-io/honua-gitops/gitsync"
@@ -15,7 +16,7 @@ func (f *fakes) feed(commits int) map[string]bool {
 	served := map[string]bool{}
 	for i := 1; i <= commits; i++ {
 		f.push(fmt.Sprint("feed", i), emptyCatalog+strings.Repeat(" ", i), nil)
-		sleep(30 * time.Second)
+		synctest.Sleep(30 * time.Second)
 		if active := f.rig.env().Active; active != nil {
 			served[active.Commit] = true
 		}
@@ -28,7 +29,7 @@ func TestBranchThatMovesFasterThanItIsRecorded(t *testing.T) {
 		if served := f.feed(30); len(served) < 2 {
 			t.Errorf("only %v were deployed", served)
 		}
-		sleep(10 * time.Minute)
+		synctest.Sleep(10 * time.Minute)
 		f.completed(t, "feed30")
 	})
 }
@@ -48,7 +49,7 @@ func TestI22FailingEnvironmentBacksOffAlone(t *testing.T) {
 		f.settings("prod", "lab")
 		f.fails = map[string]error{"lab": gitsync.ErrTimeout}
 	}, func(t *testing.T, f *fakes) {
-		sleep(time.Hour)
+		synctest.Sleep(time.Hour)
 		// The interval of 30 s doubles up to five minutes.
 		if polls, reads := len(f.asked()), f.timesRead(); polls < 110 || reads < 10 || reads > 20 {
 			t.Errorf("%d polls and %d reads in an hour", polls, reads)
@@ -57,7 +58,7 @@ func TestI22FailingEnvironmentBacksOffAlone(t *testing.T) {
 		if _, err := f.Propose(t.Context(), 1, &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Environment: "lab"}}}); err != nil {
 			t.Fatal(err)
 		}
-		sleep(time.Second)
+		synctest.Sleep(time.Second)
 		if f.timesRead() != before+1 {
 			t.Error("a sync does not read at once")
 		}

@@ -43,7 +43,7 @@ func TestUnsignedCommitIsHeldOnce(t *testing.T) {
 
 func checkHeld(t *testing.T, f *fakes, status gitsync.SignatureStatus) {
 	t.Helper()
-	sleep(5 * time.Minute)
+	synctest.Sleep(5 * time.Minute)
 	state := f.rig.store.State()
 	if n, _, _ := state.Counts(); n != 1 || f.rig.env().Active != nil {
 		t.Fatalf("%s: %d records, active %+v", status, n, f.rig.env().Active)
@@ -69,7 +69,7 @@ func checkHeld(t *testing.T, f *fakes, status gitsync.SignatureStatus) {
 		t.Errorf("%s: read %d times: %+v; %d audit records", status, n, f.reads, failures)
 	}
 	audit := state.Meta().AuditSequence
-	sleep(5 * time.Minute)
+	synctest.Sleep(5 * time.Minute)
 	if now := f.rig.store.State().Meta().AuditSequence; now != audit {
 		t.Errorf("%s: %d audit records by polling", status, now-audit)
 	}
@@ -79,7 +79,7 @@ func checkHeld(t *testing.T, f *fakes, status gitsync.SignatureStatus) {
 	if _, err := f.Propose(t.Context(), 1, &pb.Payload{Command: &pb.Payload_RequestPoll{RequestPoll: &pb.RequestPoll{Environment: "prod", LiftHold: true}}}); err != nil {
 		t.Fatal(err)
 	}
-	sleep(2 * time.Second)
+	synctest.Sleep(2 * time.Second)
 	f.completed(t, "c1")
 	if done := f.rig.env().LastCompletedID; done != id {
 		t.Errorf("%s: I12: %s completed, beside %s", status, done, id)

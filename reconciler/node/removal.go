@@ -26,7 +26,7 @@ func (n *Node) stopRemoved(ctx context.Context, state *fsm.State) error {
 	return nil
 }
 
-// RemovedBeforeStart reports whether an earlier process has stopped serving an environment because it was removed.
+// RemovedBeforeStart reports whether the journal listed an environment as removed when this node started.
 func (n *Node) RemovedBeforeStart(environment string) bool {
 	return n.journaled[environment].Phase == removed
 }

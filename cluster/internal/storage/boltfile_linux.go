@@ -6,12 +6,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockShared locks bbolt's file for reading. It returns false if another process writes to it.
+// lockShared takes a shared lock on bbolt's file. It returns false if another process holds the exclusive lock.
 func lockShared(file *os.File) bool {
 	return unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB) == nil
 }
 
-// unlock ends lockShared. Closing the file is not enough: a child process that is just starting shares the lock.
+// unlock releases the lock. Closing the file is not enough, because a forked child holds the descriptor until its exec.
 func unlock(file *os.File) error { return unix.Flock(int(file.Fd()), unix.LOCK_UN) }
 
 // dropPageCache makes later reads come from the disk. After a failed fsync, the
