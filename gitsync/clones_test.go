@@ -58,7 +58,7 @@ type localReading struct {
 
 func readLocally(t *testing.T, dir, revision string) localReading {
 	t.Helper()
-	reading, err := ReadLocal(t.Context(), dir, dataRequest(revision, &memoryStore{}), Limits{})
+	reading, err := readLocal(t.Context(), dir, dataRequest(revision, &memoryStore{}), Limits{})
 	must(t, err)
 	environments, err := LocalEnvironments(t.Context(), dir, revision)
 	must(t, err)
@@ -153,7 +153,7 @@ func TestUnreadableClonesNameARemedy(t *testing.T) {
 	gitserver.Git(t, sha256, "init", "-q", "--object-format=sha256")
 	gitserver.Git(t, sha256, "commit", "-q", "--allow-empty", "-m", "First")
 	for _, test := range []struct{ dir, revision, remedy string }{{offline, "HEAD~1", "clone without --filter"}, {sha256, "HEAD", "--object-format=sha1"}} {
-		_, err := ReadLocal(t.Context(), test.dir, dataRequest(test.revision, &memoryStore{}), Limits{})
+		_, err := readLocal(t.Context(), test.dir, dataRequest(test.revision, &memoryStore{}), Limits{})
 		if err == nil || !strings.Contains(err.Error(), test.remedy) {
 			t.Errorf("want %q: %v", test.remedy, err)
 		}
@@ -235,7 +235,7 @@ func TestRevisionsWithoutGitAndInHooks(t *testing.T) {
 			t.Errorf("%s: %s", variable[0], diff)
 		}
 		for _, revision := range []string{"nowhere", "--all"} {
-			if _, err := ReadLocal(t.Context(), origin, Request{Commit: revision, Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
+			if _, err := readLocal(t.Context(), origin, Request{Commit: revision, Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
 				t.Errorf("%s, revision %s: %v", variable[0], revision, err)
 			}
 		}

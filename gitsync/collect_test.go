@@ -32,7 +32,15 @@ func (listSelector) Select(environment string, files []File) Selection {
 
 type memoryStore struct {
 	puts []string
-	err  error
+	// links counts those of the puts that were not copied.
+	links int
+	err   error
+}
+
+func (s *memoryStore) Link(_, path string) {
+	content, _ := os.ReadFile(path) // if that fails, the hash is missing
+	s.puts = append(s.puts, string(content))
+	s.links++
 }
 
 func sum(content string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(content))) }
@@ -84,10 +92,10 @@ func TestOnlyNamedDataFilesAreRead(t *testing.T) {
 			return s.open(s.httpURL(), configure, inChild(t)).Read(t.Context(), dataRequest(commit, d))
 		},
 		"revision": func(d DataStore) (*Reading, error) {
-			return ReadLocal(t.Context(), work+"/gis/maps", dataRequest("HEAD", d), limits)
+			return readLocal(t.Context(), work+"/gis/maps", dataRequest("HEAD", d), limits)
 		},
 		"disk": func(d DataStore) (*Reading, error) {
-			return ReadLocal(t.Context(), work+"/gis/maps", dataRequest("", d), limits)
+			return readLocal(t.Context(), work+"/gis/maps", dataRequest("", d), limits)
 		},
 	} {
 		store := &memoryStore{}

@@ -19,6 +19,9 @@ import (
 // cluster agree.
 type fileTree interface {
 	list(folder entry) ([]object.TreeEntry, error)
+	// contentID names the content of a file without reading it. Files with the same id have the same content. It is "" if
+	// the content is unknown.
+	contentID(file entry) string
 	// fetch makes sure that files can be opened.
 	fetch(ctx context.Context, files []entry) error
 	// open fails with repository.ErrTooLarge if the file has more than limit bytes.
@@ -37,6 +40,8 @@ func (o *objects) list(folder entry) ([]object.TreeEntry, error) {
 	}
 	return o.tree(folder.hash, folder.path)
 }
+
+func (*objects) contentID(file entry) string { return file.id() }
 
 func (o *objects) fetch(ctx context.Context, files []entry) error {
 	if o.fetchBlobs == nil {

@@ -14,7 +14,7 @@ import (
 type host interface {
 	// choose calls the request's Selector.
 	choose(files []File) (Selection, error)
-	// stored returns those of the contents with these Git ids that the request's DataStore has. It is never nil.
+	// stored returns those of the contents with these ids (see fileTree.contentID) that the request's DataStore has. It is never nil.
 	stored(ids []string) (map[string]storedBlob, error)
 	// cached queries the request's ReadCache.
 	cached(query cacheQuery) (cacheResult, error)

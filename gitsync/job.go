@@ -38,6 +38,8 @@ type job struct {
 	Pause retryafter.Pause
 	// Requests all name the same commit.
 	Requests []task
+	// filesOnly leaves out the history, which only a deployment needs. Such a job never runs in a child.
+	filesOnly bool
 }
 
 // task is a Request as it travels to the child. Its Selector and its Store stay with the host.
@@ -200,7 +202,7 @@ func (j job) read(ctx context.Context, store *objects, request task, h host) (re
 			reading, err = nil, fmt.Errorf("%w: %v", ErrDamaged, p)
 		}
 	}()
-	return readCommit(ctx, store, newCollector(store, request, h, j.Limits), j.Keys, j.Now)
+	return j.readCommit(ctx, store, newCollector(store, request, h, j.Limits))
 }
 
 // localObjects reads a local repository in place. A repack that runs at the same time may remove a pack that was just

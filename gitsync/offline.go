@@ -2,48 +2,74 @@ package gitsync
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"io"
 	"iter"
 	"os"
 	"path"
 	"path/filepath"
-	"time"
 
 	"github.com/go-git/go-git/v5/plumbing"
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/repository"
 )
 
-// ReadLocal reads the configuration in dir, which may be any folder of a repository. The request's Commit is empty for
-// the files on disk, or a revision as git rev-parse understands it: a branch, a tag, "HEAD~2", a commit or its beginning.
-// The rules and limits are those of Mirror.Read. An unknown revision, or an environment without a folder on disk, is
-// ErrConfig.
-func ReadLocal(ctx context.Context, dir string, request Request, limits Limits) (*Reading, error) {
-	if err := validateEnvironment(request.Environment); err != nil {
+// Local reads the configuration in a folder, which may be any folder of a repository. It serves one command: it resolves
+// each revision once, and hashes each version of a data file once. It is not safe for concurrent use.
+type Local struct {
+	dir       string
+	limits    Limits
+	store     LocalStore
+	known     knownBlobs
+	revisions map[string]localCommit
+}
+
+// LocalStore is a DataStore that can refer to a file of the working tree instead of copying it.
+type LocalStore interface {
+	DataStore
+	// Link records that the file at a path has the content with this hash.
+	Link(sha256, path string)
+}
+
+// NewLocal prepares for reading the configuration in dir. If store is nil, data files are in the Readings.
+func NewLocal(dir string, limits Limits, store LocalStore) *Local {
+	return &Local{dir: dir, limits: limits.withDefaults(), store: store, revisions: map[string]localCommit{}}
+}
+
+// Read reads an environment. The revision is empty for the files on disk, or as git rev-parse understands it: a branch, a
+// tag, "HEAD~2", a commit or its beginning. The rules and limits are those of Mirror.Read, but the Reading has nothing that
+// needs the history, such as contributors. An unknown revision, or an environment without a folder on disk, is ErrConfig.
+// The selector may be nil, as in a Request.
+func (l *Local) Read(ctx context.Context, revision, environment string, selector Selector) (*Reading, error) {
+	if err := validateEnvironment(environment); err != nil {
 		return nil, err
 	}
-	if request.Commit == "" {
-		return readDisk(ctx, dir, request, limits.withDefaults())
+	request := Request{Environment: environment, Selector: selector, Store: l.store}
+	if revision == "" {
+		return l.readDisk(ctx, request)
 	}
-	return readRevision(ctx, dir, request, limits.withDefaults())
+	return l.readRevision(ctx, revision, request)
 }
 
 // ErrNoEnvironment means that an environment has no folder on disk. It wraps ErrConfig.
 var ErrNoEnvironment = fmt.Errorf("%w: there is no folder", ErrConfig)
 
-func readDisk(ctx context.Context, dir string, request Request, limits Limits) (*Reading, error) {
-	tree, err := openWorkTree(ctx, dir, limits)
+func (l *Local) readDisk(ctx context.Context, request Request) (*Reading, error) {
+	tree, err := openWorkTree(ctx, l.dir, l.limits)
 	if err != nil {
 		return nil, err
 	}
 	defer tree.close()
 	folder := environmentsFolder + "/" + request.Environment
 	if !tree.hasFolder(folder) {
-		return nil, fmt.Errorf("%w %s in %s", ErrNoEnvironment, folder, dir)
+		return nil, fmt.Errorf("%w %s in %s", ErrNoEnvironment, folder, l.dir)
 	}
 	reading := &Reading{}
-	files := newCollector(tree, tasks(request)[0], &caller{requests: []Request{request}}, limits)
+	host := linkingHost{caller: &caller{requests: []Request{request}, known: &l.known}, tree: tree, store: l.store}
+	files := newCollector(tree, tasks(request)[0], host, l.limits)
 	if err := files.collect(ctx, roots{}, reading); err != nil {
 		return nil, err
 	}
@@ -58,6 +84,29 @@ func readDisk(ctx context.Context, dir string, request Request, limits Limits) (
 	return reading, err
 }
 
+// linkingHost hashes the data files of a working tree without copying them. Only those that Git would commit with other
+// bytes, and those outside a sparse checkout, are put into the store.
+type linkingHost struct {
+	*caller
+	tree  *workTree
+	store LocalStore
+}
+
+func (h linkingHost) putBlob(id string, size int64, content io.Reader) (string, error) {
+	path, verbatim := h.tree.verbatimPath(id)
+	if !verbatim {
+		return h.caller.putBlob(id, size, content)
+	}
+	digest := sha256.New()
+	if _, err := io.Copy(digest, content); err != nil {
+		return "", fmt.Errorf("%w: a data file: %w", ErrStorage, err)
+	}
+	hash := hex.EncodeToString(digest.Sum(nil))
+	h.store.Link(hash, path)
+	h.known.add(id, storedBlob{SHA256: hash, Size: size})
+	return hash, nil
+}
+
 // LocalEnvironments returns the sorted names of the environments in dir at a revision, which is empty for the files on
 // disk. It returns none if there is no folder environments.
 func LocalEnvironments(ctx context.Context, dir, revision string) ([]string, error) {
@@ -69,17 +118,17 @@ func LocalEnvironments(ctx context.Context, dir, revision string) ([]string, err
 		defer tree.close()
 		return tree.environments()
 	}
-	clone, directory, commit, err := findRevision(ctx, dir, revision)
+	at, err := findRevision(ctx, dir, revision)
 	if err != nil {
 		return nil, err
 	}
-	store, err := clone.objects(commit)(ctx, nil)
+	store, err := at.clone.objects(at.commit)(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer store.Close()
-	store.directory = directory
-	head, err := store.commit(plumbing.NewHash(commit))
+	store.directory = at.directory
+	head, err := store.commit(plumbing.NewHash(at.commit))
 	if err != nil {
 		return nil, err
 	}
@@ -140,42 +189,51 @@ func ListEnvironments(dir string) ([]string, error) {
 // ResolveRevision returns the commit that a revision names in the local repository that dir is in. It fails with ErrConfig
 // if there is none.
 func ResolveRevision(ctx context.Context, dir, revision string) (string, error) {
-	_, _, commit, err := findRevision(ctx, dir, revision)
-	return commit, err
+	at, err := findRevision(ctx, dir, revision)
+	return at.commit, err
 }
 
-// findRevision returns the clone that dir is in, the path of dir in it, and the commit that a revision names.
-func findRevision(ctx context.Context, dir, revision string) (clone localGit, directory, commit string, err error) {
+// localCommit is a commit of a clone. directory is the path of the configuration in it.
+type localCommit struct {
+	clone             localGit
+	directory, commit string
+}
+
+// findRevision returns the commit that a revision names in the clone that dir is in.
+func findRevision(ctx context.Context, dir, revision string) (localCommit, error) {
 	root, directory, err := Locate(dir)
 	if err != nil {
-		return "", "", "", err
+		return localCommit{}, err
 	}
-	clone = localGit(root)
+	at := localCommit{clone: localGit(root), directory: directory}
 	if directory == "" { // messages name the folder as it was given
-		clone = localGit(dir)
+		at.clone = localGit(dir)
 	}
-	commit, err = clone.resolve(ctx, revision)
-	return clone, directory, commit, err
+	at.commit, err = at.clone.resolve(ctx, revision)
+	return at, err
 }
 
-func readRevision(ctx context.Context, dir string, request Request, limits Limits) (reading *Reading, err error) {
-	revision := request.Commit
-	clone, directory, commit, err := findRevision(ctx, dir, revision)
-	if err != nil {
-		return nil, err
+func (l *Local) readRevision(ctx context.Context, revision string, request Request) (reading *Reading, err error) {
+	at, resolved := l.revisions[revision]
+	if !resolved {
+		at, err = findRevision(ctx, l.dir, revision)
+		if err != nil {
+			return nil, err
+		}
+		l.revisions[revision] = at
 	}
-	request.Commit = commit
+	request.Commit = at.commit
 	if err := request.validate(); err != nil {
 		return nil, err
 	}
-	j := job{Directory: directory, Limits: limits, Requests: tasks(request), Now: time.Now()}
-	to := &caller{requests: []Request{request}, results: func(_ int, r *Reading, e error) { reading, err = r, e }}
-	to.failRest(j.each(ctx, clone.objects(commit), isStale, to))
-	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(dir, environmentsFolder)) { // the configuration is newer
-		return &Reading{Commit: CommitInfo{SHA: commit}, NoEnvironment: true, Relation: New}, nil
+	j := job{Directory: at.directory, Limits: l.limits, Requests: tasks(request), filesOnly: true}
+	to := &caller{requests: []Request{request}, known: &l.known, results: func(_ int, r *Reading, e error) { reading, err = r, e }}
+	to.failRest(j.each(ctx, at.clone.objects(at.commit), isStale, to))
+	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(l.dir, environmentsFolder)) { // the configuration is newer
+		return &Reading{Commit: CommitInfo{SHA: at.commit}, NoEnvironment: true}, nil
 	}
 	if isStale(err) {
-		err = fmt.Errorf("%w%s", err, fetchHint(string(clone), revision))
+		err = fmt.Errorf("%w%s", err, fetchHint(string(at.clone), revision))
 	}
 	return reading, err
 }

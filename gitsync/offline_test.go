@@ -1,6 +1,7 @@
 package gitsync
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -25,6 +26,56 @@ func firstCommit(files map[string]string) FirstCommit {
 	return first
 }
 
+// readLocal reads as the first call of a command does.
+func readLocal(ctx context.Context, dir string, request Request, limits Limits) (*Reading, error) {
+	store, _ := request.Store.(LocalStore)
+	return NewLocal(dir, limits, store).Read(ctx, request.Commit, request.Environment, request.Selector)
+}
+
+func TestLocalReadsNoHistory(t *testing.T) {
+	origin := newOrigin(t)
+	parent := strings.TrimSpace(gitserver.Git(t, origin, "rev-parse", "HEAD~1"))
+	object := filepath.Join(origin, ".git", "objects", parent[:2], parent[2:])
+	must(t, os.Remove(object))
+	must(t, os.WriteFile(object, []byte("reading this commit fails"), 0o600))
+	reading, err := NewLocal(origin, Limits{}, &memoryStore{}).Read(t.Context(), "HEAD", "production", listSelector{})
+	must(t, err)
+	if len(reading.Files) != 3 || len(reading.Contributors) > 0 {
+		t.Errorf("files %v, contributors %v", paths(reading.Files), reading.Contributors)
+	}
+}
+
+func TestLocalHashesEachDataFileOnce(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "config")
+	const list = "plain.csv converted.csv"
+	_, err := InitRepository(dir, firstCommit(map[string]string{
+		productionList: list, "environments/staging/list": list, ".gitattributes": "converted.csv text", "plain.csv": "a\n", "converted.csv": "b\n",
+	}))
+	must(t, err)
+	gitserver.Git(t, dir, "commit", "-q", "--allow-empty", "-m", "Second")
+	must(t, writeFile(dir, "converted.csv", []byte("c\r\n")))
+	store := &memoryStore{}
+	local := NewLocal(dir, Limits{}, store)
+	read := func(revision string, converted, plain string) {
+		t.Helper()
+		for _, environment := range []string{"production", "staging", "production"} {
+			reading, err := local.Read(t.Context(), revision, environment, listSelector{})
+			must(t, err)
+			if files := reading.Files; len(files) != 3 || files[0].SHA256 != sum(converted) || files[2].SHA256 != sum(plain) {
+				t.Fatalf("%s at %q: %+v", environment, revision, files)
+			}
+		}
+	}
+	read("HEAD", "b\n", "a\n")
+	read("HEAD~1", "b\n", "a\n")
+	read("", "c\n", "a\n")
+	must(t, writeFile(dir, "plain.csv", []byte("edited\n")))
+	read("", "c\n", "edited\n")
+	if diff := cmp.Diff([]string{"b\n", "a\n", "c\n", "a\n", "edited\n"}, store.puts); diff != "" || store.links != 2 {
+		t.Errorf("%d files stay in place; want the two versions of plain.csv\n%s", store.links, diff)
+	}
+}
+
 func TestOffline(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "config")
 	metadata := "environments/production/metadata.json"
@@ -39,14 +90,14 @@ func TestOffline(t *testing.T) {
 	gitserver.Git(t, dir, "diff", "--exit-code", "HEAD")
 
 	must(t, os.WriteFile(filepath.Join(dir, metadata), []byte("changed"), 0o600))
-	onDisk, err := ReadLocal(t.Context(), dir, Request{Environment: "production"}, Limits{})
+	onDisk, err := readLocal(t.Context(), dir, Request{Environment: "production"}, Limits{})
 	must(t, err)
 	files, policy := onDisk.Files, onDisk.Policy
 	if string(policy) != "p" || len(files) != 2 || string(files[1].Content) != "changed" {
 		t.Errorf("working tree: %v %q", paths(files), policy)
 	}
 	for _, revision := range []string{"HEAD", "main", commit, commit[:10]} {
-		reading, err := ReadLocal(t.Context(), dir, Request{Commit: revision, Environment: "production"}, Limits{})
+		reading, err := readLocal(t.Context(), dir, Request{Commit: revision, Environment: "production"}, Limits{})
 		must(t, err)
 		want := []File{{Path: "environments/common/shared-config.json", Content: []byte("{}")}, {Path: metadata, Content: []byte("{}")}}
 		if diff := cmp.Diff(want, reading.Files); diff != "" || reading.Commit.SHA != commit {
@@ -54,20 +105,20 @@ func TestOffline(t *testing.T) {
 		}
 	}
 	gitserver.Git(t, dir, "commit", "-qam", "Second")
-	if reading, err := ReadLocal(t.Context(), dir, Request{Commit: "HEAD~1", Environment: "production"}, Limits{}); err != nil || reading.Commit.SHA != commit {
+	if reading, err := readLocal(t.Context(), dir, Request{Commit: "HEAD~1", Environment: "production"}, Limits{}); err != nil || reading.Commit.SHA != commit {
 		t.Errorf("HEAD~1: %v", err)
 	}
-	if _, err := ReadLocal(t.Context(), dir, Request{Commit: "nothing", Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
+	if _, err := readLocal(t.Context(), dir, Request{Commit: "nothing", Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
 		t.Errorf("no such revision: %v", err)
 	}
-	if _, err := ReadLocal(t.Context(), t.TempDir(), Request{Commit: "HEAD", Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
+	if _, err := readLocal(t.Context(), t.TempDir(), Request{Commit: "HEAD", Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
 		t.Errorf("no repository: %v", err)
 	}
-	if _, err := ReadLocal(t.Context(), dir, Request{Environment: "nowhere"}, Limits{}); !errors.Is(err, ErrConfig) {
+	if _, err := readLocal(t.Context(), dir, Request{Environment: "nowhere"}, Limits{}); !errors.Is(err, ErrConfig) {
 		t.Errorf("no environment: %v", err)
 	}
 	must(t, os.Symlink("metadata.json", filepath.Join(dir, "environments/production/link")))
-	if _, err := ReadLocal(t.Context(), dir, Request{Environment: "production"}, Limits{}); !errors.Is(err, ErrRejectedTree) {
+	if _, err := readLocal(t.Context(), dir, Request{Environment: "production"}, Limits{}); !errors.Is(err, ErrRejectedTree) {
 		t.Errorf("a link: %v", err)
 	}
 }
@@ -116,18 +167,17 @@ func TestOriginOf(t *testing.T) {
 	}
 }
 
-// A shallow clone, as build servers make it, can be read. The reading says that
-// the history is not complete.
+// A shallow clone, as build servers make it, can be read. An older revision fails with the command that fetches it.
 func TestShallowClone(t *testing.T) {
 	s := newSite(t)
 	s.repo.Commit(gitserver.Change{Files: sample(nil)})
 	tip := s.repo.Commit(gitserver.Change{Files: sample(map[string]string{"x": ""})})
 	clone := filepath.Join(t.TempDir(), "clone")
 	gitserver.Git(t, s.root, "clone", "-q", "--depth", "1", s.fileURL(), clone)
-	reading, err := ReadLocal(t.Context(), clone, Request{Commit: "HEAD", Environment: "production"}, Limits{})
+	reading, err := readLocal(t.Context(), clone, Request{Commit: "HEAD", Environment: "production"}, Limits{})
 	must(t, err)
-	if reading.Commit.SHA != tip || len(reading.Files) != 4 || !reading.Truncated {
-		t.Errorf("%s, %d files, truncated %v", reading.Commit.SHA, len(reading.Files), reading.Truncated)
+	if reading.Commit.SHA != tip || len(reading.Files) != 4 {
+		t.Errorf("%s, %d files", reading.Commit.SHA, len(reading.Files))
 	}
 	first := strings.TrimSpace(gitserver.Git(t, s.repo.Dir, "rev-parse", "main~1"))
 	s.repo.Commit(gitserver.Change{Branch: "topic", Files: sample(nil)})
@@ -136,13 +186,13 @@ func TestShallowClone(t *testing.T) {
 		"origin/v2026":    "fetch --unshallow origin v2026:refs/remotes/origin/v2026",
 		"origin/v2026~2^": "fetch --unshallow origin v2026:refs/remotes/origin/v2026",
 	} {
-		if _, err := ReadLocal(t.Context(), clone, Request{Commit: revision, Environment: "production"}, Limits{}); err == nil || !strings.HasSuffix(err.Error(), "run git -C "+clone+" "+command) {
+		if _, err := readLocal(t.Context(), clone, Request{Commit: revision, Environment: "production"}, Limits{}); err == nil || !strings.HasSuffix(err.Error(), "run git -C "+clone+" "+command) {
 			t.Errorf("%s: %v", revision, err)
 		}
 	}
 	gitserver.Git(t, clone, "fetch", "-q", "--unshallow", "origin", "topic:refs/remotes/origin/topic")
 	for _, revision := range []string{"HEAD~1", first, "origin/topic"} {
-		if _, err := ReadLocal(t.Context(), clone, Request{Commit: revision, Environment: "production"}, Limits{}); err != nil {
+		if _, err := readLocal(t.Context(), clone, Request{Commit: revision, Environment: "production"}, Limits{}); err != nil {
 			t.Errorf("%s, after the command: %v", revision, err)
 		}
 	}
@@ -155,8 +205,8 @@ func TestMisnamedPolicyIsRefused(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "config")
 		_, err := InitRepository(dir, firstCommit(map[string]string{"environments/production/metadata.json": "{}", ".gitops/" + name: "p"}))
 		must(t, err)
-		_, onDisk := ReadLocal(t.Context(), dir, Request{Environment: "production"}, Limits{})
-		_, inGit := ReadLocal(t.Context(), dir, Request{Commit: "HEAD", Environment: "production"}, Limits{})
+		_, onDisk := readLocal(t.Context(), dir, Request{Environment: "production"}, Limits{})
+		_, inGit := readLocal(t.Context(), dir, Request{Commit: "HEAD", Environment: "production"}, Limits{})
 		for where, err := range map[string]error{"files": onDisk, "commit": inGit} {
 			var rejected *RejectedTreeError
 			if !errors.As(err, &rejected) || rejected.Path != ".gitops/"+name || !strings.Contains(rejected.Reason, "deployment-policy.yaml") {

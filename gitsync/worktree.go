@@ -3,7 +3,9 @@ package gitsync
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -34,6 +36,9 @@ type workTree struct {
 	store   *objects
 	// converted has the number of CRLF line endings in each file that git stores with LF.
 	converted map[string]int64
+	// ids has the contentID of each file on disk by its path, and identified has the file by that id.
+	ids        map[string]string
+	identified map[string]entry
 	// decomposed has the path on disk of each entry that git commits under its composed name.
 	decomposed map[string]string
 	// autocrlf is nil until it has been read from git's configuration.
@@ -44,7 +49,10 @@ type workTree struct {
 
 // openWorkTree opens the configuration in dir. The caller closes it.
 func openWorkTree(ctx context.Context, dir string, limits Limits) (*workTree, error) {
-	w := &workTree{disk: diskTree(dir), maxBytes: max(limits.MaxFileBytes, limits.MaxDataFileBytes), converted: map[string]int64{}}
+	w := &workTree{
+		disk: diskTree(dir), maxBytes: max(limits.MaxFileBytes, limits.MaxDataFileBytes),
+		converted: map[string]int64{}, ids: map[string]string{}, identified: map[string]entry{},
+	}
 	root, _, err := Locate(dir)
 	if err != nil {
 		return w, nil //nolint:nilerr // plain folders are read too
@@ -125,6 +133,30 @@ func (w *workTree) compose(folder entry, entries []object.TreeEntry) {
 func (w *workTree) onDisk(e entry) entry {
 	e.path = cmp.Or(w.decomposed[e.path], e.path)
 	return e
+}
+
+// contentID identifies a file on disk by its path, size and modification time, as git's index does.
+func (w *workTree) contentID(file entry) string {
+	if !file.hash.IsZero() {
+		return file.id()
+	}
+	if id, known := w.ids[file.path]; known {
+		return id
+	}
+	info, err := os.Lstat(w.disk.path(w.onDisk(file)))
+	if err != nil {
+		return "" // opening it reports the error
+	}
+	id := fmt.Sprintf("%q %d %d", file.path, info.Size(), info.ModTime().UnixNano())
+	w.ids[file.path] = id
+	w.identified[id] = file
+	return id
+}
+
+// verbatimPath returns the path on disk of a fetched file with a contentID, if git would commit its bytes as they are.
+func (w *workTree) verbatimPath(id string) (name string, ok bool) {
+	file, onDisk := w.identified[id]
+	return w.disk.path(w.onDisk(file)), onDisk && w.converted[file.path] == 0
 }
 
 func (w *workTree) fetch(ctx context.Context, files []entry) error {

@@ -11,18 +11,20 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync"
+	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/parser"
 )
 
-// Checkout is a configuration on this machine. It copies the data files that it reads into a temporary folder, under
-// their hashes as on a node.
+// Checkout is a configuration on this machine. It copies the data files that it reads from commits into a temporary folder,
+// under their hashes as on a node. Those of the working tree are read in place.
 type Checkout struct {
-	dir    string
-	limits gitsync.Limits
-	data   *temporaryStore
-	cache  *parser.Cache
+	dir     string
+	local   *gitsync.Local
+	indexes *dataset.Cache
+	data    *temporaryStore
+	cache   *parser.Cache
 	// These cache what Exposures has read.
 	models  map[environmentAt]*model.Model
 	private map[environmentAt]bool
@@ -30,28 +32,31 @@ type Checkout struct {
 
 // Open prepares for reading the configuration in a folder. The caller calls Close.
 func Open(dir string, limits gitsync.Limits) (*Checkout, error) {
-	data, err := os.MkdirTemp("", "honua-data-")
+	temporary, err := os.MkdirTemp("", "honua-data-")
 	if err != nil {
 		return nil, err
 	}
-	return &Checkout{
-		dir: dir, limits: limits, cache: parser.NewCache(nil),
-		data:   &temporaryStore{dir: data, unwritten: map[string][]byte{}},
+	data := &temporaryStore{dir: temporary, unwritten: map[string][]byte{}, linked: map[string]string{}}
+	c := &Checkout{
+		dir: dir, local: gitsync.NewLocal(dir, limits, data), data: data, cache: parser.NewCache(nil),
 		models: map[environmentAt]*model.Model{}, private: map[environmentAt]bool{},
-	}, nil
+	}
+	c.indexes = dataset.NewCache(dataset.Config{Directory: filepath.Join(temporary, "index"), Locate: c.Locate})
+	return c, nil
 }
 
-// Close deletes the temporary folder.
-func (c *Checkout) Close() { _ = os.RemoveAll(c.DataDirectory()) }
-
-// DataDirectory returns the temporary folder. A file is certain to be there only after Locate.
-func (c *Checkout) DataDirectory() string { return c.data.dir }
-
-// Locate returns the copy of a data file that was read.
-func (c *Checkout) Locate(file model.DataFile) string {
-	_ = c.data.flush(file.SHA256) // if that fails, so does opening the file
-	return c.data.path(file.SHA256)
+// Close ends the imports, and deletes the temporary folder.
+func (c *Checkout) Close() {
+	c.indexes.Close()
+	_ = os.RemoveAll(c.data.dir) // what is left is the system's to clean
 }
+
+// Indexes returns the indexes of the data files that were read. All environments and revisions share them.
+func (c *Checkout) Indexes() *dataset.Cache { return c.indexes }
+
+// Locate returns the path of a data file that was read. A file of the working tree may have changed since, which an import
+// notices by its hash.
+func (c *Checkout) Locate(file model.DataFile) string { return c.data.locate(file.SHA256) }
 
 // Environments returns the sorted names of the environments that exist at any of the revisions, where "" is the files on
 // disk. It fails if there are none, so that a wrong folder cannot pass a check.
@@ -99,7 +104,7 @@ func (c *Checkout) Read(ctx context.Context, revision, environment string) (*Ver
 }
 
 func (c *Checkout) read(ctx context.Context, revision, environment string, selector gitsync.Selector) (*Version, error) {
-	reading, err := gitsync.ReadLocal(ctx, c.dir, gitsync.Request{Commit: revision, Environment: environment, Selector: selector, Store: c.data}, c.limits)
+	reading, err := c.local.Read(ctx, revision, environment, selector)
 	if err != nil {
 		return nil, err
 	}

@@ -26,6 +26,8 @@ type temporaryStore struct {
 	// unwritten has the small files by their hashes. buffered counts the bytes that were ever added to it.
 	unwritten map[string][]byte
 	buffered  int64
+	// linked has the paths of the files that are in the working tree, by their hashes.
+	linked map[string]string
 }
 
 func (s *temporaryStore) path(hash string) string { return filepath.Join(s.dir, hash) }
@@ -33,8 +35,18 @@ func (s *temporaryStore) path(hash string) string { return filepath.Join(s.dir, 
 func (s *temporaryStore) Has(hash string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	return s.linked[hash] != "" || s.unwritten[hash] != nil || s.isWritten(hash)
+}
+
+func (s *temporaryStore) isWritten(hash string) bool {
 	_, err := os.Stat(s.path(hash))
-	return err == nil || s.unwritten[hash] != nil
+	return err == nil
+}
+
+func (s *temporaryStore) Link(hash, path string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.linked[hash] = path
 }
 
 func (s *temporaryStore) Put(size int64, content io.Reader) (string, error) {
@@ -56,19 +68,20 @@ func (s *temporaryStore) Put(size int64, content io.Reader) (string, error) {
 	return hash, nil
 }
 
-// flush writes a file if it is still in memory.
-func (s *temporaryStore) flush(hash string) error {
+// locate returns the path of a file, which it writes if it is still in memory. A copy is preferred to the working tree,
+// because nobody edits it.
+func (s *temporaryStore) locate(hash string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	content, ok := s.unwritten[hash]
-	if !ok {
-		return nil
+	if content, ok := s.unwritten[hash]; ok {
+		if _, err := s.write(bytes.NewReader(content)); err == nil { // otherwise opening the file fails
+			delete(s.unwritten, hash)
+		}
 	}
-	if _, err := s.write(bytes.NewReader(content)); err != nil {
-		return err
+	if original, ok := s.linked[hash]; ok && !s.isWritten(hash) {
+		return original
 	}
-	delete(s.unwritten, hash)
-	return nil
+	return s.path(hash)
 }
 
 func (s *temporaryStore) write(content io.Reader) (string, error) {

@@ -25,7 +25,6 @@ type Editor struct {
 	only          string // the environment that was asked for, or ""
 	environments  []string
 	configuration // before any change, also of the environments that were not asked for
-	scratch       string
 	indexes       *dataset.Cache
 	databases     databases
 }
@@ -61,7 +60,7 @@ type Result struct {
 // Open reads the configuration in dir, which tree has opened: one environment, or with "" all. The caller calls Close.
 func Open(ctx context.Context, tree *checkout.Checkout, dir, environment string) (*Editor, error) {
 	all, _ := gitsync.ListEnvironments(dir)
-	e := &Editor{tree: tree, dir: dir, only: environment}
+	e := &Editor{tree: tree, indexes: tree.Indexes(), dir: dir, only: environment}
 	all = slices.DeleteFunc(all, func(name string) bool { return e.metadataFile(name) == "" })
 	switch {
 	case len(all) == 0:
@@ -85,11 +84,6 @@ func Open(ctx context.Context, tree *checkout.Checkout, dir, environment string)
 	if err := e.firstFailure(e.environments); err != nil {
 		return nil, fmt.Errorf("correct the configuration first: %w", err)
 	}
-	e.scratch, err = os.MkdirTemp("", "honua-index-")
-	if err != nil {
-		return nil, err
-	}
-	e.indexes = dataset.NewCache(dataset.Config{Directory: e.scratch, Locate: tree.Locate})
 	return e, nil
 }
 
@@ -105,12 +99,8 @@ func configurationAbove(dir string) string {
 	return ""
 }
 
-// Close closes the connections, and deletes the temporary files.
-func (e *Editor) Close() {
-	e.databases.close()
-	e.indexes.Close()
-	_ = os.RemoveAll(e.scratch) // a folder for temporary files
-}
+// Close closes the connections.
+func (e *Editor) Close() { e.databases.close() }
 
 func realPath(name string) (string, error) {
 	whole, err := filepath.Abs(name)

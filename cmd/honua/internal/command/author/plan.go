@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -20,7 +19,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/change/policy"
-	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
@@ -100,14 +98,15 @@ func (o *planFlags) run(cmd *cobra.Command, s *cli.Session, args []string) error
 	if span.Warning != "" {
 		s.Warn([]string{span.Warning})
 	}
+	p := newPlanner(s, local)
 	var plan reviewpage.Plan
 	switch {
 	case o.between.set:
-		plan, err = planBetween(ctx, s, local, o.to, o.between.environment, other)
+		plan, err = p.between(ctx, o.to, o.between.environment, other)
 	case cmd.Flags().Changed("environment"):
-		plan, err = planSince(ctx, s, local, span.From, span.To, o.environment)
+		plan, err = p.since(ctx, span.From, span.To, o.environment)
 	default:
-		return planAll(ctx, s, local, span.From, span.To, o.exitCode)
+		return p.printAll(ctx, span.From, span.To, o.exitCode)
 	}
 	if err != nil {
 		return err
@@ -195,32 +194,32 @@ func uncommitted(ctx context.Context, local *checkout.Checkout, environment stri
 		!(slices.EqualFunc(disk.Files, head.Files, sameFile) && slices.Equal(disk.Data, head.Data) && bytes.Equal(disk.Reading.Policy, head.Reading.Policy))
 }
 
-// planSince compares two revisions of an environment.
-func planSince(ctx context.Context, s *cli.Session, local *checkout.Checkout, from, to, environment string) (reviewpage.Plan, error) {
-	if to == "HEAD" && uncommitted(ctx, local, environment) {
-		fmt.Fprintf(s.Err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", terminal.Sanitize(environment))
+// since compares two revisions of an environment.
+func (p planner) since(ctx context.Context, from, to, environment string) (reviewpage.Plan, error) {
+	if to == "HEAD" && uncommitted(ctx, p.local, environment) {
+		fmt.Fprintf(p.session.Err, "%s has uncommitted changes, which this plan leaves out. To see them, leave out --from.\n", terminal.Sanitize(environment))
 	}
-	before, err := readRevision(ctx, s, local, from, environment)
+	before, err := p.readRevision(ctx, from, environment)
 	if err != nil {
 		return reviewpage.Plan{}, err
 	}
-	after, err := readRevision(ctx, s, local, to, environment)
-	deleted := errors.Is(err, gitsync.ErrNoEnvironment) && before.Model != nil && local.HasWorkingTree()
+	after, err := p.readRevision(ctx, to, environment)
+	deleted := errors.Is(err, gitsync.ErrNoEnvironment) && before.Model != nil && p.local.HasWorkingTree()
 	if err != nil && !deleted {
 		return reviewpage.Plan{}, err
 	}
 	plan, problems := planning.Make(planning.Request{
-		Environment: environment, Before: before, After: after, Compare: features(ctx, local), PrivateByDefault: envname.IsPreview(environment),
+		Environment: environment, Before: before, After: after, Compare: p.features(ctx), PrivateByDefault: envname.IsPreview(environment),
 	})
-	return reviewpage.Plan{Plan: plan, Before: before.Model, After: after.Model}, refuseRevision(s, environment, to, problems)
+	return reviewpage.Plan{Plan: plan, Before: before.Model, After: after.Model}, refuseRevision(p.session, environment, to, problems)
 }
 
-// planBetween compares two environments at one revision.
-func planBetween(ctx context.Context, s *cli.Session, local *checkout.Checkout, at, source, target string) (reviewpage.Plan, error) {
+// between compares two environments at one revision.
+func (p planner) between(ctx context.Context, at, source, target string) (reviewpage.Plan, error) {
 	var found [2]planning.Version
 	for i, environment := range []string{source, target} {
 		var err error
-		found[i], err = readRevision(ctx, s, local, at, environment)
+		found[i], err = p.readRevision(ctx, at, environment)
 		if err != nil {
 			return reviewpage.Plan{}, err
 		}
@@ -228,24 +227,31 @@ func planBetween(ctx context.Context, s *cli.Session, local *checkout.Checkout, 
 			return reviewpage.Plan{}, fmt.Errorf("there is no environment %q at %s: it has no folder environments/%s", environment, at, environment)
 		}
 	}
-	plan, problems := planning.Promotion(planning.Request{Environment: target, Before: found[1], After: found[0], Compare: features(ctx, local)})
-	return reviewpage.Plan{Plan: plan, Before: found[1].Model, After: found[0].Model}, refuseRevision(s, source, at, problems)
+	plan, problems := planning.Promotion(planning.Request{Environment: target, Before: found[1], After: found[0], Compare: p.features(ctx)})
+	return reviewpage.Plan{Plan: plan, Before: found[1].Model, After: found[0].Model}, refuseRevision(p.session, source, at, problems)
 }
 
-// indexesOf returns the indexes of the data files that were read. The caller closes them.
-func indexesOf(local *checkout.Checkout) *dataset.Cache {
-	return dataset.NewCache(dataset.Config{Directory: filepath.Join(local.DataDirectory(), "index"), Locate: local.Locate})
+// planner makes the plans of one command. Its environments share the comparisons of their data files.
+type planner struct {
+	session  *cli.Session
+	local    *checkout.Checkout
+	comparer *compare.Comparer
+}
+
+func newPlanner(s *cli.Session, local *checkout.Checkout) planner {
+	return planner{session: s, local: local, comparer: &compare.Comparer{Indexes: local.Indexes(), CheckAll: true}}
 }
 
 // features returns a function that checks and compares the data files that were read.
-func features(ctx context.Context, local *checkout.Checkout) func(before, after *model.Model) []plans.LayerData {
+func (p planner) features(ctx context.Context) func(before, after *model.Model) []plans.LayerData {
 	return func(before, after *model.Model) []plans.LayerData {
-		indexes := indexesOf(local)
-		defer indexes.Close()
-		return (&compare.Comparer{Indexes: indexes, CheckAll: true}).Models(ctx, before, after, func(sha256 string) io.WriterTo {
-			return compare.File(local.Locate(model.DataFile{SHA256: sha256}))
-		})
+		return p.comparer.Models(ctx, before, after, contentsOf(p.local.Locate))
 	}
+}
+
+// contentsOf returns data files by their hashes, as a compare.Comparer takes them.
+func contentsOf(locate func(model.DataFile) string) func(sha256 string) io.WriterTo {
+	return func(sha256 string) io.WriterTo { return compare.File(locate(model.DataFile{SHA256: sha256})) }
 }
 
 // refuseRevision prints the errors among some problems, and returns cli.ErrReported if there are any.
@@ -267,8 +273,8 @@ func refuseRevision(s *cli.Session, environment, name string, problems []model.P
 }
 
 // readRevision reads and parses an environment. If it has errors, it prints them and returns cli.ErrReported.
-func readRevision(ctx context.Context, s *cli.Session, local *checkout.Checkout, name, environment string) (planning.Version, error) {
-	version, err := local.Read(ctx, name, environment)
+func (p planner) readRevision(ctx context.Context, name, environment string) (planning.Version, error) {
+	version, err := p.local.Read(ctx, name, environment)
 	if err != nil {
 		return planning.Version{}, err
 	}
@@ -281,10 +287,10 @@ func readRevision(ctx context.Context, s *cli.Session, local *checkout.Checkout,
 	model, problems := parsed.Model, parsed.Problems
 	rules, more := normalisedPolicy(environment, reading.Policy)
 	problems = append(problems, more...)
-	if err := refuseRevision(s, environment, name, problems); err != nil {
+	if err := refuseRevision(p.session, environment, name, problems); err != nil {
 		return planning.Version{}, err
 	}
-	found.Model, found.Policy, found.Exposures = model, rules, local.Exposures(ctx, name, version, model)
+	found.Model, found.Policy, found.Exposures = model, rules, p.local.Exposures(ctx, name, version, model)
 	if reading.Policy != nil {
 		found.PolicyFile, _ = policy.Parse(policy.File, reading.Policy) // its problems were reported above
 	}

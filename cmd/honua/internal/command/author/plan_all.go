@@ -12,7 +12,6 @@ import (
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/reviewpage"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
-	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
 // allPlans is the output of `plan` without -e.
@@ -22,10 +21,11 @@ type allPlans struct {
 	Failed []string `json:"failed"`
 }
 
-// planAll prints the plan of every environment that exists at either revision. An invalid environment does not hide the
+// printAll prints the plan of every environment that exists at either revision. An invalid environment does not hide the
 // plans of the others, but makes the command fail.
-func planAll(ctx context.Context, s *cli.Session, local *checkout.Checkout, from, to string, exitCode bool) error {
-	environments, err := local.Environments(ctx, from, to)
+func (p planner) printAll(ctx context.Context, from, to string, exitCode bool) error {
+	s := p.session
+	environments, err := p.local.Environments(ctx, from, to)
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func planAll(ctx context.Context, s *cli.Session, local *checkout.Checkout, from
 	var forPage []reviewpage.Plan
 	changes := false
 	for _, environment := range environments {
-		plan, err := planSince(ctx, s, local, from, to, environment)
+		plan, err := p.since(ctx, from, to, environment)
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -51,7 +51,7 @@ func planAll(ctx context.Context, s *cli.Session, local *checkout.Checkout, from
 		changes = changes || !plan.Empty()
 	}
 	if s.Flags.Output == formatHTML {
-		err = writePlanPage(ctx, s.Out, local, forPage, all.Failed)
+		err = writePlanPage(ctx, s.Out, p.local, forPage, all.Failed)
 	} else {
 		err = printAllPlans(s, all)
 	}

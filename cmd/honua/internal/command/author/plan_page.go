@@ -29,9 +29,7 @@ func writePlanPage(ctx context.Context, w io.Writer, local *checkout.Checkout, p
 	if len(plans) > 0 {
 		page.Subtitle = describeSides(plans[0].Plan) + ". The maps have only public rows and columns."
 	}
-	indexes := indexesOf(local)
-	defer indexes.Close()
-	if err := page.AddPlans(ctx, indexes, plans); err != nil {
+	if err := page.AddPlans(ctx, local.Indexes(), plans); err != nil {
 		return err
 	}
 	return page.Write(w)

@@ -49,6 +49,7 @@ FOLDER, all layers are.`,
 				return err
 			}
 			defer local.Close()
+			defer context.AfterFunc(cmd.Context(), local.Indexes().Close)() // an import does not end with the check that asked for it
 			job := validator{local: local, dir: dir, revision: revision, data: data}
 			if cmd.Flags().Changed("environment") {
 				return validateOne(cmd.Context(), s, job, environment)
@@ -121,7 +122,7 @@ func (job validator) run(ctx context.Context, environment string) (validation.Re
 	if !v.Valid {
 		return v, nil
 	}
-	found, unchecked, err := compareWithData(ctx, version.Parse().Model, job.data, job.local.Locate)
+	found, unchecked, err := compareWithData(ctx, version.Parse().Model, job.data, job.local.Indexes(), job.local.Locate)
 	if err != nil {
 		return validation.Result{}, err
 	}

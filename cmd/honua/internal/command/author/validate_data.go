@@ -3,7 +3,6 @@ package author
 import (
 	"context"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 
@@ -18,23 +17,15 @@ import (
 
 // compareWithData checks every layer against its data, as a node does at staging, and runs its checks. It reads files in a folder, and
 // databases that this machine can reach. Without a folder, it only checks the layers whose data are in the repository, and
-// returns how many others there are. locate finds the data files of the repository.
-func compareWithData(ctx context.Context, m *model.Model, folder string, locate func(model.DataFile) string) (problems []model.Problem, others int, err error) {
+// returns how many others there are. locate finds the data files of the repository, which are imported into indexes.
+func compareWithData(
+	ctx context.Context, m *model.Model, folder string, indexes *dataset.Cache, locate func(model.DataFile) string,
+) (problems []model.Problem, others int, err error) {
 	if folder == "" {
 		others = keepCommitted(m)
+		folder = os.TempDir() // the drivers want one, and no layer that is left reads it
 	}
 	quiet := slog.New(slog.DiscardHandler) // the problems contain everything that would be logged
-	scratch, err := os.MkdirTemp("", "honua-index-")
-	if err != nil {
-		return nil, 0, err
-	}
-	defer func() { _ = os.RemoveAll(scratch) }() // a folder for temporary files
-	if folder == "" {
-		folder = scratch // the drivers want one, and no layer that is left reads it
-	}
-	indexes := dataset.NewCache(dataset.Config{Directory: scratch, Locate: locate})
-	defer indexes.Close()
-	defer context.AfterFunc(ctx, indexes.Close)() // an import does not end with the check that asked for it
 	texts, textErr := indexed.New(indexed.Config{DataDirectory: folder, Indexes: indexes, Logger: quiet})
 	packages, packageErr := sqlite.New(sqlite.Config{DataDirectory: folder, Logger: quiet})
 	tables, tableErr := sqlite.NewSQLite(sqlite.Config{DataDirectory: folder, Logger: quiet})
@@ -58,9 +49,7 @@ func compareWithData(ctx context.Context, m *model.Model, folder string, locate 
 		found = append(found, compare.ValidateTables(ctx, built)...)
 		built.Release()
 	}
-	failed := (&compare.Comparer{Indexes: indexes}).Check(ctx, m, func(sha256 string) io.WriterTo {
-		return compare.File(locate(model.DataFile{SHA256: sha256}))
-	})
+	failed := (&compare.Comparer{Indexes: indexes}).Check(ctx, m, contentsOf(locate))
 	return append(found, failed...), others, nil
 }
 
