@@ -103,7 +103,7 @@ proto: ## generate the Go beside proto/honua/gitops/v1
 .PHONY: docs-reference
 docs-reference: ## generate the manual's references from the code: commands, settings, metrics, alerts, status codes and more
 	UPDATE_GOLDEN=1 go test -count=1 -vet=off -p 1 -run '^TestReferenceOf' \
-		./api/ogc ./api/web ./cmd/honua ./cmd/honua/internal/server ./internal/config ./internal/health ./test ./test/acceptance
+		./api/admin ./api/ogc ./api/web ./cmd/honua ./cmd/honua/internal/server ./internal/config ./internal/health ./test ./test/acceptance
 
 .PHONY: docs
 docs: ## build the manual as a website with search, in dist/docs; fails on a broken link; Debian packages needed

@@ -1,4 +1,4 @@
-# `make docs` builds the manual as a website, with the MkDocs and Material packages of Debian 12.
+# `make docs` builds the manual as a website, with Material for MkDocs 8 or 9, as Debian 12 and 13 have them.
 # The navigation comes from docs/README.md.
 site_name: Honua GitOps
 site_dir: dist/docs

@@ -6,31 +6,16 @@ import (
 	"testing"
 
 	"google.golang.org/grpc/codes"
-
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// docs/reference/api.md names every method of the admin API and every code with which a call can fail, and says for each code
-// whether it means that nothing was executed.
+// docs/reference/api.md names every code with which a call can fail, and says whether it means that nothing was
+// executed.
 func TestThePageOfTheAPIIsComplete(t *testing.T) {
 	content, err := os.ReadFile("../../docs/reference/api.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	page := string(content)
-	between := map[string]bool{
-		pb.PeerService_ServiceDesc.ServiceName: true, pb.NodeService_ServiceDesc.ServiceName: true, pb.SessionService_ServiceDesc.ServiceName: true,
-		pb.LinkService_ServiceDesc.ServiceName:       true,
-		pb.LeadershipService_ServiceDesc.ServiceName: true,
-		pb.BlobService_ServiceDesc.ServiceName:       true, pb.FailoverService_ServiceDesc.ServiceName: true, pb.ReplicaService_ServiceDesc.ServiceName: true,
-		pb.RepositoryService_ServiceDesc.ServiceName: true,
-	}
-	for method := range methods {
-		service, name, _ := strings.Cut(strings.TrimPrefix(method, "/"), "/")
-		if strings.HasPrefix(service, "honua.") && !between[service] && !strings.Contains(page, "`"+name+"`") {
-			t.Errorf("%s is not on the page", method)
-		}
-	}
 	rows := map[string]string{}
 	for line := range strings.Lines(page) {
 		cells := strings.Split(line, "|")

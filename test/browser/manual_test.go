@@ -38,7 +38,11 @@ func TestManualSearchFindsTheRightPageOffline(t *testing.T) {
 	const firstThree = `[...document.querySelectorAll('.md-search-result__item')].slice(0, 3).map(e => e.querySelector('a').pathname)`
 	for _, base := range []string{server.URL, "file://" + site} {
 		for query, want := range map[string]string{
-			"rollback":    "guides/approvals-and-policies.html",
+			"rollback":    "guides/rollbacks.html",
+			"freeze":      "guides/approvals-and-policies.html",
+			"soak":        "guides/staging.html",
+			"vault":       "operations/security.html",
+			"RPO":         "operations/disaster-recovery.html",
 			"certificate": "operations/security.html",
 			"port":        "operations/install-linux.html",
 		} {

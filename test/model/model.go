@@ -1,6 +1,6 @@
 // Package model describes, in a small and independent way, what may happen to a
 // deployment: which command may take it from which state to which. It is
-// written from the architecture's table of states, not from the state machine,
+// written from the manual's description of the states, not from the state machine,
 // and does not use the state machine's rules.
 package model
 

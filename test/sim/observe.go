@@ -224,7 +224,7 @@ func (t *transition) retainedVersions(is *fsm.Environment) {
 }
 
 // transitions are the allowed changes of a deployment's state, as the
-// architecture lists them.
+// manual describes them.
 var transitions = map[fsm.DeploymentState][]fsm.DeploymentState{
 	fsm.StateNone:        {fsm.Pending, fsm.AwaitingApproval, fsm.Failed},
 	fsm.Pending:          {fsm.AwaitingApproval, fsm.Applying, fsm.Superseded, fsm.Failed},

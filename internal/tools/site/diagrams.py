@@ -4,6 +4,7 @@ Only the syntax that the manual uses is understood. Anything else fails the buil
 """
 
 import re
+import shutil
 import subprocess
 
 from mkdocs.exceptions import PluginError
@@ -27,6 +28,8 @@ def on_page_markdown(markdown: str, **_: object) -> str:
 
 
 def draw(flowchart: str) -> str:
+    if not shutil.which("dot"):
+        raise PluginError("the diagrams need the program dot: install graphviz")
     dot = subprocess.run(["dot", "-Tsvg"], input=translate(flowchart), stdout=subprocess.PIPE, encoding="utf-8", check=True)
     svg = dot.stdout[dot.stdout.index("<svg"):]
     return '<div class="diagram">' + svg.replace("\n", " ") + "</div>"

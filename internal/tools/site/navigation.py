@@ -4,7 +4,6 @@ import re
 from pathlib import Path
 
 from mkdocs.config.defaults import MkDocsConfig
-from mkdocs.structure.files import Files
 
 SECTION = re.compile(r"## (.+)")
 ENTRY = re.compile(r"- \[([^\]]+)\]\(([\w/-]+\.md)\)")
@@ -21,10 +20,3 @@ def on_config(config: MkDocsConfig) -> None:
             config.nav.append({section[1]: entries})
         elif entry:
             entries.append({entry[1]: entry[2]})
-
-
-def on_files(files: Files, **_: object) -> None:
-    """Leaves out the pages that only forward the paths which old releases print. They would clutter the search."""
-    for file in files.documentation_pages():
-        if Path(file.abs_src_path).read_text(encoding="utf-8").startswith("Moved to "):
-            files.remove(file)

@@ -33,10 +33,15 @@ function addScript(page, url) {
 }
 
 if (location.protocol === 'file:') {
-  const index = new Promise((resolve) => {
-    Object.assign(window, { receiveSearchIndex: resolve });
-  });
   const ownScript = /** @type {HTMLScriptElement} */ (document.currentScript);
-  addScript(document, new URL('../search/search_index.js', ownScript.src));
-  Object.assign(window, { __search: { index }, Worker: FrameWorker }); // the theme looks there before it fetches the index
+  const indexUrl = new URL('../search/search_index.js', ownScript.src);
+  // Material 8 looks here before it fetches the index. Material 9 loads the script itself, and never calls this getter.
+  const search = {
+    get index() {
+      return new Promise((resolve) => {
+        addScript(document, indexUrl).addEventListener('load', () => resolve(Reflect.get(window, '__index')));
+      });
+    },
+  };
+  Object.assign(window, { __search: search, Worker: FrameWorker });
 }
