@@ -92,7 +92,7 @@ func TestLikelyEpochSkipsOnlyMissingValuesOpenEndsAndWrittenDates(t *testing.T) 
 		l := newLab(t)
 		const feature = `{"type":"Feature","geometry":null,"properties":{"at":`
 		spec := l.commit(`{"type":"FeatureCollection","features":[` + feature + "1767225600000}}," + feature + other + "}}]}")
-		epoch, found := l.open(l.start(Config{}), spec).LikelyEpoch("at")
+		epoch, found := l.open(l.start(Config{}), spec).LikelyEpochs("at")["at"]
 		if found != want || (found && epoch.Unit != model.EpochMilliseconds) {
 			t.Errorf("beside %s: got %+v, %t", other, epoch, found)
 		}
@@ -104,7 +104,7 @@ func TestLikelyEpochCountsNumbersThatSpellADate(t *testing.T) {
 	l := newLab(t)
 	const feature = `{"type":"Feature","geometry":null,"properties":{"at":`
 	spec := l.commit(`{"type":"FeatureCollection","features":[` + feature + "1767225600}}," + feature + "20260102}}]}")
-	if epoch, _ := l.open(l.start(Config{}), spec).LikelyEpoch("at"); epoch.Type != "datetime" {
+	if epoch := l.open(l.start(Config{}), spec).LikelyEpochs("at")["at"]; epoch.Type != "datetime" {
 		t.Errorf("got %+v", epoch)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
@@ -43,8 +42,8 @@ func (x *Index) check(layer *model.Layer) []geo.Finding {
 	findings = append(findings, x.checkPublicID(layer)...)
 	findings = append(findings, x.Warnings()...)
 	findings = append(findings, x.checkAdditionalCRS(layer)...)
-	for i := range layer.Properties {
-		findings = append(findings, x.checkProperty(layer, i)...)
+	for i, dates := range x.surveyEpochs(layer.Properties) {
+		findings = append(findings, x.checkProperty(layer, i, &dates)...)
 	}
 	if x.Len() > 0 && layer.Time != nil { // an empty GeoJSON file has no columns
 		findings = append(findings, geo.CheckTimeColumns(layer, x.Columns())...)
@@ -140,7 +139,7 @@ func (x *Index) Warnings() []geo.Finding {
 	return findings
 }
 
-func (x *Index) checkProperty(layer *model.Layer, index int) []geo.Finding {
+func (x *Index) checkProperty(layer *model.Layer, index int, dates *epochSurvey) []geo.Finding {
 	p := layer.Properties[index]
 	finding := func(field, message string) []geo.Finding {
 		if x.meta.Dialect >= dialects.FileFormats {
@@ -164,34 +163,21 @@ func (x *Index) checkProperty(layer *model.Layer, index int) []geo.Finding {
 	}
 	if k := values.misfit(p.Type); k != kindNull {
 		message := fmt.Sprintf("property %q: found %s in %s; expected %s", p.Name, k, x.describeFeature(values.Seen[k]-1), p.Type)
-		return finding("type", message+x.epochHint(p))
+		return finding("type", message+dates.advice())
 	}
-	if p.Epoch == model.EpochMilliseconds && x.isNear1970(p.Name) {
+	if p.Epoch == model.EpochMilliseconds && dates.isNear1970() {
 		return finding("epoch", fmt.Sprintf("property %q: all its dates would be within a month of 1 January 1970, so its numbers are not milliseconds", p.Name))
 	}
 	if p.Epoch == "" || x.meta.Dialect < dialects.EpochWarnings {
 		return nil
 	}
-	if doubt := x.doubtEpoch(p); doubt != "" {
+	if doubt := dates.doubt(p); doubt != "" {
 		return []geo.Finding{{
 			Field: fmt.Sprintf("properties[%d].epoch", index), Code: geo.CodeProperty, Warning: true, Topic: "epoch " + p.Name,
 			Message: fmt.Sprintf("property %q is served as dates, but %s; if they are wrong, remove epoch and set the type to number", p.Name, doubt),
 		}}
 	}
 	return nil
-}
-
-// epochHint returns advice to set epoch if p is declared as a date or datetime, but its values look like Unix timestamps.
-// Otherwise it returns "".
-func (x *Index) epochHint(p model.Property) string {
-	if !datasetinfo.IsTimeType(p.Type) || p.Epoch != "" {
-		return ""
-	}
-	epoch, ok := x.LikelyEpoch(p.Name)
-	if !ok {
-		return ""
-	}
-	return fmt.Sprintf("; its numbers look like %s since 1970, which epoch: %[1]s reads as dates", epoch.Unit)
 }
 
 // caseHint names a column that differs from a missing one only in case, or returns "".

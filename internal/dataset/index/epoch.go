@@ -113,21 +113,3 @@ func appendStandardDate(out, value []byte) []byte {
 	}
 	return append(out, value...)
 }
-
-// isNear1970 reports whether all dates in `column` lie in December 1969 or January 1970, which is where timestamps in
-// seconds end up if they are read as milliseconds. At least one date must differ from 1970-01-01, because many exports
-// write 0 for a missing date.
-func (x *Index) isNear1970(column string) bool {
-	found := false
-	for row := range x.Len() {
-		value := rawjson.Member(x.Properties(row), column)
-		if rawjson.IsNull(value) {
-			continue
-		}
-		if !bytes.HasPrefix(value, []byte(`"1970-01`)) && !bytes.HasPrefix(value, []byte(`"1969-12`)) {
-			return false
-		}
-		found = found || !bytes.HasPrefix(value, []byte(`"1970-01-01`))
-	}
-	return found
-}

@@ -13,6 +13,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // Plausible timestamps lie between the years 1973 and 2200, or as long before 1970. Smaller numbers are more likely to be
@@ -29,35 +31,121 @@ type EpochGuess struct {
 	Example string
 }
 
-// LikelyEpoch reports whether the values in `column` look like Unix timestamps, and in which unit. It proposes the type
+// LikelyEpochs returns those of some columns whose values look like Unix timestamps, with their units. It proposes the type
 // "date" if all values are at midnight UTC. Otherwise it proposes "datetime", because the day would depend on the time
-// zone. The result is a guess, to be used for advice and never for serving.
-func (x *Index) LikelyEpoch(column string) (EpochGuess, bool) {
-	var numbers []float64
-	for row := range x.Len() {
-		text := bytes.TrimSpace(rawjson.Plain(rawjson.Member(x.Properties(row), column)))
-		if _, isDate := cell.DateTime(text); cell.IsMissing(text) || (isDate && len(text) >= len(time.DateOnly)) {
-			continue
+// zone. The results are guesses, to be used for advice and never for serving.
+func (x *Index) LikelyEpochs(columns ...string) map[string]EpochGuess {
+	columns = x.withLargeNumbers(columns) // the values of the others need no memory
+	numbers := make([][]float64, len(columns))
+	x.ScanColumns(columns, func(column int, value []byte) bool {
+		text := bytes.TrimSpace(rawjson.Plain(value))
+		if isNoTimestamp(text) {
+			return true
 		}
 		number, err := strconv.ParseFloat(string(text), 64)
 		if err != nil {
-			return EpochGuess{}, false
+			numbers[column] = nil
+			return false
 		}
-		numbers = append(numbers, number)
+		numbers[column] = append(numbers[column], number)
+		return true
+	})
+	guesses := map[string]EpochGuess{}
+	for column, name := range columns {
+		if guess, ok := guessEpoch(name, numbers[column]); ok {
+			guesses[name] = guess
+		}
 	}
-	return guessEpoch(column, numbers)
+	return guesses
 }
 
-// doubtEpoch returns why guessEpoch would not choose the epoch of a property, or "" if it would. It quotes no value, because
-// the row may be hidden.
-func (x *Index) doubtEpoch(p model.Property) string {
-	var numbers []float64
-	for row := range x.Len() { // the import has converted the numbers, so they are converted back
-		if at, ok := cell.DateTime(rawjson.Plain(rawjson.Member(x.Properties(row), p.Name))); ok {
-			numbers = append(numbers, float64(at.UnixMilli())*perSecond(p.Epoch)/1000)
+// isNoTimestamp reports whether a text is a missing value or a written date, which a column of timestamps may have too.
+func isNoTimestamp(text []byte) bool {
+	_, isDate := cell.DateTime(text)
+	return cell.IsMissing(text) || (isDate && len(text) >= len(time.DateOnly))
+}
+
+// withLargeNumbers leaves out the columns in which no number is large enough for a timestamp, and most columns of text.
+func (x *Index) withLargeNumbers(columns []string) (large []string) {
+	isLetter := func(c byte) bool { return c > '9' } // as in 2e9
+	x.ScanColumns(columns, func(column int, value []byte) bool {
+		if len(value) < len("100000000") && !slices.ContainsFunc(value, isLetter) {
+			return true
+		}
+		text := bytes.TrimSpace(rawjson.Plain(value))
+		if isNoTimestamp(text) {
+			return true
+		}
+		number, err := strconv.ParseFloat(string(text), 64)
+		isLarge := err == nil && math.Abs(number) >= leastSeconds
+		if isLarge {
+			large = append(large, columns[column])
+		}
+		return err == nil && !isLarge
+	})
+	return large
+}
+
+// epochSurvey has what the values say about a property that is declared as a date.
+type epochSurvey struct {
+	// hint is the guess for a property without an epoch whose values are no dates. It is zero if there is none.
+	hint EpochGuess
+	// These are for a property with an epoch. The import has converted its numbers, so they are converted back.
+	numbers []float64
+	// outside1970 means that a date lies outside December 1969 and January 1970. offZero means that one differs from
+	// 1970-01-01, which is what many exports write for a missing date.
+	outside1970, offZero bool
+}
+
+// surveyEpochs returns a survey for each property. It reads the features only if one of them needs that.
+func (x *Index) surveyEpochs(properties []model.Property) []epochSurvey {
+	surveys := make([]epochSurvey, len(properties))
+	var converted, misfits []string
+	var positions []int // of the converted ones
+	for i, p := range properties {
+		switch {
+		case p.Epoch != "":
+			converted = append(converted, p.Name)
+			positions = append(positions, i)
+		case p.Epoch == "" && datasetinfo.IsTimeType(p.Type) && x.meta.Summary.column(p.Name).misfit(p.Type) != kindNull:
+			misfits = append(misfits, p.Name)
 		}
 	}
-	numbers = slices.DeleteFunc(numbers, isPlaceholder)
+	x.ScanColumns(converted, func(column int, value []byte) bool {
+		i := positions[column]
+		surveys[i].add(value, properties[i].Epoch)
+		return x.meta.Dialect >= dialects.EpochWarnings || !surveys[i].outside1970 // only the warnings need all numbers
+	})
+	hints := x.LikelyEpochs(misfits...)
+	for i, p := range properties {
+		surveys[i].hint = hints[p.Name]
+	}
+	return surveys
+}
+
+func (s *epochSurvey) add(date []byte, unit string) {
+	s.outside1970 = s.outside1970 || (!bytes.HasPrefix(date, []byte(`"1970-01`)) && !bytes.HasPrefix(date, []byte(`"1969-12`)))
+	s.offZero = s.offZero || !bytes.HasPrefix(date, []byte(`"1970-01-01`))
+	if at, ok := cell.DateTime(rawjson.Plain(date)); ok {
+		s.numbers = append(s.numbers, float64(at.UnixMilli())*perSecond(unit)/1000)
+	}
+}
+
+// isNear1970 reports whether all dates lie where timestamps in seconds end up if they are read as milliseconds.
+func (s *epochSurvey) isNear1970() bool { return s.offZero && !s.outside1970 }
+
+// advice suggests an epoch for a property whose values look like Unix timestamps. Otherwise it returns "".
+func (s *epochSurvey) advice() string {
+	if s.hint.Unit == "" {
+		return ""
+	}
+	return fmt.Sprintf("; its numbers look like %s since 1970, which epoch: %[1]s reads as dates", s.hint.Unit)
+}
+
+// doubt returns why guessEpoch would not choose the epoch of a property, or "" if it would. It quotes no value, because
+// the row may be hidden.
+func (s *epochSurvey) doubt(p model.Property) string {
+	numbers := slices.DeleteFunc(s.numbers, isPlaceholder)
 	guess, _ := guessEpoch(p.Name, numbers)
 	switch {
 	case len(numbers) > 0 && guess.Unit != p.Epoch:

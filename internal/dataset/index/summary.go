@@ -110,6 +110,11 @@ func (s *summary) all() []model.Property {
 	return properties
 }
 
+// HasDeclaredTypes reports whether the values of each column fit the type that the reader named, if it named one.
+func (x *Index) HasDeclaredTypes() bool {
+	return !slices.ContainsFunc(x.meta.Summary.Columns, func(c *column) bool { return c.Declared != "" && c.propertyType() != c.Declared })
+}
+
 // propertyType returns the declared type, unless there is none or a value does not fit it.
 func (c *column) propertyType() string {
 	if c.Declared == "" || c.misfit(c.Declared) != kindNull {

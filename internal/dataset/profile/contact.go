@@ -29,7 +29,7 @@ func (d Detector) Searches(propertyType string) bool {
 // most values without copying them.
 func (d Detector) HasContactDetails(encoded []byte) bool {
 	isText := len(encoded) > 0 && (encoded[0] == '"' || encoded[0] == '{' || encoded[0] == '[')
-	if (!isText && !d.phoneColumn) || !mayHaveContactDetails(encoded) {
+	if (!isText && !d.phoneColumn) || !MayHaveContactDetails(encoded) {
 		return false
 	}
 	text := string(encoded)
@@ -39,9 +39,9 @@ func (d Detector) HasContactDetails(encoded []byte) bool {
 	return indexEmail(text) >= 0 || d.indexPhone(text) >= 0
 }
 
-// mayHaveContactDetails is a cheap prefilter. It looks for an @ or enough digits for a phone number, and for full-width
+// MayHaveContactDetails is a cheap prefilter. It looks for an @ or enough digits for a phone number, and for full-width
 // characters and \u escapes, which could encode either.
-func mayHaveContactDetails(encoded []byte) bool {
+func MayHaveContactDetails(encoded []byte) bool {
 	digits := 0
 	for _, c := range encoded {
 		if c == '@' || c == fullWidthLead {

@@ -211,7 +211,11 @@ func (e *Editor) complete(ctx context.Context, d *draft, source model.DataSource
 		layer.Properties[i] = found.forListing(column)
 	}
 	tableKey := layer.IDColumn
-	found.chooseID()
+	if !found.chooseID() {
+		if err := e.suggestID(ctx, &found); err != nil {
+			return found, err
+		}
+	}
 	if source.Type == model.TypePostgreSQL && layer.IDColumn != tableKey {
 		if err := e.checkTableID(ctx, source, &found); err != nil {
 			return found, err

@@ -7,9 +7,7 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/profile"
-	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -27,7 +25,7 @@ func (e *Editor) contactWarnings(ctx context.Context, source model.DataSource, f
 	for i, name := range columns {
 		profiles[i].Detector = profile.DetectorFor(name)
 	}
-	readErr := read(ctx, source, found.Layer, columns, profiles)
+	readErr := read(ctx, source, found, columns, profiles)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -71,29 +69,29 @@ func (i *inspection) searchedColumns() (columns []string) {
 	return columns
 }
 
+// profileFile adds only the values that may have contact details, so the profiles are good for nothing else.
 func (e *Editor) profileFile(
-	ctx context.Context, source model.DataSource, layer model.Layer, columns []string, profiles []profile.Column,
+	ctx context.Context, source model.DataSource, found *inspection, columns []string, profiles []profile.Column,
 ) error {
-	x, err := e.indexes.Open(ctx, dataset.SpecOf(source, &layer))
+	x, err := e.indexes.Open(ctx, found.specFor(source))
 	if err != nil {
 		return err
 	}
 	defer x.Close()
-	picker := rawjson.NewPicker(columns)
-	values := make([][]byte, len(columns))
-	for row := 0; row < x.Len() && ctx.Err() == nil; row++ {
-		picker.Pick(x.Properties(row), values)
-		for i, value := range values {
-			profiles[i].AddJSON(value)
+	x.ScanColumns(columns, func(column int, value []byte) bool {
+		if !profile.MayHaveContactDetails(value) {
+			return true
 		}
-	}
+		profiles[column].AddJSON(value)
+		return ctx.Err() == nil
+	})
 	return ctx.Err()
 }
 
 func (e *Editor) profileTable(
-	ctx context.Context, source model.DataSource, layer model.Layer, columns []string, profiles []profile.Column,
+	ctx context.Context, source model.DataSource, found *inspection, columns []string, profiles []profile.Column,
 ) error {
-	table, err := e.bind(ctx, source, layer)
+	table, err := e.bind(ctx, source, found.Layer)
 	if err != nil {
 		return err
 	}

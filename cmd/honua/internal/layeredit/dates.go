@@ -26,19 +26,24 @@ func guessesTypes(source model.DataSource) bool {
 }
 
 // doubtfulDates returns the sparse columns whose few values are all dates. The next one may be "1998" or "spring".
-func doubtfulDates(x *index.Index) (names []string) {
-	needed := enoughDates(x)
-	for _, column := range x.Columns() {
-		if column.Type != "date" && column.Type != "datetime" {
-			continue
+func doubtfulDates(x *index.Index) (doubtful []string) {
+	names, needed := columnsOfType(x.Columns(), "date", "datetime"), enoughDates(x)
+	counts := make([]int, len(names))
+	x.ScanColumns(names, func(column int, _ []byte) bool {
+		counts[column]++
+		return counts[column] < needed
+	})
+	for column, name := range names {
+		if counts[column] < needed {
+			doubtful = append(doubtful, name)
 		}
-		count := 0
-		for i := 0; i < x.Len() && count < needed; i++ {
-			if !rawjson.IsNull(rawjson.Member(x.Properties(i), column.Name)) {
-				count++
-			}
-		}
-		if count < needed {
+	}
+	return doubtful
+}
+
+func columnsOfType(columns []model.Property, types ...string) (names []string) {
+	for _, column := range columns {
+		if slices.Contains(types, column.Type) {
 			names = append(names, column.Name)
 		}
 	}
@@ -53,25 +58,27 @@ func findDateFormats(x *index.Index) map[string][]string {
 	for _, format := range dateformat.Common() {
 		layouts[format], _ = dateformat.Layout(format) // they are valid
 	}
+	names := columnsOfType(x.Columns(), "string")
+	formats, counts := make([][]string, len(names)), make([]int, len(names))
+	x.ScanColumns(names, func(column int, value []byte) bool {
+		text := bytes.TrimSpace(rawjson.Plain(value))
+		if cell.IsMissing(text) {
+			return true
+		}
+		if counts[column] == 0 {
+			formats[column] = dateformat.Common()
+		}
+		counts[column]++
+		formats[column] = slices.DeleteFunc(formats[column], func(format string) bool {
+			_, err := time.Parse(layouts[format], string(text))
+			return err != nil
+		})
+		return len(formats[column]) > 0
+	})
 	found := map[string][]string{}
-	for _, column := range x.Columns() {
-		if column.Type != "string" {
-			continue
-		}
-		formats, count := dateformat.Common(), 0
-		for i := 0; i < x.Len() && len(formats) > 0; i++ {
-			text := bytes.TrimSpace(rawjson.Plain(rawjson.Member(x.Properties(i), column.Name)))
-			if cell.IsMissing(text) {
-				continue
-			}
-			count++
-			formats = slices.DeleteFunc(formats, func(format string) bool {
-				_, err := time.Parse(layouts[format], string(text))
-				return err != nil
-			})
-		}
-		if len(formats) > 0 && count >= enoughDates(x) {
-			found[column.Name] = formats
+	for column, name := range names {
+		if len(formats[column]) > 0 && counts[column] >= enoughDates(x) {
+			found[name] = formats[column]
 		}
 	}
 	return found
@@ -125,15 +132,7 @@ func (i *inspection) forListing(column model.Property) model.Property {
 
 // likelyEpochs returns the columns whose values look like seconds or milliseconds since 1970.
 func likelyEpochs(x *index.Index) map[string]index.EpochGuess {
-	const maxColumns = 500 // each column costs one pass over the features
-	epochs := map[string]index.EpochGuess{}
-	for _, column := range x.Columns()[:min(len(x.Columns()), maxColumns)] {
-		if !slices.Contains([]string{"integer", "number", "string", "json"}, column.Type) {
-			continue
-		}
-		if epoch, ok := x.LikelyEpoch(column.Name); ok {
-			epochs[column.Name] = epoch
-		}
-	}
-	return epochs
+	const maxColumns = 500 // the numbers of each likely column are in memory
+	columns := x.Columns()[:min(len(x.Columns()), maxColumns)]
+	return x.LikelyEpochs(columnsOfType(columns, "integer", "number", "string", "json")...)
 }

@@ -31,8 +31,9 @@ type inspection struct {
 	doubtfulDates []string
 	// dateFormats has the formats that fit all values of a column of strings. It is set only if the layer has no column list.
 	dateFormats map[string][]string
-	// uniqueColumns could have the ids, although their names do not say so.
-	uniqueColumns []string
+	// imported is how the file was read. detectedTypes has the types of its columns, if listing them changes no value.
+	imported      dataset.Spec
+	detectedTypes map[string]string
 	// epochs is keyed by the columns whose values look like Unix times, and gives the unit: seconds or milliseconds.
 	// It is set only if the layer has no column list.
 	epochs     map[string]index.EpochGuess
@@ -64,7 +65,8 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	case source.Data.Path == "":
 		return inspection{}, fmt.Errorf("the data source %q is a file on the nodes; only files of the repository and tables of PostgreSQL can be read from here", source.ID)
 	}
-	x, err := e.indexes.Open(ctx, dataset.SpecOf(source, &layer))
+	spec := dataset.SpecOf(source, &layer)
+	x, err := e.indexes.Open(ctx, spec)
 	if failure, ok := errors.AsType[*dataset.FileError](err); ok {
 		return inspection{}, fmt.Errorf("%w%s", err, failure.Choices)
 	}
@@ -72,7 +74,14 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 		return inspection{}, err
 	}
 	defer x.Close()
-	found := inspection{options: x.Detected(), geometryType: x.GeometryType()}
+	found := inspection{options: x.Detected(), geometryType: x.GeometryType(), imported: spec}
+	isPattern := strings.Contains(source.Path, "*") // each of its files has types of its own
+	if len(layer.Properties) == 0 && !isPattern && x.HasDeclaredTypes() {
+		found.detectedTypes = map[string]string{}
+		for _, column := range x.Columns() {
+			found.detectedTypes[column.Name] = column.Type
+		}
+	}
 	if cmp.Or(source.Options.Encoding, x.CodePage()) != "" {
 		found.samples = sampleWords(x)
 	}
@@ -96,11 +105,20 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	}
 	if layer.IDColumn == "" && len(layer.Properties) == 0 {
 		found.keys = findKeys(x, layer.ID, layer.Table, nameOf(source.Path))
-		if slices.ContainsFunc(found.Findings, reportsMissingIDs) {
-			found.uniqueColumns = uniqueTextColumns(x)
-		}
 	}
 	return found, nil
+}
+
+// specFor returns an import that has the geometries and texts of the completed layer. That is the one that was inspected,
+// unless the layer lists a column in another way than it was detected.
+func (i *inspection) specFor(source model.DataSource) dataset.Spec {
+	isConverted := func(p model.Property) bool {
+		return p.Type != i.detectedTypes[p.Name] || p.Epoch != "" || p.Format != "" || p.TimeZone != ""
+	}
+	if i.detectedTypes == nil || slices.ContainsFunc(i.Layer.Properties, isConverted) {
+		return dataset.SpecOf(source, &i.Layer)
+	}
+	return i.imported
 }
 
 // leaveOutHidden replaces the refusal of a layer that lists no columns, because the editor is about to list them.
@@ -142,28 +160,36 @@ func (i *inspection) refusalOf(code string) error {
 	return nil
 }
 
-// chooseID sets the id column of a layer whose columns are listed, if one of them is a key.
-func (i *inspection) chooseID() {
+// chooseID sets the id column of a layer whose columns are listed, if one of them is a key. It reports whether one is.
+func (i *inspection) chooseID() bool {
 	chosen, found := chooseKey(i.keys, model.PropertyNames(i.Layer.Properties))
 	if !found {
-		i.suggestID()
-		return
+		return false
 	}
 	if chosen.name != i.Layer.IDColumn {
 		i.Layer.IDColumn = chosen.name
 		i.Findings = slices.DeleteFunc(i.Findings, func(f geo.Finding) bool { return f.Field == "idColumn" })
 	}
+	return true
 }
 
 func reportsMissingIDs(f geo.Finding) bool { return f.Code == geo.CodeOrder }
 
 // suggestID adds the name of a unique, listed column to the warning about missing ids.
-func (i *inspection) suggestID() {
-	warning := slices.IndexFunc(i.Findings, reportsMissingIDs)
-	column := slices.IndexFunc(i.Layer.Properties, func(p model.Property) bool { return slices.Contains(i.uniqueColumns, p.Name) })
-	if warning >= 0 && column >= 0 {
-		i.Findings[warning].Message += fmt.Sprintf(", as %q is now (--id-column)", i.Layer.Properties[column].Name)
+func (e *Editor) suggestID(ctx context.Context, found *inspection) error {
+	warning := slices.IndexFunc(found.Findings, reportsMissingIDs)
+	if warning < 0 || len(found.imported.Files) == 0 {
+		return nil
 	}
+	x, err := e.indexes.Open(ctx, found.imported)
+	if err != nil {
+		return err
+	}
+	defer x.Close()
+	if name, ok := firstUniqueText(x, model.PropertyNames(found.Layer.Properties)); ok {
+		found.Findings[warning].Message += fmt.Sprintf(", as %q is now (--id-column)", name)
+	}
+	return nil
 }
 
 // checkTableID adds what the database says about the id column that has replaced a table's key, such as a missing index.

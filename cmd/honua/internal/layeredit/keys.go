@@ -86,17 +86,19 @@ func keyCandidates(x *index.Index, subjects []string) (candidates []model.Proper
 	return candidates
 }
 
-// uniqueTextColumns returns the text columns whose values suit ids, whatever they are called.
-func uniqueTextColumns(x *index.Index) (unique []string) {
-	for _, column := range x.Columns()[:min(len(x.Columns()), maxSurveys)] {
-		if column.Type != "string" || !mayBeKey(column) {
+// firstUniqueText returns the first of some columns that has texts which suit ids, whatever it is called.
+func firstUniqueText(x *index.Index, names []string) (name string, found bool) {
+	surveyed := x.Columns()[:min(len(x.Columns()), maxSurveys)]
+	for _, name := range names {
+		at := slices.IndexFunc(surveyed, func(column model.Property) bool { return column.Name == name })
+		if at < 0 || surveyed[at].Type != "string" || !mayBeKey(surveyed[at]) {
 			continue
 		}
-		if values := surveyValues(x, column.Name); values.unique && !values.unfit {
-			unique = append(unique, column.Name)
+		if values := surveyValues(x, name); values.unique && !values.unfit {
+			return name, true
 		}
 	}
-	return unique
+	return "", false
 }
 
 // mayBeKey reports whether the name and the type of a column suit ids.

@@ -9,7 +9,6 @@ import (
 	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/change/compare"
-	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
@@ -22,7 +21,7 @@ import (
 // judgeFirstVersion adds the signs that the first plan will raise to the findings. It refuses the layer if a sign shows that
 // the file does not say how to read it.
 func (e *Editor) judgeFirstVersion(ctx context.Context, source model.DataSource, found *inspection) error {
-	x, err := e.indexes.Open(ctx, dataset.SpecOf(source, &found.Layer))
+	x, err := e.indexes.Open(ctx, found.specFor(source))
 	if err != nil {
 		return err
 	}

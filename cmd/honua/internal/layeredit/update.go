@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/honua-io/honua-gitops/internal/dataset"
-	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
 )
@@ -238,14 +236,16 @@ func (e *Editor) compare(
 	edit := columnEdit{renamed: renames, removed: map[string]bool{}, retyped: map[string]string{}, options: map[string][]columnOption{}}
 	layer := found.Layer
 	layer.Properties = nil
-	for _, p := range listed {
-		renamed := p
-		renamed.Name = cmp.Or(renames[p.Name], p.Name)
-		now, err := e.fitColumn(ctx, source, layer, &found, renamed)
-		if err != nil {
-			return found, edit, err
-		}
-		edit.record(p, now)
+	renamed := slices.Clone(listed)
+	for i, p := range listed {
+		renamed[i].Name = cmp.Or(renames[p.Name], p.Name)
+	}
+	fitted, err := e.fitColumns(ctx, source, &found, renamed)
+	if err != nil {
+		return found, edit, err
+	}
+	for i, now := range fitted {
+		edit.record(listed[i], now)
 		if now.Type != "" {
 			layer.Properties = append(layer.Properties, now)
 		}
@@ -272,40 +272,6 @@ func (e *Editor) compare(
 	if len(listed) > 0 && len(layer.Properties) == 0 {
 		return found, edit, fmt.Errorf("none of the listed columns is left, and an empty list would publish all; name one of %q with --column", model.PropertyNames(found.Columns))
 	}
-	found, err := e.inspect(ctx, source, layer)
+	found, err = e.inspect(ctx, source, layer)
 	return found, edit, cmp.Or(err, found.refusal(), found.publicID())
-}
-
-// fitColumn returns the listed column unchanged if its values still fit its type, and otherwise with a type that fits
-// them. The result has no type if the column is gone.
-func (e *Editor) fitColumn(ctx context.Context, source model.DataSource, layer model.Layer, found *inspection, listed model.Property) (model.Property, error) {
-	detected, _ := found.column(listed.Name)
-	now := listed
-	epoch, looksLikeEpoch := found.epochs[listed.Name]
-	switch {
-	case detected.Type == "" && source.Type != model.TypePostgreSQL && found.Count > 0:
-		return detected, nil
-	case detected.Type == listed.Type:
-		return listed, nil
-	case looksLikeEpoch && datasetinfo.IsTimeType(listed.Type): // keep a date column a date, read from Unix times
-		now.Epoch = epoch.Unit
-		now.Format = ""
-		now.TimeZone = ""
-		if listed.Epoch == "" && listed.Type == "date" {
-			now.Type = epoch.Type
-		}
-	}
-	layer.Properties = []model.Property{now}
-	tried, err := e.inspect(ctx, source, layer)
-	if errors.Is(err, dataset.ErrInvalid) || slices.ContainsFunc(tried.Findings, func(f geo.Finding) bool { return !f.Warning }) {
-		fitting := found.forListing(detected)
-		now.Type = fitting.Type
-		now.Epoch = fitting.Epoch
-		now.Format = fitting.Format
-		if now.Type != "datetime" || now.Epoch != "" {
-			now.TimeZone = ""
-		}
-		return now, nil
-	}
-	return now, err
 }
