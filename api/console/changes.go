@@ -41,7 +41,7 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changesWithin)
 	defer cancel()
-	differences, err := h.compare(ctx, v.before, v.after, options)
+	differences, err := h.compare(ctx, v, options)
 	switch {
 	case errors.Is(err, compare.ErrMany):
 		answer(w, http.StatusOK, collection{Type: "FeatureCollection", Features: []json.RawMessage{}, Note: "There are too many features here to compare: zoom in."})
@@ -56,12 +56,12 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// compare runs one comparison at a time, because each may need much memory.
-func (h *Handler) compare(ctx context.Context, before, after *registry.Layer, options compare.Options) (compare.Differences, error) {
+// compare runs one comparison at a time, because each may need much memory, and a finder belongs to one goroutine.
+func (h *Handler) compare(ctx context.Context, v versions, options compare.Options) (compare.Differences, error) {
 	select {
 	case h.comparing <- struct{}{}:
 		defer func() { <-h.comparing }()
-		return compare.Find(ctx, before, after, options)
+		return v.finder.Find(ctx, v.before, v.after, options)
 	case <-ctx.Done():
 		return compare.Differences{}, ctx.Err()
 	}

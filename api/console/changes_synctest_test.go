@@ -15,11 +15,11 @@ func TestComparisonWaitsForTheOneThatRuns(t *testing.T) {
 		h.comparing <- struct{}{}
 		ctx, cancel := context.WithTimeout(t.Context(), changesWithin)
 		defer cancel()
-		if _, err := h.compare(ctx, nil, nil, compare.Options{}); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := h.compare(ctx, versions{finder: &compare.Finder{}}, compare.Options{}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("beside another one: %v", err)
 		}
 		<-h.comparing
-		if _, err := h.compare(t.Context(), nil, nil, compare.Options{}); err != nil || len(h.comparing) > 0 {
+		if _, err := h.compare(t.Context(), versions{finder: &compare.Finder{}}, compare.Options{}); err != nil || len(h.comparing) > 0 {
 			t.Errorf("alone: %v, and %d still run", err, len(h.comparing))
 		}
 	})

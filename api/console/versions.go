@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
@@ -13,6 +14,8 @@ type versions struct {
 	base          base
 	next          *registry.Catalog
 	before, after *registry.Layer
+	// finder is that of the preview.
+	finder *compare.Finder
 }
 
 func (v versions) release() {
@@ -27,6 +30,7 @@ func (h *Handler) versionsOf(w http.ResponseWriter, r *http.Request) (v versions
 	if found == nil {
 		return v, false
 	}
+	v.finder = &found.finder
 	v.next, _, ok = found.Current("")
 	if !ok {
 		fail(w, http.StatusConflict, previewEnded)

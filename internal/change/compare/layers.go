@@ -13,8 +13,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
-	"github.com/honua-io/honua-gitops/internal/serving/indexed"
-	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
 // ErrMany means that an area has too many features.
@@ -26,7 +24,7 @@ const (
 	InIndex = 1_000_000
 	// InDatabase is that number if they are elsewhere.
 	InDatabase = 20_000
-	// maxDifferences is the largest number of features that Find returns.
+	// maxDifferences is the largest number of features that Finder.Find returns.
 	maxDifferences = 2000
 )
 
@@ -50,6 +48,8 @@ type Difference struct {
 	Columns []string
 	// Movement is set if the feature is moved, and has a geometry both before and after.
 	Movement *Movement
+	// Geometry says what happens to that of a moved feature.
+	Geometry pairing.GeometryChange
 	// Row is its place in the new file, such as "line 12". It is set if Options.Sign is.
 	Row string
 	// Signs are the codes of the signs that it raises. Only Review.Sample sets them, together with Row.
@@ -124,58 +124,6 @@ func (o Options) selects(d pairing.Difference) bool {
 	return d.Edited || (!o.Edited && len(d.Columns) > 0)
 }
 
-// Find compares what a layer shows before and after a change, with its own filter and columns on each side. Either side may
-// be nil if the layer does not exist then. If it has more features in the box than the limit, the error is ErrMany.
-func Find(ctx context.Context, before, after *registry.Layer, o Options) (found Differences, err error) {
-	old, err := viewOf(ctx, before)
-	if err != nil {
-		return found, err
-	}
-	defer old.close()
-	next, err := viewOf(ctx, after)
-	if err != nil {
-		return found, err
-	}
-	defer next.close()
-	notIndexed := (before != nil && old == nil) || (after != nil && next == nil)
-	tooMany := max(old.count(), next.count()) > o.Limit
-	if o.Sign != "" && (old == nil || next == nil || tooMany) {
-		return found, nil
-	}
-	if notIndexed || tooMany {
-		return findQueried(ctx, before, after, o)
-	}
-	// All features are paired, whatever the box, so that the map shows what the plan counts.
-	err = guardBoth(old, next, func() (err error) {
-		found, err = findIndexed(ctx, old, next, o)
-		return err
-	})
-	return found, err
-}
-
-func findIndexed(ctx context.Context, old, next *view, o Options) (Differences, error) {
-	result, err := pairing.Compare(ctx, old.shown(), next.shown())
-	if err != nil {
-		return Differences{}, err
-	}
-	s := selection{candidates: result.Differences(), accepts: func(d pairing.Difference) bool {
-		return o.selects(d) && (o.Box == nil || old.touches(d.Before, *o.Box) || next.touches(d.After, *o.Box))
-	}}
-	var signs []pairing.Evidence
-	if old != nil && next != nil {
-		signs, err = findSigns(ctx, old, next, result)
-		if err != nil {
-			return Differences{}, err
-		}
-	}
-	_, s.flagged, _ = signExamples(signs, result)
-	if o.Sign != "" {
-		s.candidates = affectedBy(o.Sign, signs, result)
-		s.origins = next.index
-	}
-	return s.collect(result, old.shown(), next.shown()), nil
-}
-
 // affectedBy yields the visible features that raise the sign with a code.
 func affectedBy(code string, signs []pairing.Evidence, result *pairing.Result) iter.Seq[pairing.Difference] {
 	return func(yield func(pairing.Difference) bool) {
@@ -191,18 +139,6 @@ func affectedBy(code string, signs []pairing.Evidence, result *pairing.Result) i
 	}
 }
 
-// viewOf returns what a layer shows, or nil if the layer is nil or has no index.
-func viewOf(ctx context.Context, layer *registry.Layer) (*view, error) {
-	if layer == nil {
-		return nil, nil
-	}
-	x, err := indexed.IndexOf(ctx, layer)
-	if x == nil {
-		return nil, err
-	}
-	return newView(ctx, x, layer.Definition())
-}
-
 // selection says which features of a comparison are returned.
 type selection struct {
 	candidates iter.Seq[pairing.Difference]
@@ -213,12 +149,13 @@ type selection struct {
 	flagged map[int][]string
 }
 
-func (s selection) collect(result *pairing.Result, old, next pairing.Side) Differences {
-	found := describeColumns(result, next)
+// collect adds the features to found, which is the result of describeColumns. It fails only if the context ends.
+func (s selection) collect(ctx context.Context, found Differences, result *pairing.Result, old, next pairing.Side) (Differences, error) {
+	found.Numbers = map[string]int{}
 	samples := map[string]*sample{Removed: {}, Moved: {}, Changed: {}, Added: {}}
-	for d := range s.candidates {
+	for d := range until(ctx, s.candidates) {
 		if s.accepts(d) {
-			at := spotOfDifference(d, old, next)
+			at := spotOfDifference(ctx, result, d, old, next)
 			at.flagged = len(s.flagged[d.After]) > 0
 			samples[kindOf(d)].add(d, at)
 		}
@@ -226,15 +163,27 @@ func (s selection) collect(result *pairing.Result, old, next pairing.Side) Diffe
 	for kind, one := range samples {
 		found.Numbers[kind] = one.count
 	}
-	was, is := newFeatureWriters(old, next, result.Change.Columns)
-	for _, one := range share(maxDifferences, samples[Removed], samples[Moved], samples[Changed], samples[Added]) {
-		d := describe(one.Difference, was, is)
+	describer := newDescriber(result, old, next)
+	chosen := share(maxDifferences, samples[Removed], samples[Moved], samples[Changed], samples[Added])
+	for one := range until(ctx, slices.Values(chosen)) {
+		d := describer.describe(ctx, one.Difference)
 		if s.origins != nil {
 			d.Row = index.DescribeOrigins([]index.Origin{s.origins.Origin(one.After)}, "")
 		}
 		found.Features = append(found.Features, d)
 	}
-	return found
+	return found, ctx.Err()
+}
+
+// until yields the values of a sequence until the context ends.
+func until[V any](ctx context.Context, values iter.Seq[V]) iter.Seq[V] {
+	return func(yield func(V) bool) {
+		for value := range values {
+			if ctx.Err() != nil || !yield(value) {
+				return
+			}
+		}
+	}
 }
 
 // describeColumns returns Differences without features.
@@ -249,13 +198,25 @@ func describeColumns(result *pairing.Result, next pairing.Side) Differences {
 	return found
 }
 
-func describe(one pairing.Difference, was, is featureWriter) Difference {
-	d := Difference{Change: kindOf(one), Feature: is.feature(one.After), Before: was.feature(one.Before), Columns: one.Columns}
+// describer adds the features to the differences of a comparison.
+type describer struct {
+	result  *pairing.Result
+	was, is featureWriter
+}
+
+func newDescriber(result *pairing.Result, old, next pairing.Side) describer {
+	was, is := newFeatureWriters(old, next, result.Change.Columns)
+	return describer{result: result, was: was, is: is}
+}
+
+func (w describer) describe(ctx context.Context, one pairing.Difference) Difference {
+	d := Difference{Change: kindOf(one), Feature: w.is.feature(one.After), Before: w.was.feature(one.Before), Columns: one.Columns}
 	switch d.Change {
 	case Removed:
 		d.Feature, d.Before = d.Before, nil
 	case Moved:
-		d.Movement = pairing.Measure(was.table.Geometry(one.Before), is.table.Geometry(one.After))
+		d.Movement = w.result.MovementOf(ctx, one)
+		d.Geometry = w.result.GeometryChangeOf(ctx, one)
 	}
 	return d
 }

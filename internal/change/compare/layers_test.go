@@ -75,7 +75,7 @@ func TestLayers(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			old, next := served(t, test.old, before), served(t, test.next, after)
-			found, err := Find(t.Context(), old, next, Options{Box: test.box, Limit: InIndex})
+			found, err := new(Finder).Find(t.Context(), old, next, Options{Box: test.box, Limit: InIndex})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -105,7 +105,7 @@ func TestLayers(t *testing.T) {
 func TestLayersOnOneSide(t *testing.T) {
 	layer := served(t, model.Layer{}, collection(tree(1, 7, ""), tree(2, 8, "")))
 	for change, sides := range map[string][2]*registry.Layer{Added: {nil, layer}, Removed: {layer, nil}} {
-		found, err := Find(t.Context(), sides[0], sides[1], Options{Limit: InIndex})
+		found, err := new(Finder).Find(t.Context(), sides[0], sides[1], Options{Limit: InIndex})
 		if err != nil || len(found.Features) != 2 || found.Features[0].Change != change || found.Numbers[change] != 2 {
 			t.Errorf("%s: %v, %v", change, found, err)
 		}
@@ -119,7 +119,7 @@ func TestFindSelectsDifferences(t *testing.T) {
 	old, next := served(t, model.Layer{}, before), served(t, model.Layer{}, after)
 	for options, want := range map[Options]int{{}: 20, {Edited: true}: 2, {Edited: true, Column: "zip"}: 20, {Column: "depth"}: 1} {
 		options.Limit = InIndex
-		found, err := Find(t.Context(), old, next, options)
+		found, err := new(Finder).Find(t.Context(), old, next, options)
 		if err != nil || found.Total() != want || len(found.Features) != want {
 			t.Fatalf("%+v: %v, %v", options, found.Numbers, err)
 		}
@@ -133,10 +133,10 @@ func TestFindSelectsDifferences(t *testing.T) {
 func TestLayersWithTooManyFeatures(t *testing.T) {
 	few, many := served(t, model.Layer{}, collection(tree(1, 7, ""))), served(t, model.Layer{}, collection(tree(1, 7, ""), tree(2, 8, "")))
 	for _, sides := range [][2]*registry.Layer{{few, many}, {many, few}} {
-		if _, err := Find(t.Context(), sides[0], sides[1], Options{Limit: 1}); !errors.Is(err, ErrMany) {
+		if _, err := new(Finder).Find(t.Context(), sides[0], sides[1], Options{Limit: 1}); !errors.Is(err, ErrMany) {
 			t.Error(err)
 		}
-		if found, err := Find(t.Context(), sides[0], sides[1], Options{Box: &geo.BBox{MinX: 6, MaxX: 7.5, MaxY: 90}, Limit: 1}); err != nil || found.Total() > 0 {
+		if found, err := new(Finder).Find(t.Context(), sides[0], sides[1], Options{Box: &geo.BBox{MinX: 6, MaxX: 7.5, MaxY: 90}, Limit: 1}); err != nil || found.Total() > 0 {
 			t.Errorf("%v, %v", found, err)
 		}
 	}
@@ -155,7 +155,7 @@ func TestLayersWithManyDifferences(t *testing.T) {
 		}
 	}
 	one, next := served(t, model.Layer{}, collection(before...)), served(t, model.Layer{}, collection(after...))
-	found, err := Find(t.Context(), one, next, Options{Limit: InIndex})
+	found, err := new(Finder).Find(t.Context(), one, next, Options{Limit: InIndex})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func TestLayersWithManyDifferences(t *testing.T) {
 	if removed != 3 || len(tenths) != 10 || len(found.Features) > maxDifferences || len(found.Features) < maxDifferences/2 {
 		t.Errorf("%d features, %d of them removed, from %d of 10 parts", len(found.Features), removed, len(tenths))
 	}
-	again, err := Find(t.Context(), one, next, Options{Limit: InIndex})
+	again, err := new(Finder).Find(t.Context(), one, next, Options{Limit: InIndex})
 	if diff := cmp.Diff(found, again); err != nil || diff != "" {
 		t.Errorf("another time: %v\n%s", err, diff)
 	}
@@ -185,7 +185,7 @@ func TestManyDifferencesWithoutPlaces(t *testing.T) {
 	for id := range maxDifferences + 1 {
 		rows = append(rows, fmt.Sprintf(`{"type":"Feature","id":%d,"geometry":null,"properties":{}}`, id))
 	}
-	found, err := Find(t.Context(), nil, served(t, model.Layer{}, collection(rows...)), Options{Limit: InIndex})
+	found, err := new(Finder).Find(t.Context(), nil, served(t, model.Layer{}, collection(rows...)), Options{Limit: InIndex})
 	if err != nil || found.Numbers[Added] != maxDifferences+1 || len(found.Features) < maxDifferences/2 {
 		t.Errorf("%d of %v, %v", len(found.Features), found.Numbers, err)
 	}
@@ -195,7 +195,7 @@ func TestFindSelectsTheRowsOfASign(t *testing.T) {
 	old := served(t, model.Layer{}, homes(20, nil))
 	next := served(t, model.Layer{}, edit(homes(21, first(1, toOrigin)), `home 5"`, `CafÃ©"`))
 	for code, want := range map[string]string{"outliers": "moved record 1", "garbled-text": "changed record 6", "duplicates": ""} {
-		found, err := Find(t.Context(), old, next, Options{Limit: InIndex, Sign: code})
+		found, err := new(Finder).Find(t.Context(), old, next, Options{Limit: InIndex, Sign: code})
 		var got []string
 		for _, d := range found.Features {
 			got = append(got, d.Change+" "+d.Row)
@@ -210,7 +210,7 @@ func TestFindPutsFlaggedFeaturesBeforeTheLargestChanges(t *testing.T) {
 	moves := map[int]float64{2: 0.0002, 3: 0.0004}
 	old := served(t, model.Layer{}, homes(20, nil))
 	next := served(t, model.Layer{}, edit(homes(20, func(n int, r *row) { r.y += moves[n] }), `home 5"`, `CafÃ©"`))
-	found, err := Find(t.Context(), old, next, Options{Limit: InIndex})
+	found, err := new(Finder).Find(t.Context(), old, next, Options{Limit: InIndex})
 	var got []string
 	for _, d := range found.Features {
 		got = append(got, string(rawjson.Member(rawjson.Member(d.Feature, "properties"), "name")))

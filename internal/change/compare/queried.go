@@ -88,7 +88,7 @@ func (q *queried) complete(ctx context.Context, other *queried) error {
 	return nil
 }
 
-// findQueried is Find for layers whose features have to be read with queries.
+// findQueried is Finder.Find for layers whose features have to be read with queries.
 func findQueried(ctx context.Context, before, after *registry.Layer, o Options) (Differences, error) {
 	old, err := query(ctx, before, o)
 	if err != nil {
@@ -107,5 +107,6 @@ func findQueried(ctx context.Context, before, after *registry.Layer, o Options) 
 	if err != nil {
 		return Differences{}, err
 	}
-	return selection{candidates: result.Differences(), accepts: o.selects}.collect(result, old.side, next.side), nil
+	s := selection{candidates: result.Differences(), accepts: o.selects}
+	return s.collect(ctx, describeColumns(result, next.side), result, old.side, next.side)
 }

@@ -36,7 +36,8 @@ type Review struct {
 	signs     []pairing.Evidence
 }
 
-// WithReview compares two sides, and calls use with the result, which is valid until use returns.
+// WithReview compares two sides, and calls use with the result, which is valid until use returns. If the context ends, the
+// methods of the review leave out features, and WithReview fails.
 func WithReview(ctx context.Context, before, after ReviewSide, use func(*Review) error) error {
 	return WithReviewIgnoring(ctx, before, after, nil, use)
 }
@@ -58,7 +59,10 @@ func WithReviewIgnoring(ctx context.Context, before, after ReviewSide, ignored [
 		if err := r.compare(ctx); err != nil {
 			return err
 		}
-		return use(r)
+		if err := use(r); err != nil {
+			return err
+		}
+		return ctx.Err()
 	})
 }
 
@@ -147,15 +151,15 @@ func (r *Review) NameColumn() string { return r.result.NameColumn() }
 
 // Features yields every feature that the options select by their Edited, Column and Sign: the old ones in their order, and then
 // the added ones.
-func (r *Review) Features(o Options) iter.Seq[Difference] {
-	was, is := newFeatureWriters(r.old.shown(), r.next.shown(), r.result.Change.Columns)
+func (r *Review) Features(ctx context.Context, o Options) iter.Seq[Difference] {
+	describer := newDescriber(r.result, r.old.shown(), r.next.shown())
 	candidates := r.result.Differences()
 	if o.Sign != "" {
 		candidates = affectedBy(o.Sign, r.signs, r.result)
 	}
 	return func(yield func(Difference) bool) {
-		for d := range candidates {
-			if o.selects(d) && !yield(describe(d, was, is)) {
+		for d := range until(ctx, candidates) {
+			if o.selects(d) && !yield(describer.describe(ctx, d)) {
 				return
 			}
 		}
@@ -164,18 +168,18 @@ func (r *Review) Features(o Options) iter.Seq[Difference] {
 
 // Largest returns up to limit of the features that the options select by their Edited and Column. Those that raise a sign
 // come first, and then the largest changes.
-func (r *Review) Largest(o Options, limit int) (features []Difference) {
+func (r *Review) Largest(ctx context.Context, o Options, limit int) (features []Difference) {
 	_, flagged, _ := signExamples(r.signs, r.result)
 	largest := ranking{limit: limit}
-	for d := range r.result.Differences() {
+	for d := range until(ctx, r.result.Differences()) {
 		if o.selects(d) {
-			at := placement{size: sizeOf(d, r.old.shown(), r.next.shown()), flagged: len(flagged[d.After]) > 0}
+			at := placement{size: sizeOf(ctx, r.result, d), flagged: len(flagged[d.After]) > 0}
 			largest.add(&sampled{Difference: d, placement: at})
 		}
 	}
-	was, is := newFeatureWriters(r.old.shown(), r.next.shown(), r.result.Change.Columns)
+	describer := newDescriber(r.result, r.old.shown(), r.next.shown())
 	for _, one := range largest.first {
-		features = append(features, describe(one.Difference, was, is))
+		features = append(features, describer.describe(ctx, one.Difference))
 	}
 	return features
 }
@@ -183,15 +187,15 @@ func (r *Review) Largest(o Options, limit int) (features []Difference) {
 // maxExamples limits the features of a sample that stand for one sign, or for the rewritten columns.
 const maxExamples = 200
 
-// Sample returns the edited features as Find does, and examples of those that raise a sign or change only in rewritten
+// Sample returns the edited features as Finder.Find does, and examples of those that raise a sign or change only in rewritten
 // columns. Numbers counts the edited ones. Examples of signs come first, and then the largest changes.
-func (r *Review) Sample() Differences {
+func (r *Review) Sample(ctx context.Context) Differences {
 	found := describeColumns(r.result, r.next.shown())
 	samples := map[string]*sample{Removed: {}, Moved: {}, Changed: {}, Added: {}}
 	var rewritten []pairing.Difference
-	for d := range r.result.Differences() {
+	for d := range until(ctx, r.result.Differences()) {
 		if d.Edited {
-			samples[kindOf(d)].add(d, spotOfDifference(d, r.old.shown(), r.next.shown()))
+			samples[kindOf(d)].add(d, spotOfDifference(ctx, r.result, d, r.old.shown(), r.next.shown()))
 			found.Numbers[kindOf(d)]++
 		} else if len(d.Columns) > 0 && len(rewritten) < maxExamples {
 			rewritten = append(rewritten, d)
@@ -203,14 +207,14 @@ func (r *Review) Sample() Differences {
 	for _, one := range share(maxDifferences, samples[Removed], samples[Moved], samples[Changed], samples[Added]) {
 		edited = append(edited, one.Difference)
 	}
-	was, is := newFeatureWriters(r.old.shown(), r.next.shown(), r.result.Change.Columns)
+	describer := newDescriber(r.result, r.old.shown(), r.next.shown())
 	seen := map[[2]int]bool{}
-	for _, d := range slices.Concat(raising, edited, rewritten) {
+	for d := range until(ctx, slices.Values(slices.Concat(raising, edited, rewritten))) {
 		if seen[[2]int{d.Before, d.After}] {
 			continue
 		}
 		seen[[2]int{d.Before, d.After}] = true
-		feature := describe(d, was, is)
+		feature := describer.describe(ctx, d)
 		feature.Signs = codes[d.After]
 		if len(feature.Signs) > 0 {
 			feature.Row = index.DescribeOrigins([]index.Origin{r.next.index.Origin(d.After)}, "")

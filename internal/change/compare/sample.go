@@ -3,6 +3,7 @@ package compare
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"hash/fnv"
 	"slices"
 	"sort"
@@ -50,7 +51,7 @@ func bySize(a, b *sampled) int {
 
 // sizeOf returns a number by which changes are ordered. Moves and reshapes of a metre or more come first, by their
 // distance. Lost geometries, removed and added features and other values follow, and rounding is last.
-func sizeOf(d pairing.Difference, old, next pairing.Side) float64 {
+func sizeOf(ctx context.Context, result *pairing.Result, d pairing.Difference) float64 {
 	const lost, removed, added, edited, slight = 0.9, 0.8, 0.7, 0.6, 0.1
 	switch {
 	case d.After < 0:
@@ -65,7 +66,7 @@ func sizeOf(d pairing.Difference, old, next pairing.Side) float64 {
 	if !d.Moved {
 		return size
 	}
-	change := pairing.DescribeGeometries(old.Table.Geometry(d.Before), next.Table.Geometry(d.After))
+	change := result.GeometryChangeOf(ctx, d)
 	switch change.Kind {
 	case pairing.GeometryLost, pairing.GeometryGained:
 		return lost
@@ -151,8 +152,8 @@ func share(limit int, samples ...*sample) (all []*sampled) {
 	return all
 }
 
-func spotOfDifference(d pairing.Difference, old, next pairing.Side) placement {
-	at := placement{size: sizeOf(d, old, next)}
+func spotOfDifference(ctx context.Context, result *pairing.Result, d pairing.Difference, old, next pairing.Side) placement {
+	at := placement{size: sizeOf(ctx, result, d)}
 	if d.After < 0 {
 		at.spot = spotOf(old.Table, d.Before)
 	} else {

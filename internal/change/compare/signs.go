@@ -27,9 +27,12 @@ func findSigns(ctx context.Context, old, next *view, result *pairing.Result) ([]
 		hidden := hiddenRowsSign(ctx, old, next, estimateHiddenRows(old, next))
 		return slices.Concat(countDropped(old, next), hidden, newDefects(old, next, nil)), nil
 	}
-	found := slices.Concat(newDefects(old, next, result), result.Assess(), countDropped(old, next))
+	found := slices.Concat(newDefects(old, next, result), result.Assess(ctx), countDropped(old, next))
 	if contacts := result.FirstContacts(ctx); contacts.Code != "" {
 		found = append(found, contacts)
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
 	}
 	if next.kind == reviewView {
 		// A review must say nothing about hidden rows. It also has no policy, which in a plan rates lost geometries and columns.

@@ -121,14 +121,14 @@ func (v *view) shows(row int) bool {
 	return found
 }
 
-// touches reports whether the box of a row meets another box. A feature without a place is in every box, as in queries, and a
+// touches reports whether the box of a row meets one of some boxes. A feature without a place is in every box, as in queries, and a
 // negative row in none.
-func (v *view) touches(row int, box geo.BBox) bool {
+func (v *view) touches(row int, boxes []geo.BBox) bool {
 	if row < 0 {
 		return false
 	}
 	b := v.index.Bound(row)
-	return b.IsEmpty() || slices.ContainsFunc(geo.Around(box.Parts(), geo.MaxWraps), func(part geo.BBox) bool {
+	return b.IsEmpty() || slices.ContainsFunc(boxes, func(part geo.BBox) bool {
 		return b.Min[0] <= part.MaxX && b.Max[0] >= part.MinX && b.Min[1] <= part.MaxY && b.Max[1] >= part.MinY
 	})
 }

@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"context"
 	"math"
 	"slices"
 
@@ -32,23 +33,31 @@ type tally struct {
 	ways     []float32 // those moves that are more than a small correction
 	// unpaddedIDs has the new features whose id has lost leading zeros.
 	unpaddedIDs []int32
+	// geometries has the result of diffGeometry by new feature, so that listing the differences parses none.
+	geometries []geometryVerdict
 }
+
+type geometryVerdict struct{ moved, rounded bool }
 
 // kept returns the number of pairs.
 func (r *Result) kept() int { return *r.Change.Before - r.Change.Removed }
 
-// count compares all pairs.
-func (r *Result) count() *tally {
+// count compares all pairs. It returns nil if the context ends.
+func (r *Result) count(ctx context.Context) *tally {
 	m, c := r.matcher, &r.Change
 	c.Added, c.Removed = len(m.next.unpaired), len(m.old.unpaired)
-	t := &tally{columns: make([]columnCount, len(m.columns))}
+	t := &tally{columns: make([]columnCount, len(m.columns)), geometries: make([]geometryVerdict, len(m.next.Rows))}
 	var changed []int32
 	for i, j := range m.pairs(math.MaxInt) {
+		if ctx.Err() != nil {
+			return nil
+		}
 		differing := m.countValues(i, j, t.columns)
 		if len(differing) > 0 {
 			t.revalued = append(t.revalued, j)
 		}
 		moved, rounded := m.diffGeometry(i, j)
+		t.geometries[j] = geometryVerdict{moved: moved, rounded: rounded}
 		if rounded || (!moved && len(m.rounded) > 0) {
 			c.Rounded++
 		}

@@ -2,6 +2,7 @@ package pairing
 
 import (
 	"bytes"
+	"context"
 	"iter"
 	"math"
 	"regexp"
@@ -68,7 +69,8 @@ func (r *Result) difference(i, j int32) Difference {
 		return Difference{Before: int(m.old.Rows[i]), After: none, Edited: true}
 	}
 	d := Difference{Before: int(m.old.Rows[i]), After: int(m.next.Rows[j]), Renumbered: !m.sameID(i, j)}
-	d.Moved, d.Rounded = m.diffGeometry(i, j)
+	d.Moved = r.tally.geometries[j].moved
+	d.Rounded = r.tally.geometries[j].rounded
 	d.Edited = d.Moved
 	if len(r.Change.Columns.Renamed) == 0 && bytes.Equal(m.old.properties(i), m.next.properties(j)) { // most need no parsing
 		return d
@@ -80,6 +82,12 @@ func (r *Result) difference(i, j int32) Difference {
 	}
 	d.Edited = d.Moved || r.edits(differing)
 	return d
+}
+
+// featuresOf returns the features of a difference that has both.
+func (m *matcher) featuresOf(d Difference) (i, j int32) {
+	at, _ := slices.BinarySearch(m.next.Rows, int32(d.After))
+	return m.next.partner[at], int32(at)
 }
 
 // Movement says how one geometry became another, in metres and square metres.
@@ -96,32 +104,53 @@ type Movement struct {
 	Height float64 `json:"height,omitempty"`
 }
 
-// Measure compares two geometries in compact GeoJSON. It returns nil if one of them is missing.
-func Measure(before, after []byte) *Movement {
-	var a, b shape
-	a.read(before)
-	b.read(after)
+const (
+	// largeGeometry is the size of the GeoJSON from which a Movement is kept, in bytes. Smaller ones are quickly measured.
+	largeGeometry = 4 << 10
+	maxMovements  = 10_000
+)
+
+// MovementOf measures a difference that is Moved. It returns nil if one of its geometries is missing. The result must not be
+// changed, and is meaningless if the context ends.
+func (r *Result) MovementOf(ctx context.Context, d Difference) *Movement {
+	m := r.matcher
+	i, j := m.featuresOf(d)
+	if known := r.movements[j]; known != nil {
+		return known
+	}
+	movement := measure(m.old.geometry(i), m.next.geometry(j))
+	if movement != nil && movement.Reshaped {
+		switch change := r.GeometryChangeOf(ctx, d); change.Kind {
+		case Reshape:
+			movement.Outline = change.Size
+		case HeightChange:
+			movement.Height = change.Size
+		default: // the other kinds have no size here
+		}
+	}
+	isLarge := len(m.old.geometryText(i))+len(m.next.geometryText(j)) >= largeGeometry
+	if isLarge && len(r.movements) < maxMovements && ctx.Err() == nil {
+		r.movements[j] = movement
+	}
+	return movement
+}
+
+// measure returns a Movement without Outline and Height, or nil if one of the shapes is empty.
+func measure(a, b *shape) *Movement {
 	if a.empty() || b.empty() {
 		return nil
 	}
-	from, to := a.centre(), b.centre()
-	m := &Movement{Distance: distance(from, to), Reshaped: reshaped(&a, &b)}
+	m := &Movement{Distance: distance(a.centre(), b.centre()), Reshaped: reshaped(a, b)}
+	if !m.Reshaped {
+		return m
+	}
 	oldArea, oldLength := a.size()
 	area, length := b.size()
 	switch {
-	case !m.Reshaped:
 	case oldArea+area > 0:
 		m.Areas = []float64{oldArea, area}
 	case oldLength+length > 0:
 		m.Lengths = []float64{oldLength, length}
-	}
-	if !m.Reshaped {
-		return m
-	}
-	if change := describeShapes(&a, &b); change.Kind == Reshape {
-		m.Outline = change.Size
-	} else if change.Kind == HeightChange {
-		m.Height = change.Size
 	}
 	return m
 }

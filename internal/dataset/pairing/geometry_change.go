@@ -2,6 +2,7 @@ package pairing
 
 import (
 	"bytes"
+	"context"
 	"math"
 	"slices"
 )
@@ -30,16 +31,8 @@ type GeometryChange struct {
 	Size float64
 }
 
-// DescribeGeometries classifies two geometries in compact GeoJSON that are not identical.
-func DescribeGeometries(before, after []byte) GeometryChange {
-	var a, b shape
-	a.read(before)
-	b.read(after)
-	return describeShapes(&a, &b)
-}
-
-// describeShapes overwrites the heights of both shapes.
-func describeShapes(a, b *shape) GeometryChange {
+// describeShapes classifies two geometries that are not identical. It may overwrite their heights.
+func describeShapes(ctx context.Context, a, b *shape) GeometryChange {
 	switch {
 	case b.empty():
 		return GeometryChange{Kind: GeometryLost}
@@ -57,7 +50,7 @@ func describeShapes(a, b *shape) GeometryChange {
 	case a.equal(b):
 		return GeometryChange{Kind: HeightChange, Size: height}
 	case len(a.positions)+len(b.positions) > 2 && reshaped(a, b):
-		return GeometryChange{Kind: Reshape, Size: outlineDistance(a, b)}
+		return GeometryChange{Kind: Reshape, Size: outlineDistance(ctx, a, b)}
 	}
 	return GeometryChange{Kind: Shift, Size: distance(a.centre(), b.centre())}
 }
@@ -115,7 +108,34 @@ func removeHeights(a, b *shape) (largest float64) {
 	return largest
 }
 
-// GeometryChangeOf describes the geometries of a difference that is Moved or Rounded.
-func (r *Result) GeometryChangeOf(d Difference) GeometryChange {
-	return DescribeGeometries(r.matcher.old.Table.Geometry(d.Before), r.matcher.next.Table.Geometry(d.After))
+// GeometryChangeOf describes the geometries of a difference that is Moved or Rounded. It does so once for each pair, because
+// that takes long for large ones. The result is meaningless if the context ends.
+func (r *Result) GeometryChangeOf(ctx context.Context, d Difference) GeometryChange {
+	m := r.matcher
+	i, j := m.featuresOf(d)
+	if r.described == nil {
+		r.described = make([]description, len(m.next.Rows))
+	}
+	if known := r.described[j]; known.done {
+		return GeometryChange{Kind: GeometryKind(known.kind), Size: known.size}
+	}
+	a, b := m.old.geometry(i), m.next.geometry(j)
+	if a.hasHeights() || b.hasHeights() { // they are overwritten, so the shapes must be read again
+		m.old.shapeOf = none
+		m.next.shapeOf = none
+	}
+	change := describeShapes(ctx, a, b)
+	r.described[j] = description{size: change.Size, kind: uint8(change.Kind), done: ctx.Err() == nil}
+	return change
+}
+
+// description is a GeometryChange in 16 bytes, or the lack of one.
+type description struct {
+	size float64
+	kind uint8
+	done bool
+}
+
+func (s *shape) hasHeights() bool {
+	return slices.ContainsFunc(s.positions, func(p position) bool { return p[2] != 0 })
 }

@@ -54,21 +54,25 @@ type slot struct {
 	first int32
 }
 
-// pairBy pairs what a rule allows. It reports whether some features had too many candidates to try them all.
+// pairBy pairs what a rule allows. It reports whether some features had too many candidates to try them all. If the context
+// ends, it leaves features unpaired.
 func (m *matcher) pairBy(ctx context.Context, r rule) (crowded bool) {
 	if m.done() || ctx.Err() != nil {
 		return false
 	}
-	x := newJoin(m, r)
+	x := newJoin(ctx, m, r)
 	waiting := m.old.unpaired
 	for round := 0; r.cost != nil && round < maxRounds && len(waiting) > 0; round++ {
 		before := len(waiting)
-		waiting = x.compete(waiting)
+		waiting = x.compete(ctx, waiting)
 		if len(waiting) > before-before/8 {
 			break // they all want the same few
 		}
 	}
 	for _, i := range waiting {
+		if ctx.Err() != nil {
+			break
+		}
 		if entry, _ := x.best(i); entry != none {
 			m.pair(i, m.next.unpaired[entry])
 		}
@@ -76,16 +80,19 @@ func (m *matcher) pairBy(ctx context.Context, r rule) (crowded bool) {
 	for _, s := range []*side{m.old, m.next} {
 		s.unpaired = slices.DeleteFunc(s.unpaired, func(i int32) bool { return s.partner[i] != none })
 	}
-	return x.crowded
+	return x.crowded && ctx.Err() == nil
 }
 
-func newJoin(m *matcher, r rule) *join {
+func newJoin(ctx context.Context, m *matcher, r rule) *join {
 	n := len(m.next.unpaired)
 	x := &join{
 		matcher: m, rule: r, chain: make([]int32, n), slots: slices.Repeat([]slot{{first: none}}, 1<<bits.Len(uint(n+n/2))),
 		limit: max(minCandidates, joinBudget/len(m.old.unpaired)),
 	}
 	for entry, j := range slices.Backward(m.next.unpaired) {
+		if ctx.Err() != nil {
+			break
+		}
 		key, ok := x.keyOf(m.next, j)
 		if !ok {
 			continue
@@ -131,9 +138,12 @@ func (x *join) slot(key uint64) *slot {
 
 // compete lets each feature choose a partner, and gives each partner to the one that fits best. Otherwise a removed feature
 // could take the partner of its neighbour. It returns those that lost.
-func (x *join) compete(features []int32) (losers []int32) {
+func (x *join) compete(ctx context.Context, features []int32) (losers []int32) {
 	winners, costs := slices.Repeat([]int32{none}, len(x.chain)), make([]float64, len(x.chain))
 	for _, i := range features {
+		if ctx.Err() != nil {
+			break
+		}
 		entry, cost := x.best(i)
 		if entry == none {
 			continue

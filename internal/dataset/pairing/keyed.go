@@ -29,6 +29,9 @@ func (m *matcher) byUniqueName(ctx context.Context, fresh func() *matcher) *matc
 	other.pairIdentical(ctx)
 	other.pairBy(ctx, rule{key: other.columnKey(keys[0].column)})
 	other.pairByContent(ctx)
+	if ctx.Err() != nil {
+		return nil
+	}
 	if current := m.differences(other, math.MaxInt); other.differences(m, current) < current {
 		return other
 	}

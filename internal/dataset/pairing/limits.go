@@ -31,6 +31,9 @@ func (r *Result) LimitCounts(ctx context.Context, srid int, asOf time.Time) (cha
 		renumbered = 0 // positions in a file change with every inserted row, and no layer could prevent that
 	case !stable && 2*renumbered <= r.kept():
 		byID := r.pairedByID(ctx)
+		if err := ctx.Err(); err != nil {
+			return changelimit.Counts{}, err
+		}
 		if stray := r.strayIDs(byID.matcher); stray <= maxStrayIDs {
 			counted = byID
 			stable = true
@@ -53,7 +56,7 @@ func (r *Result) pairedByID(ctx context.Context) *Result {
 	m.by = datachange.MatchedByID
 	m.pairBy(ctx, rule{key: m.idKey})
 	byID := &Result{matcher: m, Change: datachange.Summary{Before: r.Change.Before, After: r.Change.After, Columns: &datachange.ColumnChanges{}}}
-	byID.tally = byID.count()
+	byID.tally = byID.count(ctx)
 	return byID
 }
 

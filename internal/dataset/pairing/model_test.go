@@ -256,7 +256,7 @@ func TestSignsAtTheirThresholds(t *testing.T) {
 			old := wells(test.size)
 			result := mustCompare(t, export{}.side(old), export{}.side(test.damage(cloneAll(old), n)))
 			var got []string
-			for _, sign := range result.Assess() {
+			for _, sign := range result.Assess(t.Context()) {
 				got = append(got, sign.Code)
 			}
 			if !slices.Equal(got, want) {
@@ -284,7 +284,7 @@ func TestStableIDColumnAtItsThresholds(t *testing.T) {
 			f.values["ref"] = fmt.Sprint("edited", i)
 		}
 		result := mustCompare(t, export{}.side(old), export{}.side(next))
-		result.Assess()
+		result.Assess(t.Context())
 		if c := result.Change; c.StableIDColumn != test.want || (test.want != "" && c.StableIDGaps != test.gaps) {
 			t.Errorf("%+v: it suggests %q, with %d gaps", test, c.StableIDColumn, c.StableIDGaps)
 		}

@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"context"
 	"math"
 	"slices"
 
@@ -9,11 +10,11 @@ import (
 )
 
 // outlineDistance returns how far a vertex of one shape is at most from the outline of the other, in metres. That is their
-// Hausdorff distance, measured at the vertices. Neither shape may be empty.
-func outlineDistance(a, b *shape) float64 {
-	metres := planarDistance(a, b)
+// Hausdorff distance, measured at the vertices. Neither shape may be empty. The result is too small if the context ends.
+func outlineDistance(ctx context.Context, a, b *shape) float64 {
+	metres := planarDistance(ctx, a, b)
 	if box := a.bound().Union(b.bound()); box.Right()-box.Left() > 180 { // the shorter way may cross the antimeridian
-		return min(metres, planarDistance(a.onPacificMap(), b.onPacificMap()))
+		return min(metres, planarDistance(ctx, a.onPacificMap(), b.onPacificMap()))
 	}
 	return metres
 }
@@ -29,89 +30,112 @@ func (s *shape) onPacificMap() *shape {
 	return moved
 }
 
-func planarDistance(a, b *shape) float64 {
+func planarDistance(ctx context.Context, a, b *shape) float64 {
 	stretch := math.Cos(a.bound().Center()[1] * math.Pi / 180)
 	first, second := newOutline(a, stretch), newOutline(b, stretch)
-	squared := first.farthestFrom(second, 0)
-	squared = second.farthestFrom(first, squared)
+	squared := first.farthestFrom(ctx, second, 0)
+	squared = second.farthestFrom(ctx, first, squared)
 	return min(math.Sqrt(squared)*oneDegree, math.Pi*orb.EarthRadius)
 }
 
-// leafSegments is the number of segments that share a box.
-const leafSegments = 8
-
-// outline has the segments of a shape in a plane, and a binary tree of boxes around them. Segments that follow each other
-// are close, so they need no sorting.
+// outline has the segments of a shape in a plane. Each vertex begins a segment, so the last one of a part has no length.
 type outline struct {
-	segments [][2]orb.Point
-	// boxes has the root at 1, and the children of n at 2n and 2n+1. Its second half are the leaves.
-	boxes []orb.Bound
+	points []orb.Point
+	parts  []part
+	isLast []bool // by vertex
+	// starts has the first vertex of each part, by its position.
+	starts map[orb.Point]int
+	// tree is built by the first search.
+	tree     segmentTree
+	searches int
 }
 
-// newOutline multiplies longitudes by stretch. Each vertex begins a segment, so the last one of a part has no length.
-func newOutline(s *shape, stretch float64) outline {
-	o := outline{segments: make([][2]orb.Point, 0, len(s.positions))}
-	for _, p := range s.parts {
-		for i := p.start; i < p.end; i++ {
-			from, to := s.positions[i], s.positions[min(i+1, p.end-1)]
-			o.segments = append(o.segments, [2]orb.Point{{from[0] * stretch, from[1]}, {to[0] * stretch, to[1]}})
-		}
+// newOutline multiplies longitudes by stretch.
+func newOutline(s *shape, stretch float64) *outline {
+	o := &outline{
+		points: make([]orb.Point, len(s.positions)), parts: s.parts, isLast: make([]bool, len(s.positions)),
+		starts: make(map[orb.Point]int, len(s.parts)),
 	}
-	leaves := (len(o.segments) + leafSegments - 1) / leafSegments
-	o.boxes = make([]orb.Bound, 2*leaves)
-	for node := len(o.boxes) - 1; node > 0; node-- {
-		if node < leaves {
-			o.boxes[node] = o.boxes[2*node].Union(o.boxes[2*node+1])
-			continue
-		}
-		segments := o.segmentsOf(node)
-		o.boxes[node] = segments[0][0].Bound()
-		for _, segment := range segments {
-			o.boxes[node] = o.boxes[node].Extend(segment[0]).Extend(segment[1])
-		}
+	for i, p := range s.positions {
+		o.points[i] = orb.Point{p[0] * stretch, p[1]}
+	}
+	for _, p := range s.parts {
+		o.isLast[p.end-1] = true
+		o.starts[o.points[p.start]] = p.start
 	}
 	return o
 }
 
-func (o outline) segmentsOf(leaf int) [][2]orb.Point {
-	start := (leaf - len(o.boxes)/2) * leafSegments
-	return o.segments[start:min(start+leafSegments, len(o.segments))]
+// distanceTo returns the squared distance from a point to the segment that begins at a vertex.
+func (o *outline) distanceTo(p orb.Point, segment int) float64 {
+	end := segment + 1
+	if o.isLast[segment] {
+		end = segment
+	}
+	return planar.DistanceFromSegmentSquared(o.points[segment], o.points[end], p)
 }
 
 // farthestFrom returns the largest squared distance of a vertex from another outline, or known if that is larger.
-func (o outline) farthestFrom(other outline, known float64) float64 {
-	// A few vertices from all over the outline come first. Most searches then end at the first segment that they try.
-	const probes = 64
-	for _, stride := range []int{len(o.segments) / probes, 1} {
-		for i := 0; stride > 0 && i < len(o.segments); i += stride {
-			known = max(known, other.nearest(o.segments[i][0], 1, math.Inf(1), known))
+//
+// A vertex cannot raise the result if any segment is within the distance that is known. Two versions of a geometry run side
+// by side, so such a segment is usually next to that of the previous vertex, and only the other vertices need a search.
+func (o *outline) farthestFrom(ctx context.Context, other *outline, known float64) float64 {
+	probed := false
+	at := 0 // the segment of the previous vertex
+	for _, part := range o.parts {
+		if start, shared := other.starts[o.points[part.start]]; shared { // the parts may have another order
+			at = start
+		}
+		for _, p := range o.points[part.start:part.end] {
+			var isNear bool
+			at, isNear = other.follow(p, at, known)
+			if isNear {
+				continue
+			}
+			if ctx.Err() != nil {
+				return known
+			}
+			if !probed {
+				known = o.probe(other, known)
+				probed = true
+			}
+			found := other.nearest(p, known)
+			at = found.segment
+			known = max(known, found.distance)
 		}
 	}
 	return known
 }
 
-// nearest returns the squared distance from a point to the segments below a node, or best if that is less. It stops
-// searching once the distance is at most enough.
-func (o outline) nearest(p orb.Point, node int, best, enough float64) float64 {
-	if best <= enough || squaredDistanceToBox(p, o.boxes[node]) >= best {
-		return best
+// outlineProbes is the number of vertices from all over an outline that are tried first. Without them, a distance that grows along
+// the outline would take a full search for each vertex.
+const outlineProbes = 64
+
+// probe is farthestFrom for a few vertices.
+func (o *outline) probe(other *outline, known float64) float64 {
+	stride := len(o.points) / outlineProbes
+	for i := 0; stride > 0 && i < len(o.points); i += stride {
+		known = max(known, other.nearest(o.points[i], known).distance)
 	}
-	if node >= len(o.boxes)/2 {
-		for _, segment := range o.segmentsOf(node) {
-			best = min(best, planar.DistanceFromSegmentSquared(segment[0], segment[1], p))
-		}
-		return best
-	}
-	near, far := 2*node, 2*node+1
-	if squaredDistanceToBox(p, o.boxes[far]) < squaredDistanceToBox(p, o.boxes[near]) {
-		near, far = far, near
-	}
-	best = o.nearest(p, near, best, enough)
-	return o.nearest(p, far, best, enough)
+	return known
 }
 
-func squaredDistanceToBox(p orb.Point, box orb.Bound) float64 {
-	x := max(box.Min[0]-p[0], 0, p[0]-box.Max[0])
-	y := max(box.Min[1]-p[1], 0, p[1]-box.Max[1])
-	return x*x + y*y
+// follow looks for a segment within a squared distance of a point, among the neighbours of another segment.
+func (o *outline) follow(p orb.Point, from int, within float64) (segment int, found bool) {
+	for _, step := range [...]int{1, 0, -1, 2, -2} { // a ring may run the other way, or lose a vertex
+		segment = from + step
+		if segment >= 0 && segment < len(o.points) && o.distanceTo(p, segment) <= within {
+			return segment, true
+		}
+	}
+	return from, false
+}
+
+// nearest returns the segment that is nearest to a point, or any whose squared distance is at most enough.
+func (o *outline) nearest(p orb.Point, enough float64) hit {
+	if o.tree == nil {
+		o.tree = newSegmentTree(o)
+	}
+	o.searches++
+	return o.search(p, 0, hit{distance: math.Inf(1)}, enough)
 }

@@ -75,6 +75,28 @@ type Result struct {
 	matcher   *matcher
 	rewritten []bool // by column
 	tally     *tally
+	// described and movements have what is known about the geometries of a pair, by its new feature.
+	described []description
+	movements map[int32]*Movement
+}
+
+// Trim frees the geometries that were read last, which may be huge. Call it before a result is kept.
+func (r *Result) Trim() {
+	for _, s := range []*side{r.matcher.old, r.matcher.next} {
+		s.shape = shape{}
+		s.shapeOf = none
+	}
+}
+
+// Size estimates the memory that a trimmed result needs at most, in bytes.
+func (r *Result) Size() int {
+	const featureBytes, columnBytes, movementBytes = 36, 512, 160
+	features := len(r.matcher.old.Rows) + len(r.matcher.next.Rows)
+	size := features*featureBytes + min(r.Change.Moved, maxMovements)*movementBytes
+	for _, column := range r.tally.columns {
+		size += columnBytes + 4*(cap(column.sample.features)+cap(column.unpadded))
+	}
+	return size
 }
 
 // Compare pairs the features of two sides, and counts their differences. It fails only if the context ends.
@@ -84,24 +106,28 @@ func Compare(ctx context.Context, before, after Side) (*Result, error) {
 	renames := renames{before, after, &columns, seed}
 	renames.fromValues()
 	m := match(ctx, before, after, columns.Renamed, seed)
-	if renames.fromPairs(m) {
+	if ctx.Err() == nil && renames.fromPairs(m) {
 		m = match(ctx, before, after, columns.Renamed, seed)
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	r := &Result{matcher: m, Change: datachange.Summary{
+	r := &Result{matcher: m, movements: map[int32]*Movement{}, Change: datachange.Summary{
 		Before: new(len(before.Rows)), After: new(len(after.Rows)), Compared: true, Columns: &columns, MatchedBy: m.by,
 	}}
-	r.tally = r.count()
+	r.tally = r.count(ctx)
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	return r, nil
 }
 
-// Assess returns the signs of a broken export, and adds a stable id column to the change if most ids change.
-func (r *Result) Assess() []Evidence {
+// Assess returns the signs of a broken export, and adds a stable id column to the change if most ids change. It leaves
+// out signs if the context ends.
+func (r *Result) Assess(ctx context.Context) []Evidence {
 	m := r.matcher
 	if 2*r.Change.Renumbered > r.kept() && m.old.IDColumn == m.next.IDColumn {
 		r.Change.StableIDColumn, r.Change.StableIDGaps = r.stableIDColumn(r.tally)
 	}
-	return r.findSigns(r.tally)
+	return r.findSigns(ctx, r.tally)
 }

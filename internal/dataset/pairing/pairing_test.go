@@ -345,10 +345,14 @@ func TestMeasure(t *testing.T) {
 	line := func(east float64) []byte {
 		return export{}.geometry(feature{positions: [][2]float64{{0, 0}, {east, 0}}})
 	}
+	measure := func(before, after []byte) *Movement {
+		result, d := comparePair(t, before, after)
+		return result.MovementOf(t.Context(), d)
+	}
 	for want, m := range map[string]*Movement{
-		"111 false [] []":          Measure(box(0, 0.002), box(0.001, 0.003)),
-		"56 true [24784 12392] []": Measure(box(0, 0.002), box(0, 0.001)),
-		"56 true [] [111 223]":     Measure(line(0.001), line(0.002)),
+		"111 false [] []":          measure(box(0, 0.002), box(0.001, 0.003)),
+		"56 true [24784 12392] []": measure(box(0, 0.002), box(0, 0.001)),
+		"56 true [] [111 223]":     measure(line(0.001), line(0.002)),
 	} {
 		if got := fmt.Sprintf("%.0f %t %.0f %.0f", m.Distance, m.Reshaped, m.Areas, m.Lengths); got != want {
 			t.Errorf("%s, not %s", got, want)

@@ -16,7 +16,7 @@ func raises(t *testing.T, code string, before, after Side) bool {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return slices.ContainsFunc(result.Assess(), func(e Evidence) bool { return e.Code == code })
+	return slices.ContainsFunc(result.Assess(t.Context()), func(e Evidence) bool { return e.Code == code })
 }
 
 func towns(count int) (features []feature) {

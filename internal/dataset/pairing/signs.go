@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"context"
 	"fmt"
 	"iter"
 	"slices"
@@ -26,16 +27,24 @@ type Evidence struct {
 
 // findSigns looks for the signs of a broken export that need pairs. Most detectors decide from the tally that they need
 // not read the features again.
-func (r *Result) findSigns(t *tally) []Evidence {
+func (r *Result) findSigns(ctx context.Context, t *tally) (found []Evidence) {
 	if *r.Change.Before == 0 { // there is nothing to compare with
 		return FirstSigns(r.matcher.next.Side, 0)
 	}
-	found := []Evidence{
-		r.outliers(t), r.duplicates(), r.mostMoved(t), r.garbledText(t), r.uniformColumn(t), r.shiftedColumns(t),
-		r.emptiedColumns(t), r.emptiedCells(t), // after mostMoved, which may excuse the loss
-		r.changedForms(t),
+	detectors := []func(*tally) Evidence{
+		r.outliers, r.duplicates, r.mostMoved, r.garbledText, r.uniformColumn, r.shiftedColumns,
+		r.emptiedColumns, r.emptiedCells, // after mostMoved, which may excuse the loss
+		r.changedForms,
 	}
-	return slices.DeleteFunc(found, func(e Evidence) bool { return e.Code == "" })
+	for _, detect := range detectors {
+		if ctx.Err() != nil {
+			break
+		}
+		if sign := detect(t); sign.Code != "" {
+			found = append(found, sign)
+		}
+	}
+	return found
 }
 
 // rowsWhere yields the rows of the new features that satisfy a condition. i is none for an added feature.

@@ -24,17 +24,17 @@ func match(ctx context.Context, before, after Side, renamed []datachange.Renamed
 	m := fresh()
 	inPlace := m.pairByContent(ctx)
 	mostMove := 2*inPlace < min(len(before.Rows), len(after.Rows))
-	if mostMove {
+	if mostMove && ctx.Err() == nil {
 		m = cmp.Or(m.byUniqueName(ctx, fresh), m)
 	}
 	m.old.centres, m.next.centres = nil, nil
-	if !m.hasIDs() {
+	if !m.hasIDs() || ctx.Err() != nil {
 		return m
 	}
 	byID := fresh()
 	byID.by = datachange.MatchedByID
 	byID.pairBy(ctx, rule{key: byID.idKey})
-	if m.old.idsCountRows() && m.next.idsCountRows() && m.keepsUnchanged(byID) {
+	if ctx.Err() != nil || (m.old.idsCountRows() && m.next.idsCountRows() && m.keepsUnchanged(byID)) {
 		return m
 	}
 	if byContent := m.differences(byID, math.MaxInt); byID.differences(m, byContent) <= byContent {
@@ -51,7 +51,7 @@ func (m *matcher) pairIdentical(ctx context.Context) {
 // pairByContent goes from the strongest evidence to the weakest. It returns the number of pairs whose geometry is the same.
 func (m *matcher) pairByContent(ctx context.Context) (inPlace int) {
 	m.pairIdentical(ctx)
-	if m.done() {
+	if m.done() || ctx.Err() != nil {
 		return m.pairCount()
 	}
 	m.old.locate()
@@ -60,7 +60,7 @@ func (m *matcher) pairByContent(ctx context.Context) (inPlace int) {
 	m.pairByLocation(ctx, rule{radius: tolerance, accept: m.sameGeometry, cost: m.unlikeness})
 	inPlace = m.pairCount()
 	m.pairByLocation(ctx, rule{radius: nearby, cost: m.unlikeness, accept: func(i, j int32) bool { return m.old.geometry(i).near(m.next.geometry(j)) }})
-	if !m.done() {
+	if !m.done() && ctx.Err() == nil {
 		m.pairByValues(ctx)
 	}
 	return inPlace

@@ -175,7 +175,7 @@ func (c *comparison) compare(ctx context.Context) error {
 	counters := c.rowNumberColumns()
 	ignored := slices.Concat(counters, c.coordinateMembers())
 	return compare.WithReviewIgnoring(ctx, c.before.forReview(), c.after.forReview(), ignored, func(review *compare.Review) error {
-		c.describe(review, counters)
+		c.describe(ctx, review, counters)
 		if !c.hasSeveral && c.file.Unreadable == "" {
 			c.small.add(c.file, c.before, c.after)
 		}

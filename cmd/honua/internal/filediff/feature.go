@@ -44,9 +44,8 @@ func newFeature(d compare.Difference, nameColumn string) Feature {
 		f.Name = cmp.Or(string(rawjson.Plain(name)), f.Name)
 	}
 	if d.Change == compare.Moved {
-		change := pairing.DescribeGeometries(rawjson.Member(d.Before, "geometry"), rawjson.Member(d.Feature, "geometry"))
-		f.label = geometryKinds[change.Kind].label
-		f.Geometry = describeGeometry(change)
+		f.label = geometryKinds[d.Geometry.Kind].label
+		f.Geometry = describeGeometry(d.Geometry)
 	}
 	if len(d.Columns) > 0 {
 		was, is := byName(earlier), byName(values)

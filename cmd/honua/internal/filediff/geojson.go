@@ -19,7 +19,7 @@ func (s *Selection) WriteGeoJSON(ctx context.Context, w io.Writer, options Optio
 	fmt.Fprint(out, `{"type":"FeatureCollection","features":[`)
 	separator := "\n"
 	report, err := s.Compare(ctx, options, func(file *File, review *compare.Review, _ int) error {
-		for d := range review.Features(compare.Options{}) {
+		for d := range review.Features(ctx, compare.Options{}) {
 			d.Feature = labelled(d, file)
 			if _, err := fmt.Fprintf(out, "%s%s", separator, d.GeoJSON()); err != nil {
 				return err

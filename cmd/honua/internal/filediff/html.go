@@ -15,7 +15,7 @@ import (
 func (s *Selection) WriteHTML(ctx context.Context, w io.Writer, options Options) (*Report, error) {
 	page := &reviewpage.Page{Title: "Changes of map data", Subtitle: s.From + " → " + s.To, Noun: "File"}
 	report, err := s.Compare(ctx, options, func(file *File, review *compare.Review, remaining int) error {
-		page.AddLayer(file.label(), review, remaining)
+		page.AddLayer(ctx, file.label(), review, remaining)
 		return nil
 	})
 	if err != nil {

@@ -181,7 +181,7 @@ func judgeGroup(ctx context.Context, pattern string, group []smallFile) error {
 				continue
 			}
 			file := group[0].file
-			for d := range review.Features(compare.Options{Sign: sign.Code}) {
+			for d := range review.Features(ctx, compare.Options{Sign: sign.Code}) {
 				_, name, _ := strings.Cut(string(rawjson.Plain(rawjson.Member(d.Feature, "id"))), " ")
 				if changed[name] != nil {
 					file = changed[name]

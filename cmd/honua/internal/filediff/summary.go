@@ -2,6 +2,7 @@ package filediff
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -39,13 +40,16 @@ var geometryKinds = [...]geometryWords{
 // geometrySizes has the size of each change, by its kind.
 type geometrySizes [len(geometryKinds)][]float64
 
-func sizesOf(review *compare.Review) (sizes geometrySizes) {
+func sizesOf(ctx context.Context, review *compare.Review) (sizes geometrySizes) {
 	if review.Change.Moved+review.Change.Rounded == 0 {
 		return sizes
 	}
 	for d := range review.Pairs().Differences() {
+		if ctx.Err() != nil {
+			break
+		}
 		if d.Moved || d.Rounded {
-			change := review.Pairs().GeometryChangeOf(d)
+			change := review.Pairs().GeometryChangeOf(ctx, d)
 			sizes[change.Kind] = append(sizes[change.Kind], change.Size)
 		}
 	}
@@ -53,7 +57,7 @@ func sizesOf(review *compare.Review) (sizes geometrySizes) {
 }
 
 // describe fills in the results of the table. counters are the columns with row numbers.
-func (c *comparison) describe(review *compare.Review, counters []string) {
+func (c *comparison) describe(ctx context.Context, review *compare.Review, counters []string) {
 	f := c.file
 	f.Data = new(review.Change)
 	if f.Unreadable != "" {
@@ -67,7 +71,7 @@ func (c *comparison) describe(review *compare.Review, counters []string) {
 	f.Data.Signs = append(f.Data.Signs, f.readingSigns...)
 	change := review.Change
 	change.Renumbered, f.RowNumbers = c.countRenumbered(review, counters)
-	sizes := sizesOf(review)
+	sizes := sizesOf(ctx, review)
 	f.change = change
 	f.sizes = sizes
 	f.counters = counters
@@ -85,7 +89,7 @@ func (c *comparison) describe(review *compare.Review, counters []string) {
 	change.Rounded -= len(sizes[pairing.RingsReversed]) // they enclose the same area
 	f.Differs = !change.Invisible() || len(f.Data.Signs) > 0 || f.CRS != nil || f.tableOnly || len(f.AlsoChanged) > 0
 	c.describeColumns(review)
-	f.listFeatures(review)
+	f.listFeatures(ctx, review)
 }
 
 // describeAlone is for a table whose old version cannot be read.
@@ -106,7 +110,7 @@ func changeOf(before, after string) *Change {
 	return &Change{Before: before, After: after}
 }
 
-func (f *File) listFeatures(review *compare.Review) {
+func (f *File) listFeatures(ctx context.Context, review *compare.Review) {
 	change := review.Change
 	total := cmp.Or(change.Edited, change.Changed)
 	if total == 0 {
@@ -116,7 +120,7 @@ func (f *File) listFeatures(review *compare.Review) {
 	isNoise := func(column string) bool {
 		return change.Edited > 0 && datachange.Rewritten(change.Columns.Changed[column], *change.Before-change.Removed)
 	}
-	for _, d := range review.Largest(compare.Options{Edited: change.Edited > 0}, maxFeatures) {
+	for _, d := range review.Largest(ctx, compare.Options{Edited: change.Edited > 0}, maxFeatures) {
 		d.Columns = slices.DeleteFunc(d.Columns, isNoise)
 		f.Features = append(f.Features, newFeature(d, nameColumn))
 	}

@@ -3,6 +3,7 @@ package reviewpage
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -43,20 +44,20 @@ type changes struct {
 }
 
 // newLayer returns as much of a review as fits into some bytes, and its size.
-func newLayer(id string, review *compare.Review, room int) (l layer, size int) {
+func newLayer(ctx context.Context, id string, review *compare.Review, room int) (l layer, size int) {
 	l.ID = id
 	if review.Withheld {
 		l.Notes = append(l.Notes, "Rows and columns that are hidden before or after this change are left out.")
 	}
-	sample := review.Sample()
-	size = l.addChanges(sample, room*3/4)
+	sample := review.Sample(ctx)
+	size = l.addChanges(ctx, sample, room*3/4)
 	if len(sample.Features) == 0 || review.Change.Added == *review.Change.After {
 		return l, size
 	}
 	geometries, all := review.Surroundings(sample.Features, maxSurroundings)
 	limit := geometryLimit(geometries, room-size)
 	for _, geometry := range geometries {
-		geometry = simplified(geometry, limit)
+		geometry = simplified(ctx, geometry, limit)
 		if size+len(geometry) >= room {
 			all = false
 			break
@@ -70,7 +71,7 @@ func newLayer(id string, review *compare.Review, room int) (l layer, size int) {
 	return l, size
 }
 
-func (l *layer) addChanges(sample compare.Differences, room int) (size int) {
+func (l *layer) addChanges(ctx context.Context, sample compare.Differences, room int) (size int) {
 	l.Changes = &changes{
 		Numbers: sample.Numbers, Signs: sample.Signs, NameColumn: sample.NameColumn,
 	}
@@ -89,8 +90,8 @@ func (l *layer) addChanges(sample compare.Differences, room int) (size int) {
 	for _, i := range byPriority(sample.Features, isEdit) {
 		d := sample.Features[i]
 		exact := len(d.Feature) + len(d.Before)
-		d.Feature = withSimplifiedGeometry(d.Feature, limit)
-		d.Before = withSimplifiedGeometry(d.Before, limit)
+		d.Feature = withSimplifiedGeometry(ctx, d.Feature, limit)
+		d.Before = withSimplifiedGeometry(ctx, d.Before, limit)
 		var escaped bytes.Buffer
 		json.HTMLEscape(&escaped, d.GeoJSON())
 		needed := sizeOnPage(escaped.Bytes()) + len(",")

@@ -2,6 +2,7 @@
 package reviewpage
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -53,13 +54,13 @@ type section struct {
 
 // AddLayer adds a map to the current section. remaining counts this layer and those that may follow it on the page. They
 // get equal shares of the room that is left.
-func (p *Page) AddLayer(id string, review *compare.Review, remaining int) {
+func (p *Page) AddLayer(ctx context.Context, id string, review *compare.Review, remaining int) {
 	if p.mapped == maxLayers {
 		p.open.unmapped++
 		return
 	}
 	share := (featureBytes - p.usedBytes) / min(remaining, maxLayers-p.mapped)
-	added, size := newLayer(id, review, share)
+	added, size := newLayer(ctx, id, review, share)
 	p.open.Layers = append(p.open.Layers, added)
 	p.usedBytes += size
 	p.mapped++

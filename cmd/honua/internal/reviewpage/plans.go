@@ -106,7 +106,7 @@ func (p *Page) addPair(ctx context.Context, indexes *dataset.Cache, pair plans.D
 		defer after.Index.Close()
 	}
 	return compare.WithReview(ctx, before, after, func(review *compare.Review) error {
-		p.AddLayer(pair.Layer().ID, review, remaining)
+		p.AddLayer(ctx, pair.Layer().ID, review, remaining)
 		return nil
 	})
 }

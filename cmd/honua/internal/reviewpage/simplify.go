@@ -2,6 +2,7 @@ package reviewpage
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 
@@ -13,16 +14,16 @@ import (
 )
 
 // withSimplifiedGeometry applies simplified to a feature, which may be nil.
-func withSimplifiedGeometry(feature []byte, limit int) []byte {
+func withSimplifiedGeometry(ctx context.Context, feature []byte, limit int) []byte {
 	geometry := rawjson.Member(feature, "geometry")
 	if len(geometry) <= limit {
 		return feature
 	}
-	return bytes.Replace(feature, geometry, simplified(geometry, limit), 1)
+	return bytes.Replace(feature, geometry, simplified(ctx, geometry, limit), 1)
 }
 
 // simplified returns a geometry in at most limit bytes. One with too many parts for that becomes its bounding box.
-func simplified(geometry []byte, limit int) []byte {
+func simplified(ctx context.Context, geometry []byte, limit int) []byte {
 	if len(geometry) <= limit {
 		return geometry
 	}
@@ -32,7 +33,7 @@ func simplified(geometry []byte, limit int) []byte {
 	}
 	box := shape.Bound()
 	// The tolerances are fixed, so that two versions of a geometry mostly keep the same vertices.
-	for degrees := 1e-6; degrees < 10; degrees *= 2 {
+	for degrees := 1e-6; degrees < 10 && ctx.Err() == nil; degrees *= 2 {
 		var hasLongPaths bool
 		shape, hasLongPaths = thinLongPaths(shape, degrees)
 		if !hasLongPaths {

@@ -18,7 +18,7 @@ func TestLongStaircaseKeepsItsCorners(t *testing.T) {
 	if _, found := thinLongPaths(polygon.Clone(), 1e-6); !found {
 		t.Error("the ring is not simplified in pieces")
 	}
-	text := simplified(encode(polygon), 2000)
+	text := simplified(t.Context(), encode(polygon), 2000)
 	got, err := geojson.Parse(text)
 	if err != nil || len(text) > 2000 || got.GeoJSONType() != "MultiPolygon" || got.Bound() != polygon.Bound() {
 		t.Errorf("got %s: %v", text, err)
