@@ -48,8 +48,9 @@ func TestManualSearchFindsTheRightPageOffline(t *testing.T) {
 		} {
 			p := openBrowser(t)
 			p.open(base + "/architecture.html")
-			p.await("the search", `document.querySelector('.md-search-result__meta').textContent.includes('Type to start')`)
-			p.await("the search field", `(document.forms.search.query.focus(), true)`)
+			// From a disk, Material 9 prepares the search only when its field has the focus.
+			p.await("the search", `(document.forms.search.query.focus(),
+				document.querySelector('.md-search-result__meta').textContent.includes('Type to start'))`)
 			p.do(chromedp.KeyEvent(query))
 			p.await(want+" for "+query, firstThree+".some(path => path.endsWith("+quote(want)+"))")
 			p.await("nothing from another host", "performance.getEntriesByType('resource').every(e => e.name.startsWith("+quote(base)+"))")
