@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 from mkdocs.config.defaults import MkDocsConfig
+from mkdocs.structure.pages import Page
 
 SECTION = re.compile(r"## (.+)")
 ENTRY = re.compile(r"- \[([^\]]+)\]\(([\w/-]+\.md)\)")
@@ -20,3 +21,10 @@ def on_config(config: MkDocsConfig) -> None:
             config.nav.append({section[1]: entries})
         elif entry:
             entries.append({entry[1]: entry[2]})
+
+
+def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
+    """Leaves the list out of the home page, because the sidebar shows it."""
+    if page.is_homepage:
+        return markdown.partition("\n## ")[0]
+    return markdown
