@@ -7,7 +7,7 @@ from mkdocs.config.defaults import MkDocsConfig
 from mkdocs.structure.pages import Page
 
 SECTION = re.compile(r"## (.+)")
-ENTRY = re.compile(r"- \[([^\]]+)\]\(([\w/-]+\.md)\)")
+ENTRY = re.compile(r"- \[([^\]]+)\]\(([\w./-]+\.md)\)")
 
 
 def on_config(config: MkDocsConfig) -> None:
@@ -20,7 +20,8 @@ def on_config(config: MkDocsConfig) -> None:
             entries = []
             config.nav.append({section[1]: entries})
         elif entry:
-            entries.append({entry[1]: entry[2]})
+            # Pages outside docs/, such as the changelog, are on the Git host.
+            entries.append({entry[1]: entry[2].replace("../", config.extra["source_url"])})
 
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
