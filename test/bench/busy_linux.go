@@ -80,17 +80,14 @@ func (b *bench) eachLoad(sites []*busySite, loads []readLoad, measure func(name 
 }
 
 // busyRates compares what readers alone get from this build and from the last release.
-func busyRates(ctx context.Context, b *bench) error {
-	return b.compareRates(ctx, readLoads(), atLeast(0.9))
-}
+func busyRates(ctx context.Context, b *bench) error { return b.compareRates(ctx, readLoads()) }
 
-// busyLists is busyRates for the cheapest request. Its goal is the rate of a node without spare processors.
+// busyLists is busyRates for the cheapest request.
 func busyLists(ctx context.Context, b *bench) error {
-	target := atLeast(1.15).missedBecause("Go's scheduler wakes and parks the processors that are spare for control work")
-	return b.compareRates(ctx, []readLoad{{name: "collections", cheap: true}}, target)
+	return b.compareRates(ctx, []readLoad{{name: "collections", cheap: true}})
 }
 
-func (b *bench) compareRates(ctx context.Context, loads []readLoad, target goal) error {
+func (b *bench) compareRates(ctx context.Context, loads []readLoad) error {
 	earlier, err := b.withRelease(released.Newest)
 	if err != nil {
 		return err
@@ -114,7 +111,7 @@ func (b *bench) compareRates(ctx context.Context, loads []readLoad, target goal)
 					clock.Sleep(ctx, busyRound/8) // the node drops the abandoned requests
 				}
 			}
-			b.addRatio("busy-rates/"+name, unit, [2]string{thisBuild, lastRelease}, rates, target)
+			b.addRatio("busy-rates/"+name, unit, [2]string{thisBuild, lastRelease}, rates, atLeast(0.9))
 		})
 	})
 }

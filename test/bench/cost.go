@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -49,6 +50,7 @@ func (b *bench) addRatio(name, unit string, sides [2]string, values [2][]float64
 	for i, side := range sides {
 		b.add(name+"/"+side, unit, goal{}, values[i]...)
 	}
+	limit.ofRelease = slices.Contains(sides[:], lastRelease)
 	b.add(name+"/ratio", "times", limit, median(values[0])/median(values[1]))
 }
 
@@ -119,7 +121,6 @@ func costOfFormats(ctx context.Context, b *bench) error {
 }
 
 func costOfWebhook(ctx context.Context, b *bench) error {
-	limit := atMost(0.75).missedBecause("the Git server and the start of the fetch process take more than half of the time")
 	specs, err := b.besideRelease(1)
 	if err != nil {
 		return err
@@ -130,7 +131,7 @@ func costOfWebhook(ctx context.Context, b *bench) error {
 			return cost.latency, err
 		})
 		if err == nil {
-			b.addRatio("cost/webhook-to-served", "ms", [2]string{thisBuild, lastRelease}, values, limit)
+			b.addRatio("cost/webhook-to-served", "ms", [2]string{thisBuild, lastRelease}, values, atMost(noWorse))
 		}
 		return err
 	})
@@ -175,8 +176,7 @@ func (b *bench) idleBesideRelease(ctx context.Context, layers int) error {
 		}
 		name := fmt.Sprintf("cost/idle/%d-layers", layers)
 		b.addRatio(name+"/cpu", "%", [2]string{thisBuild, lastRelease}, cpu, atMost(noWorse))
-		smaller := atMost(0.75).missedBecause("about 50 MB are pages of the binary, which the kernel shares and can reclaim")
-		b.addRatio(name+"/memory", "MB", [2]string{thisBuild, lastRelease}, memory, smaller)
+		b.addRatio(name+"/memory", "MB", [2]string{thisBuild, lastRelease}, memory, atMost(noWorse))
 		return nil
 	})
 }

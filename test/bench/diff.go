@@ -127,24 +127,36 @@ type meteredRun struct {
 	output    []byte
 }
 
-func runMetered(ctx context.Context, program string, args ...string) (result meteredRun, err error) {
-	command := exec.CommandContext(ctx, program, args...)
-	var output bytes.Buffer
+func runMetered(ctx context.Context, program string, args ...string) (meteredRun, error) {
+	return meter(exec.CommandContext(ctx, program, args...))
+}
+
+func meter(command *exec.Cmd) (result meteredRun, err error) {
+	var output, complaints bytes.Buffer
 	command.Stdout = &output
-	command.Stderr = os.Stderr
+	command.Stderr = &complaints
 	if err := command.Start(); err != nil {
 		return result, err
 	}
-	exited := make(chan error, 1)
-	go func() { exited <- command.Wait() }()
-	for ticks := time.Tick(20 * time.Millisecond); ; {
+	result.peak, err = peakDuring(command.Process.Pid, command.Wait)
+	result.cpu = milliseconds(command.ProcessState.UserTime() + command.ProcessState.SystemTime())
+	result.output = output.Bytes()
+	if err != nil {
+		return result, fmt.Errorf("%.200s: %w: %.1000s%.1000s", command, err, &complaints, &output)
+	}
+	return result, nil
+}
+
+// peakDuring returns the most anonymous memory that a process and its descendants have while work runs, in megabytes.
+func peakDuring(pid int, work func() error) (peak float64, err error) {
+	done := make(chan error, 1)
+	go func() { done <- work() }()
+	for ticks := time.Tick(5 * time.Millisecond); ; {
 		select {
 		case <-ticks:
-			result.peak = max(result.peak, anonymousOf(command.Process.Pid))
-		case err := <-exited:
-			result.cpu = milliseconds(command.ProcessState.UserTime() + command.ProcessState.SystemTime())
-			result.output = output.Bytes()
-			return result, err
+			peak = max(peak, anonymousOf(pid))
+		case err := <-done:
+			return max(peak, anonymousOf(pid)), err
 		}
 	}
 }

@@ -1,6 +1,9 @@
 package main
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 // maxRegression is how much worse than the last release a figure may be, if the two are measured one after the other.
 const maxRegression = 1.2
@@ -18,8 +21,9 @@ const (
 
 // goal is the limit for a figure. The zero value means that there is none.
 //
-// Times and rates depend on the machine, so their goals are ratios to a peer or to the last release. The exception is a
-// deadline that has to hold on any machine.
+// Times and rates depend on the machine, so their goals are ratios to a peer, or between two sizes. The exception is a
+// deadline that has to hold on any machine. A comparison with the last release only guards against a regression: it never
+// asks for a gain, which each release would make harder to reach.
 type goal struct {
 	limit float64
 	// atLeast means that larger values are better, and that limit is the smallest acceptable one.
@@ -30,6 +34,10 @@ type goal struct {
 	relative bool
 	// promised allows a fixed limit for a time.
 	promised bool
+	// ofRelease means that the figure is a ratio to the last release, measured in turns.
+	ofRelease bool
+	// ranksOnly means that a miss only ranks the figure among the worst ratios.
+	ranksOnly bool
 	// gap explains why the goal is known to be missed.
 	gap string
 }
@@ -40,6 +48,9 @@ func always(limit float64) goal  { return goal{limit: limit, worst: true} }
 
 // never is the goal for a count that has to be zero. A limit of 0 would be no goal.
 func never() goal { return always(0.5) }
+
+// parity is for a ratio to a peer that does an easier job or only a part of it, such as a database without HTTP.
+func parity() goal { return goal{limit: 1, ranksOnly: true} }
 
 // timeOfRelease and rateOfRelease have the measurement repeated with the last release, and compare the medians.
 func timeOfRelease() goal { return goal{relative: true} }
@@ -57,12 +68,15 @@ func (g goal) missedBecause(gap string) goal {
 	return g
 }
 
-// validate refuses a fixed limit for a figure that depends on the machine's speed.
+// validate refuses a fixed limit for a figure that depends on the machine's speed, and a goal that tightens with each release.
 func (g goal) validate(unit string) error {
+	if g.ofRelease && g.limit != 0 && !g.isMetBy(summarise([]float64{1})) {
+		return errors.New("a goal must not ask for a gain over the last release")
+	}
 	switch unit {
 	case "s", "ms", "us", "cpu-ms", "per-s", "MB-per-s":
 		if g.limit != 0 && !g.promised {
-			return fmt.Errorf("a goal in %s must be a ratio to a peer or to the last release", unit)
+			return fmt.Errorf("a goal in %s must be a ratio", unit)
 		}
 	}
 	return nil
@@ -72,7 +86,7 @@ func (g goal) String() string {
 	switch {
 	case g.relative:
 		return "as " + lastRelease
-	case g.limit == 0:
+	case g.limit == 0 || g.ranksOnly:
 		return ""
 	case g.atLeast:
 		return "≥ " + number(g.limit)
@@ -85,7 +99,7 @@ func (g goal) String() string {
 // verdict judges a figure. release is the same figure of the last release, or empty if that was not measured.
 func (g goal) verdict(own, release summary) string {
 	switch {
-	case g == goal{}:
+	case g.ranksOnly || (g.limit == 0 && !g.relative):
 		return ""
 	case own.N == 0:
 		return missed
@@ -118,4 +132,12 @@ func (g goal) isRegression(own, release float64) bool {
 		return own*maxRegression < release
 	}
 	return own > release*maxRegression
+}
+
+// excess returns a ratio as a multiple of its limit, so that larger is worse.
+func (g goal) excess(ratio float64) float64 {
+	if g.atLeast {
+		return g.limit / ratio
+	}
+	return ratio / g.limit
 }

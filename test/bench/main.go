@@ -35,6 +35,8 @@ type measurement struct {
 
 func measurements() []measurement {
 	return []measurement{
+		{"shapes", "every feature through the CLI, gRPC, OGC API and the console, on many shapes of data at two sizes, beside GDAL and PostGIS; Debian packages needed", 3, allShapes},
+		{"start", "a restarted follower, and a restarted cluster: start to ready, in turns with the last release", 15, startToReady},
 		{"gooddisks", "writes, killed and frozen leaders, and idle CPU and memory, in turns with the last release and etcd; etcd needed", 30, goodDisks},
 		{"partition", "a leader whose packets are all dropped, in turns with etcd; etcd, nft and root needed", 30, partition},
 		{"sick", "a rollback and a commit under each fault of one node, beside a write to etcd; etcd, root and Debian packages needed", 1, sickNodes},
@@ -122,6 +124,8 @@ type bench struct {
 	rows int
 	// loads selects the kinds of read load.
 	loads *regexp.Regexp
+	// shapes selects the shapes of data.
+	shapes *regexp.Regexp
 	// faults selects the cases with sick nodes.
 	faults *regexp.Regexp
 	// ungroupedDatabase leaves the database of those loads in the cgroup of the nodes.
@@ -201,6 +205,8 @@ func measure(ctx context.Context, args []string) error {
 	flags.TextVar(loads, "loads", regexp.MustCompile("."), "busy-leader, busy-rates: the kinds of request, as a regular expression")
 	faults := new(regexp.Regexp)
 	flags.TextVar(faults, "faults", regexp.MustCompile("."), "sick: the cases, such as grpc-in-on-leader, as a regular expression")
+	shapes := new(regexp.Regexp)
+	flags.TextVar(shapes, "shapes", regexp.MustCompile("."), "shapes: the shapes of data, such as parcels or holes, as a regular expression")
 	ungrouped := flags.Bool("ungrouped-database", false, "busy-leader, busy-rates: do not give the database a cgroup of its own")
 	keep := flags.Bool("keep", false, "keep the folder in which everything ran, and name it")
 	list := flags.Bool("list", false, "list what can be measured")
@@ -249,6 +255,7 @@ func measure(ctx context.Context, args []string) error {
 		b.rows = *rows
 		b.loads = loads
 		b.faults = faults
+		b.shapes = shapes
 		b.ungroupedDatabase = *ungrouped
 		if *rounds > 0 {
 			b.rounds = *rounds

@@ -57,3 +57,6 @@ func busyLiveLayers(ctx context.Context, b *bench) error { return postgis(ctx, b
 
 // busyProxies fails for the same reason.
 func busyProxies(ctx context.Context, b *bench) error { return postgis(ctx, b) }
+
+// allShapes fails for the same reason.
+func allShapes(ctx context.Context, b *bench) error { return postgis(ctx, b) }

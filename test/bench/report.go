@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -127,7 +128,7 @@ func (r *report) close() error {
 	if len(r.figures) == 0 {
 		return errors.Join(errors.New("nothing was measured"), r.lines.Close())
 	}
-	return errors.Join(r.lines.Close(), r.writeForBenchstat(), r.printTable(), r.failures())
+	return errors.Join(r.lines.Close(), r.writeForBenchstat(), r.printTable(), r.printWorstRatios(), r.failures())
 }
 
 // writeForBenchstat writes one line for each value, in the format of `go test -bench`.
@@ -160,6 +161,22 @@ func (r *report) printTable() error {
 		if f.Gap != "" {
 			fmt.Fprintf(table, "\n%s is a known miss: %s.\n", f.Name, f.Gap)
 		}
+	}
+	return table.Flush()
+}
+
+// printWorstRatios lists the ten ratios that are farthest above their limits, or nearest to them.
+func (r *report) printWorstRatios() error {
+	const count = 10
+	ratios := slices.DeleteFunc(slices.Clone(r.figures), func(f figure) bool { return f.Unit != "times" || f.goal.limit == 0 })
+	if len(ratios) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(ratios, func(a, b figure) int { return cmp.Compare(b.goal.excess(b.Median), a.goal.excess(a.Median)) })
+	table := tabwriter.NewWriter(r.out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "\nworst ratios\tmedian\tgoal\t")
+	for _, f := range ratios[:min(count, len(ratios))] {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", f.Name, number(f.Median), f.Goal, f.Verdict)
 	}
 	return table.Flush()
 }

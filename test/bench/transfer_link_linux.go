@@ -48,8 +48,8 @@ func transferOnSlowLink(ctx context.Context, b *bench) error {
 	b.add(name+"ten-changes/"+thisBuild, "%", always(1), samples[thisBuild+"/bytes"]...)
 	b.add(name+"ten-changes/"+lastRelease, "%", goal{}, samples[lastRelease+"/bytes"]...)
 	b.add(name+"ten-changes/rsync", "%", goal{}, samples["rsync"]...)
-	times := [2][]float64{samples[lastRelease], samples[thisBuild]}
-	b.addRatio(name+"sync-to-served", "ms", [2]string{lastRelease, thisBuild}, times, atLeast(3))
+	times := [2][]float64{samples[thisBuild], samples[lastRelease]}
+	b.addRatio(name+"sync-to-served", "ms", [2]string{thisBuild, lastRelease}, times, atMost(noWorse))
 	return nil
 }
 
