@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"iter"
+	"slices"
 
 	"google.golang.org/grpc"
 
@@ -33,6 +34,18 @@ func (s *debugs) CollectDebug(r *pb.CollectDebugRequest, out grpc.ServerStreamin
 	if s.Debug == nil {
 		return &problem{failure: Precondition, reason: "no_debug", message: "this node collects nothing"}
 	}
+	files := s.Debug
+	if r.GetCpuProfile() != nil {
+		length := r.GetCpuProfile().AsDuration()
+		if length <= 0 || length > support.MaxCPUProfile {
+			var c check
+			c.add("cpu_profile", "must be positive, and is limited to %s", support.MaxCPUProfile)
+			return c.err()
+		}
+		files = func(ctx context.Context, _ bool) iter.Seq[support.File] {
+			return slices.Values([]support.File{support.CPU(ctx, length)})
+		}
+	}
 	select {
 	case s.collecting <- struct{}{}:
 		defer func() { <-s.collecting }()
@@ -40,7 +53,7 @@ func (s *debugs) CollectDebug(r *pb.CollectDebugRequest, out grpc.ServerStreamin
 		return &problem{failure: Overloaded, message: "another collection is under way on this node: try again when it is over"}
 	}
 	node := s.Membership.Status().NodeID
-	for file := range s.Debug(ctx, r.GetSample()) {
+	for file := range files(ctx, r.GetSample()) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"bytes"
+	"compress/gzip"
 	"context"
 	"errors"
 	"io"
@@ -8,9 +10,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/honua-io/honua-gitops/internal/support"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -18,9 +22,14 @@ import (
 )
 
 // collected returns the messages that a client gets from CollectDebug.
-func collected(t *testing.T, a *api, sample bool) (parts []*pb.CollectDebugResponse, err error) {
+func collected(t *testing.T, a *api, sample bool) ([]*pb.CollectDebugResponse, error) {
 	t.Helper()
-	stream, err := pb.NewDebugServiceClient(a.conn).CollectDebug(t.Context(), &pb.CollectDebugRequest{Sample: sample})
+	return collectedFor(t, a, &pb.CollectDebugRequest{Sample: sample})
+}
+
+func collectedFor(t *testing.T, a *api, request *pb.CollectDebugRequest) (parts []*pb.CollectDebugResponse, err error) {
+	t.Helper()
+	stream, err := pb.NewDebugServiceClient(a.conn).CollectDebug(t.Context(), request)
 	for err == nil {
 		var part *pb.CollectDebugResponse
 		part, err = stream.Recv()
@@ -105,5 +114,28 @@ func TestCollectDebugRefuses(t *testing.T) {
 	denied := serve(t, as(Identity{Name: "eve", Authentication: "token", Roles: map[string]Role{"development": Admin}}))
 	if _, err := collected(t, denied, false); status.Code(err) != codes.PermissionDenied {
 		t.Errorf("an admin of one environment: %v", err)
+	}
+}
+
+func TestCollectDebugProfilesTheCPUForALimitedTime(t *testing.T) {
+	a := serve(t, func(c *Config) {
+		c.Debug = func(context.Context, bool) iter.Seq[support.File] {
+			return slices.Values([]support.File{{Name: "log.txt"}})
+		}
+	})
+	for _, length := range []time.Duration{-time.Second, 0, time.Minute + 1} {
+		_, err := collectedFor(t, a, &pb.CollectDebugRequest{CpuProfile: durationpb.New(length)})
+		wantCode(t, err, codes.InvalidArgument, "INVALID_REQUEST")
+	}
+	parts, err := collectedFor(t, a, &pb.CollectDebugRequest{CpuProfile: durationpb.New(time.Millisecond)})
+	if err != nil || len(parts) != 1 || parts[0].GetName() != "cpu.pprof" {
+		t.Fatalf("%v, %v", parts, err)
+	}
+	unpacked, err := gzip.NewReader(bytes.NewReader(parts[0].GetData()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if profile, err := io.ReadAll(unpacked); err != nil || !bytes.Contains(profile, []byte("nanoseconds")) {
+		t.Errorf("the file is no CPU profile: %q, %v", profile, err)
 	}
 }

@@ -101,7 +101,7 @@ func TestDebugBundle(t *testing.T) {
 	address := api.serve(t)
 	api.status = &pb.GetStatusResponse{LeaderId: "node1", Servers: []*pb.Server{{Id: "node1", GrpcAddress: address}, {Id: "node2", GrpcAddress: "127.0.0.1:1"}}}
 	path := filepath.Join(t.TempDir(), "bundle.tar.gz")
-	r := honua(t, "debug", "bundle", path, "--address", address, "--duration", "30ms", "--interval", "10ms")
+	r := honua(t, "debug", "bundle", path, "--address", address, "--duration", "30ms", "--interval", "10ms", "--cpu-profile", "1ms")
 	if r.code != 0 || !strings.Contains(r.out, "files; look into it") || !strings.Contains(r.err, "not collected: nodes/node2") {
 		t.Fatalf("%d %s%s", r.code, r.out, r.err)
 	}
@@ -114,7 +114,7 @@ func TestDebugBundle(t *testing.T) {
 	}
 	for name, words := range map[string]string{
 		"nodes/node1/gone.json": "no such file", "nodes/node1/../../escape": "not that of a file in the bundle", "nodes/node1/the rest": "it broke with https://[redacted]@h/",
-		"nodes/node2": "no node answers", "cluster/members.json": "not implemented",
+		"nodes/node2": "no node answers", "cluster/members.json": "not implemented", "nodes/node1/cpu.pprof": "it broke",
 	} {
 		if got := problemWith(index, name); !strings.Contains(got, words) {
 			t.Errorf("%s: %q, want %q", name, got, words)
@@ -125,6 +125,17 @@ func TestDebugBundle(t *testing.T) {
 	}
 	if _, err := os.Stat(path); err != nil {
 		t.Error(err)
+	}
+}
+
+// A node of the last release ignores the request for a profile, and sends its usual files.
+func TestDebugBundleNamesNodesWithoutCPUProfile(t *testing.T) {
+	t.Parallel()
+	api := &debugAPI{fakeAPI: &fakeAPI{}, parts: []*pb.CollectDebugResponse{{NodeId: "node1", Name: "log.txt"}}}
+	path := filepath.Join(t.TempDir(), "bundle.tar.gz")
+	r := honua(t, "debug", "bundle", path, "--address", api.serve(t), "--cpu-profile", "1ms")
+	if r.code != 0 || !strings.Contains(r.err, "nodes/node1/cpu.pprof: the node cannot profile its CPU") {
+		t.Errorf("%d %s%s", r.code, r.out, r.err)
 	}
 }
 
@@ -182,7 +193,7 @@ func TestDebugBundleWithoutANode(t *testing.T) {
 }
 
 func TestDebugBundleFlags(t *testing.T) {
-	for _, args := range [][]string{{"--duration", "-1s"}, {"--interval", "0s"}, {"one", "two"}} {
+	for _, args := range [][]string{{"--duration", "-1s"}, {"--interval", "0s"}, {"--cpu-profile", "-1s"}, {"--cpu-profile", "61s"}, {"one", "two"}} {
 		if r := honua(t, append([]string{"debug", "bundle"}, args...)...); r.code != 1 {
 			t.Errorf("%v: %d %s", args, r.code, r.err)
 		}

@@ -2,11 +2,14 @@ package support
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"runtime"
 	"runtime/pprof"
 	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
 // Process describes one process of this program.
@@ -56,6 +59,25 @@ func Goroutines(name string) File { return profile(name, "goroutine", 2) }
 // Heap returns a profile of memory for `go tool pprof`. It says where memory
 // was allocated, and not what is in it.
 func Heap(name string) File { return profile(name, "heap", 0) }
+
+const (
+	// CPUProfileName is the name of the file that CPU returns.
+	CPUProfileName = "cpu.pprof"
+	// MaxCPUProfile is the longest time for which a node profiles its CPU.
+	MaxCPUProfile = time.Minute
+)
+
+// CPU profiles this process for a time, or until ctx ends. The profile is for `go tool pprof`. It says which functions
+// ran, and not with which data.
+func CPU(ctx context.Context, length time.Duration) File {
+	var content bytes.Buffer
+	if err := pprof.StartCPUProfile(&content); err != nil {
+		return File{Name: CPUProfileName, Err: err}
+	}
+	clock.Sleep(ctx, length)
+	pprof.StopCPUProfile()
+	return Text(CPUProfileName, content.Bytes())
+}
 
 func profile(name, which string, detail int) File {
 	found := pprof.Lookup(which)

@@ -62,7 +62,7 @@ func checkBundle(t *testing.T, path string, nodes []*harness.Node) {
 			"version.json": `"version"`, "configuration.json": `"Cluster.NodeId"`, "checks.json": `"warnings"`, "files.json": "raft.db", "journal.jsonl": `"phase"`,
 			"state/development.json": `"deployedCommit"`, "log.txt": "Honua GitOps starting", "replicated.json": `"auditLast"`, "raft.json": `"LeaderID"`,
 			"health/ready.json": `"status"`, "health/gitops.json": `"GitWatcher"`, "metrics.prom": "honua_build_info", "goroutines.txt": "goroutine ", "process.json": `"goroutines"`,
-			"heap.pprof": "", "samples/001/metrics.prom": "honua_build_info", "samples/001/goroutines.txt": "goroutine ",
+			"heap.pprof": "", "cpu.pprof": "\x1f\x8b", "samples/001/metrics.prom": "honua_build_info", "samples/001/goroutines.txt": "goroutine ",
 		} {
 			want["nodes/"+n.ID+"/"+name] = text
 		}

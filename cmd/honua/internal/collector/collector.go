@@ -11,7 +11,10 @@ import (
 	"os"
 	"path"
 	"slices"
+	"sync"
 	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/internal/buildinfo"
@@ -45,6 +48,8 @@ type Config struct {
 	Input io.Reader
 	// Duration is how long nodes are asked again and again, with a pause of Interval.
 	Duration, Interval time.Duration
+	// CPUProfile is how long all nodes profile their CPU. 0 means that they do not.
+	CPUProfile time.Duration
 }
 
 // Server is a node that the cluster names.
@@ -87,6 +92,9 @@ func Collect(ctx context.Context, archive *support.Archive, config Config) error
 		return reached // there is nothing to put into a bundle
 	}
 	if err := c.local(ctx); err != nil {
+		return err
+	}
+	if err := c.cpuProfiles(ctx); err != nil {
 		return err
 	}
 	return c.samples(ctx)
@@ -139,7 +147,7 @@ func (c *collector) node(ctx context.Context, name, address string) error {
 	if err != nil {
 		return c.add(support.File{Name: name, Err: err})
 	}
-	id, files, err := ask(ctx, at, false)
+	id, files, err := ask(ctx, at, &pb.CollectDebugRequest{})
 	if c.asked[id] != nil { // two addresses lead to the same node
 		at.Close()
 		return nil
@@ -162,10 +170,10 @@ const maxAnswer = 64 << 20
 var errTooMuch = fmt.Errorf("the node sent more than %d bytes", maxAnswer)
 
 // ask collects the files of one node. If it fails, it may still return some of them.
-func ask(ctx context.Context, at *client.Client, sample bool) (id string, files []support.File, err error) {
-	ctx, cancel := context.WithTimeout(ctx, collectTimeout)
+func ask(ctx context.Context, at *client.Client, request *pb.CollectDebugRequest) (id string, files []support.File, err error) {
+	ctx, cancel := context.WithTimeout(ctx, collectTimeout+request.GetCpuProfile().AsDuration())
 	defer cancel()
-	stream, err := at.Debug().CollectDebug(ctx, &pb.CollectDebugRequest{Sample: sample})
+	stream, err := at.Debug().CollectDebug(ctx, request)
 	if err != nil {
 		return "", nil, err
 	}
@@ -233,6 +241,37 @@ func (c *collector) logFile() support.File {
 	return support.Tail(name, c.config.Log, bundledLog)
 }
 
+// cpuProfiles profiles the nodes that answered, all at the same time, so that the profiles show the same load.
+func (c *collector) cpuProfiles(ctx context.Context) error {
+	if c.config.CPUProfile == 0 {
+		return nil
+	}
+	ids := slices.Sorted(maps.Keys(c.asked))
+	profiles := make([]support.File, len(ids))
+	var all sync.WaitGroup
+	for i, id := range ids {
+		all.Go(func() { profiles[i] = cpuProfile(ctx, c.asked[id], c.config.CPUProfile) })
+	}
+	all.Wait()
+	for i, id := range ids {
+		if err := c.addAll("nodes/"+id, profiles[i:i+1]); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func cpuProfile(ctx context.Context, at *client.Client, length time.Duration) support.File {
+	_, files, err := ask(ctx, at, &pb.CollectDebugRequest{CpuProfile: durationpb.New(length)})
+	if err == nil && (len(files) != 1 || files[0].Name != support.CPUProfileName) {
+		err = errors.New("the node cannot profile its CPU: upgrade it")
+	}
+	if err != nil {
+		return support.File{Name: support.CPUProfileName, Err: err}
+	}
+	return files[0]
+}
+
 // samples asks the nodes that answered again, once in each interval.
 func (c *collector) samples(ctx context.Context) error {
 	end := time.Now().Add(c.config.Duration)
@@ -243,7 +282,7 @@ func (c *collector) samples(ctx context.Context) error {
 		case <-time.After(c.config.Interval):
 		}
 		for _, id := range slices.Sorted(maps.Keys(c.asked)) {
-			_, files, err := ask(ctx, c.asked[id], true)
+			_, files, err := ask(ctx, c.asked[id], &pb.CollectDebugRequest{Sample: true})
 			if err != nil {
 				files = append(files, support.File{Name: "the rest", Err: errors.New(client.Message(err))})
 			}

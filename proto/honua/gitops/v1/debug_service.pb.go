@@ -9,6 +9,7 @@ package gitopsv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -24,7 +25,9 @@ const (
 type CollectDebugRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only what changes from moment to moment: metrics and goroutines.
-	Sample        bool `protobuf:"varint,1,opt,name=sample,proto3" json:"sample,omitempty"`
+	Sample bool `protobuf:"varint,1,opt,name=sample,proto3" json:"sample,omitempty"`
+	// If set, the node profiles its CPU for this time, which is limited to one minute, and sends only "cpu.pprof".
+	CpuProfile    *durationpb.Duration `protobuf:"bytes,2,opt,name=cpu_profile,json=cpuProfile,proto3" json:"cpu_profile,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -64,6 +67,13 @@ func (x *CollectDebugRequest) GetSample() bool {
 		return x.Sample
 	}
 	return false
+}
+
+func (x *CollectDebugRequest) GetCpuProfile() *durationpb.Duration {
+	if x != nil {
+		return x.CpuProfile
+	}
+	return nil
 }
 
 // CollectDebugResponse is a part of a file; the parts of one follow each other.
@@ -142,9 +152,11 @@ var File_honua_gitops_v1_debug_service_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_debug_service_proto_rawDesc = "" +
 	"\n" +
-	"#honua/gitops/v1/debug_service.proto\x12\x0fhonua.gitops.v1\"-\n" +
+	"#honua/gitops/v1/debug_service.proto\x12\x0fhonua.gitops.v1\x1a\x1egoogle/protobuf/duration.proto\"i\n" +
 	"\x13CollectDebugRequest\x12\x16\n" +
-	"\x06sample\x18\x01 \x01(\bR\x06sample\"m\n" +
+	"\x06sample\x18\x01 \x01(\bR\x06sample\x12:\n" +
+	"\vcpu_profile\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\n" +
+	"cpuProfile\"m\n" +
 	"\x14CollectDebugResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -169,15 +181,17 @@ var file_honua_gitops_v1_debug_service_proto_msgTypes = make([]protoimpl.Message
 var file_honua_gitops_v1_debug_service_proto_goTypes = []any{
 	(*CollectDebugRequest)(nil),  // 0: honua.gitops.v1.CollectDebugRequest
 	(*CollectDebugResponse)(nil), // 1: honua.gitops.v1.CollectDebugResponse
+	(*durationpb.Duration)(nil),  // 2: google.protobuf.Duration
 }
 var file_honua_gitops_v1_debug_service_proto_depIdxs = []int32{
-	0, // 0: honua.gitops.v1.DebugService.CollectDebug:input_type -> honua.gitops.v1.CollectDebugRequest
-	1, // 1: honua.gitops.v1.DebugService.CollectDebug:output_type -> honua.gitops.v1.CollectDebugResponse
-	1, // [1:2] is the sub-list for method output_type
-	0, // [0:1] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	2, // 0: honua.gitops.v1.CollectDebugRequest.cpu_profile:type_name -> google.protobuf.Duration
+	0, // 1: honua.gitops.v1.DebugService.CollectDebug:input_type -> honua.gitops.v1.CollectDebugRequest
+	1, // 2: honua.gitops.v1.DebugService.CollectDebug:output_type -> honua.gitops.v1.CollectDebugResponse
+	2, // [2:3] is the sub-list for method output_type
+	1, // [1:2] is the sub-list for method input_type
+	1, // [1:1] is the sub-list for extension type_name
+	1, // [1:1] is the sub-list for extension extendee
+	0, // [0:1] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_debug_service_proto_init() }

@@ -31,7 +31,8 @@ The bundle contains no secrets, but it does contain names, IP addresses, URLs, p
 records. Review it before you share it.
 
 For a node that is not running, run the command on its machine: --config names its settings file, and --log its log
-file (- for standard input). With --duration, metrics and stacks are sampled repeatedly, to show what grows.`
+file (- for standard input). With --duration, metrics and stacks are sampled repeatedly, to show what grows.
+With --cpu-profile, each node adds cpu.pprof, in which "go tool pprof" shows where its CPU time went meanwhile.`
 
 func newDebugBundleCommand(s *cli.Session) *cobra.Command {
 	var f collector.Config
@@ -41,11 +42,15 @@ func newDebugBundleCommand(s *cli.Session) *cobra.Command {
 		Long:  debugBundleLong,
 		Example: `  honua debug bundle
   honua debug bundle slow.tar.gz --duration 1m --interval 10s
+  honua debug bundle busy.tar.gz --cpu-profile 30s
   journalctl -u honua -n 5000 | honua debug bundle --config /etc/honua/appsettings.Production.json --log -`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if f.Duration < 0 || f.Interval <= 0 {
 				return &cli.UsageError{Command: cmd, Err: errors.New("--duration and --interval must be positive")}
+			}
+			if f.CPUProfile < 0 || f.CPUProfile > support.MaxCPUProfile {
+				return &cli.UsageError{Command: cmd, Err: fmt.Errorf("--cpu-profile must be positive, and is limited to %s", support.MaxCPUProfile)}
 			}
 			now := time.Now()
 			root := "honua-debug-" + now.UTC().Format("20060102-150405")
@@ -61,6 +66,7 @@ func newDebugBundleCommand(s *cli.Session) *cobra.Command {
 	flags.StringVar(&f.Log, "log", "", "a file with the log messages of that node, or - for standard input")
 	flags.DurationVar(&f.Duration, "duration", 0, "collect metrics and stacks several times during this time")
 	flags.DurationVar(&f.Interval, "interval", 5*time.Second, "time between two collections, with --duration")
+	flags.DurationVar(&f.CPUProfile, "cpu-profile", 0, "profile the CPU of each node for this time, up to a minute")
 	return command
 }
 
