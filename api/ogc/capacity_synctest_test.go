@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
+	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/network/admission"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
@@ -40,15 +41,19 @@ func border() []byte {
 
 func (b *borders) Open(context.Context, registry.Spec) (registry.Source, error) { return b, nil }
 
-func (b *borders) Query(ctx context.Context, _ *model.Layer, _ geo.Query, emit func([]byte) error) (geo.Page, error) {
+func (b *borders) Query(ctx context.Context, _ *model.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	b.working.Add(1)
 	defer b.working.Add(-1)
 	if b.hang != nil {
 		<-ctx.Done()
 		return geo.Page{}, b.hang
 	}
+	feature := border()
+	if q.SkipGeometry {
+		feature = rawjson.WithMember(feature, "geometry", []byte("null"))
+	}
 	for range 3 {
-		if err := emit(border()); err != nil {
+		if err := emit(feature); err != nil {
 			return geo.Page{}, err
 		}
 	}

@@ -6,30 +6,25 @@ import (
 	"fmt"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/internal/serving/indexed"
 )
 
 // geoJSONWriter writes the features of a collection, one on each line.
 type geoJSONWriter struct {
 	out       *bufio.Writer
-	columns   map[string]bool // nil for all
 	separator string
 }
 
-func newGeoJSONWriter(out *bufio.Writer, srid int, columns map[string]bool) *geoJSONWriter {
+func newGeoJSONWriter(out *bufio.Writer, srid int) *geoJSONWriter {
 	fmt.Fprint(out, `{"type":"FeatureCollection",`)
 	if srid != 0 && srid != geo.WGS84 {
 		// A saved file has no Content-Crs header. GIS clients still read this member, which RFC 7946 dropped.
 		fmt.Fprintf(out, `"crs":{"type":"name","properties":{"name":"urn:ogc:def:crs:EPSG::%d"}},`, srid)
 	}
 	fmt.Fprint(out, `"features":[`)
-	return &geoJSONWriter{out: out, columns: columns, separator: "\n"}
+	return &geoJSONWriter{out: out, separator: "\n"}
 }
 
 func (w *geoJSONWriter) Add(_ context.Context, feature []byte) error {
-	if w.columns != nil {
-		feature = indexed.WithColumns(feature, w.columns)
-	}
 	_, err := fmt.Fprintf(w.out, "%s%s", w.separator, feature)
 	w.separator = ",\n"
 	return err

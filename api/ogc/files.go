@@ -255,7 +255,7 @@ func (h *Handler) writeEditionFile(ctx context.Context, layer *registry.Layer, c
 	if room <= 0 {
 		return filecache.ErrNoRoom
 	}
-	job, err := newFileJob(ctx, layer, layer.Definition(), chosen, geo.Query{Limit: geo.NoLimit}, nil)
+	job, err := newFileJob(ctx, layer, layer.Definition(), chosen, geo.Query{Limit: geo.NoLimit})
 	if err != nil {
 		return err
 	}

@@ -38,8 +38,6 @@ type fileJob struct {
 	content export.Layer
 	// `read` calls `emit` for each feature. All features come from one consistent snapshot of the layer.
 	read func(ctx context.Context, emit func(feature []byte) error) error
-	// columns are the properties to include, or nil for all.
-	columns map[string]bool
 	// spreadsheet means that a CSV file begins with a byte order mark.
 	spreadsheet bool
 	// compressed means that the file is sent with the content coding gzip.
@@ -48,9 +46,7 @@ type fileJob struct {
 
 // newFileJob returns the job that writes the features selected by q. `definition` supplies the file's texts,
 // which embeddedTexts must list too.
-func newFileJob(
-	ctx context.Context, layer *registry.Layer, definition *model.Layer, chosen *downloadFormat, q geo.Query, columns map[string]bool,
-) (fileJob, error) {
+func newFileJob(ctx context.Context, layer *registry.Layer, definition *model.Layer, chosen *downloadFormat, q geo.Query) (fileJob, error) {
 	description, err := layer.Describe(ctx)
 	if err != nil {
 		return fileJob{}, err
@@ -59,8 +55,10 @@ func newFileJob(
 		Name: definition.ID, Title: titleOf(definition), Description: definition.Description, Terms: definition.Terms,
 		Properties:   withTexts(description.Properties, definition),
 		GeometryType: definition.GeometryType, SRID: q.CRS.SRID, Updated: lastChange(layer), NarrowExtent: true,
-		LocalTimes: definition.ExplicitTimes,
+		LocalTimes: definition.ExplicitTimes, SkipGeometry: q.SkipGeometry,
 	}
+	// A database returns a JSON column with the white space that it has stored.
+	content.Compact = !slices.ContainsFunc(content.Properties, func(p model.Property) bool { return p.Type == "json" })
 	if index, _ := indexed.IndexOf(ctx, layer); index != nil { // the query will report an error
 		content.Compact = true // the import has validated the features
 		content.LocalTimes = content.LocalTimes || index.HasLocalTimes()
@@ -68,8 +66,8 @@ func newFileJob(
 		content.NarrowExtent = index.HasNarrowExtent() || !layer.Committed() // the files of an edition keep their bytes
 		index.Close()
 	}
-	if columns != nil {
-		isLeftOut := func(p model.Property) bool { return !columns[p.Name] }
+	if q.Columns != nil {
+		isLeftOut := func(p model.Property) bool { return !q.Columns[p.Name] }
 		content.Properties = slices.DeleteFunc(content.Properties, isLeftOut)
 	}
 	for _, p := range content.Properties {
@@ -81,7 +79,7 @@ func newFileJob(
 		}
 	}
 	content.IDsComplete = description.Key != "" && content.IDs != ""
-	job := fileJob{format: chosen, content: content, columns: columns}
+	job := fileJob{format: chosen, content: content}
 	job.read = func(ctx context.Context, emit func([]byte) error) error { return layer.ReadSnapshot(ctx, q, emit) }
 	return job, nil
 }

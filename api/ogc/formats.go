@@ -58,7 +58,7 @@ var downloadFormats = []*downloadFormat{
 		name: "geojson-file", mediaType: typeGeoJSON, extension: ".geojson", title: "GeoJSON",
 		routes: []string{routeItems}, gzip: true,
 		newStream: func(out *bufio.Writer, job fileJob) (export.Writer, error) {
-			return newGeoJSONWriter(out, job.content.SRID, job.columns), nil
+			return newGeoJSONWriter(out, job.content.SRID), nil
 		},
 	},
 	{

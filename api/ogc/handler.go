@@ -64,8 +64,7 @@ type exchange struct {
 	view       view
 	locale     locale
 	collection string
-	title      string          // of the collection
-	columns    map[string]bool // the properties that features have in the response; nil: all
+	title      string // of the collection
 	// skipsGeometry is the parameter skipGeometry.
 	skipsGeometry bool
 	pin           pinning

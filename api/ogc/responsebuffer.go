@@ -76,12 +76,3 @@ func (x *exchange) isForPage() bool {
 	_, buffered := x.w.(*responseBuffer)
 	return buffered
 }
-
-// forResponse returns a feature without its geometry if the request asks for that, or is for an HTML page, whose map loads
-// geometries itself.
-func (x *exchange) forResponse(feature []byte) []byte {
-	if x.skipsGeometry || x.isForPage() {
-		return withoutGeometry(feature)
-	}
-	return feature
-}

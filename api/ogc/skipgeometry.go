@@ -1,11 +1,6 @@
 package ogc
 
-import (
-	"context"
-	"net/http"
-
-	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-)
+import "net/http"
 
 // skipGeometryParameter leaves the geometries out of a response. pygeoapi and ldproxy call it the same.
 const skipGeometryParameter = "skipGeometry"
@@ -27,16 +22,6 @@ func (x *exchange) readSkipGeometry() bool {
 	return true
 }
 
-// withoutGeometry returns a feature whose geometry is null.
-func withoutGeometry(feature []byte) []byte {
-	return rawjson.WithMember(feature, "geometry", []byte("null"))
-}
-
-// skipGeometry leaves the geometries out of the file.
-func (job *fileJob) skipGeometry() {
-	read := job.read
-	job.content.SkipGeometry = true
-	job.read = func(ctx context.Context, emit func([]byte) error) error {
-		return read(ctx, func(feature []byte) error { return emit(withoutGeometry(feature)) })
-	}
-}
+// omitsGeometry reports whether the request asks for features without geometries, or is for an HTML page, whose map loads
+// geometries itself.
+func (x *exchange) omitsGeometry() bool { return x.skipsGeometry || x.isForPage() }

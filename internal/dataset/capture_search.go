@@ -7,12 +7,11 @@ import (
 	"io"
 	"strings"
 
-	"github.com/paulmach/orb"
-
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/capturefile"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
@@ -106,6 +105,6 @@ func idType(c capturefile.Column, value []byte) string {
 	return "string"
 }
 
-func (r *capturedRow) Value(name string) any            { return index.Scalar(r.cells[r.positions[name]]) }
-func (*capturedRow) HasGeometry() bool                  { return false }
-func (*capturedRow) Meets(orb.Geometry, orb.Bound) bool { return false }
+func (r *capturedRow) Value(name string) any { return index.Scalar(r.cells[r.positions[name]]) }
+func (*capturedRow) HasGeometry() bool       { return false }
+func (*capturedRow) Meets(*planar.Area) bool { return false }

@@ -18,6 +18,10 @@ type Query struct {
 	Where  *cql.Filter // nil: everything
 	Sort   []Sort      // empty: the layer's own order
 	CRS    CRS         // system of the returned geometries; zero: CRS84
+	// Columns are the only properties that the features have; nil: all of the layer's. Where and Sort may use others.
+	Columns map[string]bool
+	// SkipGeometry means that the geometry of each feature is null. BBox and Where still use it.
+	SkipGeometry bool
 }
 
 // BBox is a box that includes its boundary. X is always easting or longitude and Y northing or latitude, even if the

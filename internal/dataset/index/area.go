@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
-	"github.com/honua-io/honua-gitops/internal/geo/geojson"
 	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
@@ -17,10 +16,7 @@ import (
 type areaCondition struct {
 	data  *Index
 	where *area
-	// implied means that the area only surrounds those of a filter, which decides. It narrows down the candidates by their
-	// boxes, and needs no test.
-	implied bool
-	ended   func() bool
+	ended func() bool
 }
 
 func isArea(c condition) bool {
@@ -29,9 +25,6 @@ func isArea(c condition) bool {
 }
 
 func (c *areaCondition) holds(feature int) bool {
-	if c.implied {
-		return true
-	}
 	if !c.where.storage { // the locator has only boxes in degrees
 		if meets, certain := c.data.locator().meets(feature, c.where); certain {
 			return meets
@@ -40,18 +33,10 @@ func (c *areaCondition) holds(feature int) bool {
 	return c.data.entry(feature).geometry == 0 || (!c.ended() && c.data.meets(feature, c.where))
 }
 
-// tree returns the R-tree in the CRS of the area's parts.
-func (c *areaCondition) tree() *tree {
-	if c.where.storage {
-		return &c.data.storageTree
-	}
-	return &c.data.tree
-}
-
 func (c *areaCondition) estimate(limit int) int {
 	count := len(c.data.withoutGeometry)
 	for _, part := range c.where.parts {
-		count += c.tree().estimate(part, limit-count)
+		count += c.data.treeIn(c.where.storage).estimate(part, limit-count)
 	}
 	return count
 }
@@ -62,9 +47,9 @@ func (c *areaCondition) collect(into *featureSet) bool {
 		into.add(item)
 	}
 	for _, part := range c.where.parts {
-		c.tree().search(part, func(item uint32, inside bool) {
+		c.data.treeIn(c.where.storage).search(part, func(item uint32, inside bool) {
 			certain := inside && c.where.transform == nil
-			if c.implied || certain || (!c.ended() && c.data.meets(int(item), c.where)) {
+			if certain || (!c.ended() && c.data.meets(int(item), c.where)) {
 				into.add(item)
 			}
 		})
@@ -83,15 +68,13 @@ func (x *Index) meets(index int, where *area) bool {
 		if !b.meets(part) {
 			continue
 		}
-		if b.inside(part) && where.transform == nil {
-			return true
+		if where.transform == nil {
+			if b.inside(part) || planar.Intersects(x.sharedShape(index), part.bound()) {
+				return true
+			}
+			continue
 		}
-		geometry, err := geojson.Parse(x.Geometry(index))
-		if err == nil && where.transform != nil {
-			geometry = projection.Geometry(geometry, where.transform)
-			part = where.foreign[i]
-		}
-		if err == nil && planar.Intersects(geometry, part.bound()) {
+		if planar.Intersects(projection.Geometry(x.Shape(index), where.transform), where.foreign[i].bound()) {
 			return true
 		}
 	}

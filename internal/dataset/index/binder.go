@@ -37,6 +37,9 @@ func (b *binder) term(node cql.Node) allOf {
 	if _, isAny := node.(cql.Any); isAny {
 		return allOf{b.alternatives(node, scan)}
 	}
+	if meeting, isMeeting := node.(*cql.Meeting); isMeeting && !meeting.Not && b.features.transform == nil {
+		return allOf{&meetingCondition{area: meeting.Prepared(), features: b.features}}
+	}
 	name, propertyType, ok := cql.IndexedProperty(node)
 	if !ok || b.features.ended() {
 		return allOf{scan}

@@ -124,7 +124,7 @@ func TestDamagedColumnIndexRevealsNoHiddenRow(t *testing.T) {
 		"page without the column":               pageWith(s.layer.Properties[:2]),
 		"page of a layer that lists no columns": pageWith(nil),
 		"tile": func(x *Index) error {
-			_, err := x.Tile(t.Context(), s.layer, tile, NewOutlineCache())
+			_, err := x.Tile(t.Context(), s.layer, tile)
 			return err
 		},
 	} {
@@ -156,8 +156,8 @@ func TestSameTilesWithAndWithoutColumnIndexes(t *testing.T) {
 	for range 30 {
 		filter := s.filter(r, 1)
 		tile := geo.Tile{Limit: 100, Query: geo.Query{Where: s.parse(t, filter)}}
-		want, wantErr := none.Tile(t.Context(), s.layer, tile, NewOutlineCache())
-		got, err := all.Tile(t.Context(), s.layer, tile, NewOutlineCache())
+		want, wantErr := none.Tile(t.Context(), s.layer, tile)
+		got, err := all.Tile(t.Context(), s.layer, tile)
 		if err != nil || wantErr != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: %d bytes, %v; want %d, %v", filter, len(got), err, len(want), wantErr)
 		}

@@ -56,11 +56,13 @@ type scanCondition struct {
 	// text decides about the value of property without copying it. It is nil unless the node tests a string.
 	property string
 	text     func([]byte) bool
+	position int // of property in the row of features, or -1
 }
 
 func newScan(node cql.Node, features *selection) *scanCondition {
 	c := &scanCondition{node: node, features: features}
 	c.property, c.text = cql.StringTest(node)
+	c.position = features.row.picked.Index(c.property)
 	return c
 }
 
@@ -71,7 +73,7 @@ func isScan(c condition) bool {
 
 func (c *scanCondition) holds(feature int) bool {
 	if c.text != nil {
-		value := c.features.row.value(feature, c.property)
+		value := c.features.row.valueAt(feature, c.position, c.property)
 		return rawjson.IsString(value) && c.text(rawjson.Text(value))
 	}
 	c.features.index = feature

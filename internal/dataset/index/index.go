@@ -74,7 +74,7 @@ type Index struct {
 	counts  *lru.Cache[countKey, int]
 	sets    sync.Pool // of *featureSet
 
-	outlines atomic.Pointer[OutlineCache] // nil until it has a geometry of this index
+	geometries atomic.Pointer[GeometryCache] // may be nil
 }
 
 // Open verifies the checksum of a file and maps it. The caller closes the index.
@@ -142,7 +142,7 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 func (x *Index) Close() {
 	if x.release() {
 		x.indexed.close()
-		if cache := x.outlines.Load(); cache != nil {
+		if cache := x.geometries.Load(); cache != nil {
 			cache.forget(x)
 		}
 	}

@@ -17,7 +17,7 @@ const hilbertBits = 16
 // of a Hilbert curve, so consecutive ones lie close together. Features without a geometry come last. Call ReadByLocation
 // inside Index.Guard, so that a disk error cannot crash the process.
 func (x *Index) ReadByLocation(ctx context.Context, layer *model.Layer, emit func([]byte) error) error {
-	v, err := x.view(layer, geo.CRS{})
+	v, err := x.view(layer, geo.Query{})
 	if err != nil {
 		return err
 	}

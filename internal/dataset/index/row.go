@@ -6,29 +6,33 @@ import "github.com/honua-io/honua-gitops/internal/geo/rawjson"
 // so the feature's JSON is parsed only once.
 type row struct {
 	data    *Index
-	picked  rawjson.Picker
+	picked  *rawjson.Picker
 	feature int
-	values  [][]byte // of that feature
 }
 
 // newRow returns a row that keeps the properties with these names.
 func (x *Index) newRow(names []string) *row {
-	return &row{data: x, picked: rawjson.NewPicker(names), feature: -1, values: make([][]byte, len(names))}
+	return &row{data: x, picked: rawjson.NewPicker(names), feature: -1}
 }
 
-// kept returns the values of the kept properties. They are valid until another feature is read.
-func (r *row) kept(feature int) [][]byte {
+// of returns the picker of a feature. Its values are valid until another feature is read.
+func (r *row) of(feature int) *rawjson.Picker {
 	if feature != r.feature {
 		r.feature = feature
-		r.picked.Pick(r.data.Properties(feature), r.values)
+		r.picked.Reset(r.data.Properties(feature))
 	}
-	return r.values
+	return r.picked
 }
 
 // value returns any property of a feature as JSON, or nil.
 func (r *row) value(feature int, name string) []byte {
-	if at := r.picked.Index(name); at >= 0 {
-		return r.kept(feature)[at]
+	return r.valueAt(feature, r.picked.Index(name), name)
+}
+
+// valueAt is value for a caller that has looked up the name's position in the picker.
+func (r *row) valueAt(feature, position int, name string) []byte {
+	if position >= 0 {
+		return r.of(feature).Value(position)
 	}
 	return rawjson.Member(r.data.Properties(feature), name)
 }

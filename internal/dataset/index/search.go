@@ -97,9 +97,6 @@ func (s *search) bindConditions(ctx context.Context, layer *model.Layer, q geo.Q
 	if where != nil {
 		s.addArea(&areaCondition{data: x, where: where, ended: s.order.ended})
 	}
-	if bound := selected.bound(); bound != nil {
-		s.addArea(&areaCondition{data: x, where: bound, implied: true})
-	}
 	s.driver, s.candidates = s.terms.mostSelective(x.Len())
 	if _, known := s.rangeCount(); !known && s.candidates > costlyCount {
 		s.countKey = new(countKey(sha256.Sum256(fmt.Append(nil, filter.Key(), q.BBox))))

@@ -461,7 +461,7 @@ func TestIndexedQueriesStartFromTheMostSelectiveTerm(t *testing.T) {
 	s := newSample(rand.New(rand.NewPCG(7, 0)), 3000)
 	x := indexOf(t, reader.Schema{}, s.features...)
 	attach(t, x, s.layer.Properties...)
-	v, err := x.view(s.layer, geo.CRS{})
+	v, err := x.view(s.layer, geo.Query{})
 	if err != nil {
 		t.Fatal(err)
 	}

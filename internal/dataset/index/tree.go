@@ -6,6 +6,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/geo/rtree"
 )
 
@@ -83,24 +84,39 @@ func appendParents(parents, level []box32) []box32 {
 // search calls found with each item whose exact box intersects the area, in any order. If inside is set, the box is
 // wholly in the area.
 func (t *tree) search(area box, found func(item uint32, inside bool)) {
-	top := len(t.levels) - 1
-	t.searchNode(top, 0, area, found)
+	t.searchNode(len(t.levels)-1, 0, area, nil, found)
 }
 
-func (t *tree) searchNode(level, from int, area box, found func(item uint32, inside bool)) {
+// searchWithin is search for an area of any shape.
+func (t *tree) searchWithin(area *planar.Area, found func(item uint32, inside bool)) {
+	t.searchNode(len(t.levels)-1, 0, boxOf(area.Bound()), area, found)
+}
+
+// searchNode searches the children of a node. shape is the area inside bounds, or nil if the area is that box.
+func (t *tree) searchNode(level, from int, bounds box, shape *planar.Area, found func(item uint32, inside bool)) {
 	boxes := t.levels[level]
 	for at := from; at < min(from+fanout, len(boxes)); at++ {
 		b := boxes[at].wide()
+		if !b.meets(bounds) {
+			continue
+		}
+		inside := b.inside(bounds)
+		if shape != nil {
+			relation := shape.Locate(b.bound())
+			if relation == planar.Outside {
+				continue
+			}
+			inside = relation == planar.Inside
+		}
 		switch {
-		case !b.meets(area):
-		case b.inside(area):
+		case inside:
 			below := level * fanoutBits
 			for _, item := range t.items[at<<below : min((at+1)<<below, len(t.items))] {
 				found(item, true)
 			}
 		case level > 0:
-			t.searchNode(level-1, at*fanout, area, found)
-		case t.exact(t.items[at]).meets(area):
+			t.searchNode(level-1, at*fanout, bounds, shape, found)
+		case t.exact(t.items[at]).meets(bounds):
 			found(t.items[at], false)
 		}
 	}

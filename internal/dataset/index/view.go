@@ -14,25 +14,38 @@ import (
 type view struct {
 	data  *Index
 	ids   *IDs
-	whole bool            // the properties are copied from the file without changes
-	row   *row            // otherwise, it keeps the properties in the layer's order
-	crs   geojson.Rewrite // nil: the coordinates are copied from the file
+	whole bool // the properties are copied from the file without changes
+	row   *row // otherwise, it keeps the properties in the layer's order
+	// sparse means that a property which a feature lacks is left out, instead of being null.
+	sparse bool
+	crs    geojson.Rewrite // nil: the coordinates are copied from the file
 	// fromWGS84 is the conversion that crs applies. It is set only if the index has uncut geometries.
 	fromWGS84 projection.Function
 	// storage is the CRS of the storage geometries if those are shown, and otherwise nil.
-	storage *geo.CRS
+	storage       *geo.CRS
+	skipsGeometry bool
 }
 
-// view returns the view of a layer. A layer that declares no properties shows all of them.
-func (x *Index) view(layer *model.Layer, crs geo.CRS) (view, error) {
-	names := make([]string, len(layer.Properties))
-	for i, p := range layer.Properties {
-		names[i] = p.Name
+// view returns the view of a layer, with the columns and geometries that a query asks for. A layer that declares no
+// properties shows all of them.
+func (x *Index) view(layer *model.Layer, q geo.Query) (view, error) {
+	crs, columns := q.CRS, q.Columns
+	v := view{data: x, ids: x.LayerIDs(layer), sparse: len(layer.Properties) == 0, skipsGeometry: q.SkipGeometry}
+	properties := layer.Properties
+	if v.sparse && columns != nil {
+		properties = x.Columns()
 	}
-	if x.meta.Summary.hasExactly(names) {
+	names := make([]string, 0, len(properties))
+	for _, p := range properties {
+		if columns == nil || columns[p.Name] {
+			names = append(names, p.Name)
+		}
+	}
+	v.whole = (v.sparse && columns == nil) || (len(names) > 0 && x.meta.Summary.hasExactly(names))
+	if v.whole {
 		names = nil
 	}
-	v := view{data: x, ids: x.LayerIDs(layer), whole: len(names) == 0, row: x.newRow(names)}
+	v.row = x.newRow(names)
 	if x.isStorageCRS(crs.EPSG()) {
 		v.storage = new(crs)
 		return v, nil
@@ -58,7 +71,10 @@ func (v *view) append(out []byte, index int) []byte {
 		id = v.ids.At(index, scratch[:])
 	}
 	const frame = 64 // bytes of the names and brackets around the parts
-	out = append(slices.Grow(out, len(record)+frame), `{"type":"Feature"`...)
+	if v.skipsGeometry {
+		geometry = nil
+	}
+	out = append(slices.Grow(out, len(id)+len(geometry)+len(properties)+frame), `{"type":"Feature"`...)
 	if len(id) > 0 {
 		out = append(out, `,"id":`...)
 		out = append(out, id...)
@@ -69,13 +85,13 @@ func (v *view) append(out []byte, index int) []byte {
 	if v.whole {
 		out = rawjson.AppendOrNull(out, properties)
 	} else {
-		out = v.appendProperties(out, index)
+		out = v.row.of(index).AppendObject(out, !v.sparse)
 	}
 	return append(out, '}')
 }
 
 func (v *view) appendGeometry(out []byte, feature int, geometry []byte) []byte {
-	if v.storage != nil {
+	if v.storage != nil && !v.skipsGeometry {
 		return v.data.appendStorageGeometry(out, feature, v.storage.NorthFirst)
 	}
 	if v.crs == nil || rawjson.IsNull(geometry) {
@@ -85,18 +101,4 @@ func (v *view) appendGeometry(out []byte, feature int, geometry []byte) []byte {
 		geometry = uncut
 	}
 	return v.crs.Append(out, geometry)
-}
-
-// appendProperties adds each declared property, with null if the feature lacks it, so that all features have the same
-// properties.
-func (v *view) appendProperties(out []byte, feature int) []byte {
-	out = append(out, '{')
-	for i, value := range v.row.kept(feature) {
-		if i > 0 {
-			out = append(out, ',')
-		}
-		out = append(out, v.row.picked.Key(i)...)
-		out = rawjson.AppendOrNull(out, value)
-	}
-	return append(out, '}')
 }

@@ -225,8 +225,7 @@ func (b *builder) like(subject, pattern operand) (Node, error) {
 	if subject.property.Type == "uuid" {
 		text = strings.ToLower(text)
 	}
-	parsed := parsePattern(text)
-	parsed.folded = subject.folded
+	parsed := parsePattern(text, subject.folded)
 	return &Match{Property: subject.property.Name, Type: subject.property.Type, Pattern: parsed}, b.count(pattern.at)
 }
 
@@ -343,7 +342,9 @@ func (b *builder) parseTime(text string) (at time.Time, ok bool) {
 func (b *builder) number(at int, text string) (operand, error) {
 	value, ok := ParseNumber(text)
 	if !ok {
-		return operand{}, b.errorf(at, "%s is not a number, or too large", text)
+		return operand{}, b.errorf(at, badNumber, text)
 	}
 	return operand{at: at, value: value}, nil
 }
+
+const badNumber = "%s is not a number, or too large"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
@@ -23,9 +24,9 @@ func schema() Schema {
 // thing is a feature with the same value in each property.
 type thing struct{ value any }
 
-func (f thing) Value(string) any                     { return f.value }
-func (thing) HasGeometry() bool                      { return true }
-func (thing) Meets(_ orb.Geometry, _ orb.Bound) bool { return true }
+func (f thing) Value(string) any      { return f.value }
+func (thing) HasGeometry() bool       { return true }
+func (thing) Meets(*planar.Area) bool { return true }
 
 func TestNamesAsQGISWritesThem(t *testing.T) {
 	for text, value := range map[string]any{
@@ -211,8 +212,7 @@ func TestJSONMeansTheSame(t *testing.T) {
 
 // Characters that are special in the patterns of a database match only themselves.
 func TestPatternsOfDatabases(t *testing.T) {
-	plain, folded := parsePattern("a*?[.%_"), parsePattern("a1%")
-	folded.folded = true
+	plain, folded := parsePattern("a*?[.%_", false), parsePattern("a1%", true)
 	for got, want := range map[string]string{
 		plain.Glob(): "a[*][?][[].*?", plain.Regexp(): `^a\*\?\[\..*.$`, folded.Glob(): "[aA]1*", folded.Regexp(): "^[aA]1.*$",
 	} {

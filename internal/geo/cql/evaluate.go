@@ -7,10 +7,10 @@ import (
 	"math"
 	"strings"
 	"time"
-
-	"github.com/paulmach/orb"
+	"unsafe"
 
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
 )
 
 // Feature is a feature in memory for which a filter is evaluated.
@@ -20,8 +20,8 @@ type Feature interface {
 	Value(property string) any
 	// HasGeometry reports whether the feature has a geometry.
 	HasGeometry() bool
-	// Meets reports whether the geometry and an area have a point in common. The box surrounds the area.
-	Meets(area orb.Geometry, box orb.Bound) bool
+	// Meets reports whether the geometry and an area have a point in common.
+	Meets(area *planar.Area) bool
 }
 
 // Holds reports whether the filter selects a feature.
@@ -92,7 +92,7 @@ func (p *Presence) Holds(f Feature) bool {
 
 // Holds implements Node.
 func (m *Meeting) Holds(f Feature) bool {
-	return f.HasGeometry() && f.Meets(m.Area, m.box) != m.Not
+	return f.HasGeometry() && f.Meets(m.Prepared()) != m.Not
 }
 
 // Holds implements Node.
@@ -125,11 +125,14 @@ func StringTest(node Node) (property string, test func(value []byte) bool) {
 		}
 	case *Match:
 		if n.Type == "string" {
-			return n.Property, func(value []byte) bool { return n.Pattern.matches(string(value)) != n.Not }
+			return n.Property, func(value []byte) bool { return n.Pattern.matches(withoutCopy(value)) != n.Not }
 		}
 	}
 	return "", nil
 }
+
+// withoutCopy returns bytes as a string, which must not outlive them. Copying a long text takes longer than searching it.
+func withoutCopy(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }
 
 // moment is a time in microseconds since 1970, which is the precision of databases.
 type moment int64

@@ -1,10 +1,12 @@
 package cql
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/paulmach/orb"
 )
@@ -27,7 +29,22 @@ func foldCase(c rune) rune {
 // Holds implements Node.
 func (c *FoldedComparison) Holds(f Feature) bool {
 	text, isText := keyOf(f.Value(c.Property), c.Type).(string)
-	return isText && c.Operator.accepts(strings.Compare(strings.Map(foldCase, text), c.Value))
+	return isText && c.Operator.accepts(compareFolded(text, c.Value))
+}
+
+// compareFolded compares a text with a folded one. It folds only the characters up to the first difference.
+func compareFolded(text, folded string) int {
+	for _, char := range text {
+		if folded == "" {
+			return 1
+		}
+		other, size := utf8.DecodeRuneInString(folded)
+		if order := cmp.Compare(foldCase(char), other); order != 0 {
+			return order
+		}
+		folded = folded[size:]
+	}
+	return cmp.Compare(0, len(folded))
 }
 
 // Translation returns the arguments with which SQL's translate folds the property; lower would depend on the database's

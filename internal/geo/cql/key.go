@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/paulmach/orb/encoding/wkb"
 )
 
 // Key returns a text that is equal only for filters that select the same features. It is empty for nil, which selects
@@ -53,7 +55,9 @@ func (d *During) writeKey(b *strings.Builder) {
 }
 
 func (m *Meeting) writeKey(b *strings.Builder) {
-	fmt.Fprintf(b, "{meets %t %T %v}", m.Not, m.Area, m.Area)
+	// Formatting the numbers of a detailed boundary would take longer than the search. Only the type tells a box from its polygon.
+	binary, _ := wkb.Marshal(m.Area) // points, lines, polygons and boxes can be encoded
+	fmt.Fprintf(b, "{meets %t %T %d %s}", m.Not, m.Area, len(binary), binary)
 }
 
 // valueKey tells apart values of different types, such as 1 and "1".

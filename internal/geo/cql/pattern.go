@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 )
 
 // Pattern is a pattern for LIKE. % matches any characters, _ matches one, and a character after a backslash matches
@@ -13,6 +12,8 @@ type Pattern struct {
 	parts []part
 	// folded says that case is ignored.
 	folded bool
+	// seekers has an element for each %, by its index in parts.
+	seekers []*seeker
 }
 
 // part is one character or wildcard of a pattern.
@@ -21,8 +22,8 @@ type part struct {
 	wildcard bool // char is % or _
 }
 
-func parsePattern(text string) Pattern {
-	var p Pattern
+func parsePattern(text string, folded bool) Pattern {
+	p := Pattern{folded: folded}
 	escaped := false
 	for _, c := range text {
 		if c == '\\' && !escaped {
@@ -34,6 +35,12 @@ func parsePattern(text string) Pattern {
 	}
 	if escaped { // a backslash at the end matches itself
 		p.parts = append(p.parts, part{char: '\\'})
+	}
+	p.seekers = make([]*seeker, len(p.parts))
+	for at := range p.parts {
+		if p.isPercent(at) {
+			p.seekers[at] = p.newSeeker(p.parts[at+1:])
+		}
 	}
 	return p
 }
@@ -60,33 +67,6 @@ func (p Pattern) letters(c rune) []rune {
 		}
 	}
 	return letters
-}
-
-// matches reports whether the pattern matches a complete text. After a mismatch it only goes back to the latest %,
-// because that one can match everything that an earlier one could.
-func (p Pattern) matches(text string) bool {
-	at, star, resume := 0, -1, 0
-	for i := 0; i < len(text); {
-		c, size := utf8.DecodeRuneInString(text[i:])
-		switch {
-		case at < len(p.parts) && p.parts[at].wildcard && p.parts[at].char == '%':
-			star, resume = at, i
-			at++
-		case at < len(p.parts) && p.accepts(at, c):
-			at++
-			i += size
-		case star >= 0:
-			_, passed := utf8.DecodeRuneInString(text[resume:])
-			resume += passed
-			at, i = star+1, resume
-		default:
-			return false
-		}
-	}
-	for at < len(p.parts) && p.parts[at] == (part{'%', true}) {
-		at++
-	}
-	return at == len(p.parts)
 }
 
 // Like returns the pattern for the operator LIKE of SQL, with the backslash as the escape character.
@@ -155,13 +135,4 @@ func (p Pattern) write(literally func(*strings.Builder, rune), many, one string)
 		}
 	}
 	return b.String()
-}
-
-// accepts reports whether the part at an index matches a character.
-func (p Pattern) accepts(at int, c rune) bool {
-	part := p.parts[at]
-	if part.wildcard || part.char == c {
-		return true
-	}
-	return p.folded && slices.Contains(p.letters(c), part.char)
 }

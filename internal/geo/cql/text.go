@@ -1,7 +1,7 @@
 package cql
 
 import (
-	"encoding/json"
+	"strconv"
 	"strings"
 
 	"github.com/paulmach/orb"
@@ -484,17 +484,9 @@ func (p *textParser) coordinate() (float64, error) {
 	if p.token.Kind != cqltext.Number {
 		return 0, p.unexpected("a number")
 	}
-	one, err := p.number(p.token.At, p.token.Text)
+	number, err := strconv.ParseFloat(p.token.Text, 64) // coordinates need no more digits than a float64 has
 	if err != nil {
-		return 0, err
+		return 0, p.errorf(p.token.At, badNumber, p.token.Text)
 	}
-	switch number := one.value.(type) {
-	case int64:
-		return float64(number), p.advance()
-	case json.Number: // coordinates need no more digits than a float64 has
-		rounded, _ := number.Float64()
-		return rounded, p.advance()
-	}
-	number, _ := one.value.(float64) // number returns no other type
 	return number, p.advance()
 }

@@ -1,11 +1,15 @@
 package cql
 
 import (
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/project"
+
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
 )
 
 // Filter is a condition by which features are selected.
@@ -22,6 +26,8 @@ type Node interface {
 	opposite() Node
 	// bound returns a box outside which the condition is true for no feature, or false if there is no such box.
 	bound() (orb.Bound, bool)
+	// property returns the name of the property that the condition itself tests, or "".
+	property() string
 	// writeKey adds a text that no other condition has.
 	writeKey(b *strings.Builder)
 }
@@ -113,13 +119,19 @@ type (
 	// Meeting is true if the geometry and an area have a point in common. With Not, it is true if they have none. The
 	// area is an orb.Bound, Point, LineString or Polygon.
 	Meeting struct {
-		Area orb.Geometry
-		Not  bool
-		box  orb.Bound
+		Area     orb.Geometry
+		Not      bool
+		prepared func() *planar.Area
 	}
 )
 
-func newMeeting(area orb.Geometry, not bool) *Meeting { return &Meeting{area, not, area.Bound()} }
+func newMeeting(area orb.Geometry, not bool) *Meeting {
+	return &Meeting{area, not, sync.OnceValue(func() *planar.Area { return planar.NewArea(area) })}
+}
+
+// Prepared returns the area in the form that is compared with features. The first call prepares it, because a database
+// does not need that form.
+func (m *Meeting) Prepared() *planar.Area { return m.prepared() }
 
 // Spread returns an equivalent condition that consists of comparisons.
 func (a *Among) Spread() Node {
@@ -155,7 +167,7 @@ func (a *Among) opposite() Node    { return &Among{a.Property, a.Type, a.Values,
 func (m *Match) opposite() Node    { return &Match{m.Property, m.Type, m.Pattern, !m.Not} }
 func (p *Presence) opposite() Node { return &Presence{p.Property, !p.Not} }
 func (d *During) opposite() Node   { return &During{d.Property, d.From, d.To, !d.Not} }
-func (m *Meeting) opposite() Node  { return &Meeting{m.Area, !m.Not, m.box} }
+func (m *Meeting) opposite() Node  { return &Meeting{m.Area, !m.Not, m.prepared} }
 
 // Bound returns a box outside which the filter selects nothing, or false if there is no such box.
 func (f *Filter) Bound() (orb.Bound, bool) { return f.Root.bound() }
@@ -189,7 +201,7 @@ func (*Among) bound() (orb.Bound, bool)      { return orb.Bound{}, false }
 func (*Match) bound() (orb.Bound, bool)      { return orb.Bound{}, false }
 func (*Presence) bound() (orb.Bound, bool)   { return orb.Bound{}, false }
 func (*During) bound() (orb.Bound, bool)     { return orb.Bound{}, false }
-func (m *Meeting) bound() (orb.Bound, bool)  { return m.box, !m.Not }
+func (m *Meeting) bound() (orb.Bound, bool)  { return m.Area.Bound(), !m.Not }
 
 // HasAreas reports whether the filter compares geometries with areas.
 func (f *Filter) HasAreas() bool {
@@ -200,6 +212,32 @@ func (f *Filter) HasAreas() bool {
 	})
 	return found
 }
+
+// Properties returns the names of the properties that the filter reads, in alphabetical order. A nil filter reads none.
+func (f *Filter) Properties() []string {
+	if f == nil {
+		return nil
+	}
+	var names []string
+	mapLeaves(f.Root, func(leaf Node) Node {
+		if name := leaf.property(); name != "" {
+			names = append(names, name)
+		}
+		return leaf
+	})
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func (All) property() string                 { return "" }
+func (Any) property() string                 { return "" }
+func (c *Comparison) property() string       { return c.Property }
+func (c *FoldedComparison) property() string { return c.Property }
+func (a *Among) property() string            { return a.Property }
+func (m *Match) property() string            { return m.Property }
+func (p *Presence) property() string         { return p.Property }
+func (d *During) property() string           { return d.Property }
+func (*Meeting) property() string            { return "" }
 
 // In returns the filter with its areas converted to another system.
 func (f *Filter) In(epsg int, convert func(orb.Geometry) orb.Geometry) *Filter {

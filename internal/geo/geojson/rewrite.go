@@ -83,13 +83,18 @@ func (w Rewrite) object(out, object []byte) []byte {
 
 // coordinates appends a position or an array of arrays of positions.
 func (w Rewrite) coordinates(out, array []byte) []byte {
-	if len(array) > 1 && !rawjson.IsNumber(array[1:]) {
-		return w.each(out, array, w.coordinates)
+	copied := 0
+	for x := 1; x < len(array); x++ {
+		if array[x-1] != '[' || !rawjson.IsNumber(array[x:]) {
+			continue
+		}
+		xEnd := rawjson.Skip(array, x)
+		yEnd := rawjson.Skip(array, xEnd+1)
+		out = w(append(out, array[copied:x]...), array[x:xEnd], array[xEnd+1:yEnd])
+		copied = yEnd
+		x = yEnd
 	}
-	xEnd := rawjson.Skip(array, 1)
-	yEnd := rawjson.Skip(array, xEnd+1)
-	out = w(append(out, '['), array[1:xEnd], array[xEnd+1:yEnd])
-	return append(out, array[yEnd:]...)
+	return append(out, array[copied:]...)
 }
 
 func (w Rewrite) each(out, array []byte, item func(out, value []byte) []byte) []byte {

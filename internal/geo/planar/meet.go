@@ -2,25 +2,25 @@ package planar
 
 import (
 	"math"
-	"math/big"
+	"slices"
 
 	"github.com/paulmach/orb"
 )
 
-// Meet reports whether a geometry and an area have a point in common, boundaries included. The area is an orb.Bound,
-// Point, LineString or Polygon. A comparison of a coast with a long line can take minutes. Meet therefore calls ended
-// from time to time, and stops when it returns true. The result is meaningless then.
+// Meets reports whether a geometry and the area have a point in common, boundaries included. A comparison of a coast with
+// a line that zigzags across it can take minutes. Meets therefore calls ended from time to time, and stops when it returns
+// true. The result is meaningless then.
 //
 // A geometry with a coordinate that is not finite meets nothing. Files have such coordinates, and so do positions that
-// cannot be converted to another reference system. Such a feature is served without a geometry.
-func Meet(geometry, area orb.Geometry, ended func() bool) bool {
+// cannot be converted to another CRS. Such a feature is served without a geometry.
+func (a *Area) Meets(geometry orb.Geometry, ended func() bool) bool {
 	if hasNonFinite(geometry) {
 		return false
 	}
-	if box, isBox := area.(orb.Bound); isBox {
+	if box, isBox := a.geometry.(orb.Bound); isBox {
 		return Intersects(geometry, box)
 	}
-	c := &comparison{area: area, others: linesOf(area), box: area.Bound(), ended: ended}
+	c := &comparison{area: a, ended: ended}
 	return c.meets(geometry)
 }
 
@@ -28,9 +28,9 @@ func Meet(geometry, area orb.Geometry, ended func() bool) bool {
 func hasNonFinite(geometry orb.Geometry) bool {
 	switch g := geometry.(type) {
 	case orb.Point:
-		return math.IsNaN(g[0]-g[0]) || math.IsNaN(g[1]-g[1])
+		return !isFinite(g)
 	case orb.MultiPoint:
-		return anyOf(g, func(p orb.Point) bool { return hasNonFinite(p) })
+		return slices.ContainsFunc(g, func(p orb.Point) bool { return !isFinite(p) })
 	case orb.LineString:
 		return hasNonFinite(orb.MultiPoint(g))
 	case orb.MultiLineString:
@@ -45,11 +45,11 @@ func hasNonFinite(geometry orb.Geometry) bool {
 	return false
 }
 
+func isFinite(p orb.Point) bool { return !math.IsNaN((p[0] - p[0]) + (p[1] - p[1])) }
+
 // comparison compares geometries with an area.
 type comparison struct {
-	area    orb.Geometry
-	others  []orb.LineString // lines of the area
-	box     orb.Bound        // box around the area
+	area    *Area
 	ended   func() bool
 	pairs   int // pairs of sides that were compared since ended was called
 	stopped bool
@@ -83,19 +83,15 @@ func (c *comparison) meets(geometry orb.Geometry) bool {
 		return false
 	}
 	lines := linesOf(geometry)
-	if !geometry.Bound().Intersects(c.box) { // the bound of nothing intersects no other
+	if len(lines) == 0 || !lineBound(lines[0]).Intersects(c.area.box) {
 		return false
 	}
-	for _, line := range lines {
-		for _, other := range c.others {
-			if c.linesMeet(line, other) {
-				return true
-			}
-		}
+	if anyOf(lines, c.lineMeets) {
+		return true
 	}
 	// The boundaries do not touch. So one geometry is completely inside or completely outside the other, and any one
 	// point shows which.
-	return holds(geometry, c.others[0][0]) || holds(c.area, lines[0][0])
+	return c.area.contains(lines[0][0]) || holds(geometry, c.area.sides[0].from)
 }
 
 // linesOf returns the lines of a geometry. A point becomes a line without length.
@@ -117,58 +113,27 @@ func linesOf(geometry orb.Geometry) []orb.LineString {
 	return lines
 }
 
-// linesMeet compares each side of a line with each side of the other. It skips sides outside the box, which contains the
-// other line.
-func (c *comparison) linesMeet(line, other orb.LineString) bool {
+// lineMeets compares each side of a line with the sides of the area that are near it.
+func (c *comparison) lineMeets(line orb.LineString) bool {
 	for i := 1; i < len(line) && !c.stopped; i++ {
-		a, b := line[i-1], line[i]
-		if !near(a, b, c.box.Min, c.box.Max) {
+		own := side{line[i-1], line[i]}
+		if own.isApartFrom(&c.area.box) {
 			continue
 		}
-		if !c.goesOn(len(other)) {
-			return false
-		}
-		for j := 1; j < len(other); j++ {
-			if sidesMeet(a, b, other[j-1], other[j]) {
-				return true
+		box := own.bound()
+		meetsOrStops := func(others []side) bool {
+			for j := range others {
+				if !others[j].isApartFrom(&box) && own.crosses(&others[j]) {
+					return true
+				}
 			}
+			return !c.goesOn(len(others))
+		}
+		if c.area.anyLeaf(1, &box, meetsOrStops) {
+			return true
 		}
 	}
 	return false
-}
-
-// near reports whether the boxes around two pairs of points intersect.
-func near(a, b, c, d orb.Point) bool {
-	return min(a[0], b[0]) <= max(c[0], d[0]) && min(c[0], d[0]) <= max(a[0], b[0]) &&
-		min(a[1], b[1]) <= max(c[1], d[1]) && min(c[1], d[1]) <= max(a[1], b[1])
-}
-
-// sidesMeet reports whether two sides intersect. They do if the boxes around them intersect, and each side has its ends
-// on different sides of the other, or on it.
-func sidesMeet(a, b, c, d orb.Point) bool {
-	return near(a, b, c, d) && orientation(a, b, c)*orientation(a, b, d) <= 0 && orientation(c, d, a)*orientation(c, d, b) <= 0
-}
-
-// orientation returns 1 if c is to the left of the line from a to b, -1 if it is to the right, and 0 if it is on the line. If
-// rounding could change the sign, it computes exactly (the bound is from Shewchuk, 1997).
-func orientation(a, b, c orb.Point) int {
-	const bound = 3.3306690738754716e-16
-	left, right := (a[0]-c[0])*(b[1]-c[1]), (a[1]-c[1])*(b[0]-c[0])
-	if difference := left - right; math.Abs(difference) > bound*(math.Abs(left)+math.Abs(right)) {
-		if difference > 0 {
-			return 1
-		}
-		return -1
-	}
-	if left == 0 && right == 0 && (a == c || b == c || a == b) {
-		return 0
-	}
-	const precision = 1024 // bits, enough for all realistic coordinates
-	minus := func(x, y float64) *big.Float {
-		return new(big.Float).SetPrec(precision).Sub(big.NewFloat(x), big.NewFloat(y))
-	}
-	times := func(x, y *big.Float) *big.Float { return new(big.Float).SetPrec(precision).Mul(x, y) }
-	return times(minus(a[0], c[0]), minus(b[1], c[1])).Cmp(times(minus(a[1], c[1]), minus(b[0], c[0])))
 }
 
 // holds reports whether a polygon contains a point that is on none of its rings. That is so if a ray from the point
@@ -178,13 +143,8 @@ func holds(geometry orb.Geometry, p orb.Point) bool {
 	inside := false
 	for _, ring := range polygon {
 		for i := 1; i < len(ring); i++ {
-			a, b := ring[i-1], ring[i]
-			if (a[1] > p[1]) == (b[1] > p[1]) {
-				continue
-			}
-			if (orientation(a, b, p) > 0) == (b[1] > a[1]) {
-				inside = !inside
-			}
+			s := side{ring[i-1], ring[i]}
+			inside = inside != s.crossesRay(p)
 		}
 	}
 	return inside

@@ -19,10 +19,10 @@ func TestComparisonsEnd(t *testing.T) {
 	}
 	for _, geometry := range []orb.Geometry{coast, orb.MultiLineString{coast, coast}, orb.Polygon{orb.Ring(coast)}} {
 		whole, asked := 0, 0
-		if Meet(geometry, zigzag, func() bool { whole++; return false }) {
+		if meet(geometry, zigzag, func() bool { whole++; return false }) {
 			t.Errorf("%s meets what it is apart from", geometry.GeoJSONType())
 		}
-		Meet(geometry, zigzag, func() bool { asked++; return asked == 3 })
+		meet(geometry, zigzag, func() bool { asked++; return asked == 3 })
 		if asked != 3 || whole < 100 {
 			t.Errorf("%s: asked %d times after the end, %d times without one", geometry.GeoJSONType(), asked-3, whole)
 		}
@@ -38,7 +38,7 @@ func TestGeometriesWithoutAPlaceMeetNothing(t *testing.T) {
 			orb.MultiLineString{{{1, 1}, {wrong, 1}}}, around, orb.MultiPolygon{inside, around}, orb.Collection{inside, around},
 		} {
 			for _, area := range []orb.Geometry{orb.Point{1, 1}, inside, inside.Bound()} {
-				if Meet(geometry, area, func() bool { return false }) {
+				if meet(geometry, area, func() bool { return false }) {
 					t.Errorf("%v meets %v", geometry, area)
 				}
 			}
@@ -70,6 +70,10 @@ func turned(geometry orb.Geometry) []orb.Geometry {
 
 func goOn() bool { return false }
 
+func meet(geometry, area orb.Geometry, ended func() bool) bool {
+	return NewArea(area).Meets(geometry, ended)
+}
+
 // A geometry meets a box exactly if it meets the polygon with the same corners.
 func TestWhatMeetsABox(t *testing.T) {
 	box := orb.Bound{Min: orb.Point{2, 2}, Max: orb.Point{4, 4}}
@@ -95,8 +99,8 @@ func TestWhatMeetsABox(t *testing.T) {
 		"a line without a position":           {orb.LineString{}, false},
 	} {
 		for i, geometry := range turned(test.geometry) {
-			if Meet(geometry, box, goOn) != test.meets || Meet(geometry, box.ToPolygon(), goOn) != test.meets {
-				t.Errorf("%s meets it in position %d: %t as a box, %t as a polygon", name, i, Meet(geometry, box, goOn), Meet(geometry, box.ToPolygon(), goOn))
+			if meet(geometry, box, goOn) != test.meets || meet(geometry, box.ToPolygon(), goOn) != test.meets {
+				t.Errorf("%s meets it in position %d: %t as a box, %t as a polygon", name, i, meet(geometry, box, goOn), meet(geometry, box.ToPolygon(), goOn))
 			}
 		}
 	}
@@ -106,7 +110,7 @@ func TestWhatMeetsABox(t *testing.T) {
 func TestNothingMeetsNothing(t *testing.T) {
 	around := orb.Bound{Min: orb.Point{-5, -5}, Max: orb.Point{5, 5}}.ToPolygon()
 	for _, nothing := range []orb.Geometry{nil, orb.LineString{}, orb.Polygon{}, orb.Polygon{{}}} {
-		if Meet(nothing, around, goOn) {
+		if meet(nothing, around, goOn) {
 			t.Errorf("%#v meets an area", nothing)
 		}
 	}
@@ -125,7 +129,7 @@ func TestLinesThatMeet(t *testing.T) {
 	} {
 		others := turned(test.other)
 		for i, line := range turned(test.line) {
-			if Meet(line, others[i], goOn) != test.meet || Meet(others[i], line, goOn) != test.meet {
+			if meet(line, others[i], goOn) != test.meet || meet(others[i], line, goOn) != test.meet {
 				t.Errorf("%s: in position %d they meet: %t", name, i, !test.meet)
 			}
 		}

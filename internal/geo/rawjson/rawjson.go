@@ -13,6 +13,24 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
 
+// Filters and downloads spend most of their time in the search for the end of a value, so it looks at eight bytes at a time.
+
+// eachByte is 1 in each of eight bytes.
+const eachByte = 0x01010101_01010101
+
+// bytesEqual returns a number that has the highest bit of each byte that equals c, and no other bit.
+func bytesEqual(word uint64, c byte) uint64 {
+	const lowBits = 0x7f * eachByte
+	word ^= eachByte * uint64(c)
+	return ^((word&lowBits + lowBits) | word | lowBits)
+}
+
+// brackets is bytesEqual for a curly bracket and its square counterpart, which differ in one bit.
+func brackets(word uint64, curly byte) uint64 { return bytesEqual(word|0x20*eachByte, curly) }
+
+// countBytes counts the bytes that bytesEqual has found.
+func countBytes(found uint64) int { return int(found >> 7 * eachByte >> 56) }
+
 // Skip returns the index after the value that begins at i.
 func Skip(b []byte, i int) int {
 	switch b[i] {
@@ -21,26 +39,49 @@ func Skip(b []byte, i int) int {
 	case '{', '[':
 		return skipNested(b, i)
 	}
+	for ; i+8 <= len(b); i += 8 {
+		word := binary.LittleEndian.Uint64(b[i:])
+		if found := bytesEqual(word, ',') | brackets(word, '}'); found != 0 {
+			return i + bits.TrailingZeros64(found)/8
+		}
+	}
 	for i < len(b) && b[i] != ',' && b[i] != '}' && b[i] != ']' {
 		i++
 	}
 	return i
 }
 
+// shortString is the number of bytes after which the processor's vector instructions find a quote faster, despite their call.
+const shortString = 32
+
 func skipString(b []byte, i int) int {
-	for i = special(b, i+1); b[i] != '"'; {
-		i = special(b, i+2)
+	at := i + 1
+	for short := min(i+shortString, len(b)-8); at <= short; at += 8 {
+		if found := bytesEqual(binary.LittleEndian.Uint64(b[at:]), '"'); found != 0 {
+			at += bits.TrailingZeros64(found) / 8
+			if b[at-1] != '\\' {
+				return at + 1
+			}
+			break
+		}
 	}
-	return i + 1
+	for ; ; at++ {
+		at += bytes.IndexByte(b[at:], '"')
+		backslashes := 0
+		for b[at-1-backslashes] == '\\' {
+			backslashes++
+		}
+		if backslashes%2 == 0 {
+			return at + 1
+		}
+	}
 }
 
-// special returns the index of the next quote or backslash. Filters spend most of their time here, so it looks at eight
-// bytes at a time: subtracting 1 from each sets the highest bit of the first one that is 0.
+// special returns the index of the next quote or backslash.
 func special(b []byte, i int) int {
-	const ones, highest = 0x01010101_01010101, 0x80808080_80808080
 	for ; i+8 <= len(b); i += 8 {
 		word := binary.LittleEndian.Uint64(b[i:])
-		if found := (((word ^ ones*'"') - ones) | ((word ^ ones*'\\') - ones)) &^ word & highest; found != 0 {
+		if found := bytesEqual(word, '"') | bytesEqual(word, '\\'); found != 0 {
 			return i + bits.TrailingZeros64(found)/8
 		}
 	}
@@ -50,8 +91,24 @@ func special(b []byte, i int) int {
 	return i
 }
 
+var isStructural = [256]bool{'"': true, '{': true, '[': true, '}': true, ']': true}
+
 func skipNested(b []byte, i int) int {
-	for depth := 0; ; {
+	depth := 0
+	for {
+		// Coordinates are the longest values. Eight bytes without a string, in which the value cannot end, are counted at once.
+		for depth > 0 && i+8 <= len(b) {
+			word := binary.LittleEndian.Uint64(b[i:])
+			closed := countBytes(brackets(word, '}'))
+			if closed >= depth || bytesEqual(word, '"') != 0 {
+				break
+			}
+			depth += countBytes(brackets(word, '{')) - closed
+			i += 8
+		}
+		for !isStructural[b[i]] {
+			i++
+		}
 		switch b[i] {
 		case '"':
 			i = skipString(b, i)

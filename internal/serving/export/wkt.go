@@ -56,28 +56,39 @@ func appendWKT(out []byte, g wkb.Object) []byte {
 		out = append(out, " Z"...)
 	}
 	out = append(out, ' ')
-	level, positions := 0, positionDepth(g)
 	bare := string(g.Type) != "Point" && string(g.Type) != "MultiPoint" // only in these types each position has its own parentheses
-	for _, c := range g.Coordinates {
-		switch c {
-		case '[':
-			if level < positions || !bare {
-				out = append(out, '(')
-			}
+	level, positions := 0, positionDepth(g)
+	for rest := g.Coordinates; len(rest) > 0; rest = rest[1:] {
+		switch {
+		case rest[0] == '[' && level == positions:
+			end := bytes.IndexByte(rest, ']')
+			out = appendPosition(out, rest[1:end], bare)
+			rest = rest[end:]
+		case rest[0] == '[':
+			out = append(out, '(')
 			level++
-		case ']':
+		case rest[0] == ']':
+			out = append(out, ')')
 			level--
-			if level < positions || !bare {
-				out = append(out, ')')
-			}
-		case ',':
-			if level > positions {
-				c = ' '
-			}
-			out = append(out, c)
 		default:
-			out = append(out, c)
+			out = append(out, rest[0])
 		}
 	}
 	return out
+}
+
+// appendPosition adds numbers with spaces instead of commas between them. Unless it is bare, it has parentheses.
+func appendPosition(out, numbers []byte, bare bool) []byte {
+	if !bare {
+		return append(appendPosition(append(out, '('), numbers, true), ')')
+	}
+	out = append(out, numbers...)
+	for rest := out[len(out)-len(numbers):]; ; {
+		comma := bytes.IndexByte(rest, ',')
+		if comma < 0 {
+			return out
+		}
+		rest[comma] = ' '
+		rest = rest[comma+1:]
+	}
 }

@@ -67,8 +67,8 @@ var (
 
 // Driver opens files as data sources.
 type Driver struct {
-	config   Config
-	outlines *index.OutlineCache
+	config     Config
+	geometries *index.GeometryCache
 }
 
 // New returns a driver, or an error that wraps errConfig.
@@ -82,13 +82,13 @@ func New(config Config) (*Driver, error) {
 	if config.RefreshInterval == 0 {
 		config.RefreshInterval = 2 * time.Second
 	}
-	return &Driver{config: config, outlines: index.NewOutlineCache()}, nil
+	return &Driver{config: config, geometries: index.NewGeometryCache()}, nil
 }
 
 // Open opens a data source whose files are in the Git repository. For any other data source, it opens the file that the
 // connection string names; see model.FilePath.
 func (d *Driver) Open(ctx context.Context, spec registry.Spec) (registry.Source, error) {
-	s := &source{config: d.config, outlines: d.outlines}
+	s := &source{config: d.config, geometries: d.geometries}
 	s.config.Indexes = d.indexes()
 	switch {
 	case spec.Dataset.Source != nil:

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/paulmach/orb"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/geojson"
@@ -287,18 +289,6 @@ func BenchmarkQuery(b *testing.B) {
 	}
 }
 
-// Only columns that everybody may see are left of a feature that is shown for comparison.
-func TestFeaturesWithSomeColumns(t *testing.T) {
-	const feature = `{"type":"Feature","id":1,"geometry":null,"properties":{"name":"Ann","salary":5}}`
-	for want, columns := range map[string]map[string]bool{
-		`"properties":{"name":"Ann","salary":5}}`: nil, `"properties":{"name":"Ann"}}`: {"name": true}, `"properties":{}}`: {},
-	} {
-		if got := string(WithColumns([]byte(feature), columns)); !strings.HasSuffix(got, want) {
-			t.Errorf("of %v: %s", columns, got)
-		}
-	}
-}
-
 // A property is a list of texts if it is nothing else in any feature.
 func TestListsOfTexts(t *testing.T) {
 	d, err := decode(t, []byte(`{"type":"FeatureCollection","features":[
@@ -401,5 +391,44 @@ func TestCursorsOfSomethingElse(t *testing.T) {
 		if !errors.Is(err, geo.ErrCursor) {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// Parsing allocates all vertices, so the allocated bytes tell whether a search has parsed the coast again.
+func TestSearchesShareALargeGeometry(t *testing.T) {
+	const vertices = 20_000
+	var ring strings.Builder
+	for i := range vertices {
+		fmt.Fprintf(&ring, "[%.5f,0],", float64(i)/vertices)
+	}
+	coast := `{"type":"Feature","properties":{},"geometry":{"type":"Polygon","coordinates":[[` + ring.String() + `[1,1],[0,0]]]}}`
+	d, err := decode(t, []byte(`{"type":"FeatureCollection","features":[`+coast+"]}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	d.CacheGeometriesIn(index.NewGeometryCache())
+	matches := func(q geo.Query) int {
+		q.Limit = 1
+		q.Offset = 1 // only the count
+		page, err := d.Query(t.Context(), &model.Layer{}, q, func([]byte) error { return nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		return page.Matched
+	}
+	atSea, err := cql.ParseText("S_INTERSECTS(geometry,POINT(0.2 0.8))", cql.Schema{Geometry: "geometry", EPSG: geo.WGS84})
+	if err != nil {
+		t.Fatal(err)
+	}
+	onLand := geo.Query{BBox: &geo.BBox{MinX: 0.8, MinY: 0.2, MaxX: 0.9, MaxY: 0.3}}
+	matches(onLand)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	if matches(onLand) != 1 || matches(geo.Query{Where: atSea}) != 0 {
+		t.Error("land and sea are mixed up")
+	}
+	runtime.ReadMemStats(&after)
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 8*vertices {
+		t.Errorf("two further searches allocated %d bytes", allocated)
 	}
 }

@@ -19,9 +19,9 @@ import (
 
 // source serves one index, which is replaced if it is damaged, or if its file in the data directory changes.
 type source struct {
-	config   Config
-	outlines *index.OutlineCache
-	path     string // in the data directory; empty for files of the repository
+	config     Config
+	geometries *index.GeometryCache
+	path       string // in the data directory; empty for files of the repository
 
 	current atomic.Pointer[snapshot]
 
@@ -140,6 +140,7 @@ func (s *source) refreshFile(ctx context.Context, usable bool) error {
 
 // replace serves another index, and logs its problems.
 func (s *source) replace(next *index.Index) {
+	next.CacheGeometriesIn(s.geometries)
 	log := s.config.Logger.With("file", s.spec.Files[0].Path)
 	for _, finding := range next.Misplaced() {
 		log.Warn("the positions of a data file do not fit its CRS", "problem", finding.Message)
@@ -216,7 +217,7 @@ func (s *source) Select(ctx context.Context, layer *model.Layer, id string, wher
 
 // Tile makes a vector tile from the features in its area.
 func (s *source) Tile(ctx context.Context, layer *model.Layer, t geo.Tile) ([]byte, error) {
-	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Tile(ctx, layer, t, s.outlines) })
+	return read(ctx, s, func(now *snapshot) ([]byte, error) { return now.Tile(ctx, layer, t) })
 }
 
 // Version returns a hash of the files and of the way in which they are read.

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/model"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -30,11 +29,10 @@ func BenchmarkTile(b *testing.B) {
 		b.Fatal(err)
 	}
 	layer := &model.Layer{ID: "cities"}
-	outlines := index.NewOutlineCache()
 	b.ReportAllocs()
 	for i := 0; b.Loop(); i++ {
 		t := geo.Tile{Matrix: 2, Row: i / 4 % 4, Column: i % 4, Name: "cities", Limit: 3500}
-		if tile, err := d.Tile(b.Context(), layer, t, outlines); err != nil || len(tile) == 0 {
+		if tile, err := d.Tile(b.Context(), layer, t); err != nil || len(tile) == 0 {
 			b.Fatal(len(tile), err)
 		}
 	}

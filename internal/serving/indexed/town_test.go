@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/index"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -22,7 +21,7 @@ func tilerOf(t testing.TB, file string, q geo.Query) func(zoom, row, column int)
 	}
 	return func(zoom, row, column int) []byte {
 		tile := geo.Tile{Matrix: zoom, Row: row, Column: column, Name: "town", Limit: geo.TileFeatures, Query: q}
-		encoded, err := data.Tile(t.Context(), &model.Layer{ID: "town"}, tile, index.NewOutlineCache())
+		encoded, err := data.Tile(t.Context(), &model.Layer{ID: "town"}, tile)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -59,7 +59,7 @@ func TestAllocations(t *testing.T) {
 	p := cityMapping(t)
 	row, buffer := cityRow(t, p), make([]byte, 0, featureBytes)
 	if allocated := testing.AllocsPerRun(100, func() {
-		if _, err := p.append(buffer[:0], row, wkb.Options{}); err != nil {
+		if _, err := p.append(buffer[:0], row, p.properties, wkb.Options{}); err != nil {
 			t.Fatal(err)
 		}
 	}); allocated > 0 {
@@ -84,7 +84,7 @@ func BenchmarkFeature(b *testing.B) {
 	row, buffer := cityRow(b, p), make([]byte, 0, featureBytes)
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := p.append(buffer[:0], row, wkb.Options{}); err != nil {
+		if _, err := p.append(buffer[:0], row, p.properties, wkb.Options{}); err != nil {
 			b.Fatal(err)
 		}
 	}

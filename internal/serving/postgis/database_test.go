@@ -287,9 +287,9 @@ func TestSortedPagesThatDoNotFit(t *testing.T) {
 func TestPagesThatEndWithRowsWithoutAName(t *testing.T) {
 	db := startServer(t, func(sql, _ string) reply {
 		if strings.Contains(sql, "NULL::pg_catalog.text") {
-			return reply{rows: [][][]byte{texts(`[null,"5"]`)}}
+			return reply{rows: [][][]byte{{nil, []byte("5")}}}
 		}
-		return reply{rows: [][][]byte{texts(`["Paris","4"]`), texts(`["Lyon","3"]`)}}
+		return reply{rows: [][][]byte{texts("Paris", "4"), texts("Lyon", "3")}}
 	})
 	s := db.open(t, patient)
 	p := mapLayerMapping(t, "Point", geo.WGS84)

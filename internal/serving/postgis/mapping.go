@@ -53,7 +53,7 @@ func (t *table) mappingFor(layer *model.Layer) (*mapping, error) {
 	return p, err
 }
 
-// width returns the number of columns that a feature needs.
+// width returns the number of columns of a row with all properties.
 func (p *mapping) width() int { return len(p.properties) + 2 }
 
 func (t *table) newMapping(layer *model.Layer) (*mapping, error) {
@@ -135,9 +135,9 @@ func (c *column) idForm() form {
 	return form{after: asText, write: appendString}
 }
 
-// append adds one row as a GeoJSON Feature. If its geometry cannot be shown, the feature has none, and the error says
-// why.
-func (p *mapping) append(out []byte, row [][]byte, o wkb.Options) ([]byte, error) {
+// append adds one row, which has these properties, as a GeoJSON Feature. If its geometry cannot be shown, the feature has
+// none, and the error says why.
+func (p *mapping) append(out []byte, row [][]byte, properties []property, o wkb.Options) ([]byte, error) {
 	out = append(out, `{"type":"Feature"`...)
 	if row[0] != nil {
 		out = p.idForm.write(append(out, `,"id":`...), row[0])
@@ -154,15 +154,15 @@ func (p *mapping) append(out []byte, row [][]byte, o wkb.Options) ([]byte, error
 		}
 	}
 	out = append(out, `,"properties":{`...)
-	for i := range p.properties {
+	for i := range properties {
 		if i > 0 {
 			out = append(out, ',')
 		}
-		out = append(out, p.properties[i].key...)
+		out = append(out, properties[i].key...)
 		if raw := row[i+2]; raw == nil {
 			out = appendNull(out)
 		} else {
-			out = p.properties[i].form.write(out, raw)
+			out = properties[i].form.write(out, raw)
 		}
 	}
 	return append(out, "}}"...), problem

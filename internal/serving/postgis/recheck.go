@@ -78,8 +78,7 @@ func (x *exclusion) rereadDamaged(ctx context.Context) error {
 	}
 	st := newStatement()
 	st.without = s.excluded(x.layer, p)
-	st.results = p.formats[:p.width()]
-	p.addColumns(st, geo.CRS{})
+	p.addColumns(st, geo.Query{})
 	x.among(st, damaged)
 	_, err = s.rows(ctx, x.conn, x.layer, p, st, geo.CRS{}, func([]byte) (bool, error) { return true, nil })
 	return err

@@ -44,18 +44,18 @@ func (s *source) rows(ctx context.Context, conn *session, layer *model.Layer, p 
 	for stopped == nil && answer.NextRow() {
 		admission.PaceLong(ctx)
 		row := answer.Values()
-		if taken == 0 && !st.hasSortKey && len(row) > p.width() && len(row[p.width()]) == 8 {
-			read.counted = int(binary.BigEndian.Uint64(row[p.width()]))
+		if taken == 0 && !st.hasSortKey && len(row) > st.width() && len(row[st.width()]) == 8 {
+			read.counted = int(binary.BigEndian.Uint64(row[st.width()]))
 		}
 		var problem error
-		*buffer, problem = p.append((*buffer)[:0], row, wkb.Options{NorthFirst: crs.NorthFirst})
+		*buffer, problem = p.append((*buffer)[:0], row, st.properties, wkb.Options{NorthFirst: crs.NorthFirst})
 		if problem != nil {
 			s.damaged.Note(s.config.Logger, layer, p.idText(row[0]), problem.Error())
 		} else if row[1] != nil && anyDamaged {
 			s.damaged.Repaired(layer, p.idText(row[0]))
 		}
 		if unchecked {
-			s.noteEncoding(layer, p, row)
+			s.noteEncoding(layer, p, row, st.properties)
 		}
 		var goOn bool
 		goOn, stopped = take(*buffer)
@@ -65,7 +65,7 @@ func (s *source) rows(ctx context.Context, conn *session, layer *model.Layer, p 
 		}
 		place := row[0]
 		if st.hasSortKey {
-			place = row[p.width()]
+			place = []byte(sortKeyOf(row[st.width():]).String())
 		}
 		taken++
 		if taken == 1 {
@@ -88,8 +88,8 @@ func (s *source) rows(ctx context.Context, conn *session, layer *model.Layer, p 
 }
 
 // noteEncoding remembers properties of a row that are not in UTF-8. Features show them with replaced characters.
-func (s *source) noteEncoding(layer *model.Layer, p *mapping, row [][]byte) {
-	for i, shown := range p.properties {
+func (s *source) noteEncoding(layer *model.Layer, p *mapping, row [][]byte, properties []property) {
+	for i, shown := range properties {
 		if raw := row[i+2]; shown.column.isText() && !utf8.Valid(raw) {
 			s.altered.Note(s.config.Logger, layer, p.idText(row[0]), shown.column.name, "it is not in UTF-8 but in another encoding, such as a Windows code page")
 		}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -160,7 +159,7 @@ func (r *snapshotRead) selectAll(ctx context.Context, p *mapping, c *conditions)
 	st.without = c.without
 	st.fresh = true
 	st.add("DECLARE download NO SCROLL CURSOR FOR ")
-	p.addColumns(st, q.CRS)
+	p.addColumns(st, q)
 	p.addFrom(st)
 	order := &sorting{p, p.terms(q.Sort)}
 	if len(order.terms) != len(q.Sort) {
@@ -224,7 +223,8 @@ func (r *snapshotRead) fetchAll(ctx context.Context, p *mapping, declare *statem
 	for size := firstFetch; ; {
 		fetch := newStatement()
 		fetch.fresh = true
-		fetch.results = slices.Repeat([]int16{binaryFormat}, p.width())
+		fetch.properties = declare.properties
+		fetch.results = p.formats[:fetch.width()]
 		fetch.add("FETCH ", strconv.Itoa(size), " FROM download")
 		begun := time.Now()
 		fetched := 0

@@ -115,9 +115,9 @@ func btoi(b bool) int {
 	return 0
 }
 
-// addSortKey adds SQL for the row's geo.SortKey.
+// addSortKey adds a column for each part of the row's geo.SortKey. Joining them is left to sortKeyOf, because the database
+// would do that for every row before it sorts, and not only for those of the page.
 func (p part) addSortKey(s *statement) {
-	s.add("pg_catalog.json_build_array(")
 	for i, t := range p.terms {
 		if i == 0 && p.empty {
 			s.add("NULL::pg_catalog.text, ")
@@ -125,7 +125,19 @@ func (p part) addSortKey(s *statement) {
 		}
 		s.add("(", t.value(), ")", asText, ", ")
 	}
-	s.add(p.mapping.quoted(p.mapping.id), asText, ")", asText)
+	s.add(p.mapping.quoted(p.mapping.id), asText)
+	s.results = slices.Concat(s.results, slices.Repeat([]int16{binaryFormat}, len(p.terms)+1))
+}
+
+// sortKeyOf reads the columns that addSortKey has added.
+func sortKeyOf(columns [][]byte) geo.SortKey {
+	key := make(geo.SortKey, len(columns))
+	for i, value := range columns {
+		if value != nil {
+			key[i] = new(string(value))
+		}
+	}
+	return key
 }
 
 // has reports whether a sort key is in the part.
@@ -228,8 +240,7 @@ func (s *source) sortedPage(ctx context.Context, conn *session, layer *model.Lay
 	for _, part := range between(parts, after, before) {
 		st := newStatement()
 		st.without, st.fresh, st.hasSortKey = c.without, true, true
-		st.results = slices.Repeat([]int16{binaryFormat}, p.width()+1)
-		p.addColumns(st, q.CRS)
+		p.addColumns(st, q)
 		st.add(", ")
 		part.addSortKey(st)
 		p.addFrom(st)
@@ -314,7 +325,8 @@ func (s *source) sortKeyBefore(ctx context.Context, conn *session, parts []part,
 	slices.Reverse(parts)
 	for _, part := range parts {
 		st := newStatement()
-		st.without, st.fresh, st.results = c.without, true, []int16{binaryFormat}
+		st.without = c.without
+		st.fresh = true
 		st.add("SELECT ")
 		part.addSortKey(st)
 		part.mapping.addFrom(st)
@@ -326,16 +338,16 @@ func (s *source) sortKeyBefore(ctx context.Context, conn *session, parts []part,
 		if err != nil {
 			return nil, s.classify(ctx, err)
 		}
-		var last []byte
+		var last geo.SortKey
 		for answer.NextRow() {
-			last = append(last[:0], answer.Values()[0]...)
+			last = sortKeyOf(answer.Values())
 			left--
 		}
 		if err := answer.Close(); err != nil {
 			return nil, s.classify(ctx, err)
 		}
 		if left == 0 {
-			return geo.ParseSortKey(string(last), len(part.terms))
+			return last, nil
 		}
 	}
 	return nil, nil

@@ -274,7 +274,7 @@ func (s *source) page(ctx context.Context, conn *session, layer *model.Layer, p 
 		page.Matched = q.Offset + page.Returned
 	case read.counted >= 0:
 		page.Matched = read.counted
-	case p.table.small: // a page past the end has no row that could contain the number
+	case p.table.small: // no row has the number, for example on a page past the end
 		page.Matched, err = s.count(ctx, conn, p.selectCount(c))
 	}
 	return read, read.more || c.before, err

@@ -3,6 +3,7 @@ package postgis
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -19,6 +20,8 @@ type statement struct {
 	values  [][]byte
 	formats []int16
 	scratch []byte
+	// properties are those that a row has after its id and geometry.
+	properties []property
 	// results are the formats in which the columns are returned.
 	results []int16
 	// fresh asks the server for a plan for exactly these values. Otherwise a general plan is prepared and used again.
@@ -132,24 +135,35 @@ func (p *mapping) function(name string) string { return p.table.functions + name
 func (p *mapping) selectRows(crs geo.CRS, c *conditions) *statement {
 	s := newStatement()
 	s.without = c.without
-	p.addColumns(s, crs)
+	p.addColumns(s, geo.Query{CRS: crs})
 	p.addFrom(s)
-	s.results = p.formats[:p.width()]
 	return s
 }
 
-func (p *mapping) addColumns(s *statement, crs geo.CRS) {
+// addColumns begins a SELECT of the id, the geometry and the properties that a query shows.
+func (p *mapping) addColumns(s *statement, q geo.Query) {
 	s.add("SELECT ", p.idForm.before, p.quoted(p.id), p.idForm.after, ", ")
-	if crs.EPSG() == p.srid && !p.isMixed() {
+	switch {
+	case q.SkipGeometry:
+		s.add("NULL", asText)
+	case q.CRS.EPSG() == p.srid && !p.isMixed():
 		s.add(p.shape())
-	} else {
-		p.transformed(s, crs.EPSG())
+	default:
+		p.transformed(s, q.CRS.EPSG())
 	}
-	for i := range p.properties {
-		f := p.properties[i].form
-		s.add(", ", f.before, p.quoted(p.properties[i].column), f.after)
+	s.properties = p.properties
+	if q.Columns != nil {
+		s.properties = slices.DeleteFunc(slices.Clone(p.properties), func(one property) bool { return !q.Columns[one.column.name] })
 	}
+	for i := range s.properties {
+		f := s.properties[i].form
+		s.add(", ", f.before, p.quoted(s.properties[i].column), f.after)
+	}
+	s.results = p.formats[:s.width()]
 }
+
+// width returns the number of columns that a feature needs.
+func (s *statement) width() int { return len(s.properties) + 2 }
 
 func (p *mapping) addFrom(s *statement) { s.add(" FROM ", p.table.quoted, " AS t") }
 
@@ -323,14 +337,15 @@ func (p *mapping) convertible(s *statement, converted string) {
 }
 
 // selectPage reads one row more than the page has, to find out whether another one follows. For a small table each row
-// also contains the number of matching rows, because counting takes less time than another round trip.
+// also contains the number of matching rows, because counting takes less time than another round trip. That is not so if
+// a filter has areas: a few large geometries can take seconds to compare, and a page with all matches needs no count.
 func (p *mapping) selectPage(q geo.Query, c *conditions) *statement {
 	s := newStatement()
 	s.without = c.without
-	p.addColumns(s, q.CRS)
-	s.results = p.formats[:p.width()]
-	if p.table.small {
-		s.results = p.formats
+	p.addColumns(s, q)
+	comparesAreas := q.Where != nil && q.Where.HasAreas()
+	if p.table.small && !comparesAreas {
+		s.results = p.formats[:s.width()+1]
 		s.add(", (SELECT count(*)")
 		p.addFrom(s)
 		c.where(s)

@@ -146,6 +146,10 @@ func appendString(out, raw []byte) []byte {
 	out = append(out, '"')
 	plain := 0
 	for i := 0; i < len(raw); {
+		if i+8 <= len(raw) && isPlainASCII(binary.LittleEndian.Uint64(raw[i:])) {
+			i += 8
+			continue
+		}
 		c := raw[i]
 		if c >= utf8.RuneSelf {
 			r, size := utf8.DecodeRune(raw[i:])
@@ -167,6 +171,13 @@ func appendString(out, raw []byte) []byte {
 	}
 	out = append(out, raw[plain:]...)
 	return append(out, '"')
+}
+
+// isPlainASCII reports whether JSON has eight bytes as they are. The highest bit of a byte shows that it is not ASCII, or
+// that a subtraction has borrowed from it: for a control character, a quote or a backslash.
+func isPlainASCII(word uint64) bool {
+	const ones, highest = 0x01010101_01010101, 0x80808080_80808080
+	return (word|(word-ones*' ')|((word^ones*'"')-ones)|((word^ones*'\\')-ones))&highest == 0
 }
 
 func appendEscaped(out []byte, c byte) []byte {

@@ -43,9 +43,10 @@ type Source interface {
 	// Check compares a layer's definition with the live source. It returns an error if the source cannot be read.
 	Check(ctx context.Context, layer *model.Layer) ([]geo.Finding, error)
 
-	// Query calls emit for each feature of the page, as one GeoJSON Feature object with the declared properties. The features
-	// come in the query's order, or else in a stable one. The bytes are valid only during the call. If emit returns an error,
-	// the query ends and returns it. The use of memory does not grow with the limit.
+	// Query calls emit for each feature of the page, as one GeoJSON Feature object with the declared properties, as far as the
+	// query asks for them and for the geometry. The features come in the query's order, or else in a stable one. The bytes are
+	// valid only during the call. If emit returns an error, the query ends and returns it. The use of memory does not grow
+	// with the limit.
 	//
 	// A feature without a geometry is in every box, and one without a value is in every interval (OGC 17-069r4,
 	// /req/core/fc-bbox-response C and /req/core/fc-time-response C). A feature whose geometry cannot be shown is emitted

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
@@ -72,6 +73,28 @@ func (p *mapping) read(c *column, declared model.Property, layer *model.Layer) {
 		column: c, name: declared.Name, declared: declared.Type, key: append(key, ':'),
 		keepsLocal: layer.ExplicitTimes && declared.Type == "datetime" && declared.TimeZone == "",
 	})
+}
+
+// narrow drops the columns that a query neither shows, nor filters or sorts by.
+func (p *mapping) narrow(q geo.Query) {
+	if q.Columns == nil {
+		return
+	}
+	needed := q.Where.Properties()
+	for _, by := range q.Sort {
+		needed = append(needed, by.Property)
+	}
+	var shown, others []property
+	for i, one := range p.properties {
+		switch {
+		case i < len(p.shown) && q.Columns[one.name]:
+			shown = append(shown, one)
+		case slices.Contains(needed, one.name):
+			others = append(others, one)
+		}
+	}
+	p.shown = shown
+	p.properties = slices.Concat(shown, others)
 }
 
 func (p *mapping) property(name string) (int, bool) {

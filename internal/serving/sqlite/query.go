@@ -32,6 +32,7 @@ func (p *mapping) selectRows(terms ...term) string {
 func (s *source) Query(ctx context.Context, layer *model.Layer, q geo.Query, emit func([]byte) error) (geo.Page, error) {
 	var page geo.Page
 	err := s.withMapping(ctx, layer, func(f *file, p *mapping) (err error) {
+		p.narrow(q)
 		c, err := p.conditions(ctx, q)
 		if err != nil {
 			return err
@@ -150,6 +151,9 @@ func (r *reader) matches(row []any) bool {
 
 // write emits a row as a feature. If its geometry cannot be shown, the feature has none.
 func (r *reader) write(row []any) error {
+	if r.query.SkipGeometry {
+		row[1] = nil
+	}
 	var problem error
 	r.buffer, problem = r.mapping.append(r.buffer[:0], row, r.options, r.note)
 	if problem != nil {

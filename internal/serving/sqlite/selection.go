@@ -42,7 +42,7 @@ func (c *conditions) selected(ctx context.Context, p *mapping, filter *cql.Filte
 	}
 	if !exact {
 		ended := func() bool { return ctx.Err() != nil }
-		c.rows = append(c.rows, func(row []any) bool { return converted.Holds(&feature{p, row, to, ended}) })
+		c.rows = append(c.rows, func(row []any) bool { return converted.Holds(&feature{mapping: p, row: row, to: to, ended: ended}) })
 	}
 	return nil
 }
@@ -156,6 +156,10 @@ type feature struct {
 	row     []any
 	to      *converter  // into the system of the filter's areas; nil if the table uses it already
 	ended   func() bool // whether the request has ended; asked while areas are compared
+
+	// The geometry is decoded once, for all areas of the filter.
+	decoded, readable bool
+	shape             orb.Geometry // in the CRS of the areas; nil if it is empty
 }
 
 // Value implements cql.Feature.
@@ -169,29 +173,32 @@ func (f *feature) Value(name string) any {
 
 // HasGeometry implements cql.Feature. A geometry that cannot be read counts as missing, because features show none then.
 func (f *feature) HasGeometry() bool {
-	geometry, err := stored.GeometryIn(f.mapping.table.srid, f.row[1])
-	if err != nil {
-		return false
-	}
-	_, err = wkb.Decode(geometry.WKB)
-	return err == nil
+	f.decode()
+	return f.readable
 }
 
 // Meets implements cql.Feature.
-func (f *feature) Meets(area orb.Geometry, box orb.Bound) bool {
+func (f *feature) Meets(area *planar.Area) bool {
+	f.decode()
+	return area.Meets(f.shape, f.ended)
+}
+
+func (f *feature) decode() {
+	if f.decoded {
+		return
+	}
+	f.decoded = true
 	geometry, err := stored.GeometryIn(f.mapping.table.srid, f.row[1])
-	if err != nil || geometry.Empty {
-		return false
+	if err != nil {
+		return
 	}
-	if geometry.Bounded && f.to == nil && !geometry.Envelope.Intersects(box) {
-		return false
-	}
-	decoded, err := wkb.Decode(geometry.WKB)
-	if err != nil || decoded == nil {
-		return false
+	shape, err := wkb.Decode(geometry.WKB)
+	f.readable = err == nil
+	if !f.readable || shape == nil || geometry.Empty {
+		return
 	}
 	if f.to != nil {
-		decoded = f.to.convert(f.row[1], decoded)
+		shape = f.to.convert(f.row[1], shape)
 	}
-	return planar.Meet(decoded, area, f.ended)
+	f.shape = shape
 }

@@ -116,7 +116,7 @@ func unquote(rest string) (text string, length int, closed bool) {
 }
 
 func isWordPart(c rune) bool {
-	return c == '_' || c == ':' || unicode.IsLetter(c) || unicode.IsDigit(c) || unicode.IsMark(c)
+	return c == '_' || c == ':' || unicode.IsDigit(c) || unicode.IsLetter(c) || (c > unicode.MaxASCII && unicode.IsMark(c))
 }
 
 func isNumberStart(rest string) bool { return rest[0] == '.' || ('0' <= rest[0] && rest[0] <= '9') }
@@ -139,7 +139,7 @@ func isNumber(text string) bool {
 	text = strings.TrimLeft(text, "+-")
 	mantissa, exponent, scientific := strings.Cut(strings.ToLower(text), "e")
 	whole, fraction, _ := strings.Cut(mantissa, ".")
-	digits := func(text string) bool { return strings.Trim(text, "0123456789") == "" }
+	digits := func(text string) bool { return !strings.ContainsFunc(text, func(c rune) bool { return c < '0' || c > '9' }) }
 	if scientific {
 		exponent = strings.TrimPrefix(strings.TrimPrefix(exponent, "+"), "-")
 		if exponent == "" {

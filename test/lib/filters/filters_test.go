@@ -107,6 +107,7 @@ func TestFiltersEndWithTheirRequest(t *testing.T) {
 	for i := range 50_000 {
 		coast = append(coast, fmt.Sprintf("%v %v", 5+float64(i)/1e6, 5+float64(i%2)/1e6))
 	}
+	coast = append(coast, "10 20") // so that the coast's box, which reaches the zigzag, does not decide
 	for i := range 2000 {
 		zigzag = append(zigzag, []string{"0 0", "10 9"}[i%2])
 	}
@@ -210,5 +211,33 @@ func TestEverySourceHasANarrowExtentInThePacific(t *testing.T) {
 	worldwide := append(filters.Fiji(), filters.Row{ID: 4, Shape: "LINESTRING(-100 0,100 0)"})
 	for name, source := range filters.Sources(t, worldwide) {
 		filters.CheckExtent(t, name, source, filters.Layer(), -180, 180)
+	}
+}
+
+// Reading a geometry allocates, so the allocations tell how many parcels a filter reads.
+func TestPolygonFilterReadsOnlyParcelsOnItsEdge(t *testing.T) {
+	const side = 100
+	var rows []filters.Row
+	for i := range side * side {
+		x, y := float64(i%side)/10, float64(i/side)/10
+		shape := fmt.Sprintf("POLYGON((%[1]v %[2]v,%[3]v %[2]v,%[3]v %[4]v,%[1]v %[2]v))", x+0.02, y+0.02, x+0.08, y+0.08)
+		rows = append(rows, filters.Row{ID: i + 1, Shape: shape})
+	}
+	source := filters.Written(t, "places.geojson", filters.GeoJSON(t, rows))
+	defer source.Close()
+	// The diagonal passes through the parcels whose column and row add up to 99.
+	const triangle, below = "S_INTERSECTS(geom,POLYGON((0 0,%v 0,0 %[1]v,0 0)))", side * (side + 1) / 2
+	for prefix, want := range map[string]int{"": below, "NOT ": side*side - below} {
+		run := 0.0
+		allocations := testing.AllocsPerRun(1, func() {
+			run++ // an index remembers the count of an equal filter
+			q := geo.Query{Limit: 1, Where: filters.Parsed(t, prefix+fmt.Sprintf(triangle, 10+run/1000))}
+			if page, err := source.Query(t.Context(), filters.Layer(), q, func([]byte) error { return nil }); err != nil || page.Matched != want {
+				t.Errorf("%s%s: %d match, want %d: %v", prefix, triangle, page.Matched, want, err)
+			}
+		})
+		if allocations > 20*side {
+			t.Errorf("%s%s: %v allocations for %d parcels on the edge", prefix, triangle, allocations, side)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -12,11 +13,10 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/paulmach/orb"
-
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/geo/instant"
+	"github.com/honua-io/honua-gitops/internal/geo/planar"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/test/lib/tiles"
@@ -25,6 +25,7 @@ import (
 // shown is a feature as clients get it.
 type shown struct {
 	ID         json.RawMessage
+	Geometry   json.RawMessage
 	Properties map[string]any
 	text       []byte
 }
@@ -36,7 +37,10 @@ func (s shown) Value(name string) any { return s.Properties[name] }
 func (shown) HasGeometry() bool { return true }
 
 // Meets implements cql.Feature.
-func (shown) Meets(orb.Geometry, orb.Bound) bool { return false }
+func (shown) Meets(*planar.Area) bool { return false }
+
+// String returns the feature as JSON.
+func (s shown) String() string { return string(s.text) }
 
 func (s shown) id() string {
 	var text string
@@ -49,8 +53,13 @@ func (s shown) id() string {
 // page returns the features that a filter selects.
 func page(t *testing.T, source registry.Source, layer *model.Layer, where *cql.Filter) (geo.Page, []shown) {
 	t.Helper()
+	return pageOf(t, source, layer, geo.Query{Limit: 1000, Where: where})
+}
+
+func pageOf(t *testing.T, source registry.Source, layer *model.Layer, q geo.Query) (geo.Page, []shown) {
+	t.Helper()
 	var all []shown
-	got, err := source.Query(t.Context(), layer, geo.Query{Limit: 1000, Where: where}, func(feature []byte) error {
+	got, err := source.Query(t.Context(), layer, q, func(feature []byte) error {
 		one := shown{text: bytes.Clone(feature)}
 		decoder := json.NewDecoder(bytes.NewReader(feature))
 		decoder.UseNumber()
@@ -136,6 +145,7 @@ func CheckShown(t *testing.T, name string, source registry.Source, layer *model.
 				checkOne(t, name+": "+text, source, selector, layer, where, all)
 			}
 		}
+		checkColumns(t, name, source, layer, description.Properties, p)
 		for _, value := range []any{nil, all[0].Properties[p.Name]} {
 			for _, text := range conditions(p, value)[:2] {
 				checkUnlisted(t, name+": unlisted: "+text, source, layer, description.Properties, p, text)
@@ -161,6 +171,34 @@ func checkOne(t *testing.T, name string, source registry.Source, selector regist
 			t.Errorf("%s: %v", name, err)
 		} else if got := err == nil; got != want || (got && !bytes.Equal(single, one.text)) {
 			t.Errorf("%s: at its own address: %v, not %v: %s, not %s", name, got, want, single, one.text)
+		}
+	}
+}
+
+// checkColumns checks that a query for some columns, with or without geometries, returns the same features with only those,
+// also if it filters and sorts by another column.
+func checkColumns(t *testing.T, name string, source registry.Source, layer *model.Layer, columns []model.Property, used model.Property) {
+	t.Helper()
+	others := map[string]bool{}
+	for _, p := range columns {
+		others[p.Name] = p.Name != used.Name
+	}
+	present := &cql.Filter{Root: &cql.Presence{Property: used.Name, Not: true}, EPSG: geo.WGS84}
+	for _, q := range []geo.Query{{Limit: 1000}, {Limit: 3, Where: present, Sort: []geo.Sort{{Property: used.Name, Descending: true}}}} {
+		wantPage, want := pageOf(t, source, layer, q)
+		for _, q.Columns = range []map[string]bool{{}, {used.Name: true}, others} {
+			q.SkipGeometry = q.Columns[used.Name]
+			hasSelected := func(got, whole shown) bool {
+				if q.SkipGeometry {
+					whole.Geometry = []byte("null")
+				}
+				selected := maps.Clone(whole.Properties)
+				maps.DeleteFunc(selected, func(name string, _ any) bool { return !q.Columns[name] })
+				return got.id() == whole.id() && bytes.Equal(got.Geometry, whole.Geometry) && maps.EqualFunc(got.Properties, selected, reflect.DeepEqual)
+			}
+			if gotPage, got := pageOf(t, source, layer, q); !slices.EqualFunc(got, want, hasSelected) || !reflect.DeepEqual(gotPage, wantPage) {
+				t.Errorf("%s: %+v returns %+v with %s, not a part of %+v with %s", name, q, gotPage, got, wantPage, want)
+			}
 		}
 	}
 }

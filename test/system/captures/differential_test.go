@@ -86,6 +86,7 @@ func questions(layer string) []string {
 		"/items?limit=100", "/items?limit=3&offset=2", "/items?limit=100&bbox=8.25,46,8.55,48", "/items?small=2", "/items?properties=name",
 		"/items?limit=100&sortby=-small,name", "/items?crs=" + epsg + "3857", "/items?crs=" + epsg + "25832", "/items/2", "/items/key-2", "/items/99",
 		"/items?unknown=1", "/items?f=html", "/items?f=csv&limit=100", "?f=html",
+		"/items?limit=100&properties=name&sortby=-small&skipGeometry=true", "/items?f=csv&limit=100&properties=name&skipGeometry=true",
 	}
 	filters := []string{"small > 2 AND name LIKE 'place%'", "name IS NULL", "small IN (1, 3)", "S_INTERSECTS(geometry, BBOX(8.25, 46, 8.55, 48))"}
 	if layer == "types" {

@@ -128,7 +128,10 @@ func (b *Buffer) WriteTo(w io.Writer) (n int64, err error) {
 	if b.file == nil {
 		return n, nil
 	}
-	rest, err := io.Copy(w, io.NewSectionReader(b.file, 0, b.onDisk))
+	if _, err := b.file.Seek(0, io.SeekStart); err != nil {
+		return n, err
+	}
+	rest, err := io.CopyN(w, b.file, b.onDisk) // unlike a section of the file, this lets a connection use sendfile
 	return n + rest, err
 }
 
