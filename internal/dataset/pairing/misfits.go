@@ -42,7 +42,7 @@ func (r *Result) changedForms(t *tally) Evidence {
 	if len(features)+len(affected) == 0 {
 		return Evidence{}
 	}
-	surveys := m.surveyForms()
+	surveys := m.surveyForms(m.columnsWithNewValues(features))
 	broken := make([]int, len(m.columns))
 	tooLarge := make([]int, len(m.columns))
 	for _, j := range features {
@@ -88,14 +88,29 @@ func (m *matcher) formClauses(surveys []formSurvey, broken, tooLarge []int) (cla
 	return clauses
 }
 
-// surveyForms describes each column of the old features.
-func (m *matcher) surveyForms() []formSurvey {
+// columnsWithNewValues reports for each column whether one of some new features has a value that it did not have before.
+func (m *matcher) columnsWithNewValues(features []int32) []bool {
+	isNew := make([]bool, len(m.columns))
+	for _, j := range features {
+		i := m.next.partner[j]
+		for column, value := range m.next.knownValues(j) {
+			isNew[column] = isNew[column] || i == none || !bytes.Equal(value, m.old.values(i).values[column])
+		}
+	}
+	return isNew
+}
+
+// surveyForms describes the wanted columns of the old features. The others have no usual form.
+func (m *matcher) surveyForms(wanted []bool) []formSurvey {
 	surveys := make([]formSurvey, len(m.columns))
 	for column := range surveys {
 		surveys[column].counts = map[form]int{}
 	}
 	for i := range int32(len(m.old.Rows)) {
 		for column, value := range m.old.knownValues(i) {
+			if !wanted[column] {
+				continue
+			}
 			s := &surveys[column]
 			s.total++
 			if found, magnitude := formOf(value); found != (form{}) {

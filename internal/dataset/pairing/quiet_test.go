@@ -102,3 +102,28 @@ func TestRoundingLostZerosAndPhoneColumnsAreToldApart(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestFormsAreSurveyedOnlyInColumnsWithNewValues(t *testing.T) {
+	side := func(rows ...string) Side {
+		s := Side{Columns: []model.Property{{Name: "a"}, {Name: "b"}, {Name: "c"}}, HasIDs: true}
+		features := &table{}
+		for row, properties := range rows {
+			features.rows = append(features.rows, [3][]byte{encode(10 * row), encode(map[string]any{"type": "Point", "coordinates": []int{row, 1}}), []byte(properties)})
+			s.Rows = append(s.Rows, int32(row))
+		}
+		s.Table = features
+		return s
+	}
+	result, err := Compare(t.Context(), side(`{"a":1,"b":2,"c":3}`), side(`{"a":1,"b":"two","c":3}`, `{"c":4}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := result.matcher
+	var totals []int
+	for _, survey := range m.surveyForms(m.columnsWithNewValues([]int32{0, 1})) {
+		totals = append(totals, survey.total)
+	}
+	if !slices.Equal(totals, []int{0, 1, 1}) {
+		t.Errorf("surveyed values by column: %v", totals)
+	}
+}

@@ -130,7 +130,9 @@ func (s *shape) empty() bool { return len(s.parts) == 0 }
 func (s *shape) bound() orb.Bound {
 	b := s.positions[0].point().Bound()
 	for _, p := range s.positions[1:] {
-		b = b.Extend(p.point())
+		if p[0] < b.Min[0] || p[0] > b.Max[0] || p[1] < b.Min[1] || p[1] > b.Max[1] { // most need no call
+			b = b.Extend(p.point())
+		}
 	}
 	return b
 }

@@ -52,7 +52,7 @@ func (s *side) read(ctx context.Context, o layeredit.Options) {
 		s.err = errors.New(cmp.Or(s.advice, s.unknownFormatAdvice()))
 		return
 	}
-	s.source, s.err = layeredit.SourceOf(sourceType, o.FileOptions)
+	s.source, s.err = s.workspace.sourceOf(sourceType, o.FileOptions)
 	if s.err != nil {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
@@ -39,6 +40,9 @@ type workspace struct {
 	archives shapefile.Archives
 	outlines map[string]*jsonfile.Outline
 
+	// sources has the results of sourceOf.
+	sources map[sourceKey]model.DataSource
+
 	seed maphash.Seed
 	// remainders holds the content that each import skipped, such as notes above a CSV header. It is keyed by
 	// dataset.Spec.Key.
@@ -49,7 +53,7 @@ func newWorkspace(seed maphash.Seed) (*workspace, error) {
 	dir, err := os.MkdirTemp("", "honua-diff-")
 	return &workspace{
 		dir: dir, paths: map[string]string{}, outlines: map[string]*jsonfile.Outline{},
-		seed: seed, remainders: map[string]*remainder.Set{},
+		sources: map[sourceKey]model.DataSource{}, seed: seed, remainders: map[string]*remainder.Set{},
 	}, err
 }
 
@@ -79,6 +83,24 @@ func (w *workspace) newCache(size int64) *dataset.Cache {
 		config.Directory = filepath.Join(w.dir, "index")
 	}
 	return dataset.NewCache(config)
+}
+
+type sourceKey struct {
+	sourceType string
+	options    model.FileOptions
+}
+
+// sourceOf caches layeredit.SourceOf, which takes longer than the import of a small file.
+func (w *workspace) sourceOf(sourceType string, options model.FileOptions) (model.DataSource, error) {
+	key := sourceKey{sourceType, options}
+	if source, known := w.sources[key]; known {
+		return source, nil
+	}
+	source, err := layeredit.SourceOf(sourceType, options)
+	if err == nil {
+		w.sources[key] = source
+	}
+	return source, err
 }
 
 func (w *workspace) readRecords(ctx context.Context, in reader.Input, out reader.Sink) error {

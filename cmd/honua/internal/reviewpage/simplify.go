@@ -4,7 +4,10 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	jsonv2 "encoding/json/v2"
+	"errors"
 	"fmt"
+	"io"
 
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/simplify"
@@ -41,6 +44,9 @@ func simplified(ctx context.Context, geometry []byte, limit int) []byte {
 		}
 		if shape == nil {
 			break
+		}
+		if exceeds(shape, limit) {
+			continue
 		}
 		if text := encode(shape); len(text) <= limit {
 			return text
@@ -87,6 +93,23 @@ func thinMembers[Member orb.Geometry](members []Member, degrees float64) (found 
 		found = found || isLong
 	}
 	return found
+}
+
+// exceeds reports whether the coordinates of a shape alone take more than limit bytes. It encodes no more than that, because
+// a huge shape is asked many times.
+func exceeds(shape orb.Geometry, limit int) bool {
+	return errors.Is(jsonv2.MarshalWrite(&countingWriter{left: limit}, shape), io.ErrShortWrite)
+}
+
+// countingWriter discards some bytes, and then fails.
+type countingWriter struct{ left int }
+
+func (w *countingWriter) Write(p []byte) (int, error) {
+	w.left -= len(p)
+	if w.left < 0 {
+		return 0, io.ErrShortWrite
+	}
+	return len(p), nil
 }
 
 func encode(shape orb.Geometry) []byte {

@@ -1,6 +1,7 @@
 package reviewpage
 
 import (
+	"math"
 	"testing"
 
 	"github.com/paulmach/orb"
@@ -22,5 +23,16 @@ func TestLongStaircaseKeepsItsCorners(t *testing.T) {
 	got, err := geojson.Parse(text)
 	if err != nil || len(text) > 2000 || got.GeoJSONType() != "MultiPolygon" || got.Bound() != polygon.Bound() {
 		t.Errorf("got %s: %v", text, err)
+	}
+}
+
+func TestExceedsEncodesOnlyUpToItsLimit(t *testing.T) {
+	line := make(orb.LineString, 100_000) // six bytes for each position
+	if size := 6*len(line) + 1; exceeds(line, size) || !exceeds(line, size-1) {
+		t.Errorf("the coordinates do not take %d bytes", size)
+	}
+	line[len(line)/2][0] = math.NaN() // encoding this fails with another error
+	if !exceeds(line, 10_000) {
+		t.Error("the whole line was encoded")
 	}
 }
