@@ -120,7 +120,8 @@ func (r *Result) MovementOf(ctx context.Context, d Difference) *Movement {
 	}
 	movement := measure(m.old.geometry(i), m.next.geometry(j))
 	if movement != nil && movement.Reshaped {
-		switch change := r.GeometryChangeOf(ctx, d); change.Kind {
+		change := r.GeometryChangeOf(ctx, d)
+		switch change.Kind {
 		case Reshape:
 			movement.Outline = change.Size
 		case HeightChange:

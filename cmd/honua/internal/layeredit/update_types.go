@@ -70,7 +70,8 @@ func (e *Editor) findMisfits(ctx context.Context, source model.DataSource, layer
 		return nil, nil
 	case 1:
 		tried, err := e.inspect(ctx, source, layer)
-		if errors.Is(err, dataset.ErrInvalid) || tried.refusal() != nil {
+		isRefused := errors.Is(err, dataset.ErrInvalid) || tried.refusal() != nil
+		if isRefused {
 			return model.PropertyNames(columns), nil
 		}
 		return nil, err
