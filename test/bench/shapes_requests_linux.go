@@ -99,7 +99,8 @@ func (r *shapeRun) timeRequests(ctx context.Context) error {
 	columns, srid := []string{"name", "text"}, 4326
 	if r.hasPeers() {
 		var err error
-		if columns, err = r.columnNames(ctx); err != nil {
+		columns, err = r.columnNames(ctx)
+		if err != nil {
 			return err
 		}
 		if err := r.admin.QueryRow(ctx, "SELECT ST_SRID(geometry) FROM "+shapeTable).Scan(&srid); err != nil {

@@ -132,7 +132,9 @@ func StringTest(node Node) (property string, test func(value []byte) bool) {
 }
 
 // withoutCopy returns bytes as a string, which must not outlive them. Copying a long text takes longer than searching it.
-func withoutCopy(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }
+func withoutCopy(text []byte) string {
+	return unsafe.String(unsafe.SliceData(text), len(text)) //nolint:gosec // Pattern.matches only reads it
+}
 
 // moment is a time in microseconds since 1970, which is the precision of databases.
 type moment int64

@@ -31,7 +31,8 @@ func TestWithMemberLeavesAnEqualValueAlone(t *testing.T) {
 
 func randomValue(r *rand.Rand, depth int) any {
 	list := make([]any, r.IntN(4))
-	switch kind := r.IntN(6); {
+	kind := r.IntN(6)
+	switch {
 	case kind == 0:
 		return strings.Repeat("x", r.IntN(40)) + []string{"", `"`, `\`, "]", "{[", `\"}`}[r.IntN(6)]
 	case kind == 1 || depth == 0:

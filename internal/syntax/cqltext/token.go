@@ -139,7 +139,8 @@ func isNumber(text string) bool {
 	text = strings.TrimLeft(text, "+-")
 	mantissa, exponent, scientific := strings.Cut(strings.ToLower(text), "e")
 	whole, fraction, _ := strings.Cut(mantissa, ".")
-	digits := func(text string) bool { return !strings.ContainsFunc(text, func(c rune) bool { return c < '0' || c > '9' }) }
+	isOther := func(c rune) bool { return c < '0' || c > '9' }
+	digits := func(text string) bool { return !strings.ContainsFunc(text, isOther) }
 	if scientific {
 		exponent = strings.TrimPrefix(strings.TrimPrefix(exponent, "+"), "-")
 		if exponent == "" {

@@ -227,17 +227,17 @@ func TestPolygonFilterReadsOnlyParcelsOnItsEdge(t *testing.T) {
 	defer source.Close()
 	// The diagonal passes through the parcels whose column and row add up to 99.
 	const triangle, below = "S_INTERSECTS(geom,POLYGON((0 0,%v 0,0 %[1]v,0 0)))", side * (side + 1) / 2
-	for prefix, want := range map[string]int{"": below, "NOT ": side*side - below} {
+	for prefix, want := range map[string]int{"": below, "NOT": side*side - below} {
 		run := 0.0
 		allocations := testing.AllocsPerRun(1, func() {
 			run++ // an index remembers the count of an equal filter
-			q := geo.Query{Limit: 1, Where: filters.Parsed(t, prefix+fmt.Sprintf(triangle, 10+run/1000))}
+			q := geo.Query{Limit: 1, Where: filters.Parsed(t, prefix+" "+fmt.Sprintf(triangle, 10+run/1000))}
 			if page, err := source.Query(t.Context(), filters.Layer(), q, func([]byte) error { return nil }); err != nil || page.Matched != want {
-				t.Errorf("%s%s: %d match, want %d: %v", prefix, triangle, page.Matched, want, err)
+				t.Errorf("%s %s: %d match, want %d: %v", prefix, triangle, page.Matched, want, err)
 			}
 		})
 		if allocations > 20*side {
-			t.Errorf("%s%s: %v allocations for %d parcels on the edge", prefix, triangle, allocations, side)
+			t.Errorf("%s %s: %v allocations for %d parcels on the edge", prefix, triangle, allocations, side)
 		}
 	}
 }
