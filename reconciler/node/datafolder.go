@@ -19,8 +19,11 @@ import (
 //
 // Other files are not compared: nobody is served from them, and the folder may have any number of them.
 func (n *Node) layerFiles(ctx context.Context, environment string) map[string]string {
+	if n.config.LayerDirectory == "" {
+		return nil
+	}
 	current, release, ok := n.config.Registry.Current(environment)
-	if !ok || n.config.LayerDirectory == "" {
+	if !ok {
 		return nil
 	}
 	defer release()
