@@ -276,3 +276,30 @@ func TestRecoveryListsWhatOnlyLostNodesHave(t *testing.T) {
 		}
 	})
 }
+
+// I14. The leader is lost when it can reach only the voter that it removes. Raft lets that voter neither campaign with the
+// new configuration, nor vote for the shorter logs of the others, which need its vote by the old one.
+func TestLeaderLostDuringARemovalIsReplaced(t *testing.T) {
+	for name, change := range map[string]func(*raft.Raft, raft.ServerID, uint64, time.Duration) raft.IndexFuture{
+		"removal": (*raft.Raft).RemoveServer, "demotion": (*raft.Raft).DemoteVoter,
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(l *lab) {
+				l.three()
+				leaving := l.machine("d", func(c *Config) { c.BootstrapExpect = 0 }).start()
+				l.eventually(time.Minute, "there are four voters", func() bool { return leaving.suffrage("d") == "voter" })
+				leader := l.awaitLeader()
+				leader.mustPropose("the promotion is committed")
+				for _, m := range l.followers() {
+					if m != leaving {
+						l.net.Cut(leader.ip, m.ip)
+					}
+				}
+				change(leader.node.group.Raft(), "d", 0, time.Second)
+				time.Sleep(100 * time.Millisecond)
+				leader.kill()
+				l.awaitLeader().mustPropose("after the loss")
+			})
+		})
+	}
+}

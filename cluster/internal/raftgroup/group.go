@@ -106,6 +106,15 @@ func (g *Group) IsMember(id raft.ServerID) bool {
 	return ok
 }
 
+// CommitIndex returns the index of the newest entry that this node knows to be committed.
+func (g *Group) CommitIndex() uint64 {
+	r := g.raft.Load()
+	if r == nil {
+		return 0
+	}
+	return r.CommitIndex()
+}
+
 // HasOtherVoters reports whether another voter could lead.
 func (g *Group) HasOtherVoters() bool {
 	return slices.ContainsFunc(g.Voters(), func(id string) bool { return id != g.cfg.Self })

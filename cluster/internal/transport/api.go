@@ -49,6 +49,8 @@ type Hooks struct {
 	Address func(raft.ServerID) (raft.ServerAddress, error)
 	// IsMember reports whether a server is in the configuration.
 	IsMember func(raft.ServerID) bool
+	// CommitIndex returns the index of the newest entry that this node knows to be committed.
+	CommitIndex func() uint64
 	// BusyResponse returns the response to a heartbeat while raft waits for the disk, or nil.
 	BusyResponse func(term uint64) *raft.AppendEntriesResponse
 	// AwaitStored waits until the leader's own copy of the log is durable up to an index (I3).
