@@ -55,6 +55,10 @@ type machine struct {
 	wrapLog func(raft.LogStore) raft.LogStore
 	// editResponse, if set, may change the node's responses to its peers.
 	editResponse func(response any)
+	// startReconciler, if set, gives each process a control loop. reconciler is that of the newest process.
+	startReconciler func(*Node) (*reconciler, error)
+	reconciler      *reconciler
+	rank            rankRecord
 
 	cancel context.CancelFunc
 	server *grpc.Server
@@ -161,6 +165,14 @@ func (m *machine) tryStart() error {
 		cancel()
 		return errors.Join(err, node.Close())
 	}
+	stopReconciler := func() error { return nil }
+	if m.startReconciler != nil && m.cfg.Aside == "" {
+		m.reconciler, err = m.startReconciler(node)
+		if err != nil {
+			m.lab.t.Fatalf("%s: %v", m.cfg.NodeID, err)
+		}
+		stopReconciler = m.reconciler.stop
+	}
 	options := []grpc.ServerOption{
 		grpc.UnaryInterceptor(m.intercept),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
@@ -179,7 +191,7 @@ func (m *machine) tryStart() error {
 		err := node.Run(ctx)
 		server.Stop()
 		<-served
-		done <- err
+		done <- errors.Join(err, stopReconciler())
 	}()
 	return nil
 }
@@ -343,6 +355,13 @@ type taskLog struct {
 	running map[string]int
 	terms   []timelineTerm
 	overlap atomic.Bool
+}
+
+// forgetTerms allows the terms so far to be used again, as they are after disks were reverted.
+func (l *taskLog) forgetTerms() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.terms = nil
 }
 
 // timelineTerm identifies a term. After a recovery, the numbers of the lost nodes' terms can be used again.

@@ -99,8 +99,8 @@ func (c *clients) report(format string, args ...any) {
 	}
 }
 
-// work starts the clients. rest stops them and waits until their requests have ended.
-func (c *clients) work() {
+// work starts the clients, and further ones. rest stops them and waits until their requests have ended.
+func (c *clients) work(further ...func(context.Context)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.stop = cancel
 	for i := range writers {
@@ -108,6 +108,9 @@ func (c *clients) work() {
 	}
 	for i := range readers {
 		c.running.Go(func() { c.read(ctx, i) })
+	}
+	for _, client := range further {
+		c.running.Go(func() { client(ctx) })
 	}
 }
 

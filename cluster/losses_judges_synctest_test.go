@@ -68,6 +68,9 @@ func (r *lossRun) judge() {
 		r.judgeIndexes(m, p)
 		r.judgeMembers(m)
 		r.judgePromotion(m, p)
+		if r.profile.deploys {
+			m.noteRank()
+		}
 	}
 }
 

@@ -20,6 +20,9 @@ func (r *lossRun) newMachine(nodeID string) *machine {
 	}
 	m.snapshots = &snapshotFaults{}
 	m.cfg.EraseCopies = m.eraseCopy
+	if r.profile.deploys {
+		m.startReconciler = r.startReconciler
+	}
 	if r.profile.files && number%3 == 0 {
 		m.cfg.Outlives = true // in a test, Config.Exit cannot stop a node with real files
 		return m
@@ -48,6 +51,9 @@ func (r *lossRun) begin(m *machine) {
 	if err := r.launch(m); err != nil {
 		r.report("I14: %s does not start: %v", m, err)
 		return
+	}
+	if r.profile.deploys {
+		r.judgeRank(m)
 	}
 	r.adopt(m)
 }
@@ -93,6 +99,9 @@ func (r *lossRun) powerOff(ms ...*machine) {
 func (r *lossRun) die(m *machine) {
 	r.release(m)
 	m.snapshots.crashed.Store(true)
+	if m.reconciler != nil {
+		m.reconciler.files.dead.Store(true)
+	}
 	if m.disk != nil {
 		m.disk.crash()
 	}
@@ -190,6 +199,9 @@ func (r *lossRun) describe() string {
 		s, stats := m.node.Status(), m.node.Stats()
 		lines = append(lines, fmt.Sprintf("  %s: %s in term %d, leader %q, applied %d, log %d, members %v; %s",
 			m, s.State, s.Term, s.LeaderID, s.AppliedIndex, stats.LastLogIndex, s.Servers, s.WaitsFor))
+		if err := m.exit(); err != nil {
+			lines = append(lines, fmt.Sprintf("    it has exited: %v", err))
+		}
 		if places := m.node.RemovedData(); len(places) > 0 {
 			lines = append(lines, fmt.Sprintf("    it has removed data in %q", places))
 		}

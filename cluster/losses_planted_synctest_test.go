@@ -28,7 +28,7 @@ func TestLeaderLossesFindALyingDisk(t *testing.T) {
 					for _, m := range r.machines {
 						m.disk.lies = true
 					}
-					r.play(20)
+					r.play(20, r.playRound)
 					if r.broken != "" {
 						t.Log(r.broken)
 						found.Add(1)

@@ -97,6 +97,14 @@ func scenarios() []fault[machineFault] {
 	}
 }
 
+// revertedMajority is a scenario for the runs that deploy.
+func revertedMajority() fault[machineFault] {
+	return fault[machineFault]{"reverted majority", 8, (*lossRun).revertMajority}
+}
+
+// deployingRuns says that one of so many runs deploys. The control loops would slow down the others.
+const deployingRuns = 4
+
 // profile is what a seed chooses for a whole run. Some faults hide others, as a busy cluster soon replaces a lost snapshot,
 // so each run has only a part of them (swarm testing).
 type profile struct {
@@ -107,6 +115,8 @@ type profile struct {
 	// files gives every third machine a real raft.db, and outlives is Config.Outlives for the others.
 	files, outlives bool
 	encrypted       bool
+	// deploys gives each node the product's control loop, and adds a client that deploys and rolls back.
+	deploys bool
 
 	snapshotThreshold, trailingLogs uint64
 	snapshotInterval                time.Duration
@@ -134,6 +144,10 @@ func newProfile(runSeed uint64) profile {
 		nodeFaults:        someOf(random, nodeFaults()),
 		scenarios:         someOf(random, scenarios()),
 		changes:           someOf(random, changes()),
+	}
+	p.deploys = runSeed%deployingRuns == 1
+	if p.deploys {
+		p.scenarios = append(p.scenarios, revertedMajority())
 	}
 	if p.files {
 		p.nodeFaults = append(p.nodeFaults, fileFaults()...)
@@ -166,8 +180,8 @@ func pick[F any](r *lossRun, among []fault[F], probability float64) (play F) {
 }
 
 func (p profile) String() string {
-	return fmt.Sprintf("%d voters; lossy %t, late %t, files %t, outlives %t, encrypted %t; a snapshot after %d entries or %d bytes, %d trailing",
-		p.voters, p.lossy, p.late, p.files, p.outlives, p.encrypted, p.snapshotThreshold, p.snapshotBytes, p.trailingLogs)
+	return fmt.Sprintf("%d voters; lossy %t, late %t, files %t, outlives %t, encrypted %t, deploys %t; a snapshot after %d entries or %d bytes, %d trailing",
+		p.voters, p.lossy, p.late, p.files, p.outlives, p.encrypted, p.deploys, p.snapshotThreshold, p.snapshotBytes, p.trailingLogs)
 }
 
 func (p profile) clusterName() string { return fmt.Sprint("seed-", p.seed) }

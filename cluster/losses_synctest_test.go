@@ -22,21 +22,26 @@ var (
 	lossesFrom = flag.Uint64("losses-from", 1, "the first seed of TestLeaderLosses")
 )
 
-// lossesPerRun is the number of leaders that one cluster loses.
-const lossesPerRun = 25
+const (
+	// lossesPerRun is the number of leaders that one cluster loses.
+	lossesPerRun = 25
+	// bulkLosses is the number of losses from which some run is all but certain to lose a decision.
+	bulkLosses = 2000
+)
 
 // The PCG stream numbers of a seed's random generators. Later rounds count up from firstRoundStream, and the simulated
 // disks and clients use lower numbers.
 const (
+	deployerStream   = 998
 	profileStream    = 999
 	firstRoundStream = 1000
 )
 
 // Clusters lose one leader after the other, while their networks deliver late, their disks fail, and their members change.
 // Each seed chooses which faults are on: see losses_profile_synctest_test.go. The judges of losses_judges_synctest_test.go
-// check I3, I8, I9, I11, I14, I15 and I36. The seed decides on the faults, but not on the order in which goroutines run.
+// check I3, I8, I9, I11, I14, I15 and I36, and two more have files of their own: for lost decisions and for ranks. The seed decides on the faults, but not on the order in which goroutines run.
 func TestLeaderLosses(t *testing.T) {
-	var acknowledged, doubtful, lost, fast, installed atomic.Int64
+	var acknowledged, doubtful, lost, fast, installed, lostDecisions atomic.Int64
 	failFast := flag.Lookup("test.failfast").Value.String() == "true"
 	t.Run("runs", func(runs *testing.T) {
 		for i := range uint64((*losses + lossesPerRun - 1) / lossesPerRun) {
@@ -51,11 +56,12 @@ func TestLeaderLosses(t *testing.T) {
 				defer faults.watchForHang()()
 				runLab(t, func(l *lab) {
 					r := newLossRun(l, newProfile(runSeed), faults)
-					r.play(min(lossesPerRun, *losses-int(i)*lossesPerRun))
+					r.play(min(lossesPerRun, *losses-int(i)*lossesPerRun), r.playRound)
 					acknowledged.Add(int64(len(r.acknowledged)))
 					doubtful.Add(int64(r.doubtful))
 					lost.Add(int64(r.lost))
 					fast.Add(int64(r.fast))
+					lostDecisions.Add(int64(r.lostDecisions))
 					for _, m := range l.all {
 						installed.Add(int64(m.snapshots.installed.Load()))
 					}
@@ -65,9 +71,32 @@ func TestLeaderLosses(t *testing.T) {
 	})
 	t.Logf("leaders lost: %d, replaced by the fast path: %d, snapshots installed: %d, writes acknowledged: %d, with an attempt of unknown outcome: %d",
 		lost.Load(), fast.Load(), installed.Load(), acknowledged.Load(), doubtful.Load())
+	t.Logf("reverts that lost a decision: %d", lostDecisions.Load())
+	if lost.Load() >= bulkLosses && lostDecisions.Load() == 0 {
+		t.Error("no decision was lost, so the checks do not cover that")
+	}
 	if lost.Load() >= 2*lossesPerRun && (fast.Load() == 0 || installed.Load() == 0) {
 		t.Error("no failover took the fast path, or no snapshot was installed, so the checks do not cover that")
 	}
+}
+
+// The few seeds of an ordinary run of TestLeaderLosses may never lose a decision, so this cluster is reverted until it has.
+func TestLeaderLossesReportLostDecisions(t *testing.T) {
+	runSeed := seed.Get(t)
+	faults := newFaultLog(t)
+	bubble(t, func(l *lab) {
+		p := profile{seed: runSeed, voters: 3, deploys: true, snapshotThreshold: 40, trailingLogs: 10, snapshotInterval: time.Second}
+		r := newLossRun(l, p, faults)
+		r.play(20, func() {
+			if r.lostDecisions < 2 {
+				r.revertMajority(nil)
+				r.ready()
+			}
+		})
+		if r.lostDecisions == 0 {
+			t.Error("no decision was lost")
+		}
+	})
 }
 
 // logRepeatCommand logs the command that repeats a run. With -v, which shows the log of every run, it does so only after a
@@ -147,11 +176,14 @@ type lossRun struct {
 	// secret is a data file that the cluster has stored, and that a later round erases.
 	secret []byte
 	// background has the operators' calls and the judges' goroutines.
-	background sync.WaitGroup
+	background  sync.WaitGroup
+	lossReports lossReports
 
 	lost int
 	// fast counts the lost leaders whose successor took the fast path.
 	fast int
+	// lostDecisions counts the reverts that lost an activation.
+	lostDecisions int
 	// planted means that the run is expected to break a promise.
 	planted bool
 }
@@ -171,7 +203,7 @@ func newLossRun(l *lab, p profile, faults faultLog) *lossRun {
 	return r
 }
 
-func (r *lossRun) play(count int) {
+func (r *lossRun) play(count int, playRound func()) {
 	r.note("%s", r.profile)
 	for _, m := range r.machines {
 		r.begin(m)
@@ -180,7 +212,11 @@ func (r *lossRun) play(count int) {
 	for _, m := range r.machines {
 		m.cfg.BootstrapExpect = 0 // as the installer does, so that emptied nodes create no second cluster
 	}
-	r.work()
+	if r.profile.deploys {
+		r.work(r.deploy)
+	} else {
+		r.work()
+	}
 	for round := range uint64(count) {
 		if r.failed() {
 			break
@@ -189,7 +225,7 @@ func (r *lossRun) play(count int) {
 		// the faults of later rounds irreproducible.
 		r.random = rand.New(rand.NewPCG(r.seed, firstRoundStream+round))
 		r.note("--- round %d", round+1)
-		r.playRound()
+		playRound()
 	}
 	r.verify()
 	r.powerOff(r.running()...)

@@ -1,0 +1,101 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
+
+// This is the judge of I3's last sentence: no lost decision stays unreported, and nothing else is reported as one. It goes
+// by what the nodes have served and by the cluster's history, and never reads a journal.
+
+// activation identifies one across histories, because the lab never uses the id of a deployment twice.
+type activation struct {
+	index      uint64
+	deployment string
+}
+
+func (a activation) isIn(state *fsm.State) bool {
+	recorded := state.Activation(labEnvironment, a.index)
+	return recorded != nil && recorded.DeploymentID == a.deployment
+}
+
+// isReportedIn reports whether the audit log has the loss of an activation.
+func (a activation) isReportedIn(state *fsm.State) bool {
+	for record := range state.Audit(1) {
+		names := record.Object == a.deployment && strings.Contains(record.Reason, fmt.Sprintf("activation %d,", a.index))
+		if record.Action == "environment.decision_lost" && names {
+			return true
+		}
+	}
+	return false
+}
+
+// servedActivation returns what a machine's newest process serves, or served when it ended.
+func (m *machine) servedActivation() (served activation) {
+	for _, s := range m.reconciler.Serves() {
+		served = activation{s.ActivationIndex, s.DeploymentID}
+	}
+	return served
+}
+
+// lossReports collects the reports of the control loops while disks are reverted.
+type lossReports struct {
+	mu       sync.Mutex
+	expected bool
+	reported []activation
+}
+
+// expect begins or ends a time in which reports may be right, and returns those since the last call.
+func (l *lossReports) expect(expected bool) []activation {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	reported := l.reported
+	l.expected = expected
+	l.reported = nil
+	return reported
+}
+
+// judgeLossReport sees each report before it is proposed. No fault, repair or recovery justifies one, except reverted disks.
+func (r *lossRun) judgeLossReport(report *pb.ReportLostActivation) {
+	r.lossReports.mu.Lock()
+	defer r.lossReports.mu.Unlock()
+	if !r.lossReports.expected {
+		r.report("I3: no disk was reverted, but a node reports a lost decision: %v", report)
+	}
+	r.lossReports.reported = append(r.lossReports.reported, activation{report.GetActivationIndex(), report.GetDeploymentId()})
+}
+
+// judgeLostDecisions runs once all nodes have one history again. served is what they served while they had two.
+func (r *lossRun) judgeLostDecisions(served []activation) {
+	state := func() *fsm.State { return r.someLeader().node.Store().State() }
+	history := state()
+	lost := slices.DeleteFunc(served, func(a activation) bool { return a.index == 0 || a.isIn(history) })
+	r.note("the cluster has lost the activations %v", lost)
+	r.await(30*time.Second, fmt.Sprintf("I3: the lost activations %v are reported", lost), func() bool {
+		return !slices.ContainsFunc(lost, func(a activation) bool { return !a.isReportedIn(state()) })
+	})
+	r.sleep(3 * time.Second) // several nodes may report the same loss
+	for _, reported := range r.lossReports.expect(false) {
+		if reported.isIn(history) {
+			r.report("I3: activation %v is reported as lost, and the cluster has it", reported)
+		}
+	}
+	env := state().Environment(labEnvironment)
+	if env.DecisionLost() != (len(lost) > 0) {
+		r.report("I3: the lost activations are %v, and the environment's pause is %+v", lost, env.Pause)
+	}
+	for _, m := range r.machines {
+		if env.Active != nil && m.servedActivation() != (activation{env.Active.Index, env.Active.DeploymentID}) {
+			r.report("I3: %s serves %v, and does not follow the cluster to activation %d", m, m.servedActivation(), env.Active.Index)
+		}
+	}
+	if len(lost) > 0 {
+		r.lostDecisions++
+	}
+}
