@@ -129,6 +129,11 @@ func (c *core) unary(ctx context.Context, request any, info *grpc.UnaryServerInf
 		defer cancel()
 		admitted = bounded
 	}
+	if methods[info.FullMethod].acts && identityOf(admitted).revocable() { // this node may have missed a revocation
+		if _, err := c.read(admitted, pb.Consistency_CONSISTENCY_LINEARIZABLE); err != nil {
+			return nil, err
+		}
+	}
 	response, err = handle(admitted, request)
 	if connection.ReadOnly(info.FullMethod) && c.Store.State() != before {
 		if err := c.checkNotRevoked(admitted); err != nil {

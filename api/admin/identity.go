@@ -84,6 +84,9 @@ func (i Identity) authenticated() bool {
 	return i.Name != "" && i.Authentication != "" && i.Authentication != authenticationNone
 }
 
+// revocable reports whether the replicated state can revoke the caller's credentials: a stored token, or a session.
+func (i Identity) revocable() bool { return i.TokenID != "" || i.Authentication == "oidc" }
+
 // Authenticator identifies callers.
 type Authenticator interface {
 	// Identify reads the credentials of a call from its context. Its error is

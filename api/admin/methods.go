@@ -19,6 +19,8 @@ type access struct {
 	least Role
 	// everywhere means that the role is needed in all environments.
 	everywhere bool
+	// acts means that it has an effect which the leader does not authorise again.
+	acts bool
 }
 
 // accessFor returns who may call a method that submits a command: whoever has the role for the command in some environment.
@@ -55,13 +57,13 @@ var methods = map[string]access{
 
 	pb.ClusterService_GetStatus_FullMethodName:          {least: Viewer},
 	pb.ClusterService_ListMembers_FullMethodName:        {least: Viewer},
-	pb.ClusterService_AddServer_FullMethodName:          {least: Admin, everywhere: true},
+	pb.ClusterService_AddServer_FullMethodName:          {least: Admin, everywhere: true, acts: true},
 	pb.ClusterService_RemoveServer_FullMethodName:       {least: Admin, everywhere: true},
 	pb.ClusterService_SaveSnapshot_FullMethodName:       {least: Admin, everywhere: true},
 	pb.ClusterService_RestoreSnapshot_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_RestoreBackup{}}),
 	pb.ClusterService_TransferLeadership_FullMethodName: {least: Admin, everywhere: true},
 	pb.ClusterService_FinishUpgrade_FullMethodName:      {least: Admin, everywhere: true},
-	pb.ClusterService_ChangeGossipKey_FullMethodName:    {least: Admin, everywhere: true},
+	pb.ClusterService_ChangeGossipKey_FullMethodName:    {least: Admin, everywhere: true, acts: true},
 	pb.ClusterService_ListGossipKeys_FullMethodName:     {least: Admin, everywhere: true},
 
 	pb.CommitService_WaitForCommit_FullMethodName: {least: Viewer},
@@ -92,7 +94,7 @@ var methods = map[string]access{
 	pb.DebugService_CollectDebug_FullMethodName:     {least: Admin, everywhere: true},
 
 	pb.NotificationService_ListNotifications_FullMethodName: {least: Viewer},
-	pb.NotificationService_TestNotification_FullMethodName:  {least: Admin, everywhere: true},
+	pb.NotificationService_TestNotification_FullMethodName:  {least: Admin, everywhere: true, acts: true},
 	pb.NotificationService_RetryNotification_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_ChangeDelivery{}}),
 	pb.NotificationService_SkipNotification_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_ChangeDelivery{}}),
 

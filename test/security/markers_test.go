@@ -15,9 +15,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/metadata"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -66,9 +63,8 @@ func newCaller(name string, places []string, environments ...string) *caller {
 // a hidden column, passwords, and a commit that waits: blue's for approvals, green's for blue.
 type markedCluster struct {
 	*harness.Cluster
-	t    *testing.T
-	web  *http.Client
-	conn *grpc.ClientConn
+	t      *testing.T
+	client *nodeClient
 	// active and draft are deployments, by environment.
 	active, draft map[string]string
 	// head is the newest commit. In every environment, its deployment is still waiting for approvals or at a gate.
@@ -174,14 +170,7 @@ func startMarked(t *testing.T) *markedCluster {
 			return nil
 		})
 	}
-	m.web = &http.Client{Transport: &http.Transport{TLSClientConfig: m.TLS(harness.Credentials{}), MaxIdleConnsPerHost: 64}}
-	t.Cleanup(m.web.CloseIdleConnections)
-	var err error
-	m.conn, err = grpc.NewClient(m.Nodes[0].GRPC, grpc.WithTransportCredentials(credentials.NewTLS(m.TLS(harness.Credentials{}))))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { m.conn.Close() })
+	m.client = newNodeClient(t, m.Cluster, m.Nodes[0])
 	return m
 }
 
@@ -243,7 +232,7 @@ func (m *markedCluster) askAll(callers []*caller, templates []string, methods []
 			for _, method := range methods {
 				for _, request := range m.messagesFor(method) {
 					m.call(who, method, request)
-					m.send(who, fmt.Sprintf("POST /ui/api/%s/%s", method.Parent().Name(), method.Name()), protojson.Format(request))
+					m.send(who, consoleRequest(method), protojson.Format(request))
 				}
 			}
 		})
@@ -290,40 +279,22 @@ func (m *markedCluster) call(who *caller, method protoreflect.MethodDescriptor, 
 	}
 	ctx, cancel := context.WithTimeout(m.t.Context(), within)
 	defer cancel()
-	if who.token != "" {
-		ctx = metadata.AppendToOutgoingContext(ctx, "authorization", "Bearer "+who.token)
-	}
-	name := fmt.Sprintf("/%s/%s", method.Parent().FullName(), method.Name())
-	stream, err := m.conn.NewStream(ctx, &grpc.StreamDesc{ServerStreams: true}, name)
-	if err == nil {
-		err = stream.SendMsg(request)
-	}
-	for err == nil {
-		answer := dynamicpb.NewMessage(method.Output())
-		err = stream.RecvMsg(answer)
-		m.search(who, name, fmt.Sprint(answer, err))
-	}
+	text, _ := m.client.call(ctx, who.token, method, request)
+	m.search(who, string(method.FullName()), text)
 }
 
 func (m *markedCluster) send(who *caller, line, body string) {
 	ctx, cancel := context.WithTimeout(m.t.Context(), harness.DeployWithin)
 	defer cancel()
-	method, path, _ := strings.Cut(line, " ")
-	request, _ := http.NewRequestWithContext(ctx, method, "https://"+m.Nodes[0].HTTP+path, strings.NewReader(body))
-	if who.token != "" {
-		request.Header.Set("Authorization", "Bearer "+who.token)
-	}
-	response, err := m.web.Do(request)
+	response, err := m.client.send(ctx, who.token, line, body)
 	if err != nil {
 		m.t.Errorf("%s: %v", who.name, err)
 		return
 	}
-	defer response.Body.Close()
 	if strings.HasPrefix(response.Header.Get("Content-Type"), "text/event-stream") {
 		defer time.AfterFunc(watchFor, cancel).Stop()
 	}
-	content, _ := io.ReadAll(response.Body) // a watch ends with an error
-	answer := fmt.Sprint(response.Header, string(content))
+	answer := readResponse(response)
 	m.search(who, line, answer)
 	if !strings.Contains(response.Header.Get("Cache-Control"), "no-store") {
 		m.search(&caller{name: "a shared cache"}, line, answer)

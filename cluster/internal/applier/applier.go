@@ -65,6 +65,7 @@ func (a *Applier) ApplyBatch(logs []*raft.Log) []any {
 	for i, log := range logs {
 		switch log.Type {
 		case raft.LogCommand:
+			failpoint.HoldEntry(log.Index, func() { a.store.Replace(state) })
 			state, responses[i] = a.next(state, log)
 		case raft.LogConfiguration:
 			a.configurationIndex.Store(log.Index)

@@ -1,6 +1,6 @@
 // Package failpoint lets tests crash the process at named points, called windows, before and after each step that must
-// survive a crash. In a build with the tag chaos, a test can end the process exactly there. In all other builds Reach
-// does nothing, and the binary does not contain the names of the windows.
+// survive a crash. In a build with the tag chaos, a test can end the process exactly there, or hold the replay of the
+// log. In all other builds this package does nothing, and the binary does not contain the names of the windows.
 package failpoint
 
 // Window is a place in the code.

@@ -7,3 +7,6 @@ const Enabled = false
 
 // Reach does nothing.
 func Reach(Window) {}
+
+// HoldEntry does nothing.
+func HoldEntry(uint64, func()) {}

@@ -4,6 +4,7 @@ package failpoint
 
 import (
 	"os"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -37,5 +38,24 @@ func Reach(w Window) {
 	_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 	for { // the signal may take a moment, and nothing may happen until then
 		time.Sleep(time.Hour) //nolint:forbidigo // this process has ended
+	}
+}
+
+// HoldEntry keeps the node from applying a log entry while the file names that index or a lower one, as a slow replay
+// would. Before it waits, it calls publish, and writes the index to the file with ReachedSuffix.
+func HoldEntry(index uint64, publish func()) {
+	path := os.Getenv(FileVariable)
+	held := func() bool {
+		content, _ := os.ReadFile(path) // without a file, nothing is held
+		first, err := strconv.ParseUint(string(content), 10, 64)
+		return err == nil && index >= first
+	}
+	if !held() {
+		return
+	}
+	publish()
+	_ = os.WriteFile(path+ReachedSuffix, strconv.AppendUint(nil, index, 10), 0o600)
+	for held() {
+		time.Sleep(5 * time.Millisecond) //nolint:forbidigo // only the test ends the wait
 	}
 }
