@@ -108,6 +108,11 @@ func (srv *Server) Run(ctx context.Context) error {
 	err = errors.Join(err, receive(nodeDone))
 	err = errors.Join(err, srv.close(context.WithoutCancel(ctx)))
 	servers.Wait()
+	// A failing disk does not end a node, so it does not fail a stop either, whether the error or the signal comes first.
+	if ctx.Err() != nil && unwritten(err) && !errors.Is(err, cluster.ErrStalled) {
+		srv.logger.ErrorContext(ctx, "the disk has failed while this node stopped", "error", err)
+		return nil
+	}
 	return err
 }
 
