@@ -113,9 +113,9 @@ func age(d time.Duration) string {
 	const day = 24 * time.Hour
 	switch {
 	case d >= 2*day:
-		return english.Plural(int(d/day), "day", "days")
+		return english.Plural(int(d.Round(day)/day), "day", "days")
 	case d >= 2*time.Hour:
-		return english.Plural(int(d/time.Hour), "hour", "hours")
+		return english.Plural(int(d.Round(time.Hour)/time.Hour), "hour", "hours")
 	}
-	return english.Plural(int(max(d, 0)/time.Minute), "minute", "minutes")
+	return english.Plural(int(max(d, 0).Round(time.Minute)/time.Minute), "minute", "minutes")
 }

@@ -257,7 +257,7 @@ func saveCertificate(s *cli.Session, f tlsFlags, pair tlsfiles.Pair, name string
 	shown.Names = certificateNames(leaf)
 	return s.Print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s and %s\n  for %s\n  valid until %s (%d days)\n", shown.CertFile, shown.KeyFile,
-			strings.Join(shown.Names, ", "), shown.NotAfter.Format(time.RFC3339), int(shown.NotAfter.Sub(now)/day))
+			strings.Join(shown.Names, ", "), shown.NotAfter.Format(time.RFC3339), int(shown.NotAfter.Sub(now).Round(day)/day))
 		return err
 	})
 }
