@@ -116,7 +116,7 @@ func TestWhatBeginsByItselfIsShown(t *testing.T) {
 	stop := "honua deployment cancel " + faulty
 	for _, path := range []string{"deployments/" + faulty, "environments/production", "deployments/" + corrected} {
 		p.open(address(c.Nodes[0]) + "/ui/" + path)
-		p.shows("It starts automatically in 1 hour") // and almost another one
+		p.shows("It starts automatically in 2 hours") // or a few seconds less
 		p.shows(stop)
 	}
 	p.shows("Starts automatically before this one")

@@ -37,15 +37,14 @@ func TestOverviewDrawsThePipeline(t *testing.T) {
 	p.showsSteps(
 		"^Repository.*"+commit+" main",
 		"^staging.*Healthy.*"+commit,
-		"^Gate.*"+commit+".*In trial.*The trial ends in 23 hours",
+		"^Gate.*"+commit+".*In trial.*The trial ends in 1 day",
 		"^production.*Nothing is deployed.*"+commit+".*0 of 1 approvals",
 	)
 	p.await("a bar at its start", "document.querySelector('.gate progress').position === 0")
 	p.await("fifty environments", "document.querySelectorAll('.pipeline .card').length === 50")
-	const boxes = steps + ".slice(0, 4).map((e) => e.getBoundingClientRect())"
-	p.await("one row", boxes+".every((box, i, all) => !i || (box.left > all[i-1].right && box.top === all[0].top))")
+	p.await("one row", stageBoxes+".slice(0, 3)"+inOneRow)
 	p.do(chromedp.EmulateViewport(390, 800))
-	p.await("one column", boxes+".every((box, i, all) => box.width > 300 && (!i || box.top > all[i-1].bottom))")
+	p.await("one column", stageBoxes+".slice(0, 3)"+inOneColumn)
 	p.await("nothing wider than the screen", "document.documentElement.scrollWidth <= 390")
 
 	evaluate[any](p, "document.querySelector('main [type=search]').focus()")

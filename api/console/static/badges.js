@@ -8,7 +8,7 @@ import { inWords } from './text.js';
 const tones = {
   Healthy: 'good', Completed: 'good', Synced: 'good',
   Pending: 'wait', AwaitingApproval: 'wait', Applying: 'busy', Progressing: 'busy', Syncing: 'busy', OutOfSync: 'wait',
-  Degraded: 'warn', RolledBack: 'warn', High: 'warn', Medium: 'wait', Low: 'good',
+  Degraded: 'warn', RolledBack: 'warn', High: 'warn', Medium: 'wait',
   Failed: 'bad', Unhealthy: 'bad', Critical: 'bad',
 };
 
@@ -18,5 +18,8 @@ const tones = {
  */
 export const badge = (text, tone = tones[text] || 'none') => text && h('span.badge', { class: `tone-${tone}`, title: inWords(text) !== text && text }, inWords(text));
 
-/** @param {string} risk such as High */
+/**
+ * Shows a risk. A low one is grey, because green means a good outcome, and the change may have been rolled back.
+ * @param {string} risk such as High
+ */
 export const riskBadge = (risk) => risk && badge(`${risk} risk`, tones[risk]);

@@ -29,17 +29,19 @@ export const count = (n, one, many = one + 's') => `${number(n)} ${Number(n) ===
 const numbers = new Intl.NumberFormat('en');
 export const number = (n) => numbers.format(Number(n || 0));
 
-const units = [['day', 86400], ['hour', 3600], ['minute', 60]];
+// units has each unit's name, its seconds, and the count from which the next one is used.
+const units = [['minute', 60, 60], ['hour', 3600, 24], ['day', 86400, Infinity]];
 
-// ago says how long something is past or ahead, in the largest unit that fits.
+// ago says how long something is past or ahead, rounded to the nearest whole unit.
 export function ago(time) {
   if (!time) return '';
   const seconds = (Date.now() - new Date(time)) / 1000;
-  for (const [unit, size] of units) {
-    const n = Math.floor(Math.abs(seconds) / size);
-    if (n >= 1) return seconds > 0 ? `${count(n, unit)} ago` : `in ${count(n, unit)}`;
+  if (Math.abs(seconds) < 60) return seconds >= 0 ? 'just now' : 'in less than a minute';
+  for (const [unit, size, limit] of units) {
+    const n = Math.round(Math.abs(seconds) / size);
+    if (n < limit) return seconds > 0 ? `${count(n, unit)} ago` : `in ${count(n, unit)}`;
   }
-  return seconds >= 0 ? 'just now' : 'in less than a minute';
+  return '';
 }
 
 // formatted writes a time with a formatter that is kept, because it takes much longer to make one than to use it.

@@ -53,6 +53,8 @@ export function page([id], redraw) {
         mapped = answer.deployment.id;
         maps.showRows(layer, sign);
       };
+      const completed = all.every((d) => stateOf(d) === 'Completed');
+      const tone = waiting.length ? 'wait' : completed ? 'good' : 'none';
       return [
         h('div.top', { 'data-key': 'top' }, h('div.heading', h('h1', title(planned[0] || all[0]))), h('p.soft', commit(id), all[0].author && ` by ${all[0].author}`, `, in ${count(all.length, 'environment')}.`)),
         plans.error && failed(plans.error),
@@ -61,7 +63,7 @@ export function page([id], redraw) {
           answers.length > 1 && h('p.soft', `The same changes in ${count(answers.length, 'environment')}${summary(answers[0], 1) ? '' : ': none'}.`),
           whatChanges(answers[0], { map: mapOf(answers), reasons: riskReasons(answers[0].plan, live.session?.preview && showRows(answers[0])) }))),
         warningsOf(plans.value || []),
-        h('section.gates', { 'data-key': 'gates', class: waiting.length ? 'tone-wait' : 'tone-good', 'aria-label': 'Progress' },
+        h('section.gates', { 'data-key': 'gates', class: `tone-${tone}`, 'aria-label': 'Progress' },
           h('p.gate-title', { role: 'status' }, waiting.length ? `Awaiting approval in ${count(waiting.length, 'environment')}.` : 'No deployment of this commit is awaiting approval.'),
           h('ul.states', all.map((d) => h('li', { 'data-key': d.id }, tick(d), ' ', h('a', { href: `/ui/deployments/${encodeURIComponent(d.id)}` }, d.environment), ' ', stateBadge(d), ' ', riskBadge(riskOf(d.risk)), results?.get(d.id) && h('small', ` ${results.get(d.id)}`)))),
           mine.length > 0 && plans.value && decisionBar(planned.find((d) => chosen.some(({ id }) => id === d.id))?.risk, remarks(), [

@@ -183,13 +183,15 @@ class Served {
     const found = this.at && rows.findIndex((a) => new Date(a.at) <= this.at);
     const what = (a) => [h('strong', short(a.commit)), known.has(a.deploymentId) && ` ${title(known.get(a.deploymentId))}`];
     const differs = (a, i) => i > 0 && a.deploymentId && a.digest !== rows[0].digest;
+    const rolledBack = undone(rows);
+    const verdict = (a) => (rolledBack.has(a.digest) ? badge('RolledBack') : a.kind === 'deploy' && riskBadge(riskOf(known.get(a.deploymentId)?.risk)));
     const compared = (a) => `/ui/environments/${encodeURIComponent(e.name)}/compare?${new URLSearchParams({ from: a.deploymentId, to: rows[0].deploymentId })}`;
     return [
       h('p.lookup', { 'data-key': 'lookup' }, h('label', 'What was served at ', h('input', { type: 'datetime-local', onchange: (event) => this.look(event.target.value) })),
         h('span', { role: 'status' }, this.at && (found < 0 ? 'Nothing was served then.' : what(rows[found])))),
       h('ol.timeline', { 'data-key': 'timeline' }, rows.map((a, i) => h('li', { 'data-key': a.index, class: [a.index === e.activationIndex && 'now', i === found && 'found'].filter(Boolean).join(' ') },
         h('p', a.deploymentId ? h('a', { href: `/ui/deployments/${encodeURIComponent(a.deploymentId)}` }, what(a)) : what(a),
-          a.index === e.activationIndex && [' ', badge('Live', 'busy')], a.kind === 'deploy' && [' ', riskBadge(riskOf(known.get(a.deploymentId)?.risk))]),
+          a.index === e.activationIndex && [' ', badge('Live', 'busy')], [' ', verdict(a)]),
         h('p.soft', span(a.at, i ? rows[i - 1].at : null), a.kind === 'deploy' && approvers(known.get(a.deploymentId)) && `, approved by ${approvers(known.get(a.deploymentId))}`, a.kind !== 'deploy' && `, a ${a.kind} by ${a.actor}${a.reason && `: ${a.reason}`}`),
         differs(a, i) && h('p.buttons', may('approver', e.name) && rollBack(e, rows, known, { label: 'Serve again', name: `Serve ${short(a.commit)} again`, kind: 'small', to: a.deploymentId }),
           rows[0].deploymentId && h('a.button.small', { href: compared(a) }, 'Compare with now'))))),

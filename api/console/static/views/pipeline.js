@@ -31,9 +31,18 @@ const mostArrows = 3;
  */
 export function pipelines(environments, card) {
   return [...arrange(environments)].map(([branch, stages]) => {
-    const attributes = { 'data-key': `pipeline ${branch}`, 'aria-label': `Pipeline of ${branch}` };
+    const attributes = { 'data-key': `pipeline ${branch}`, 'aria-label': `Pipeline of ${branch}`, 'data-length': length(stages) };
     return h('section.pipeline', attributes, flow('repository', repository(branch), paths(stages, card)));
   });
+}
+
+/**
+ * Counts the environments on the longest path. The style sheet decides by it whether a pipeline fits in a row.
+ * @param {Stage[]} stages
+ * @returns {number}
+ */
+function length(stages) {
+  return Math.max(0, ...stages.map(({ next }) => 1 + length(next)));
 }
 
 /**
@@ -88,10 +97,9 @@ function paths(stages, card) {
   const drawn = [];
   const independent = h('div.cards', { 'data-key': 'independent environments' });
   for (const { environment, gate, next } of stages) {
-    const onward = flow(environment.name, card(environment), paths(next, card));
-    if (gate) {
-      drawn.push(flow(`gate ${environment.name}`, gateStep(environment, gate), [onward]));
-    } else if (next.length || stages.length <= mostArrows) {
+    const stage = h('div.stage', { 'data-key': environment.name }, gate && gateStep(environment, gate), card(environment));
+    const onward = flow(environment.name, stage, paths(next, card));
+    if (gate || next.length || stages.length <= mostArrows) {
       drawn.push(onward);
     } else {
       independent.append(onward);
@@ -127,8 +135,8 @@ function repository(branch) {
 function gateStep(environment, gate) {
   const arrived = (environment.waiting ?? []).filter((d) => d.gate);
   const trial = gate.healthyFor ? `, healthy for ${durationText(gate.healthyFor)}` : '';
-  return h('article.step.gate', { 'aria-label': `Gate of ${environment.name}` },
-    h('header', h('h2', 'Gate')),
+  return h('article.step.gate', { 'data-key': 'gate' },
+    h('header', h('h2', `Gate of ${environment.name}`)),
     arrived.map((d) => d.gate && gateState(d, d.gate)),
     !arrived.length && h('p.soft', 'No change is waiting.'),
     h('small', `After ${gate.environment}${trial}`));
