@@ -18,30 +18,59 @@ import (
 // and keeps the evidence until it is reported. An error means that this node must stop.
 func (n *Node) findLostActivations(ctx context.Context) error {
 	state := n.config.Store.State()
-	n.withdrawals.Limit(state)
 	before := n.standing
 	if before.Incarnation == "" { // 0.12 wrote no standing
 		before = standing{ClusterID: state.Meta().ClusterID, Timeline: n.timeline(), Incarnation: n.config.Incarnation}
 	}
 	// A recovery and a new cluster give up decisions on purpose.
 	sameHistory := before.ClusterID == state.Meta().ClusterID && before.Timeline == n.timeline()
-	var unreported, lost []Entry
 	if sameHistory {
-		unreported = slices.Clone(before.Unreported)
+		n.updateUnreported(func([]Entry) []Entry { return before.Unreported })
 	}
+	var lost []Entry
 	for _, environment := range sortedKeys(n.journaled) {
 		entry := n.journaled[environment]
 		if !entry.isMissingFrom(state) {
 			continue
 		}
 		lost = append(lost, entry)
-		if sameHistory && entry.Incarnation == before.Incarnation && !slices.ContainsFunc(unreported, entry.isSameActivation) {
-			unreported = append(unreported, entry)
-			n.config.Logger.ErrorContext(ctx, "this node has performed an activation that the cluster lacks", "environment", environment,
-				"activation_index", entry.ActivationIndex, "deployment", entry.Deployment)
+		if sameHistory && entry.Incarnation == before.Incarnation {
+			n.addUnreported(ctx, entry)
 		}
 	}
-	n.setUnreported(unreported)
+	return n.giveUp(state, lost)
+}
+
+// checkServedActivations is findLostActivations for a node that keeps running. If it was cut off while the others were
+// reverted, their snapshot replaces its state, and nothing else shows that the histories differ.
+func (n *Node) checkServedActivations(ctx context.Context, state *fsm.State) error {
+	lost := slices.DeleteFunc(n.ownActivations(), func(entry Entry) bool { return !entry.isMissingFrom(state) })
+	if len(lost) == 0 {
+		return nil
+	}
+	for _, entry := range lost {
+		n.addUnreported(ctx, entry)
+	}
+	return n.giveUp(state, lost)
+}
+
+// ownActivations returns what this incarnation serves, apart from the activations that it knows to be lost.
+func (n *Node) ownActivations() []Entry {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	entries := make([]Entry, 0, len(n.serves))
+	for _, s := range n.serves {
+		if s.Incarnation == n.config.Incarnation && !s.lost {
+			entries = append(entries, s.Entry)
+		}
+	}
+	return entries
+}
+
+// giveUp makes the node follow a state that lacks some of its activations. It stores the evidence first, because the next
+// activation replaces that in the journal.
+func (n *Node) giveUp(state *fsm.State, lost []Entry) error {
+	n.withdrawals.Limit(state)
 	if err := n.saveStanding(); err != nil {
 		return err
 	}
@@ -83,6 +112,18 @@ func (n *Node) abandon(state *fsm.State, entry Entry) error {
 	return nil
 }
 
+// followLostActivations reports lost activations until the context ends.
+func (n *Node) followLostActivations(ctx context.Context) {
+	for ctx.Err() == nil {
+		_, _, advanced := n.served("")
+		n.reportLostActivations(ctx)
+		select {
+		case <-ctx.Done():
+		case <-advanced:
+		}
+	}
+}
+
 // reportLostActivations proposes a report of each lost activation, until the cluster has them all.
 func (n *Node) reportLostActivations(ctx context.Context) {
 	for n.config.Cluster != nil {
@@ -96,7 +137,7 @@ func (n *Node) reportLostActivations(ctx context.Context) {
 			DeploymentId: entry.Deployment, Commit: entry.Commit,
 		}}}
 		if n.config.Store.State().FormatEnabled(format.LostDecisions) && n.config.Cluster.Propose(ctx, report) == nil {
-			n.setUnreported(unreported[1:])
+			n.updateUnreported(func(entries []Entry) []Entry { return entries[1:] })
 		} else if !clock.Sleep(ctx, retryInterval) {
 			return
 		}
@@ -109,13 +150,23 @@ func (n *Node) unreportedActivations() []Entry {
 	return n.unreported
 }
 
-func (n *Node) setUnreported(entries []Entry) {
-	if len(entries) == 0 {
-		entries = nil // as it is read from the file
+func (n *Node) addUnreported(ctx context.Context, entry Entry) {
+	if slices.ContainsFunc(n.unreportedActivations(), entry.isSameActivation) {
+		return
 	}
+	n.config.Logger.ErrorContext(ctx, "this node has performed an activation that the cluster lacks", "environment", entry.Environment,
+		"activation_index", entry.ActivationIndex, "deployment", entry.Deployment)
+	n.updateUnreported(func(entries []Entry) []Entry { return append(slices.Clip(entries), entry) })
+}
+
+// updateUnreported replaces the list, whose elements change must not overwrite.
+func (n *Node) updateUnreported(change func([]Entry) []Entry) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.unreported = entries
+	n.unreported = change(n.unreported)
+	if len(n.unreported) == 0 {
+		n.unreported = nil // as it is read from the file
+	}
 	close(n.advanced)
 	n.advanced = make(chan struct{})
 }

@@ -85,6 +85,29 @@ func TestLostActivationIsReportedUnlessItWasGivenUp(t *testing.T) {
 	}
 }
 
+// I3. A node that kept running gets the snapshot of a cluster that has lost its rollback.
+func TestRunningNodeReportsALostActivation(t *testing.T) {
+	l, before := rolledBack(t)
+	l.alter = func(c *Config) { c.Cluster = labCluster{l: l} }
+	n := l.open()
+	defer l.run(n)()
+	l.finish()
+	l.begin("points.geojson", "rails")
+	l.activate()
+	l.awaitServing(n, 4) // so it has passed the check of its start
+
+	l.store.Replace(before)
+	l.awaitServing(n, 2)
+	ctx, cancel := context.WithTimeout(t.Context(), within)
+	defer cancel()
+	if _, err := l.store.Until(ctx, func(s *fsm.State) bool { return s.Environment(l.focus).DecisionLost() }); err != nil {
+		t.Errorf("the loss is not reported: %v", err)
+	}
+	if n.Rank() != (withdrawal.Rank{}) {
+		t.Errorf("the node keeps the rank %+v", n.Rank())
+	}
+}
+
 func TestOrdinaryRestartLosesNoActivation(t *testing.T) {
 	l, _ := rolledBack(t)
 	n := l.open()

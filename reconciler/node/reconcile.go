@@ -37,7 +37,7 @@ func (n *Node) Run(ctx context.Context) error {
 	var workers sync.WaitGroup
 	defer workers.Wait()
 	workers.Go(func() { n.followStanding(ctx) })
-	workers.Go(func() { n.reportLostActivations(ctx) })
+	workers.Go(func() { n.followLostActivations(ctx) })
 	workers.Go(func() { n.followRestrictions(ctx) })
 	workers.Go(func() { n.writeViews(ctx) })
 	workers.Go(func() { n.logAuditEvents(ctx, next) })
@@ -76,8 +76,12 @@ func (n *Node) reconcile(ctx context.Context) error {
 			polled = requested
 			n.config.ExpectCommit()
 		}
+		state := n.config.Store.State()
+		if err := n.checkServedActivations(ctx, state); err != nil {
+			return err
+		}
 		retry := time.Hour
-		behind, err := n.catchUp(ctx, n.config.Store.State(), data.ready)
+		behind, err := n.catchUp(ctx, state, data.ready)
 		if err != nil {
 			return err
 		}

@@ -48,6 +48,8 @@ func (n *Node) timeline() string {
 
 // saveStanding syncs the standing to its file if it has changed. The node must have caught up. The error wraps errDisk.
 func (n *Node) saveStanding() error {
+	n.savingStanding.Lock()
+	defer n.savingStanding.Unlock()
 	now := standing{
 		ClusterID: n.config.Store.State().Meta().ClusterID, Timeline: n.timeline(), Incarnation: n.config.Incarnation,
 		Rank: n.Rank(), Unreported: n.unreportedActivations(),
