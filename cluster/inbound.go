@@ -1,16 +1,20 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/honua-io/honua-gitops/cluster/internal/identity"
 )
 
 // prepareRequest returns the copy of an incoming request that Raft gets, or the request itself.
 func (n *Node) prepareRequest(command any) any {
 	switch request := command.(type) {
 	case *raft.AppendEntriesRequest:
+		n.haltIfOverwritten(request)
 		prepared := *request
 		n.disk.PrepareAppend(&prepared)
 		return &prepared
@@ -24,6 +28,21 @@ func (n *Node) prepareRequest(command any) any {
 		return &prepared
 	}
 	return command
+}
+
+// haltIfOverwritten halts the node if a leader replaces an entry that it has applied, which only a cluster with reverted
+// disks does. Raft would apply the later entries to the state of the lost history, and that could hide a lost decision (I3).
+func (n *Node) haltIfOverwritten(request *raft.AppendEntriesRequest) {
+	state := n.store.State()
+	overwrites := func(entry *raft.Log) bool { return entry.Index <= state.Index() && entry.Term > state.Meta().Term }
+	if !slices.ContainsFunc(request.Entries, overwrites) || n.applier.Err() != nil {
+		return
+	}
+	if r := n.group.Raft(); r == nil || request.Term < r.CurrentTerm() { // a deposed leader may lack committed entries
+		return
+	}
+	err := fmt.Errorf("%w: the leader of term %d lacks entries that this node has applied, up to index %d", errDiverged, request.Term, state.Index())
+	_ = n.applier.Halt(errors.Join(err, identity.Quarantine.Set(n.cfg.DataDirectory, err.Error())))
 }
 
 // candidateID returns the id under which Raft sees a candidate. Raft refuses one that is no voter in this node's log, but a
