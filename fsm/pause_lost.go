@@ -13,6 +13,11 @@ const LostDecisionActor = "system:decision_lost"
 // reportLostActivation pauses an environment whose activation a node has performed, and the cluster lacks (I3). A report
 // that is repeated during the pause changes nothing.
 func (c *change) reportLostActivation(command *pb.ReportLostActivation) (Result, error) {
+	// A node whose own state has diverged may miss an activation that the cluster has.
+	recorded := c.base.Activation(command.GetEnvironment(), command.GetActivationIndex())
+	if recorded != nil && recorded.DeploymentID == command.GetDeploymentId() && recorded.Commit == command.GetCommit() {
+		return Result{}, nil
+	}
 	reason := shorten(fmt.Sprintf("the cluster has lost activation %d, of deployment %s at commit %.7s",
 		command.GetActivationIndex(), command.GetDeploymentId(), command.GetCommit()))
 	known := c.environments.get(command.GetEnvironment())

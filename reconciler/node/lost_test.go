@@ -108,6 +108,17 @@ func TestRunningNodeReportsALostActivation(t *testing.T) {
 	}
 }
 
+func TestClusterIgnoresTheReportOfAnActivationThatItHas(t *testing.T) {
+	l, _ := rolledBack(t)
+	active := l.environment().Active
+	l.lead(&pb.Payload{Command: &pb.Payload_ReportLostActivation{ReportLostActivation: &pb.ReportLostActivation{
+		NodeId: "n1", Environment: l.focus, ActivationIndex: active.Index, DeploymentId: active.DeploymentID, Commit: active.Commit,
+	}}})
+	if l.environment().DecisionLost() {
+		t.Error("the environment is paused")
+	}
+}
+
 func TestOrdinaryRestartLosesNoActivation(t *testing.T) {
 	l, _ := rolledBack(t)
 	n := l.open()
