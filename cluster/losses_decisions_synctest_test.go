@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // This is the judge of I3's last sentence: no lost decision stays unreported, and nothing else is reported as one. It goes
@@ -61,14 +60,15 @@ func (l *lossReports) expect(expected bool) []activation {
 	return reported
 }
 
-// judgeLossReport sees each report before it is proposed. No fault, repair or recovery justifies one, except reverted disks.
-func (r *lossRun) judgeLossReport(report *pb.ReportLostActivation) {
+// judgeLossReport sees each report after it was proposed. Unless disks were reverted, the cluster must not record one.
+func (r *lossRun) judgeLossReport(reported activation) {
 	r.lossReports.mu.Lock()
 	defer r.lossReports.mu.Unlock()
-	if !r.lossReports.expected {
-		r.report("I3: no disk was reverted, but a node reports a lost decision: %v", report)
+	if r.lossReports.expected {
+		r.lossReports.reported = append(r.lossReports.reported, reported)
+	} else if leader := r.leaderInUse(); leader != nil && reported.isReportedIn(leader.Store().State()) {
+		r.report("I3: no disk was reverted, but the cluster records the loss of activation %v", reported)
 	}
-	r.lossReports.reported = append(r.lossReports.reported, activation{report.GetActivationIndex(), report.GetDeploymentId()})
 }
 
 // judgeLostDecisions runs once all nodes have one history again. served is what they served while they had two.

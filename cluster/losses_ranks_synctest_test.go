@@ -18,6 +18,9 @@ type rankRecord struct {
 
 // noteRank runs after every step, for each process that the judges watch.
 func (m *machine) noteRank() {
+	if !m.node.caughtUp.Load() { // it activates nothing yet, and the rank of a node that serves nothing has no meaning
+		return
+	}
 	withdrawal := m.reconciler.Rank().Withdrawal
 	if withdrawal != m.rank.withdrawal || m.rank.incarnation != m.node.Incarnation() {
 		m.rank = rankRecord{incarnation: m.node.Incarnation(), withdrawal: withdrawal, since: time.Now()}

@@ -71,10 +71,10 @@ func (reconcilerPeers) Download(context.Context, string, *pb.FetchBlobRequest, f
 }
 
 func (p reconcilerPeers) Propose(ctx context.Context, payload *pb.Payload) error {
-	if report := payload.GetReportLostActivation(); report != nil {
-		p.run.judgeLossReport(report)
-	}
 	result, err := p.node.Propose(ctx, Command{Payload: payload, Awaited: true})
+	if report := payload.GetReportLostActivation(); report != nil {
+		p.run.judgeLossReport(activation{report.GetActivationIndex(), report.GetDeploymentId()})
+	}
 	if err != nil {
 		return err
 	}
