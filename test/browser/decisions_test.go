@@ -109,12 +109,12 @@ func TestWhatBeginsByItselfIsShown(t *testing.T) {
 	c.CLI("environment", "pause", "production", "--reason", "census", "--until", "2h").Expect(t, 0)
 	c.Repo.SetTitle("production", "Faulty")
 	faulty := approve()
-	c.Repo.SetTitle("production", "Corrected")
-	corrected := waiting(t, c)
+	c.Repo.AddLayer("production", "rivers") // a change of the same layer would withdraw the approval
+	newer := waiting(t, c)
 
 	p := openBrowser(t)
 	stop := "honua deployment cancel " + faulty
-	for _, path := range []string{"deployments/" + faulty, "environments/production", "deployments/" + corrected} {
+	for _, path := range []string{"deployments/" + faulty, "environments/production", "deployments/" + newer} {
 		p.open(address(c.Nodes[0]) + "/ui/" + path)
 		p.shows("It starts automatically in 2 hours") // or a few seconds less
 		p.shows(stop)
