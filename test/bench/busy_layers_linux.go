@@ -26,11 +26,11 @@ func busyLiveLayers(ctx context.Context, b *bench) error {
 		s.Repo.Write(busyFolder+"layers/busy.yaml", string(layers))
 		s.commit()
 		s.CLI("environment", "sync", busyEnvironment).Expect(t, 0)
-		idle := s.operate(ctx, time.Duration(b.rounds)*busyRound, s.Leader()).rollbacks
-		b.add("busy-layers/idle/rollback", "ms", goal{}, idle...)
+		idle := s.operate(ctx, time.Duration(b.rounds)*busyRound, s.Leader())
+		b.add("busy-layers/idle/rollback", "ms", goal{}, idle.rollbacks...)
 		load := readLoad{path: fmt.Sprintf(`"live" .. r(%d) .. "/items?limit=1000&offset=" .. r(1000)`, count)}
-		for _, connections := range busyConnections() {
-			b.operateUnderLoad(ctx, s, fmt.Sprint("busy-layers/", connections), load, connections, median(idle))
+		for _, connections := range b.connections {
+			b.operateUnderLoad(ctx, s, fmt.Sprint("busy-layers/", connections), load, connections, idle)
 		}
 	})
 }

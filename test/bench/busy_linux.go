@@ -19,9 +19,6 @@ const (
 	busyRound = 2 * time.Second
 )
 
-// busyConnections returns the numbers of connections with which each load is measured.
-func busyConnections() []int { return []int{64, 1000} }
-
 // withLiveTable runs a measurement with the connection string of a table of points. Its clusters are stopped when it returns.
 //
 // The database gets a cgroup of its own, with the default weight and no limit, as a service or a container does. With
@@ -73,7 +70,7 @@ func (b *bench) eachLoad(sites []*busySite, loads []readLoad, measure func(name 
 				return nil
 			})
 		}
-		for _, connections := range busyConnections() {
+		for _, connections := range b.connections {
 			measure(fmt.Sprintf("%s/%d", load.name, connections), load, connections)
 		}
 	}
@@ -84,7 +81,7 @@ func busyRates(ctx context.Context, b *bench) error { return b.compareRates(ctx,
 
 // busyLists is busyRates for the cheapest request.
 func busyLists(ctx context.Context, b *bench) error {
-	return b.compareRates(ctx, []readLoad{{name: "collections", cheap: true}})
+	return b.compareRates(ctx, []readLoad{{name: "collections"}})
 }
 
 func (b *bench) compareRates(ctx context.Context, loads []readLoad) error {
@@ -138,16 +135,17 @@ func (b *bench) loadLeader(ctx context.Context, prefix string) error {
 	return b.withLiveTable(ctx, func(t testing.TB, database string) {
 		s := startBusySite(t, database, harness.Options{})
 		length := time.Duration(b.rounds) * busyRound
-		idle := s.operate(ctx, length, s.Leader()).rollbacks
-		b.add(prefix+"/idle/rollback", "ms", goal{}, idle...)
+		idle := s.operate(ctx, length, s.Leader())
+		b.add(prefix+"/idle/rollback", "ms", goal{}, idle.rollbacks...)
+		b.add(prefix+"/idle/cli-start", "ms", goal{}, idle.cliStarts...)
 		b.eachLoad([]*busySite{s}, readLoads(), func(name string, load readLoad, connections int) {
-			b.operateUnderLoad(ctx, s, prefix+"/"+name, load, connections, median(idle))
+			b.operateUnderLoad(ctx, s, prefix+"/"+name, load, connections, idle)
 		})
 	})
 }
 
-// operateUnderLoad records what one load on the leader costs. idle is the time of a rollback without it, in milliseconds.
-func (b *bench) operateUnderLoad(ctx context.Context, s *busySite, name string, load readLoad, connections int, idle float64) {
+// operateUnderLoad records what one load on the leader costs. idle is the result without it.
+func (b *bench) operateUnderLoad(ctx context.Context, s *busySite, name string, load readLoad, connections int, idle controlResult) {
 	length := time.Duration(b.rounds) * busyRound
 	leader := s.Leader()
 	wait := s.read(leader, load, connections, length+busyRound)
@@ -155,13 +153,14 @@ func (b *bench) operateUnderLoad(ctx context.Context, s *busySite, name string, 
 	got := s.operate(ctx, length, leader)
 	b.add(name+"/served", "per-s", goal{}, wait().served)
 	slowdown := atMost(3)
-	if load.cheap {
-		slowdown = atMost(5)
-	}
-	if load.name == liveFilteredTiles && !b.dedicatedDatabase {
+	switch {
+	case load.name == liveFilteredTiles && !b.dedicatedDatabase:
 		slowdown = slowdown.missedBecause("the database takes CPU time from the nodes, whose cores it shares")
+	case load.name == smallPages:
+		slowdown = slowdown.missedBecause("the CLI and the followers share the cores of the leader and of wrk, as cli-start shows")
 	}
-	b.add(name+"/rollback", "times", slowdown, median(got.rollbacks)/idle)
+	b.add(name+"/rollback", "times", slowdown, median(got.rollbacks)/median(idle.rollbacks))
+	b.add(name+"/cli-start", "times", goal{}, median(got.cliStarts)/median(idle.cliStarts))
 	b.add(name+"/small-layer", "ms", atMost(30).asPromised(), got.reads...)
 	b.add(name+"/elections", "elections", never(), got.elections)
 	b.addFalseAlarms(name, got.falseAlarms)
@@ -171,7 +170,9 @@ func (b *bench) operateUnderLoad(ctx context.Context, s *busySite, name string, 
 type controlResult struct {
 	falseAlarms
 	rollbacks, reads []float64
-	elections        float64
+	// cliStarts are the times of a command that calls no node. They show how much the load slows any process on the machine.
+	cliStarts []float64
+	elections float64
 }
 
 // operate deploys and rolls back for a time. Meanwhile it probes the readiness and the small layer of some nodes.
@@ -196,6 +197,7 @@ func (s *busySite) operate(ctx context.Context, length time.Duration, nodes ...*
 	})
 	for clock.Sleep(probing, probeInterval) {
 		got.rollbacks = append(got.rollbacks, s.deployAndRollBack())
+		got.cliStarts = append(got.cliStarts, milliseconds(harness.CLI(s.t, nil, "version").Expect(s.t, 0).Took))
 	}
 	probes.Wait()
 	got.elections = float64(s.Term() - term)

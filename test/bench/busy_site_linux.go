@@ -44,29 +44,31 @@ type readLoad struct {
 	name string
 	// path is a Lua expression for the path below /ogc/collections/, or empty for the list. r(n) is a random integer from 1 to n.
 	path string
-	// cheap means that a node answers thousands of these a second.
-	cheap bool
 }
 
-// liveFilteredTiles names the load that costs the database most.
-const liveFilteredTiles = "live-filtered-tiles"
+const (
+	// liveFilteredTiles names the load that costs the database most.
+	liveFilteredTiles = "live-filtered-tiles"
+	// smallPages names the load that keeps most threads runnable.
+	smallPages = "small-pages"
+)
 
 func readLoads() []readLoad {
 	const tile = `/tiles/WebMercatorQuad/7/" .. (40 + r(4)) .. "/" .. (65 + r(4))`
 	const liveTile = `"live/tiles/WebMercatorQuad/3/" .. (1 + r(4)) .. "/" .. r(4)`
 	const filter = ` .. "?filter=population%3E" .. r(1000000)`
 	return []readLoad{
-		{"small-pages", `"places/items?limit=10&offset=" .. r(1000)`, true},
-		{"large-pages", `"places/items?limit=10000&offset=" .. r(200000)`, false},
-		{"tiles", `"places` + tile, true},
-		{"filtered-tiles", `"places` + tile + filter, false},
-		{"search", `"places/items?limit=10&filter=name%20LIKE%20%27%25" .. (100000 + r(899999)) .. "%25%27"`, false},
-		{"portal", `"places/items?f=html&limit=100&offset=" .. r(200000)`, false},
-		{"file", `"places/files/places.gpkg"`, false},
-		{"captured-pages", `"captured/items?limit=1000&offset=" .. r(10000)`, false},
-		{"live-pages", `"live/items?limit=1000&offset=" .. r(1000)`, false},
-		{"live-tiles", liveTile, true},
-		{liveFilteredTiles, liveTile + filter, false},
+		{smallPages, `"places/items?limit=10&offset=" .. r(1000)`},
+		{"large-pages", `"places/items?limit=10000&offset=" .. r(200000)`},
+		{"tiles", `"places` + tile},
+		{"filtered-tiles", `"places` + tile + filter},
+		{"search", `"places/items?limit=10&filter=name%20LIKE%20%27%25" .. (100000 + r(899999)) .. "%25%27"`},
+		{"portal", `"places/items?f=html&limit=100&offset=" .. r(200000)`},
+		{"file", `"places/files/places.gpkg"`},
+		{"captured-pages", `"captured/items?limit=1000&offset=" .. r(10000)`},
+		{"live-pages", `"live/items?limit=1000&offset=" .. r(1000)`},
+		{"live-tiles", liveTile},
+		{liveFilteredTiles, liveTile + filter},
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -33,11 +34,11 @@ func busyTable(ctx context.Context, b *bench) error {
 		s.commit()
 		s.CLI("environment", "sync", busyEnvironment).Expect(t, 0)
 		length := time.Duration(b.rounds) * busyRound
-		idle := s.operate(ctx, length, s.Leader()).rollbacks
-		b.add("busy-table/idle/rollback", "ms", goal{}, idle...)
+		idle := s.operate(ctx, length, s.Leader())
+		b.add("busy-table/idle/rollback", "ms", goal{}, idle.rollbacks...)
 		load := readLoad{path: `"distant/items?limit=10&offset=" .. r(50)`}
-		for _, connections := range append(busyConnections(), overflowConnections) {
-			b.operateUnderLoad(ctx, s, fmt.Sprint("busy-table/", connections), load, connections, median(idle))
+		for _, connections := range append(slices.Clip(b.connections), overflowConnections) {
+			b.operateUnderLoad(ctx, s, fmt.Sprint("busy-table/", connections), load, connections, idle)
 			clock.Sleep(ctx, busyRound/2) // the node drops the abandoned requests
 		}
 	})

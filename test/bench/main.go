@@ -124,6 +124,8 @@ type bench struct {
 	rows int
 	// loads selects the kinds of read load.
 	loads *regexp.Regexp
+	// connections are the numbers of connections with which each of those is measured.
+	connections []int
 	// shapes selects the shapes of data.
 	shapes *regexp.Regexp
 	// faults selects the cases with sick nodes.
@@ -203,6 +205,7 @@ func measure(ctx context.Context, args []string) error {
 	rows := flags.Int("rows", 1_000_000, "attributes, capture-projected, captures, diff, editions, tables, transfer-captures: how many rows; at least 20,000")
 	loads := new(regexp.Regexp)
 	flags.TextVar(loads, "loads", regexp.MustCompile("."), "busy-leader, busy-rates: the kinds of request, as a regular expression")
+	connections := flags.Int("connections", 0, "busy-layers, busy-leader, busy-rates, busy-table: how many connections read, instead of 64 and 1,000")
 	faults := new(regexp.Regexp)
 	flags.TextVar(faults, "faults", regexp.MustCompile("."), "sick: the cases, such as grpc-in-on-leader, as a regular expression")
 	shapes := new(regexp.Regexp)
@@ -254,6 +257,10 @@ func measure(ctx context.Context, args []string) error {
 		b.versions = *versions
 		b.rows = *rows
 		b.loads = loads
+		b.connections = []int{64, 1000}
+		if *connections > 0 {
+			b.connections = []int{*connections}
+		}
 		b.faults = faults
 		b.shapes = shapes
 		b.ungroupedDatabase = *ungrouped
