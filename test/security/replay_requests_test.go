@@ -65,6 +65,7 @@ func (r *replay) sendAll(n *harness.Node, token string, release func()) (outcome
 		sent++
 		running.Go(func() {
 			o := outcome{request: line + " " + body, changes: changes}
+			defer func() { end(o) }()
 			response, err := client.send(ctx, token, line, body)
 			if err != nil {
 				r.t.Errorf("%s: %v", line, err)
@@ -72,7 +73,6 @@ func (r *replay) sendAll(n *harness.Node, token string, release func()) (outcome
 			}
 			o.succeeded = response.StatusCode < http.StatusBadRequest
 			o.text = readResponse(response)
-			end(o)
 		})
 	}
 	call := func(method protoreflect.MethodDescriptor, changes bool) {
@@ -102,29 +102,21 @@ func (r *replay) sendAll(n *harness.Node, token string, release func()) (outcome
 	for _, method := range slices.Concat(reading, changing) {
 		call(method, slices.Contains(changing, method))
 	}
-	go func() {
-		running.Wait()
-		close(ended)
-	}()
 
-	for quiet := false; !quiet; {
+	for quiet := false; !quiet && len(outcomes) < sent; {
 		select {
-		case o, open := <-ended:
-			quiet = !open
-			if open {
-				outcomes = append(outcomes, o)
-			}
+		case o := <-ended:
+			outcomes = append(outcomes, o)
 		case <-time.After(quietTime):
 			quiet = len(outcomes) >= sent/4 // on a busy machine, the first responses take longer than that
 		}
 	}
 	released.Store(true)
 	release()
-	wait.Done(r.t, func() {
-		for o := range ended {
-			outcomes = append(outcomes, o)
-		}
-	})
+	for len(outcomes) < sent {
+		outcomes = append(outcomes, wait.Receive(r.t, ended))
+	}
+	wait.Done(r.t, running.Wait)
 	if ctx.Err() != nil {
 		r.t.Error("a request with a revoked token did not end")
 	}
