@@ -183,6 +183,8 @@ func (r *replay) calibrate() {
 func (r *replay) holdBefore(index uint64) (held uint64) {
 	r.must(os.RemoveAll(r.holdFile + ".reached"))
 	r.must(os.WriteFile(r.holdFile, strconv.AppendUint(nil, index, 10), 0o600))
+	// The run before has caught up, and a support bundle would show the state files that it wrote.
+	r.must(os.RemoveAll(filepath.Dir(r.node.StateFile(development))))
 	if r.joins {
 		r.must(os.RemoveAll(r.dataDirectory()))
 	} else {
