@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/paulmach/orb/encoding/wkb"
+	"github.com/honua-io/honua-gitops/internal/geo/wkb"
 )
 
 // Key returns a text that is equal only for filters that select the same features. It is empty for nil, which selects
@@ -56,7 +56,7 @@ func (d *During) writeKey(b *strings.Builder) {
 
 func (m *Meeting) writeKey(b *strings.Builder) {
 	// Formatting the numbers of a detailed boundary would take longer than the search. Only the type tells a box from its polygon.
-	binary, _ := wkb.Marshal(m.Area) // points, lines, polygons and boxes can be encoded
+	binary, _ := wkb.Encode(m.Area) // points, lines, polygons and boxes can be encoded
 	fmt.Fprintf(b, "{meets %t %T %d %s}", m.Not, m.Area, len(binary), binary)
 }
 
