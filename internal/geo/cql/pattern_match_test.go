@@ -41,6 +41,25 @@ func TestPatternsAgainstRegexp(t *testing.T) {
 	}
 }
 
+func TestSeekerSkipsToTheWholeLiteral(t *testing.T) {
+	const text = "1 12 1-2 123 Main Street"
+	for _, c := range []struct {
+		pattern string
+		folded  bool
+		want    string
+	}{
+		{"%123 Main%", false, "123 Main Street"},
+		{"%123 main%", true, "123 Main Street"},
+		{"%street%", true, "Street"},
+		{"%124%", false, ""},
+	} {
+		skipped := parsePattern(c.pattern, c.folded).seekers[0].seek(text)
+		if text[skipped:] != c.want {
+			t.Errorf("%q: the search resumes at %q, want %q", c.pattern, text[skipped:], c.want)
+		}
+	}
+}
+
 func TestIgnoringCaseAllocatesNothing(t *testing.T) {
 	text := strings.Repeat("Grüße aus Köln, Жук. ", 100)
 	pattern := parsePattern("%kölnx%", true)
