@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -68,7 +69,11 @@ func (p grpcPage) service(service protoreflect.ServiceDescriptor) string {
 		response := prefixed(method.IsStreamingServer(), "stream of ", p.link(method.Output()))
 		who := methods[fmt.Sprintf("/%s/%s", service.FullName(), method.Name())]
 		call := pages.Codes(string(method.Name())) + "<br>" + request + "<br>→ " + response
-		rows = append(rows, []string{call, requiredRole(who), p.comment(method)})
+		meaning := p.comment(method)
+		if meaning == "" {
+			p.t.Errorf("%s has no comment", method.FullName())
+		}
+		rows = append(rows, []string{call, requiredRole(who), meaning})
 	}
 	return p.section(service, []string{"method, request and response", "role", "meaning"}, rows)
 }
@@ -107,9 +112,35 @@ func (p grpcPage) message(message protoreflect.MessageDescriptor) string {
 	var rows [][]string
 	for i := range message.Fields().Len() {
 		field := message.Fields().Get(i)
-		rows = append(rows, []string{pages.Codes(string(field.Name())), p.fieldType(field), p.comment(field)})
+		meaning := cmp.Or(p.comment(field), commonMeaning(field))
+		rows = append(rows, []string{pages.Codes(string(field.Name())), p.fieldType(field), meaning})
 	}
 	return p.section(message, []string{"field", "type", "meaning"}, rows)
+}
+
+// commonMeaning describes the fields that have the same meaning in every request, or in every response.
+func commonMeaning(field protoreflect.FieldDescriptor) string {
+	const caller = "The caller's name, for callers without credentials. Otherwise it must be empty, or the credential's identity."
+	inRequests := map[protoreflect.Name]string{
+		"request_id":  "A UUIDv7 that makes it [safe to retry](api.md#changes) the change.",
+		"actor":       caller,
+		"approver":    caller,
+		"reason":      "Why the change is made, for the audit log.",
+		"consistency": "Whether the node may answer from its [local state](api.md#reads).",
+		"page_token":  "The `next_page_token` of the previous page, or empty for the first one.",
+	}
+	inResponses := map[protoreflect.Name]string{
+		"applied_index":   "The Raft log index that the response reflects.",
+		"next_page_token": "The `page_token` for the next page, or empty on the last one.",
+	}
+	message := string(field.Parent().Name())
+	switch {
+	case strings.HasSuffix(message, "Request"):
+		return inRequests[field.Name()]
+	case strings.HasSuffix(message, "Response"):
+		return inResponses[field.Name()]
+	}
+	return ""
 }
 
 func (p grpcPage) fieldType(field protoreflect.FieldDescriptor) string {

@@ -42,6 +42,7 @@ type CaptureServiceClient interface {
 	GetCapture(ctx context.Context, in *GetCaptureRequest, opts ...grpc.CallOption) (*GetCaptureResponse, error)
 	// TakeCaptures asks the leader to read tables now. ListCapturedTables has the result.
 	TakeCaptures(ctx context.Context, in *TakeCapturesRequest, opts ...grpc.CallOption) (*TakeCapturesResponse, error)
+	// ApproveCapture adds the caller's approval to a waiting capture.
 	ApproveCapture(ctx context.Context, in *ApproveCaptureRequest, opts ...grpc.CallOption) (*ApproveCaptureResponse, error)
 	// RejectCapture ends a waiting capture. Only TakeCaptures proposes its rows again.
 	RejectCapture(ctx context.Context, in *RejectCaptureRequest, opts ...grpc.CallOption) (*RejectCaptureResponse, error)
@@ -141,6 +142,7 @@ type CaptureServiceServer interface {
 	GetCapture(context.Context, *GetCaptureRequest) (*GetCaptureResponse, error)
 	// TakeCaptures asks the leader to read tables now. ListCapturedTables has the result.
 	TakeCaptures(context.Context, *TakeCapturesRequest) (*TakeCapturesResponse, error)
+	// ApproveCapture adds the caller's approval to a waiting capture.
 	ApproveCapture(context.Context, *ApproveCaptureRequest) (*ApproveCaptureResponse, error)
 	// RejectCapture ends a waiting capture. Only TakeCaptures proposes its rows again.
 	RejectCapture(context.Context, *RejectCaptureRequest) (*RejectCaptureResponse, error)

@@ -139,7 +139,7 @@ type GetEnvironmentRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Name        string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Consistency Consistency            `protobuf:"varint,2,opt,name=consistency,proto3,enum=honua.gitops.v1.Consistency" json:"consistency,omitempty"`
-	// Say also what configuration is in force and where each value comes from.
+	// Also return the settings in effect, with the source of each value.
 	IncludeConfiguration bool `protobuf:"varint,3,opt,name=include_configuration,json=includeConfiguration,proto3" json:"include_configuration,omitempty"`
 	// Say also which deployment brought this commit. The beginning of its name is enough.
 	Commit string `protobuf:"bytes,4,opt,name=commit,proto3" json:"commit,omitempty"`
@@ -400,7 +400,7 @@ func (x *Configuration) GetDataSources() []*ConfigurationDataSource {
 	return nil
 }
 
-// ConfigurationSetting is one server setting in force.
+// ConfigurationSetting is one server setting in effect.
 type ConfigurationSetting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Like Ogc.MaxLimit.

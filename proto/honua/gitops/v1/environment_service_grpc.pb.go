@@ -36,7 +36,9 @@ const (
 //
 // EnvironmentService reads environments and steers what is applied to them.
 type EnvironmentServiceClient interface {
+	// ListEnvironments returns the environments that the caller may view.
 	ListEnvironments(ctx context.Context, in *ListEnvironmentsRequest, opts ...grpc.CallOption) (*ListEnvironmentsResponse, error)
+	// GetEnvironment returns what one environment serves, and what waits in it.
 	GetEnvironment(ctx context.Context, in *GetEnvironmentRequest, opts ...grpc.CallOption) (*GetEnvironmentResponse, error)
 	// ListActivations returns what an environment served, the newest first.
 	ListActivations(ctx context.Context, in *ListActivationsRequest, opts ...grpc.CallOption) (*ListActivationsResponse, error)
@@ -169,7 +171,9 @@ type EnvironmentService_WatchEnvironmentsClient = grpc.ServerStreamingClient[Wat
 //
 // EnvironmentService reads environments and steers what is applied to them.
 type EnvironmentServiceServer interface {
+	// ListEnvironments returns the environments that the caller may view.
 	ListEnvironments(context.Context, *ListEnvironmentsRequest) (*ListEnvironmentsResponse, error)
+	// GetEnvironment returns what one environment serves, and what waits in it.
 	GetEnvironment(context.Context, *GetEnvironmentRequest) (*GetEnvironmentResponse, error)
 	// ListActivations returns what an environment served, the newest first.
 	ListActivations(context.Context, *ListActivationsRequest) (*ListActivationsResponse, error)

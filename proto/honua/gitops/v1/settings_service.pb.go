@@ -629,7 +629,7 @@ func (x *ApplySettingsRequest) GetActor() string {
 
 type ApplySettingsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As they are in force.
+	// The settings that are now in effect.
 	Settings      *Settings `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
 	AppliedIndex  uint64    `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -28,13 +28,13 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // SettingsService shows and changes what all nodes have to agree on: the
-// repository, the environments with their policies, and limits. It is what the
-// nodes' files say until an admin says something else; files that were in force
-// before do not undo that, a majority of newer ones does.
+// repository, the environments with their policies, and limits. The settings come from the
+// nodes' files until an admin applies others. After that, only changed files on a
+// majority of the nodes replace them.
 type SettingsServiceClient interface {
-	// GetSettings returns the settings in force.
+	// GetSettings returns the settings in effect.
 	GetSettings(ctx context.Context, in *GetSettingsRequest, opts ...grpc.CallOption) (*GetSettingsResponse, error)
-	// ApplySettings puts settings in the place of all those in force, as one
+	// ApplySettings replaces all shared settings, as one
 	// decision. Environments that they do not name are retired: nothing is
 	// deployed to them any more, and their history stays.
 	ApplySettings(ctx context.Context, in *ApplySettingsRequest, opts ...grpc.CallOption) (*ApplySettingsResponse, error)
@@ -73,13 +73,13 @@ func (c *settingsServiceClient) ApplySettings(ctx context.Context, in *ApplySett
 // for forward compatibility.
 //
 // SettingsService shows and changes what all nodes have to agree on: the
-// repository, the environments with their policies, and limits. It is what the
-// nodes' files say until an admin says something else; files that were in force
-// before do not undo that, a majority of newer ones does.
+// repository, the environments with their policies, and limits. The settings come from the
+// nodes' files until an admin applies others. After that, only changed files on a
+// majority of the nodes replace them.
 type SettingsServiceServer interface {
-	// GetSettings returns the settings in force.
+	// GetSettings returns the settings in effect.
 	GetSettings(context.Context, *GetSettingsRequest) (*GetSettingsResponse, error)
-	// ApplySettings puts settings in the place of all those in force, as one
+	// ApplySettings replaces all shared settings, as one
 	// decision. Environments that they do not name are retired: nothing is
 	// deployed to them any more, and their history stays.
 	ApplySettings(context.Context, *ApplySettingsRequest) (*ApplySettingsResponse, error)

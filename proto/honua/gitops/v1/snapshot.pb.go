@@ -740,7 +740,7 @@ func (RecordedRole) EnumDescriptor() ([]byte, []int) {
 // SnapshotHeader says whose state it is and how new.
 type SnapshotHeader struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The format of commands and state that was in force.
+	// The format of commands and state that was enabled.
 	StateFormat uint32 `protobuf:"varint,1,opt,name=state_format,json=stateFormat,proto3" json:"state_format,omitempty"`
 	ClusterId   string `protobuf:"bytes,2,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	ClusterName string `protobuf:"bytes,3,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
@@ -5290,7 +5290,7 @@ type DataFileRecord struct {
 	Size     int64                  `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
 	Path     string                 `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
 	Received int64                  `protobuf:"varint,4,opt,name=received,proto3" json:"received,omitempty"`
-	// Each part is compressed by itself.
+	// Each part is compressed separately.
 	Parts [][]byte `protobuf:"bytes,5,rep,name=parts,proto3" json:"parts,omitempty"`
 	// The state of the computation of sha256 while parts are missing.
 	Hash        []byte `protobuf:"bytes,6,opt,name=hash,proto3" json:"hash,omitempty"`
