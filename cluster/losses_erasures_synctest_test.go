@@ -21,7 +21,13 @@ import (
 // copyFile stands for the copies that a node has beside its log, such as a clone of the repository.
 const copyFile = "copy-of-the-secret"
 
-func (m *machine) eraseCopy(context.Context) error {
+// eraseCopies has the control loop erase its files, as the server does, and deletes the copyFile.
+func (m *machine) eraseCopies(context.Context) error {
+	if m.reconciler != nil {
+		if err := m.reconciler.Erase(); err != nil {
+			return err
+		}
+	}
 	return os.RemoveAll(filepath.Join(m.cfg.DataDirectory, copyFile))
 }
 

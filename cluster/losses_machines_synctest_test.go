@@ -19,7 +19,7 @@ func (r *lossRun) newMachine(nodeID string) *machine {
 		m.cfg.NodeID = nodeID
 	}
 	m.snapshots = &snapshotFaults{}
-	m.cfg.EraseCopies = m.eraseCopy
+	m.cfg.EraseCopies = m.eraseCopies
 	if r.profile.deploys {
 		m.startReconciler = r.startReconciler
 	}
