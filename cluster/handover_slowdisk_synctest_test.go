@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -205,6 +206,27 @@ func TestHungLeaderHandsOverBeforeItExits(t *testing.T) {
 		}
 		l.eventually(2*deposedGrace, "the replaced leader exits", leader.disk.gaveUp.Load)
 		l.wantTerm(follower, term+1)
+		leader.disk.crash()
+		time.Sleep(30 * time.Second) // until its write has ended
+	})
+}
+
+// I14: a voter refuses to vote while it hears from a leader, except in the first round of a handover.
+func TestHungLeaderDoesNotBlockASecondElection(t *testing.T) {
+	bubble(t, func(l *lab) {
+		l.onFrailDisks(3)
+		leader, followers := l.awaitLeader(), l.followers()
+		l.net.Cut(followers[0].ip, followers[1].ip)
+		stall(leader)
+		if _, err := leader.propose(time.Second, poll("stalled")); err == nil {
+			l.t.Error("I3: a write was acknowledged before it was stored")
+		}
+		l.eventually(3*time.Second, "the successor starts an election", leader.node.group.Deposed)
+		time.Sleep(100 * time.Millisecond) // until its request for a vote has failed
+		l.net.Heal()
+		l.eventually(deposedGrace/2, "I14: a follower leads before the leader exits", func() bool {
+			return slices.ContainsFunc(followers, func(m *machine) bool { return m.node.leading.Load() != nil })
+		})
 		leader.disk.crash()
 		time.Sleep(30 * time.Second) // until its write has ended
 	})

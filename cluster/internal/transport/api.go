@@ -155,6 +155,9 @@ func (t *Transport) LimitReplication(last uint64) (release func()) {
 	return func() { t.lastToSend.CompareAndSwap(&last, nil) }
 }
 
+// Resign stops the heartbeats and the replication of a term for good, even while raft's main loop is blocked.
+func (t *Transport) Resign(term uint64) { t.resignedTerm.Store(term) }
+
 // SendCommitNotice sends a request from Contacts.ClaimNotice.
 func (t *Transport) SendCommitNotice(id raft.ServerID, address raft.ServerAddress, notice *raft.AppendEntriesRequest) error {
 	return t.append(id, address, notice, &raft.AppendEntriesResponse{})

@@ -101,7 +101,7 @@ func TestNoEntriesForAServerThatMoves(t *testing.T) {
 	if moving.awaitPeer("b", "10.0.0.2:7701", time.Now()) {
 		t.Error("an attempt that failed before is repeated")
 	}
-	if err := moving.AppendEntries("b", "10.0.0.2:7701", &raft.AppendEntriesRequest{PrevLogEntry: 1}, nil); !errors.Is(err, errMoving) {
+	if err := moving.AppendEntries("b", "10.0.0.2:7701", &raft.AppendEntriesRequest{Term: 1, PrevLogEntry: 1}, nil); !errors.Is(err, errMoving) {
 		t.Error(err)
 	}
 }
