@@ -3,6 +3,7 @@
 package recovery
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -18,6 +19,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/logtext"
 	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
@@ -59,7 +61,14 @@ func newSite(t *testing.T, binary string) *site {
 		supervisor.Close()
 		for root, process := range s.services {
 			process.Kill()
-			if log, _ := os.ReadFile(root + ".log"); t.Failed() {
+			log, err := os.ReadFile(root + ".log")
+			if err != nil {
+				t.Error(err)
+			}
+			if bytes.Contains(log, []byte(logtext.LostActivation)) {
+				t.Errorf("I3: after a procedure of the manual, %s reports a lost decision", filepath.Base(root))
+			}
+			if t.Failed() {
 				t.Logf("%s:\n%s", filepath.Base(root), log[max(0, len(log)-2000):])
 			}
 		}
