@@ -13,7 +13,8 @@ import (
 // This is the judge of I3's last sentence: no lost decision stays unreported, and nothing else is reported as one. It goes
 // by what the nodes have served and by the cluster's history, and never reads a journal.
 
-// activation identifies one across histories, because the lab never uses the id of a deployment twice.
+// activation identifies one across histories, because the lab never uses the id of a deployment twice. Only a rollback
+// can repeat a lost activation exactly, and the cluster has then lost nothing that readers would notice.
 type activation struct {
 	index      uint64
 	deployment string
@@ -39,6 +40,13 @@ func (a activation) isReportedIn(state *fsm.State) bool {
 func (m *machine) servedActivation() (served activation) {
 	for _, s := range m.reconciler.Serves() {
 		served = activation{s.ActivationIndex, s.DeploymentID}
+	}
+	return served
+}
+
+func servedActivations(machines []*machine) (served []activation) {
+	for _, m := range machines {
+		served = append(served, m.servedActivation())
 	}
 	return served
 }
@@ -71,8 +79,9 @@ func (r *lossRun) judgeLossReport(reported activation) {
 	}
 }
 
-// judgeLostDecisions runs once all nodes have one history again. served is what they served while they had two.
-func (r *lossRun) judgeLostDecisions(served []activation) {
+// judgeLostDecisions runs once all nodes have one history again. served is what they served while they had two. A node may
+// report an activation that the revert has undone even if the cluster has repeated it since, and the cluster ignores that.
+func (r *lossRun) judgeLostDecisions(served, undone []activation) {
 	state := func() *fsm.State { return r.someLeader().node.Store().State() }
 	history := state()
 	lost := slices.DeleteFunc(served, func(a activation) bool { return a.index == 0 || a.isIn(history) })
@@ -82,7 +91,7 @@ func (r *lossRun) judgeLostDecisions(served []activation) {
 	})
 	r.sleep(3 * time.Second) // several nodes may report the same loss
 	for _, reported := range r.lossReports.expect(false) {
-		if reported.isIn(history) {
+		if reported.isIn(history) && !slices.Contains(undone, reported) {
 			r.report("I3: activation %v is reported as lost, and the cluster has it", reported)
 		}
 	}

@@ -21,7 +21,7 @@ func (r *lossRun) revertMajority(*machine) {
 	r.await(retryTimeout, "I14: the writes end", r.drain)
 	r.ready()
 	r.sleep(3 * time.Second) // no file changes while it is copied
-	copied := r.someLeader().node.Store().State().Index()
+	copied := r.someLeader().node.Store().State()
 	copies := map[*machine]*machine{}
 	for _, m := range reverted {
 		copies[m] = r.copyOf(m)
@@ -42,6 +42,7 @@ func (r *lossRun) revertMajority(*machine) {
 		r.powerOff(witnesses...)
 	}
 	r.powerOff(reverted...)
+	undone := slices.DeleteFunc(servedActivations(witnesses), func(a activation) bool { return a.isIn(copied) })
 	r.tasks.forgetTerms()
 	r.note("the whole disks of %v are reverted", reverted)
 	for m, old := range copies {
@@ -60,10 +61,9 @@ func (r *lossRun) revertMajority(*machine) {
 		return
 	}
 
-	var served []activation
+	served := servedActivations(r.machines)
 	var longest uint64
 	for _, m := range r.machines {
-		served = append(served, m.servedActivation())
 		longest = max(longest, m.lastIndex())
 	}
 	r.net.Heal()
@@ -76,9 +76,9 @@ func (r *lossRun) revertMajority(*machine) {
 	if r.failed() {
 		return
 	}
-	r.judgeLostDecisions(served)
+	r.judgeLostDecisions(served, undone)
 	r.resumeEnvironment()
-	r.continueFrom(r.someLeader().node.Store().State(), copied)
+	r.continueFrom(r.someLeader().node.Store().State(), copied.Index())
 	clear(r.members)
 	for _, m := range r.machines {
 		r.adopt(m)
