@@ -222,7 +222,7 @@ func TestHungLeaderDoesNotBlockASecondElection(t *testing.T) {
 			l.t.Error("I3: a write was acknowledged before it was stored")
 		}
 		l.eventually(3*time.Second, "the successor starts an election", leader.node.group.Deposed)
-		time.Sleep(100 * time.Millisecond) // until its request for a vote has failed
+		time.Sleep(100 * time.Millisecond) // so that it requests the vote while the link is still cut
 		l.net.Heal()
 		l.eventually(deposedGrace/2, "I14: a follower leads before the leader exits", func() bool {
 			return slices.ContainsFunc(followers, func(m *machine) bool { return m.node.leading.Load() != nil })

@@ -21,7 +21,7 @@ import (
 // copyFile stands for the copies that a node has beside its log, such as a clone of the repository.
 const copyFile = "copy-of-the-secret"
 
-// eraseCopies has the control loop erase its files, as the server does, and deletes the copyFile.
+// eraseCopies stands in for the server's: it erases the control loop's data files, and then copyFile.
 func (m *machine) eraseCopies(context.Context) error {
 	if m.reconciler != nil {
 		if err := m.reconciler.Erase(); err != nil {

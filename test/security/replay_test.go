@@ -183,7 +183,7 @@ func (r *replay) calibrate() {
 func (r *replay) holdBefore(index uint64) (held uint64) {
 	r.must(os.RemoveAll(r.holdFile + ".reached"))
 	r.must(os.WriteFile(r.holdFile, strconv.AppendUint(nil, index, 10), 0o600))
-	// The run before has caught up, and a support bundle would show the state files that it wrote.
+	// Delete the state files of the previous round. They are newer than this index, and a support bundle would include them.
 	r.must(os.RemoveAll(filepath.Dir(r.node.StateFile(development))))
 	if r.joins {
 		r.must(os.RemoveAll(r.dataDirectory()))

@@ -646,7 +646,7 @@ type GetStatusResponse struct {
 	NodeId         string `protobuf:"bytes,8,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
 	HasQuorum      bool   `protobuf:"varint,9,opt,name=has_quorum,json=hasQuorum,proto3" json:"has_quorum,omitempty"`
 	SettingsDigest string `protobuf:"bytes,10,opt,name=settings_digest,json=settingsDigest,proto3" json:"settings_digest,omitempty"`
-	// The enabled format of commands and state.
+	// The cluster's format version, which applies to its commands and its state.
 	Format uint32 `protobuf:"varint,11,opt,name=format,proto3" json:"format,omitempty"`
 	// Why the node that answered does not take part, and what to do; empty if it does.
 	WaitsFor string `protobuf:"bytes,12,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
@@ -1598,7 +1598,7 @@ func (x *FinishUpgradeRequest) GetRequestId() string {
 type FinishUpgradeResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	AppliedIndex uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	// The enabled format of commands and state.
+	// The cluster's format version, which applies to its commands and its state.
 	Format uint32 `protobuf:"varint,2,opt,name=format,proto3" json:"format,omitempty"`
 	// What an operator has to do because of the new format.
 	Warnings      []string `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`

@@ -3345,7 +3345,7 @@ type CreateDeployment struct {
 	Signature *SignatureValue `protobuf:"bytes,25,opt,name=signature,proto3" json:"signature,omitempty"`
 	// The history is too long to name everybody who contributed.
 	ContributorsUnknown bool `protobuf:"varint,26,opt,name=contributors_unknown,json=contributorsUnknown,proto3" json:"contributors_unknown,omitempty"`
-	// When the approved deployment that already waits starts automatically; 0 if that is not known, or if there is none.
+	// The start time of an earlier deployment that is approved and still waits; 0 if there is none, or the time is unknown.
 	// Third format.
 	EarlierBeginsMs int64 `protobuf:"varint,27,opt,name=earlier_begins_ms,json=earlierBeginsMs,proto3" json:"earlier_begins_ms,omitempty"`
 	// The tag that names the commit, if tags are followed. From format 4 on.

@@ -38,7 +38,7 @@ const (
 type EnvironmentServiceClient interface {
 	// ListEnvironments returns the environments that the caller may view.
 	ListEnvironments(ctx context.Context, in *ListEnvironmentsRequest, opts ...grpc.CallOption) (*ListEnvironmentsResponse, error)
-	// GetEnvironment returns what one environment serves, and what waits in it.
+	// GetEnvironment returns an environment's status, with its active and waiting deployments.
 	GetEnvironment(ctx context.Context, in *GetEnvironmentRequest, opts ...grpc.CallOption) (*GetEnvironmentResponse, error)
 	// ListActivations returns what an environment served, the newest first.
 	ListActivations(ctx context.Context, in *ListActivationsRequest, opts ...grpc.CallOption) (*ListActivationsResponse, error)
@@ -173,7 +173,7 @@ type EnvironmentService_WatchEnvironmentsClient = grpc.ServerStreamingClient[Wat
 type EnvironmentServiceServer interface {
 	// ListEnvironments returns the environments that the caller may view.
 	ListEnvironments(context.Context, *ListEnvironmentsRequest) (*ListEnvironmentsResponse, error)
-	// GetEnvironment returns what one environment serves, and what waits in it.
+	// GetEnvironment returns an environment's status, with its active and waiting deployments.
 	GetEnvironment(context.Context, *GetEnvironmentRequest) (*GetEnvironmentResponse, error)
 	// ListActivations returns what an environment served, the newest first.
 	ListActivations(context.Context, *ListActivationsRequest) (*ListActivationsResponse, error)

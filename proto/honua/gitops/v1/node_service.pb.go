@@ -655,7 +655,7 @@ type GetPeerStateResponse struct {
 	CallerIncarnation string `protobuf:"bytes,8,opt,name=caller_incarnation,json=callerIncarnation,proto3" json:"caller_incarnation,omitempty"`
 	LeaderId          string `protobuf:"bytes,9,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
 	LeaderGrpcAddress string `protobuf:"bytes,10,opt,name=leader_grpc_address,json=leaderGrpcAddress,proto3" json:"leader_grpc_address,omitempty"`
-	// The enabled format of commands and state, as far as the peer knows.
+	// The cluster's format version, as this peer knows it.
 	Format uint32 `protobuf:"varint,11,opt,name=format,proto3" json:"format,omitempty"`
 	// How far the caller's data directory had come when the peer last heard of it:
 	// its term, and an index that its log held. A copy made earlier lacks them.

@@ -27,10 +27,10 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// SettingsService shows and changes what all nodes have to agree on: the
-// repository, the environments with their policies, and limits. The settings come from the
-// nodes' files until an admin applies others. After that, only changed files on a
-// majority of the nodes replace them.
+// SettingsService reads and updates the settings that all nodes share: the repository,
+// the environments with their policies, and limits. The initial values come from the
+// nodes' settings files. To change one, call ApplySettings, or edit these files and
+// restart a majority of the voters.
 type SettingsServiceClient interface {
 	// GetSettings returns the settings in effect.
 	GetSettings(ctx context.Context, in *GetSettingsRequest, opts ...grpc.CallOption) (*GetSettingsResponse, error)
@@ -72,10 +72,10 @@ func (c *settingsServiceClient) ApplySettings(ctx context.Context, in *ApplySett
 // All implementations must embed UnimplementedSettingsServiceServer
 // for forward compatibility.
 //
-// SettingsService shows and changes what all nodes have to agree on: the
-// repository, the environments with their policies, and limits. The settings come from the
-// nodes' files until an admin applies others. After that, only changed files on a
-// majority of the nodes replace them.
+// SettingsService reads and updates the settings that all nodes share: the repository,
+// the environments with their policies, and limits. The initial values come from the
+// nodes' settings files. To change one, call ApplySettings, or edit these files and
+// restart a majority of the voters.
 type SettingsServiceServer interface {
 	// GetSettings returns the settings in effect.
 	GetSettings(context.Context, *GetSettingsRequest) (*GetSettingsResponse, error)

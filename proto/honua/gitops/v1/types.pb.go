@@ -758,7 +758,7 @@ type Deployment struct {
 	WaitingCode string `protobuf:"bytes,36,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
 	// All reasons as one message, beginning with that of the code. It is also set if the deployment is on hold.
 	WaitingFor string `protobuf:"bytes,37,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
-	// When its window opens, or the pause expires; absent if that is unknown.
+	// The earliest start time: when the deployment window opens, or the pause expires. Unset if that is unknown.
 	MayBeginAt *timestamppb.Timestamp `protobuf:"bytes,38,opt,name=may_begin_at,json=mayBeginAt,proto3" json:"may_begin_at,omitempty"`
 	// What the check of signatures found; absent if there was none.
 	Signature *CommitSignature `protobuf:"bytes,39,opt,name=signature,proto3" json:"signature,omitempty"`
