@@ -51,7 +51,7 @@ func TestVersionChangesWithTheBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	libraries := regexp.MustCompile(`(compress|parquet-go|sqlite) v\S+`).FindAllString(string(modules), -1)
-	const want = "3 2fd6458d90182664 [compress v1.21.1 parquet-go v0.34.2 sqlite v1.64.0]"
+	const want = "3 e7b625de5fbe6e26 [compress v1.21.1 parquet-go v0.34.3 sqlite v1.64.0]"
 	if got := fmt.Sprint(Version, " ", checksumOfFiles(t, describedLayer()), " ", libraries); got != want {
 		t.Errorf("got %s, want %s: if this Version is released, raise it", got, want)
 	}
