@@ -68,6 +68,7 @@ func newLayerRepository(t testing.TB, environments []string, layers int) (*repos
 	}
 	for _, name := range environments {
 		r.files["environments/"+name+"/metadata.yaml"] = "include: [layers/*.yaml]\n"
+		r.files["environments/"+name+"/appsettings.json"] = publicAccess
 		for i := range layers {
 			r.putLayer(name, fmt.Sprint("layer", i), "CSV", smallRows)
 		}

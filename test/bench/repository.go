@@ -12,6 +12,10 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
+// publicAccess is the appsettings.json of an environment that is read without a token. Beside other environments,
+// development is private by default.
+const publicAccess = `{"Ogc": {"Access": "public"}}`
+
 // repository is the configuration repository of a cluster.
 type repository struct {
 	repo    *gitserver.Repo

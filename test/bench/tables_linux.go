@@ -95,6 +95,7 @@ func (r *tableRun) commit() {
 	files := map[string]string{}
 	for environment, layers := range r.layers {
 		files["environments/"+environment+"/metadata.json"] = `{"services": [{"id": "maps", "title": "Maps", "layers": [` + strings.Join(layers, ",") + `]}]}`
+		files["environments/"+environment+"/appsettings.json"] = publicAccess
 		source := `"id": "gis", "type": "PostgreSQL", "connectionString": "` + connection + `"`
 		if environment == r.captured {
 			source += `, "capture": {}`
