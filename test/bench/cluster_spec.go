@@ -48,6 +48,7 @@ func (p clusterSpec) adjust(settings section) {
 	if p.readers { // earlier releases refuse the key
 		settings["Auth"] = section{"ReadersOnly": true}
 	}
+	settings["Api"].(section)["DefaultEnvironment"] = p.environments[0]
 	gitops := settings["GitOps"].(section)
 	gitops["Watcher"].(section)["Environment"] = p.environments[0]
 	policy := section{"RequiresApproval": false}

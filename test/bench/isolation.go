@@ -170,6 +170,7 @@ func (r *isolationRun) commit() {
 		urgent + "/metadata.json":     fmt.Sprintf(metadata, closures),
 		urgent + "/datasources.json":  `{"datasources": [` + closureSource + `]}`,
 		urgent + "/data/closures.csv": rows(markerID(len(r.deployments))),
+		bulk + "/appsettings.json":    publicAccess,
 		bulk + "/metadata.json":       fmt.Sprintf(metadata, closures),
 		bulk + "/datasources.json":    `{"datasources": [` + closureSource + `]}`,
 		bulk + "/data/closures.csv":   rows(0),
