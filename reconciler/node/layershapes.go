@@ -32,9 +32,10 @@ func (n *Node) loadLayerShapes() {
 func (n *Node) followLayerShapes(ctx context.Context, state *fsm.State) {
 	shapes := layerShapes{}
 	maps.Copy(shapes, n.savedShapes) // the state may still lack an environment that this node serves
+	caughtUp := n.config.CaughtUp()
 	for env := range state.Environments() {
 		recorded := recordedShapes(state, env.Name)
-		if !n.config.CaughtUp() { // a state from the middle of the log lacks the later records
+		if !caughtUp { // a state from the middle of the log lacks the later records
 			maps.Copy(recorded, n.savedShapes[env.Name])
 		}
 		shapes[env.Name] = recorded

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -19,20 +20,38 @@ type AccessDefaults struct {
 }
 
 // PrivateAmong reports whether an environment is private by default in a cluster with the given environments.
-func (d AccessDefaults) PrivateAmong(environment string, environments []string) bool {
-	hasOthers := slices.ContainsFunc(environments, func(name string) bool { return name != environment })
-	return d.Enforced || (!d.OpenPreviews && hasOthers && envname.IsPreview(environment))
+func (d AccessDefaults) PrivateAmong(environment string, environments iter.Seq[string]) bool {
+	if d.Enforced {
+		return true
+	}
+	if d.OpenPreviews || !envname.IsPreview(environment) {
+		return false
+	}
+	for name := range environments {
+		if name != environment {
+			return true
+		}
+	}
+	return false
 }
 
 // PrivateAfterUpgrade reports whether an environment is private by default once format.SafeDefaults is enabled.
 func (d AccessDefaults) PrivateAfterUpgrade(state *fsm.State, environment string) bool {
-	var names []string
-	if settings := state.Settings(); settings != nil {
+	return d.PrivateAmong(environment, environmentNames(state.Settings()))
+}
+
+// environmentNames yields the names of the configured environments. settings may be nil.
+func environmentNames(settings *fsm.Settings) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		if settings == nil {
+			return
+		}
 		for _, e := range settings.Environments {
-			names = append(names, e.Name)
+			if !yield(e.Name) {
+				return
+			}
 		}
 	}
-	return d.PrivateAmong(environment, names)
 }
 
 // Private reports whether an environment is private by default.

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -23,7 +24,7 @@ func TestWhichEnvironmentsArePrivateByDefault(t *testing.T) {
 		"honua dev":               {defaults: AccessDefaults{OpenPreviews: true}, environment: "staging", all: several},
 		"enforced authentication": {defaults: AccessDefaults{Enforced: true}, environment: "production", all: several, want: true},
 	} {
-		if got := test.defaults.PrivateAmong(test.environment, test.all); got != test.want {
+		if got := test.defaults.PrivateAmong(test.environment, slices.Values(test.all)); got != test.want {
 			t.Errorf("%s: private is %t", name, got)
 		}
 	}

@@ -63,7 +63,7 @@ func losses(before, after view.GitOps, now time.Time) (lost []string) {
 // accessChange says whether new settings change the default access of an environment, by adding or retiring others (I40).
 func accessChange(name string, before, after view.GitOps) string {
 	isPrivate := func(settings view.GitOps) bool {
-		return planning.AccessDefaults{}.PrivateAmong(name, slices.Collect(maps.Keys(settings.Environments)))
+		return planning.AccessDefaults{}.PrivateAmong(name, maps.Keys(settings.Environments))
 	}
 	switch {
 	case isPrivate(before) == isPrivate(after):
