@@ -145,10 +145,19 @@ func (s *busySite) commit() string {
 	return s.Repo.Commit("Correct a shelter")
 }
 
+// deploy deploys the newest commit. That needs an approval if it edits a layer that a rollback has put on hold.
+func (s *busySite) deploy(commit string) {
+	const approvalPending = 2
+	result := s.CLI("environment", "sync", busyEnvironment, "--exit-code")
+	if result.Code == approvalPending {
+		result = s.CLI("deployment", "approve", "-e", busyEnvironment, "--commit", commit, "--approver", "bench")
+	}
+	result.Expect(s.t, 0)
+}
+
 // deployAndRollBack deploys a commit, and returns the milliseconds that the CLI takes to roll it back.
 func (s *busySite) deployAndRollBack() float64 {
-	s.commit()
-	s.CLI("environment", "sync", busyEnvironment).Expect(s.t, 0)
+	s.deploy(s.commit())
 	start := time.Now()
 	s.CLI("deployment", "rollback", "-e", busyEnvironment, "--reason", "a benchmark").Expect(s.t, 0)
 	return milliseconds(time.Since(start))

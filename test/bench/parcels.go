@@ -246,7 +246,7 @@ func manyParcels(ctx context.Context, b *bench) error {
 		restarts = append(restarts, milliseconds(time.Since(begun)))
 	}
 	b.add("parcels10/restart-to-served", "ms", timeOfRelease(), restarts...)
-	if err := errors.Join(c.awaitReady(ctx), b.withMemory(ctx, "parcels10/backup", c, func() error { return b.snapshot(ctx, c, "save", backup) })); err != nil {
+	if err := errors.Join(c.awaitReady(ctx), b.withMemory(ctx, "parcels10/backup", c, func() error { return b.command(ctx, c, "cluster", "snapshot", "save", backup) })); err != nil {
 		return err
 	}
 	c.stop()
@@ -259,16 +259,22 @@ func manyParcels(ctx context.Context, b *bench) error {
 		return err
 	}
 	return b.withMemory(ctx, "parcels10/restore", empty, func() error {
-		if err := b.snapshot(ctx, empty, "restore", backup, "--reason", "a measurement", "--yes"); err != nil {
+		if err := b.command(ctx, empty, "cluster", "snapshot", "restore", backup, "--reason", "a measurement", "--yes"); err != nil {
+			return err
+		}
+		// Without Git, a restored environment is private until it is resumed.
+		if err := b.command(ctx, empty, "environment", "resume", "development"); err != nil {
 			return err
 		}
 		return r.served(ctx, empty.Nodes...)
 	})
 }
 
-func (b *bench) snapshot(ctx context.Context, c *running, args ...string) error {
-	if out, err := exec.CommandContext(ctx, b.program, slices.Concat([]string{"cluster", "snapshot"}, args, []string{"--address", c.Nodes[0].GRPC})...).CombinedOutput(); err != nil {
-		return fmt.Errorf("snapshot %s: %w: %s", args[0], err, out)
+// command runs the CLI against a cluster.
+func (b *bench) command(ctx context.Context, c *running, args ...string) error {
+	command := exec.CommandContext(ctx, b.program, slices.Concat(args, []string{"--address", c.Nodes[0].GRPC})...)
+	if out, err := command.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w: %s", command, err, out)
 	}
 	return nil
 }
