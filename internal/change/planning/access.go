@@ -62,11 +62,29 @@ func (d AccessDefaults) Private(state *fsm.State, environment string) bool {
 // Restrictions returns all restrictions under which nodes serve an environment. Plans use only the stored ones: the others
 // end without a decision, and so must not cause an approval.
 func (d AccessDefaults) Restrictions(state *fsm.State, environment string) []string {
-	restrictions := KeptRestrictions(state, environment)
+	return append(slices.Clip(state.Restrictions(environment)), d.derived(state, environment, state.Environment(environment))...)
+}
+
+// Restricted returns the environments that have Restrictions. A name can occur several times.
+func (d AccessDefaults) Restricted(state *fsm.State) (environments []string) {
+	for r := range state.AllRestrictions() {
+		environments = append(environments, r.Environment)
+	}
+	for env := range state.Environments() {
+		if len(d.derived(state, env.Name, env)) > 0 {
+			environments = append(environments, env.Name)
+		}
+	}
+	return environments
+}
+
+// derived returns the restrictions of an environment that are not stored as such. env is its record, or nil.
+func (d AccessDefaults) derived(state *fsm.State, environment string, env *fsm.Environment) []string {
+	restrictions := HiddenRestrictions(env)
 	if d.Private(state, environment) {
 		restrictions = append(restrictions, model.PrivateByDefault)
 	}
-	if env := state.Environment(environment); env != nil && env.PrivateUntilResume {
+	if env != nil && env.PrivateUntilResume {
 		restrictions = append(restrictions, model.PrivateEnvironment)
 	}
 	return restrictions
