@@ -243,3 +243,18 @@ func TestUpgradeWithOldReadingsWaitsForAnOperator(t *testing.T) {
 	r.in.OldReadings = false
 	r.decides("propose format RaiseFormat", "wake 2000")
 }
+
+// A version without data files is stored in the earliest dialect that reads it, so each of its deployments is compared.
+func TestEqualReadingsAreNotComparedLayerByLayer(t *testing.T) {
+	head := concertCommit("c1", utcTime, "")
+	head.Files = head.Files[1:]
+	head.Files[0].Content = []byte(`{"datasources": [{"id": "concerts", "type": "GeoJSON", "connectionString": "concerts.geojson"}]}`)
+	r := newReadingsRig(t, dialects.Newest-1, head)
+	r.watcher.Compare = func(_, _ *model.Model, _ func(string) io.WriterTo) []plans.LayerData {
+		t.Error("equal models are compared")
+		return nil
+	}
+	if result := r.compareReadings(); mayDiffer(result) {
+		t.Errorf("the readings differ: %v", result)
+	}
+}

@@ -3,6 +3,7 @@ package planning
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -34,6 +35,9 @@ func (c *Versions) ReadingDifferences(
 	newest := c.Files().Parse(model.NewestDialect, environment, files, unpacked.Data)
 	if newest.Model == nil {
 		return refusedReadings(newest.Problems), nil
+	}
+	if reflect.DeepEqual(old.Model, newest.Model) {
+		return nil, nil
 	}
 
 	changes := compare(old.Model, newest.Model)
