@@ -355,11 +355,11 @@ func TestProductionAndStagingAreSeparateJobs(t *testing.T) {
 		service := o.services["honua"]
 		job := service.Labels[monitor.Spec.JobLabel]
 		for _, rule := range monitor.Spec.Endpoints[0].RelabelConfigs {
-			if rule.TargetLabel != "job" || fmt.Sprint(rule.SourceLabels) != "[__meta_kubernetes_namespace]" {
+			if rule.Regex == nil || rule.TargetLabel != "job" || fmt.Sprint(rule.SourceLabels) != "[__meta_kubernetes_namespace]" {
 				t.Fatalf("this test cannot evaluate %+v", rule)
 			}
 			// Prometheus anchors the expression, and by default writes its first group.
-			if match := regexp.MustCompile("^(?:" + rule.Regex + ")$").FindStringSubmatch(service.Namespace); match != nil {
+			if match := regexp.MustCompile("^(?:" + *rule.Regex + ")$").FindStringSubmatch(service.Namespace); match != nil {
 				job = match[1]
 			}
 		}
