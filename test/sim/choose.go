@@ -97,9 +97,9 @@ func (cs *choices) environment(s *fsm.State, env *fsm.Environment) {
 		conditional.GetRollback().ExpectedActiveId = env.Active.DeploymentID
 		cs.add(0.6, conditional)
 		cs.add(0.6, rollback(env.Name, ""))
-	}
-	if w.aboutPolicies() && env.Operation == nil && env.LastActivation > 1 && env.Active != nil && env.Active.Kind != fsm.Rollback {
-		cs.add(20, rollback(env.Name, ""))
+		if w.aboutPolicies() && env.Operation == nil && env.LastActivation > 1 && env.Active.Kind != fsm.Rollback {
+			cs.add(20, rollback(env.Name, ""))
+		}
 	}
 	cs.add(0.3, pause(env.Name, 10_000, w))
 	if env.Pause != nil {
