@@ -194,6 +194,9 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 		names("not an environment of this branch")
 	case w.offBranch(state.Environment(d.Environment), d):
 		w.broken("gates", "deployment %s waits, and its commit has left the branch", d.ID)
+	case w.changesHeldLayer(state, d, other):
+		w.count("gates: a layer is on hold")
+		names("is on hold")
 	case d.Evidence != nil && len(d.Evidence.Rejected) > 0:
 		w.count("gates: rolled back or refused")
 		names("--override")
@@ -212,6 +215,15 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	case strings.HasSuffix(words, d.Commit[:7]):
 		w.broken("gates", "deployment %s waits, and status does not say what keeps %s", d.ID, name)
 	}
+}
+
+// changesHeldLayer reports whether a deployment changes a layer that is on hold in another environment, and not reverted
+// there. That closes its gate (I39).
+func (w *world) changesHeldLayer(state *fsm.State, d *fsm.Deployment, other *fsm.Environment) bool {
+	changed := w.library.changedLayers(digestOf(state.Environment(d.Environment).Active), d.Digest)
+	return slices.ContainsFunc(other.LayerHolds, func(hold fsm.LayerHold) bool {
+		return !hold.Dormant && slices.ContainsFunc(changed, func(v layerVersion) bool { return v.name == hold.Change.Name })
+	})
 }
 
 // servesVariant reports whether v is the active version of env. It returns false if either is nil.
