@@ -197,6 +197,7 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	case w.changesHeldLayer(state, d, other):
 		w.count("gates: a layer is on hold")
 		names("is on hold")
+		names("--override")
 	case d.Evidence != nil && len(d.Evidence.Rejected) > 0:
 		w.count("gates: rolled back or refused")
 		names("--override")
@@ -217,8 +218,8 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	}
 }
 
-// changesHeldLayer reports whether a deployment changes a layer that is on hold in another environment, and not reverted
-// there. That closes its gate (I39).
+// changesHeldLayer reports whether d changes a layer that is on hold in other. Such a hold closes the gate of d (I39).
+// A dormant hold, whose change was reverted in Git, does not count.
 func (w *world) changesHeldLayer(state *fsm.State, d *fsm.Deployment, other *fsm.Environment) bool {
 	changed := w.library.changedLayers(digestOf(state.Environment(d.Environment).Active), d.Digest)
 	return slices.ContainsFunc(other.LayerHolds, func(hold fsm.LayerHold) bool {
