@@ -188,11 +188,15 @@ func mergeHolds(holds []LayerHold) (merged []LayerHold) {
 	return []LayerHold{all}
 }
 
-// with returns a hold that stops all that two holds of one layer stop. It names the refusal that lasts longer.
+// with returns a hold that stops all that two holds of one layer stop. It names the earlier of two rollbacks, and else the
+// refusal that lasts longer.
 func (h LayerHold) with(newer LayerHold) LayerHold {
-	merged := newer
-	if h.Ordinal > newer.Ordinal {
-		merged = h
+	merged := h
+	switch {
+	case newer.Ordinal == noReturn || newer.Ordinal == h.Ordinal:
+		merged = newer
+	case newer.Ordinal > h.Ordinal: // a deployment lies between the two rollbacks, so no return takes back both
+		merged.Ordinal = noReturn
 	}
 	limited := func(list []string) []string { return list[:min(len(list), MaxLayerFiles)] }
 	merged.Change.Sources = limited(union(h.Change.Sources, newer.Change.Sources))

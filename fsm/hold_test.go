@@ -146,6 +146,27 @@ func TestReturnTakesBackEveryRollbackSinceItsTarget(t *testing.T) {
 	}
 }
 
+func TestI39ReturnLeavesTheHoldsOfAnEarlierRollback(t *testing.T) {
+	for _, layer := range []string{"parks", "roads"} {
+		l := newLab(t)
+		rollBack := func(undone string) {
+			l.ok(l.rollback("production", ""))
+			l.activateWithVerdicts("", &pb.Activate{Undone: []*pb.LayerChangeValue{{Name: undone}}})
+		}
+		l.deploy("production", "c1")
+		wrong := l.deploy("production", "c2")
+		rollBack("roads")
+		good := l.deploy("production", "c3")
+		rollBack(layer)
+		l.ok(l.rollback("production", good))
+		l.run("production", "")
+		holds := l.env("production").LayerHolds
+		if len(holds) != 1 || holds[0].Change.Name != "roads" || holds[0].DeploymentID != wrong {
+			t.Errorf("after a false alarm about %s, the holds are %+v", layer, holds)
+		}
+	}
+}
+
 func TestResumeEndsNoPauseOfAnotherPerson(t *testing.T) {
 	l := newLab(t)
 	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "incident"}))

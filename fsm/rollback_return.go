@@ -22,22 +22,23 @@ func (c *change) targetsRolledBack(env *Environment, op *Operation) bool {
 	return c.meta.Format >= format.Returns && op.Kind == Rollback && !op.Automatic && c.wasRolledBack(env, op.Digest)
 }
 
-// clearRollbacks ends the holds that rollbacks placed for a deployment and for older ones. Call it before the deployment's
-// version is active again.
+// clearRollbacks ends the holds that rollbacks placed for a deployment, and for older ones since it was last active. Call it
+// before the deployment's version is active again.
 func (c *change) clearRollbacks(env *Environment, op *Operation, target *Deployment) error {
 	if !c.targetsRolledBack(env, op) {
 		return nil
 	}
-	c.endHolds(env, "returned to deployment "+target.ID, func(h LayerHold) bool { return h.Ordinal <= target.Ordinal })
+	since := c.activationsSince(env, target)
+	c.endHolds(env, "returned to deployment "+target.ID, func(h LayerHold) bool {
+		activeSince := slices.ContainsFunc(since, func(a *Activation) bool { return a.DeploymentID == h.DeploymentID })
+		return h.Ordinal <= target.Ordinal && (h.DeploymentID == target.ID || activeSince)
+	})
 	for _, h := range slices.Collect(c.holds.all(env.Name + "\x00")) {
 		if d := c.deployments.get(h.DeploymentID); d != nil && h.Reason == holdRolledBack && d.looksLike(target) && d.Ordinal < target.Ordinal {
 			c.lift(env, d)
 		}
 	}
-	for a := range c.activations.back(env.Name+"\x00", join(env.Name, number(env.LastActivation))) {
-		if a.Digest == target.Digest {
-			break
-		}
+	for _, a := range since {
 		known := c.deploymentOf(a)
 		if known == nil || known.State != RolledBack || known.ReasonCode != holdRolledBack || known.Ordinal > target.Ordinal {
 			continue
@@ -53,6 +54,17 @@ func (c *change) clearRollbacks(env *Environment, op *Operation, target *Deploym
 		c.deployments.put(&d)
 	}
 	return nil
+}
+
+// activationsSince returns the retained activations since a deployment's version was last active, the newest first.
+func (c *change) activationsSince(env *Environment, d *Deployment) (since []*Activation) {
+	for a := range c.activations.back(env.Name+"\x00", join(env.Name, number(env.LastActivation))) {
+		if a.Digest == d.Digest {
+			break
+		}
+		since = append(since, a)
+	}
+	return since
 }
 
 // looksLike reports whether readers cannot tell the versions of two deployments apart, so that one rollback has held both.

@@ -140,6 +140,11 @@ func TestSequencesOfPastFaults(t *testing.T) {
 		"automatic pause job-resume",
 		"automatic rollback forward revert",
 		"automatic commit rollback rollback forward rollback",
+		"automatic rollback revert rollback forward",
+		"automatic rollback revert title rollback forward revert-earlier",
+		"automatic rollback revert readme rollback forward revert-earlier",
+		"automatic readme readme rollback forward reset rollback revert",
+		"short-history failing readme revert-earlier rollback",
 	} {
 		words := strings.Fields(sequence)
 		s := setups[slices.IndexFunc(setups, func(s setup) bool { return s.name == words[0] })]

@@ -34,7 +34,7 @@ type history struct {
 	had    []version
 	// undone has the rollbacks that led to the served version without a deployment in between, the latest last.
 	undone []undoneRollback
-	// steppedBack means that a rollback has activated the served version.
+	// steppedBack means that a rollback has activated the served version, or the first of those in a row that look like it.
 	steppedBack bool
 	// bad has the versions that were rolled back or failed, and were not served since.
 	bad set[version]
@@ -54,6 +54,9 @@ type undoneRollback struct {
 	left version
 	had  []version
 	bad  set[version]
+	// refused and revisions are what it has added to the operator's refused and undoneRevisions.
+	refused   []version
+	revisions []partRevision
 }
 
 type warning struct {
@@ -161,16 +164,15 @@ func (o *operator) undoneLayers(v version) (layers []string) {
 }
 
 func (o *operator) seesReadersGet(v version) {
-	o.steppedBack = o.rollback != version{}
-	if !o.steppedBack || o.rollbackKind == forward {
-		o.undoneRevisions.removeFunc(func(f partRevision) bool { return v.touches(o.served, f) })
-	}
-	if o.steppedBack || o.activations > 0 {
+	isRollback := o.rollback != version{}
+	o.steppedBack = isRollback || (o.steppedBack && v.looksLike(o.served))
+	if isRollback || o.activations > 0 {
 		o.activations++
 	}
-	if o.steppedBack {
+	if isRollback {
 		o.seesRollback(v)
 	} else {
+		o.undoneRevisions.removeFunc(func(f partRevision) bool { return v.touches(o.served, f) })
 		o.hidden = false
 		o.undone = nil
 	}
@@ -204,25 +206,33 @@ func (o *operator) seesRollback(to version) {
 	expect(o.rollbackApproved, "the rollback had no approval")
 	o.rollback = version{}
 	if o.rollbackKind == forward {
-		position := slices.IndexFunc(o.undone, func(u undoneRollback) bool { return u.left == to })
-		before := o.undone[position]
-		o.undone = nil
-		o.had = before.had
-		o.bad.removeFunc(func(v version) bool { return v.flaw != failing && !before.bad.has(v) })
-		o.refused.removeFunc(func(v version) bool { return v.looksLike(to) && slices.Contains(o.had, v) })
+		o.seesReturn()
 		return
 	}
-	o.refused.add(o.served)
-	o.undone = append(slices.Clip(o.undone), undoneRollback{o.served, o.had, o.bad})
-	o.undoneRevisions.add(o.served.changes(to)...)
+	u := undoneRollback{left: o.served, had: o.had, bad: o.bad, refused: []version{o.served}, revisions: o.served.changes(to)}
 	for o.had[len(o.had)-1] != to {
 		undone := o.had[len(o.had)-1]
 		if o.rollbackKind == manual && undone.looksLike(o.served) {
-			o.refused.add(undone)
+			u.refused = append(u.refused, undone)
 		}
 		o.bad.add(undone)
 		o.had = o.had[:len(o.had)-1]
 	}
+	o.refused.add(u.refused...)
+	o.undoneRevisions.add(u.revisions...)
+	o.undone = append(slices.Clip(o.undone), u)
+}
+
+// seesReturn takes back the latest rollbacks, and no other refusal.
+func (o *operator) seesReturn() {
+	before := o.undone[0]
+	o.had = before.had
+	o.bad.removeFunc(func(v version) bool { return v.flaw != failing && !before.bad.has(v) })
+	for _, u := range o.undone {
+		o.refused.removeOnce(u.refused...)
+		o.undoneRevisions.removeOnce(u.revisions...)
+	}
+	o.undone = nil
 }
 
 // mayHaveForgottenRollbacks reports whether the cluster may have lost both records of a rollback: its hold was lifted,

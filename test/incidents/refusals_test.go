@@ -40,8 +40,9 @@ func randomWords(source *rand.Rand, steps []step, count int, misses bool) (words
 func TestI39RandomSequencesOfATeam(t *testing.T) {
 	t.Parallel()
 	start := newIncident(t, setup{chained: true}, newStatusNode(t))
+	stream := seed.Get(t)
 	for number := range uint64(seed.Count(3 * *random)) {
-		source := rand.New(rand.NewPCG(number, seed.Get(t)))
+		source := rand.New(rand.NewPCG(number, stream))
 		playAsTeam(t, start, randomWords(source, teamSteps(), 8+source.IntN(9), true)...)
 	}
 }
@@ -67,6 +68,7 @@ func TestI39SequencesOfATeam(t *testing.T) {
 		"pause-production north undo+ north pause-production":                              "v6",
 		"extra rollback-development extra":                                                 "v3+extra4",
 		"north rollback-production undo title":                                             "v3+title6",
+		"pause-development feed+ rollback-production undo+ rollback-development":           "v2",
 		"pause-production feed feed feed pause-production":                                 "v3+feed6",
 	} {
 		if got := playAsTeam(t, start, strings.Fields(sequence)...).servedIn(production).String(); got != want {
@@ -81,8 +83,9 @@ func TestOutcomeIsTheSameWhereverPollsFall(t *testing.T) {
 	start := newIncident(t, setup{chained: true, approvals: true}, newStatusNode(t))
 	start = playAsTeam(t, start, "pause-production", "north+", "title")
 	start = playAsTeam(t, start, "approve-staging", "approve-production")
+	stream := seed.Get(t)
 	for number := range uint64(seed.Count(2 * *random)) {
-		source := rand.New(rand.NewPCG(number, seed.Get(t)))
+		source := rand.New(rand.NewPCG(number, stream))
 		words := randomWords(source, teamSteps()[:commitSteps], 2+source.IntN(3), false)
 		seen := playAsTeam(t, start, append(words, "pause-production")...)
 		missed := playAsTeam(t, start, strings.Fields(strings.Join(words, "+ ")+" pause-production")...)

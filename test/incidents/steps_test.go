@@ -239,6 +239,9 @@ func (i *incident) rollBack() bool {
 		return false
 	}
 	expect(want != version{}, "a rollback is accepted, although readers never had another good version")
+	if forgotten && i.commitOf(i.env().Operation.TargetID).version.looksLike(i.served) {
+		want = i.previousGood()
+	}
 	i.expectsRollback(want, manual)
 	return true
 }

@@ -19,7 +19,9 @@ type team struct {
 	// approvals are those that were given after the last refusal of one of the version's layers.
 	approvals set[approval]
 	// suspect has the versions that were waiting at the time of such a refusal.
-	suspect     set[placed]
+	suspect set[placed]
+	// affected has those that were waiting with any change of a layer, even its revert, when the layer was refused.
+	affected    set[placed]
 	feedRefused bool
 }
 
@@ -76,6 +78,7 @@ func (t *team) seesDeployed(p placed, served, head version) {
 	t.refusals.removeFunc(func(r refusal) bool { return r.environment == p.environment && v.touches(served, r.revision) })
 	t.dropApprovals(p)
 	t.suspect.remove(p)
+	t.affected.remove(p)
 }
 
 // noteRefusal tells the team that somebody refuses a version in an environment, whose readers then get another.
@@ -88,7 +91,11 @@ func (i *incident) noteRefusal(e int, refused, served version, forgiving bool) {
 		for downstream := e; downstream < len(chain); downstream++ {
 			base := i.servedIn(chain[downstream])
 			for _, id := range i.state.Environment(chain[downstream]).Waiting {
-				if p := (placed{downstream, i.commitOf(id).version}); slices.Contains(p.version.changes(base), r) {
+				p := placed{downstream, i.commitOf(id).version}
+				if p.version.touches(base, r) {
+					i.team.affected.add(p)
+				}
+				if slices.Contains(p.version.changes(base), r) {
 					i.team.dropApprovals(p)
 					i.team.suspect.add(p)
 				}
@@ -138,12 +145,12 @@ func (i *incident) takeAsTeam(word string) {
 
 // checkFeed checks the cost of the rules: a feed that nobody refused never waits for a person.
 func (i *incident) checkFeed() {
-	for _, environment := range chain {
+	for e, environment := range chain {
 		for _, id := range i.state.Environment(environment).Waiting {
 			v := i.commitOf(id).version
 			onlyFeed := v.with(feed, i.servedIn(environment)) == i.servedIn(environment)
 			waits := i.state.Deployment(id).State == fsm.AwaitingApproval
-			excused := i.rules.approvals || i.team.feedRefused || i.head.version.flaw == invalid
+			excused := i.rules.approvals || i.team.feedRefused || i.team.affected.has(placed{e, v}) || i.head.version.flaw == invalid
 			expect(!onlyFeed || !waits || excused, "the feed of %s awaits approval in %s: %q", v, environment, i.state.Deployment(id).ApprovalReasons)
 		}
 	}

@@ -137,3 +137,12 @@ func (s *set[T]) remove(member T)   { s.removeFunc(func(other T) bool { return o
 func (s *set[T]) removeFunc(selected func(T) bool) {
 	*s = slices.DeleteFunc(slices.Clone(*s), selected)
 }
+
+// removeOnce takes back one add. A member that was added more often stays.
+func (s *set[T]) removeOnce(members ...T) {
+	for _, member := range members {
+		if position := slices.Index(*s, member); position >= 0 {
+			*s = slices.Concat((*s)[:position], (*s)[position+1:])
+		}
+	}
+}
