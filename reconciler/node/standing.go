@@ -57,7 +57,7 @@ func (n *Node) saveStanding() error {
 	if reflect.DeepEqual(now, n.standing) {
 		return nil
 	}
-	if err := n.files.WriteRecord(n.standingPath(), now); err != nil {
+	if err := n.records().WriteRecord(n.standingPath(), now); err != nil {
 		return fmt.Errorf("%w: %w", errDisk, err)
 	}
 	n.standing = now

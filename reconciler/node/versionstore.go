@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"strings"
 	"sync"
-	"syscall"
 
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
@@ -109,11 +108,6 @@ func (s *versionStore) put(digest string, compressed []byte, rawSize int64) erro
 	s.synced.Store(digest, nil)
 	failpoint.Reach(failpoint.AfterStageSync)
 	return nil
-}
-
-// outOfDescriptors reports whether a file could not even be opened, which says nothing against the disk or the version.
-func outOfDescriptors(err error) bool {
-	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
 // get returns the canonical bytes of a version, after it has checked their digest.

@@ -1,0 +1,58 @@
+package node
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
+)
+
+// descriptorRetryInterval is the backoff after a file could not be opened for lack of a descriptor.
+const descriptorRetryInterval = 100 * time.Millisecond
+
+// outOfDescriptors reports whether a file could not even be opened, which says nothing against the disk or the version.
+func outOfDescriptors(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
+}
+
+// retryingFS waits for a free file descriptor while it is enabled. It is for the files whose failed write ends the node,
+// which too many connections must not do.
+type retryingFS struct {
+	durable.FS
+	logger  *slog.Logger
+	enabled atomic.Bool
+}
+
+// records is the file system for the files without which the node must not go on.
+func (n *Node) records() durable.Files { return durable.Files{FS: n.retrying} }
+
+func (f *retryingFS) OpenFile(name string, flag int, mode os.FileMode) (file durable.File, err error) {
+	f.retry(func() error {
+		file, err = f.FS.OpenFile(name, flag, mode)
+		return err
+	})
+	return file, err
+}
+
+func (f *retryingFS) CreateTemp(directory, pattern string) (name string, file durable.File, err error) {
+	f.retry(func() error {
+		name, file, err = f.FS.CreateTemp(directory, pattern)
+		return err
+	})
+	return name, file, err
+}
+
+func (f *retryingFS) retry(open func() error) {
+	err := open()
+	if outOfDescriptors(err) {
+		f.logger.Warn("out of file descriptors: raise the limit of this process (LimitNOFILE, ulimit -n)", "error", err)
+	}
+	for outOfDescriptors(err) && f.enabled.Load() {
+		time.Sleep(descriptorRetryInterval)
+		err = open()
+	}
+}
