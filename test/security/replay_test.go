@@ -16,6 +16,7 @@ import (
 
 	"google.golang.org/grpc/codes"
 
+	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
@@ -227,7 +228,9 @@ func (r *replay) judge(held uint64, o outcome) {
 	}
 	// Just before the revocation, only the token may stand in the way of a change. Otherwise the request is too weak.
 	refused := o.code == codes.Unauthenticated || o.code == codes.PermissionDenied || o.code == codes.Unimplemented
-	if o.changes && o.overGRPC && held == r.revokedAt && !refused {
+	// A joining node waits only briefly for a current state in which to look the token up.
+	unchecked := r.joins && strings.Contains(o.text, admin.ErrUnverifiable.Error())
+	if o.changes && o.overGRPC && held == r.revokedAt && !refused && !unchecked {
 		fail("does not fail because of the token")
 	}
 }
