@@ -169,8 +169,11 @@ func (r *tour) deployments() {
 	r.run(2, "environment sync", production, "--exit-code")
 	paused := r.id("deployment show", "-e", production)
 	r.ok("deployment cancel", paused, "--reason", "test")
-	r.ok("environment resume", production)
 	r.ok("deployment retry", paused)
+	r.ok("deployment approve", paused, "--approver", "ann", "--async") // its layer is on hold
+	r.ok("deployment unapprove", paused, "--approver", "ann")
+	r.ok("deployment approve", paused, "--approver", "bob", "--async")
+	r.ok("environment resume", production)
 	r.ok("deployment watch", paused)
 
 	r.ok("settings apply", r.settings(func(gitOps harness.Section) {

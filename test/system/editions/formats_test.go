@@ -215,16 +215,6 @@ func number(value any) float64 {
 	return parsed
 }
 
-// continuous counts longitudes on past 180° if a box crosses that meridian, which it states by a west greater than its east
-// (RFC 7946, section 5.2).
-func continuous(side string, coordinate float64, box []any) float64 {
-	west, east := number(box[0]), number(box[2])
-	if strings.HasPrefix(side, "x") && west > east && coordinate < west {
-		return coordinate + 360
-	}
-	return coordinate
-}
-
 // checkMetadata checks that the file's metadata conform to GeoParquet 1.1.0, and agree with the rows of the file.
 func checkMetadata(t *testing.T, file table) {
 	primary := file.column(file.Geo.PrimaryColumn)
@@ -244,10 +234,7 @@ func checkMetadata(t *testing.T, file table) {
 		}
 	}
 	covering := map[string]any{}
-	stated, _ := file.Geo.Columns[primary.Name]["bbox"].([]any)
-	if len(stated) != 4 {
-		t.Fatalf("the metadata state the box %v", stated)
-	}
+	var extent []float64
 	for i, side := range []string{"xmin", "ymin", "xmax", "ymax"} {
 		covering[side] = []any{"bbox", side}
 		c := file.Columns[len(file.Columns)-4+i]
@@ -257,15 +244,24 @@ func checkMetadata(t *testing.T, file table) {
 		}
 		for _, value := range c.Values {
 			if isNumber(value) {
-				extreme = pick(extreme, continuous(side, number(value), stated))
+				extreme = pick(extreme, number(value))
 			}
 		}
-		if c.Name != "bbox."+side || c.Optional != primary.Optional || continuous(side, number(stated[i]), stated) != extreme {
-			t.Errorf("%s reaches %v, and the metadata state %v", c.Name, extreme, stated)
+		if c.Name != "bbox."+side || c.Optional != primary.Optional {
+			t.Errorf("the column of %s is %s, and optional is %t", side, c.Name, c.Optional)
 		}
+		extent = append(extent, extreme)
 	}
 	// The metadata must omit crs and edges, which then default to CRS84 and planar.
-	want := map[string]any{"encoding": "WKB", "geometry_types": types, "bbox": stated, "covering": map[string]any{"bbox": covering}}
+	want := map[string]any{"encoding": "WKB", "geometry_types": types, "covering": map[string]any{"bbox": covering}}
+	// They also omit a box that would cross 180°, which only features more than a hemisphere apart can need.
+	stated, _ := file.Geo.Columns[primary.Name]["bbox"].([]any)
+	if stated != nil || extent[2]-extent[0] <= 180 {
+		want["bbox"] = stated
+		if !slices.EqualFunc(stated, extent, func(a any, b float64) bool { return number(a) == b }) {
+			t.Errorf("the features reach %v, and the metadata state %v", extent, stated)
+		}
+	}
 	inAnyOrder := cmp.FilterPath(
 		func(p cmp.Path) bool { return strings.Contains(p.GoString(), "geometry_types") },
 		cmpopts.SortSlices(func(a, b any) bool { return fmt.Sprint(a) < fmt.Sprint(b) }))

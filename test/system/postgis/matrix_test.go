@@ -77,7 +77,7 @@ func TestValidLayerServesEveryRouteAndHidesWhatPsqlHides(t *testing.T) {
 func placesLayers() (layers []string) {
 	for _, table := range placesTables {
 		layers = append(layers, homesLayer(table, table, `"idColumn": "code"`, fmt.Sprintf(`"filter": %q`, placesFilter),
-			`"properties": [{"name": "n", "type": "integer"}, {"name": "name", "type": "string"}]`))
+			`"properties": [{"name": "code", "type": "string"}, {"name": "n", "type": "integer"}, {"name": "name", "type": "string"}]`))
 	}
 	return layers
 }
