@@ -73,7 +73,7 @@ func (m *scenario) prints(want string, args ...string) {
 	}
 }
 
-// publish defines a layer on the given table. The layer lists no properties, so it publishes every column.
+// publish defines a layer on the given table. The layer lists no properties, so it publishes the columns that the table has now.
 func (m *scenario) publish(id, table, more string) {
 	m.Define(id, "gis:"+table, "idColumn: id, "+more)
 }

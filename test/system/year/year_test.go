@@ -34,7 +34,7 @@ func TestYearOnPostGIS(t *testing.T) {
 	unlock := m.Database.Begin(t, "postgres", "LOCK t8")
 	m.swapTable()
 	m.killLeader() // a new leader has not spent its budget, which would take minutes to recover on a busy machine
-	m.awaitAnnounced("data-alert", "t3", "t4", "t5", "t6")
+	m.awaitAnnounced("data-alert", "t3", "t4", "t6")
 	m.killLeader()
 	m.awaitAnnounced("degraded", "t7", "t8")
 	m.deployUnrelated()
@@ -46,10 +46,10 @@ func TestYearOnPostGIS(t *testing.T) {
 	m.promoteStandby()
 	m.killLeader()
 	m.deployUnrelated()
-	m.awaitAnnounced("data-cleared", "t3", "t4", "t5", "t6")
+	m.awaitAnnounced("data-cleared", "t3", "t4", "t6")
 	m.awaitAnnounced("recovered", "-")
 
-	m.awaitAnnounced("data-alert", "t3", "t4", "t5", "t6")
+	m.awaitAnnounced("data-alert", "t3", "t4", "t6")
 	m.awaitAnnounced("degraded", "t7", "t8")
 	m.awaitAnnounced("rolled-back")
 	if failed := slices.Concat(m.received(staging, "failed"), m.received(production, "failed")); len(failed) != 1 {
@@ -109,7 +109,7 @@ func (m *scenario) swapTable() {
 // checkReports reads what an operator sees while everything is broken.
 func (m *scenario) checkReports() {
 	m.prints("layer t3 had features and has none", "status")
-	m.prints(`layer t5 publishes the new column "phone"`, "environment", "show", production)
+	m.prints("layer t4 had features and has none", "environment", "show", production)
 	m.prints("fails in 3 of 50 rows", "environment", "drift", production)
 	env, err := m.Environment(production)
 	m.Must(err)
@@ -127,6 +127,11 @@ func (m *scenario) checkReports() {
 		m.Must(err)
 		if want := `honua_gitops_row_findings{code="layer_empty",environment="production"} 2`; !strings.Contains(string(metrics.Body), want) {
 			m.T.Errorf("%s lacks the metric %s", node.ID, want)
+		}
+		feature, err := node.Get(m.T.Context(), "/environments/production/ogc/collections/t5/items/1")
+		m.Must(err)
+		if body := string(feature.Body); !strings.Contains(body, "place 1") || strings.Contains(body, "phone") {
+			m.T.Errorf("after its table got a column, %s serves %s", node.ID, body)
 		}
 	}
 }
