@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"os"
@@ -8,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
@@ -19,12 +21,13 @@ func outOfDescriptors(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
-// retryingFS waits for a free file descriptor while it is enabled. It is for the files whose failed write ends the node,
+// retryingFS waits for a free file descriptor while the node runs. It is for the files whose failed write ends the node,
 // which too many connections must not do.
 type retryingFS struct {
 	durable.FS
-	logger  *slog.Logger
-	enabled atomic.Bool
+	logger *slog.Logger
+	// running is the context of Run, or nil before that.
+	running atomic.Pointer[context.Context]
 }
 
 // records is the file system for the files without which the node must not go on.
@@ -51,8 +54,8 @@ func (f *retryingFS) retry(open func() error) {
 	if outOfDescriptors(err) {
 		f.logger.Warn("out of file descriptors: raise the limit of this process (LimitNOFILE, ulimit -n)", "error", err)
 	}
-	for outOfDescriptors(err) && f.enabled.Load() {
-		time.Sleep(descriptorRetryInterval)
+	ctx := f.running.Load()
+	for outOfDescriptors(err) && ctx != nil && clock.Sleep(*ctx, descriptorRetryInterval) {
 		err = open()
 	}
 }

@@ -27,8 +27,7 @@ func (n *Node) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer n.stages.dropAll() // before the registry closes
-	n.retrying.enabled.Store(true)
-	context.AfterFunc(ctx, func() { n.retrying.enabled.Store(false) })
+	n.retrying.running.Store(&ctx)
 	if !n.awaitCaughtUp(ctx) {
 		return nil
 	}
