@@ -2,11 +2,9 @@ package node
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"os"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
@@ -15,11 +13,6 @@ import (
 
 // descriptorRetryInterval is the backoff after a file could not be opened for lack of a descriptor.
 const descriptorRetryInterval = 100 * time.Millisecond
-
-// outOfDescriptors reports whether a file could not even be opened, which says nothing against the disk or the version.
-func outOfDescriptors(err error) bool {
-	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
-}
 
 // retryingFS waits for a free file descriptor while the node runs. It is for the files whose failed write ends the node,
 // which too many connections must not do.
@@ -51,11 +44,11 @@ func (f *retryingFS) CreateTemp(directory, pattern string) (name string, file du
 
 func (f *retryingFS) retry(open func() error) {
 	err := open()
-	if outOfDescriptors(err) {
+	if durable.OutOfDescriptors(err) {
 		f.logger.Warn("out of file descriptors: raise the limit of this process (LimitNOFILE, ulimit -n)", "error", err)
 	}
 	ctx := f.running.Load()
-	for outOfDescriptors(err) && ctx != nil && clock.Sleep(*ctx, descriptorRetryInterval) {
+	for durable.OutOfDescriptors(err) && ctx != nil && clock.Sleep(*ctx, descriptorRetryInterval) {
 		err = open()
 	}
 }

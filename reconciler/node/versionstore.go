@@ -100,7 +100,7 @@ func (s *versionStore) put(digest string, compressed []byte, rawSize int64) erro
 	_ = binary.Write(&content, binary.BigEndian, rawSize) // a bytes.Buffer takes everything
 	content.Write(compressed)
 	failpoint.Reach(failpoint.BeforeStageSync)
-	if err := s.write(digest, content.Bytes()); outOfDescriptors(err) {
+	if err := s.write(digest, content.Bytes()); durable.OutOfDescriptors(err) {
 		return fmt.Errorf("%w %s: %w", errStoredVersion, digest, err)
 	} else if err != nil {
 		return fmt.Errorf("%w: %w %s: %w", errDisk, errStoredVersion, digest, err)

@@ -11,7 +11,6 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
-	"syscall"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
@@ -73,7 +72,7 @@ func write[T content[T]](path string, c T) error {
 
 // writeError says whether a file was not written because too many are open, or because something is wrong with the directory.
 func writeError(cause error) error {
-	if errors.Is(cause, syscall.EMFILE) || errors.Is(cause, syscall.ENFILE) {
+	if durable.OutOfDescriptors(cause) {
 		return fmt.Errorf("%w: %w", failure.ErrFileLimit, cause)
 	}
 	return fmt.Errorf("%w: %w", failure.ErrDataDirectory, cause)

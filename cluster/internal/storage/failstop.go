@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
-	"syscall"
 
 	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/honua-io/honua-gitops/cluster/internal/failure"
+	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 // failStop ends the node at the first write to its disk that fails, and at the first read of something damaged. After a
@@ -36,7 +36,7 @@ func (f *failStop) write(what string, do func() error) error {
 	switch {
 	case err == nil || errors.Is(err, bolterrors.ErrDatabaseNotOpen): // the latter: it was closed, in order
 		return err
-	case errors.Is(err, syscall.EMFILE), errors.Is(err, syscall.ENFILE):
+	case durable.OutOfDescriptors(err):
 		// The file could not be opened, so nothing was written. Raft makes a snapshot again later.
 		return fmt.Errorf("%w: %s: %w", failure.ErrFileLimit, what, err)
 	}

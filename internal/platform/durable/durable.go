@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"syscall"
 )
 
 // Write replaces the file at path. fill writes a new file beside it, with mode 0600. When the new file is on disk,
@@ -32,6 +33,12 @@ func RemoveIfPresent(path string) error {
 		return err
 	}
 	return SyncDirectory(filepath.Dir(path))
+}
+
+// OutOfDescriptors reports whether err means that the process or the system has reached its limit of open files. Such an
+// error is temporary, and does not indicate a disk failure.
+func OutOfDescriptors(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
 // Files has the functions of this package for any file system.
