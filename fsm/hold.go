@@ -188,8 +188,8 @@ func mergeHolds(holds []LayerHold) (merged []LayerHold) {
 	return []LayerHold{all}
 }
 
-// with returns a hold that stops all that two holds of one layer stop. It names the earlier of two rollbacks, and else the
-// refusal that lasts longer.
+// with merges two holds of one layer. The result stops every change that either of them stops. It keeps the refusal of h,
+// unless no return ends the newer hold, or both are for the same deployment.
 func (h LayerHold) with(newer LayerHold) LayerHold {
 	merged := h
 	switch {

@@ -22,8 +22,8 @@ func (c *change) targetsRolledBack(env *Environment, op *Operation) bool {
 	return c.meta.Format >= format.Returns && op.Kind == Rollback && !op.Automatic && c.wasRolledBack(env, op.Digest)
 }
 
-// clearRollbacks ends the holds that rollbacks placed for a deployment, and for older ones since it was last active. Call it
-// before the deployment's version is active again.
+// clearRollbacks ends the holds from the rollback of target, and from later rollbacks of older deployments. Call it before
+// the target's version is active again.
 func (c *change) clearRollbacks(env *Environment, op *Operation, target *Deployment) error {
 	if !c.targetsRolledBack(env, op) {
 		return nil

@@ -11,19 +11,19 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
-// descriptorRetryInterval is the backoff after a file could not be opened for lack of a descriptor.
+// descriptorRetryInterval is how long to wait before retrying an open that failed with "too many open files".
 const descriptorRetryInterval = 100 * time.Millisecond
 
-// retryingFS waits for a free file descriptor while the node runs. It is for the files whose failed write ends the node,
-// which too many connections must not do.
+// retryingFS retries opening a file until a file descriptor is free, or the node stops. A burst of connections can use up
+// all descriptors, and must not be mistaken for a disk failure.
 type retryingFS struct {
 	durable.FS
 	logger *slog.Logger
-	// running is the context of Run, or nil before that.
+	// running is the context of Run. Until Run sets it, nothing is retried.
 	running atomic.Pointer[context.Context]
 }
 
-// records is the file system for the files without which the node must not go on.
+// records returns the file system for writes whose failure stops the node.
 func (n *Node) records() durable.Files { return durable.Files{FS: n.retrying} }
 
 func (f *retryingFS) OpenFile(name string, flag int, mode os.FileMode) (file durable.File, err error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/wait"
 )
 
-// scarceDisk has a descriptor only at every second attempt to open a file of one directory.
+// scarceDisk fails every other attempt to open a file in one directory with "too many open files".
 type scarceDisk struct {
 	durable.Disk
 	directory atomic.Value

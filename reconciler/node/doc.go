@@ -17,6 +17,6 @@
 //
 //   - Applying an entry of the log has no side effects. Only this package acts on the state.
 //   - Whatever a node promised, such as a staged version, is on disk before it responds. After a
-//     failed write the node ends, but not for lack of file descriptors.
+//     failed write the node ends. If it only lacks a file descriptor, it retries.
 //   - Anything that breaks after a deployment is drift. It is repaired or reported, and never rolled back.
 package node

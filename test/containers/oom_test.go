@@ -27,7 +27,7 @@ func TestVoterWhoseImportsAreOOMKilled(t *testing.T) {
 	if c.Leader().ID == "node3" {
 		c.CLI("cluster", "transfer-leader").Expect(t, 0)
 	}
-	c.StopReader("a node cannot import the version that removes the features which it has")
+	c.StopReader("a node runs out of memory, and cannot serve the new version of the layer")
 	docker(t, "update", "--memory", "60m", "--memory-swap", "60m", container)
 
 	c.Repo.WriteCities(development, "Aosta", 1)

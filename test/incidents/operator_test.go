@@ -34,7 +34,7 @@ type history struct {
 	had    []version
 	// undone has the rollbacks that led to the served version without a deployment in between, the latest last.
 	undone []undoneRollback
-	// steppedBack means that a rollback has activated the served version, or the first of those in a row that look like it.
+	// steppedBack means that no deployment has changed what readers get since the last rollback.
 	steppedBack bool
 	// bad has the versions that were rolled back or failed, and were not served since.
 	bad set[version]
@@ -54,7 +54,7 @@ type undoneRollback struct {
 	left version
 	had  []version
 	bad  set[version]
-	// refused and revisions are what it has added to the operator's refused and undoneRevisions.
+	// refused and revisions are the versions and revisions that this rollback refused. A return clears these refusals.
 	refused   []version
 	revisions []partRevision
 }

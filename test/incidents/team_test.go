@@ -20,7 +20,7 @@ type team struct {
 	approvals set[approval]
 	// suspect has the versions that were waiting at the time of such a refusal.
 	suspect set[placed]
-	// affected has those that were waiting with any change of a layer, even its revert, when the layer was refused.
+	// affected has the versions that were waiting to change a layer when it was refused. Reverts of the layer count too.
 	affected    set[placed]
 	feedRefused bool
 }

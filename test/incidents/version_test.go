@@ -138,7 +138,7 @@ func (s *set[T]) removeFunc(selected func(T) bool) {
 	*s = slices.DeleteFunc(slices.Clone(*s), selected)
 }
 
-// removeOnce takes back one add. A member that was added more often stays.
+// removeOnce removes one occurrence of each member, so a member that was added twice remains.
 func (s *set[T]) removeOnce(members ...T) {
 	for _, member := range members {
 		if position := slices.Index(*s, member); position >= 0 {

@@ -218,8 +218,8 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	}
 }
 
-// changesHeldLayer reports whether d changes a layer that is on hold in other. Such a hold closes the gate of d (I39).
-// A dormant hold, whose change was reverted in Git, does not count.
+// changesHeldLayer reports whether a deployment changes a layer that is on hold in the other environment, which closes the
+// deployment's gate (I39). It ignores holds whose change was reverted in Git.
 func (w *world) changesHeldLayer(state *fsm.State, d *fsm.Deployment, other *fsm.Environment) bool {
 	changed := w.library.changedLayers(digestOf(state.Environment(d.Environment).Active), d.Digest)
 	return slices.ContainsFunc(other.LayerHolds, func(hold fsm.LayerHold) bool {

@@ -67,7 +67,8 @@ type damageRun struct {
 	verdicts map[string]int
 }
 
-// I29: whatever exceeds a limit waits. If the ids look stable, no other load waits because of a limit.
+// I29: a load that exceeds a change limit needs approval. The limits hold back no other load, unless its ids appear to be
+// renumbered.
 func TestRandomDamage(t *testing.T) {
 	t.Parallel()
 	r := &damageRun{scenario: newScenario(t, harness.Options{Nodes: 1}), random: rand.New(rand.NewPCG(seed.Get(t), 29)), verdicts: map[string]int{}}

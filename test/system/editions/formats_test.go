@@ -254,7 +254,7 @@ func checkMetadata(t *testing.T, file table) {
 	}
 	// The metadata must omit crs and edges, which then default to CRS84 and planar.
 	want := map[string]any{"encoding": "WKB", "geometry_types": types, "covering": map[string]any{"bbox": covering}}
-	// They also omit a box that would cross 180°, which only features more than a hemisphere apart can need.
+	// A bbox that crosses the antimeridian is omitted. That is only possible if the features span more than 180° of longitude.
 	stated, _ := file.Geo.Columns[primary.Name]["bbox"].([]any)
 	if stated != nil || extent[2]-extent[0] <= 180 {
 		want["bbox"] = stated
