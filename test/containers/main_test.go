@@ -12,7 +12,10 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
-const superviseCommand = "supervise"
+const (
+	superviseCommand = "supervise"
+	restartMessage   = "supervise: restarting the node"
+)
 
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 && os.Args[1] == superviseCommand {
@@ -38,5 +41,6 @@ func supervise(program string, args []string) (exitCode int) {
 		if node.ProcessState == nil || node.ProcessState.Sys().(syscall.WaitStatus).Signal() != syscall.SIGKILL {
 			return 1
 		}
+		fmt.Fprintln(os.Stderr, restartMessage)
 	}
 }

@@ -18,7 +18,11 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
-const development = "development"
+const (
+	development = "development"
+	// killsPerRestart counts the node itself, and the three attempts at an import that a new process makes before it backs off.
+	killsPerRestart = 4
+)
 
 // The kernel kills a voter's imports. The others deploy, status names the cause, further deployments do not repeat the
 // import each, and the voter catches up once it has memory.
@@ -49,8 +53,10 @@ func TestVoterWhoseImportsAreOOMKilled(t *testing.T) {
 		commit = commitTitle(c, fmt.Sprint("Cities ", i))
 		c.CLI("environment", "sync", development).Expect(t, 0)
 	}
-	if after := oomKills(t, container); before == 0 || after-before >= deployments {
-		t.Errorf("%d OOM kills at first, and %d after %d more deployments", before, after, deployments)
+	after := oomKills(t, container)
+	restarts := strings.Count(c.Node("node3").Log(), restartMessage)
+	if before == 0 || after-before-restarts*killsPerRestart >= deployments {
+		t.Errorf("%d OOM kills at first, and %d after %d more deployments and %d restarts", before, after, deployments, restarts)
 	}
 
 	docker(t, "update", "--memory", "1g", "--memory-swap", "1g", container)
