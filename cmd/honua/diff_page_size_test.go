@@ -1,4 +1,6 @@
-//go:build !quicktest
+//go:build !quicktest && !race
+
+// With the race detector, matching thousands of long column names takes longer than a command may wait.
 
 package main
 
@@ -45,9 +47,10 @@ func TestDiffPageIsASCIIAndSmallWithAnyNames(t *testing.T) {
 		}
 		return `{"type":"Feature","geometry":{"type":"Point","coordinates":[4,51]},"properties":{"a\u202eb":1,` + strings.Join(members, ",") + "}}"
 	}
-	page := diffTexts(t, "\u202e.geojson", file(1), file(2), "-o", "html").out
+	got := diffTexts(t, "\u202e.geojson", file(1), file(2), "-o", "html")
+	page := got.out
 	if len(page) >= 5e6 || !strings.Contains(page, " of 8,000 changed columns") {
-		t.Errorf("a page of %d bytes should say that it leaves out columns", len(page))
+		t.Errorf("a page of %d bytes should say that it leaves out columns: %s", len(page), got.err)
 	}
 	if strings.ContainsFunc(page, func(r rune) bool { return r > unicode.MaxASCII }) || strings.Contains(page, `\u202e.geojson`) {
 		t.Error("the page is not ASCII, or has a right-to-left override")
