@@ -7,11 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/test/lib/memnet"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
@@ -27,6 +29,8 @@ const (
 	lossesPerRun = 25
 	// bulkLosses is the number of losses from which some run is all but certain to lose a decision.
 	bulkLosses = 2000
+	// roundHeading begins each round in the fault log.
+	roundHeading = "--- round"
 )
 
 // The PCG stream numbers of a seed's random generators. Later rounds count up from firstRoundStream, and the simulated
@@ -53,7 +57,7 @@ func TestLeaderLosses(t *testing.T) {
 				}
 				logRepeatCommand(t)
 				faults := newFaultLog(t)
-				defer faults.watchForHang()()
+				faults.watchForHang()
 				runLab(t, func(l *lab) {
 					r := newLossRun(l, newProfile(runSeed), faults)
 					r.play(min(lossesPerRun, *losses-int(i)*lossesPerRun), r.playRound)
@@ -145,13 +149,23 @@ func (f faultLog) read() []byte {
 	return content
 }
 
-// watchForHang ends the process if the run does not finish. A busy loop stops the clock of a bubble, so no deadline inside
+// watchForHang ends the process if a round does not finish. A busy loop stops the clock of a bubble, so no deadline inside
 // it would notice one. Call it outside the bubble.
-func (f faultLog) watchForHang() (stop func() bool) {
-	return time.AfterFunc(2*wait.Limit, func() {
-		debug.SetTraceback("all")
-		panic(fmt.Sprintf("I14: %s hangs after these faults:\n%s", f.t.Name(), f.read()))
-	}).Stop
+func (f faultLog) watchForHang() {
+	var watcher sync.WaitGroup
+	f.t.Cleanup(watcher.Wait)
+	watcher.Go(func() {
+		before := 0
+		for clock.Sleep(f.t.Context(), 2*wait.Limit) {
+			faults := string(f.read())
+			rounds := strings.Count(faults, roundHeading)
+			if rounds == before {
+				debug.SetTraceback("all")
+				panic(fmt.Sprintf("I14: %s hangs after these faults:\n%s", f.t.Name(), faults))
+			}
+			before = rounds
+		}
+	})
 }
 
 // lossRun is one cluster that loses leaders, with its clients and their records.
@@ -224,7 +238,7 @@ func (r *lossRun) play(count int, playRound func()) {
 		// Each round gets its own generator. How many numbers a round draws depends on timing, so a shared generator would make
 		// the faults of later rounds irreproducible.
 		r.random = rand.New(rand.NewPCG(r.seed, firstRoundStream+round))
-		r.note("--- round %d", round+1)
+		r.note("%s %d", roundHeading, round+1)
 		playRound()
 	}
 	r.verify()
