@@ -91,7 +91,8 @@ func TestI11MinorityQuarantinesItself(t *testing.T) {
 		l.eventually(time.Minute, "it votes again", func() bool { return l.awaitLeader().suffrage(odd.cfg.NodeID) == "voter" })
 		leader := l.awaitLeader()
 		l.eventually(10*time.Second, "the states are equal", func() bool {
-			a, b := leader.node.Store().State(), odd.node.Store().State()
+			a := leader.node.Store().State()
+			b := odd.node.Store().State()
 			return a.Index() == b.Index() && a.Hash() == b.Hash()
 		})
 		if _, err := os.Stat(filepath.Join(odd.cfg.DataDirectory, identity.QuarantineFolder, storage.LogFile)); err != nil {
@@ -105,7 +106,8 @@ func TestNodeKeepsRunningUnlessAMajorityDiffers(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		fs := l.followers()
-		gone, odd := fs[0], fs[1]
+		gone := fs[0]
+		odd := fs[1]
 		gone.kill()
 		l.settle(odd)
 		odd.diverge()
@@ -123,7 +125,8 @@ func TestEqualStatesPassTheComparison(t *testing.T) {
 		m := l.three()[0]
 		time.Sleep(time.Second)
 		state := m.node.Store().State()
-		index, own := state.Index(), state.Hash()
+		index := state.Index()
+		own := state.Hash()
 		if err := m.node.checker.Compare(l.t.Context(), index, own); err != nil {
 			l.t.Error(err)
 		}

@@ -42,7 +42,10 @@ func TestBootstrapNeedsExactlyTheExpectedVoters(t *testing.T) {
 		change func(i int, c *Config)
 		found  bool
 	}{
-		{"one alone without seeds", 1, func(_ int, c *Config) { c.BootstrapExpect, c.Join = 1, nil }, true},
+		{"one alone without seeds", 1, func(_ int, c *Config) {
+			c.BootstrapExpect = 1
+			c.Join = nil
+		}, true},
 		{"one with seeds never founds", 1, func(_ int, c *Config) { c.BootstrapExpect = 1 }, false},
 		{"two of three", 2, nil, false},
 		{"different expectations", 3, func(i int, c *Config) { c.BootstrapExpect = 2 + min(i, 1) }, false},
@@ -79,7 +82,9 @@ func TestBootstrapNeedsExactlyTheExpectedVoters(t *testing.T) {
 
 func TestBootstrapWaitsForALateVoter(t *testing.T) {
 	bubble(t, func(l *lab) {
-		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
+		a := l.machine("a")
+		b := l.machine("b")
+		c := l.machine("c")
 		b.start()
 		c.start()
 		time.Sleep(20 * time.Second)
@@ -114,7 +119,9 @@ func TestBootstrapSurvivesLostGossipBroadcasts(t *testing.T) {
 // already count on it, accept it.
 func TestInitialVoterMayRestartBeforeRaftStarts(t *testing.T) {
 	bubble(t, func(l *lab) {
-		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
+		a := l.machine("a")
+		b := l.machine("b")
+		c := l.machine("c")
 		a.start()
 		b.start()
 		time.Sleep(time.Second)
@@ -184,7 +191,8 @@ func (l *lab) awaitOneCluster(ms ...*machine) {
 	time.Sleep(3 * markerDelay)
 	l.settle(ms...)
 	for _, m := range ms {
-		if got, want := m.node.expectedClusterID(), ms[0].node.expectedClusterID(); got != want || hasBootstrapMarker(m.node.cfg.DataDirectory) {
+		got := m.node.expectedClusterID()
+		if want := ms[0].node.expectedClusterID(); got != want || hasBootstrapMarker(m.node.cfg.DataDirectory) {
 			l.t.Fatalf("%s is in cluster %q, want %q; marker: %v", m.cfg.NodeID, got, want, hasBootstrapMarker(m.node.cfg.DataDirectory))
 		}
 	}
@@ -283,10 +291,13 @@ func TestOnlyTheFirstAgreedVoterBootstraps(t *testing.T) {
 		spoil func(self *string, expect *int, ids *[]string, replies peerStates)
 		want  bool
 	}{
-		"the first of three":     {func(*string, *int, *[]string, peerStates) {}, true},
-		"the second":             {func(self *string, _ *int, _ *[]string, _ peerStates) { *self = "b" }, false},
-		"one too few":            {func(_ *string, expect *int, _ *[]string, _ peerStates) { *expect = 4 }, false},
-		"a node that never does": {func(_ *string, expect *int, ids *[]string, _ peerStates) { *expect, *ids = 0, nil }, false},
+		"the first of three": {func(*string, *int, *[]string, peerStates) {}, true},
+		"the second":         {func(self *string, _ *int, _ *[]string, _ peerStates) { *self = "b" }, false},
+		"one too few":        {func(_ *string, expect *int, _ *[]string, _ peerStates) { *expect = 4 }, false},
+		"a node that never does": {func(_ *string, expect *int, ids *[]string, _ peerStates) {
+			*expect = 0
+			*ids = nil
+		}, false},
 		"one has state": {func(_ *string, _ *int, _ *[]string, replies peerStates) {
 			replies["d"] = &pb.GetPeerStateResponse{HasState: true}
 		}, false},
@@ -296,7 +307,9 @@ func TestOnlyTheFirstAgreedVoterBootstraps(t *testing.T) {
 			replies["c"].BootstrapIds = []string{"a", "c", "d"}
 		}, false},
 	} {
-		self, expect, ids := "a", 3, []string{"a", "b", "c"}
+		self := "a"
+		expect := 3
+		ids := []string{"a", "b", "c"}
 		replies := peerStates{}
 		for _, id := range ids[1:] {
 			replies[id] = &pb.GetPeerStateResponse{BootstrapExpect: 3, BootstrapIds: ids}

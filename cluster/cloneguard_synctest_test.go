@@ -46,9 +46,11 @@ func TestCloneExits(t *testing.T) {
 		clone.start()
 		l.eventually(10*time.Second, "one of the two ends", func() bool { return original.ended() != nil || clone.ended() != nil })
 		time.Sleep(10 * time.Second)
-		stays, ends := original, clone
+		stays := original
+		ends := clone
 		if original.ended() != nil {
-			stays, ends = clone, original
+			stays = clone
+			ends = original
 		}
 		if err := ends.ended(); !errors.Is(err, errCopy) || stays.ended() != nil {
 			l.t.Fatalf("one ends with %v, the other with %v", err, stays.ended())
@@ -73,7 +75,8 @@ func testCopyOfARunningNode(t *testing.T, unheard bool) {
 	t.Helper()
 	bubble(t, func(l *lab) {
 		l.three()
-		original, other := l.followers()[0], l.followers()[1]
+		original := l.followers()[0]
+		other := l.followers()[1]
 		if err := original.stop(); err != nil {
 			l.t.Fatal(err)
 		}
@@ -154,7 +157,8 @@ func TestCancelledProbeReplacesNoProcess(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		l.awaitLeader()
-		called, node := l.followers()[0].node, l.followers()[1].node
+		called := l.followers()[0].node
+		node := l.followers()[1].node
 		l.eventually(10*time.Second, "the running process is known", func() bool {
 			return called.starts.Of(node.cfg.NodeID).StartID == node.self().StartID
 		})
@@ -193,7 +197,8 @@ func TestRestartIsNotMistakenForAClone(t *testing.T) {
 func TestTwoNodesWithOneID(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, taken := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		taken := l.followers()[0]
 		second := l.machine("second", joiner, func(c *Config) { c.NodeID = taken.cfg.NodeID }).start()
 		l.eventually(30*time.Second, "it says why it waits", func() bool {
 			return second.node.Status().State == StateJoining && second.node.Status().WaitsFor != ""
@@ -211,7 +216,8 @@ func TestTwoNodesWithOneID(t *testing.T) {
 func TestReplacedIncarnationIsRejected(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, m := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		m := l.followers()[0]
 		if err := m.stop(); err != nil {
 			l.t.Fatal(err)
 		}
@@ -235,7 +241,8 @@ func TestI15SilentProcessIsNotReplaced(t *testing.T) {
 			l.t.Fatal(err)
 		}
 		defer silent.Close()
-		n, start := l.awaitLeader().node, identity.Start{Incarnation: "1", StartID: "1", GRPC: "10.0.0.9:7700"}
+		n := l.awaitLeader().node
+		start := identity.Start{Incarnation: "1", StartID: "1", GRPC: "10.0.0.9:7700"}
 		if _, err := n.clones.Probe(l.t.Context(), "d", start); !errors.Is(err, cloneguard.ErrUndecided) {
 			l.t.Errorf("%v", err)
 		}
@@ -281,7 +288,8 @@ func TestRetiredIncarnationNeverDisplacesItsSuccessor(t *testing.T) {
 func testRetiredIncarnation(t *testing.T, successorRuns bool) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, old := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		old := l.followers()[0]
 		id := old.cfg.NodeID
 		old.kill()
 		time.Sleep(time.Minute)

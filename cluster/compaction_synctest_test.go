@@ -222,7 +222,10 @@ func TestRemovedDataLeavesEveryDisk(t *testing.T) {
 // A part that was on its way during the removal is refused, and erased although it is the last entry of the log.
 func TestPartAfterTheRemovalIsErased(t *testing.T) {
 	bubble(t, func(l *lab) {
-		m := l.machine("a", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
+		m := l.machine("a", func(c *Config) {
+			c.BootstrapExpect = 1
+			c.Join = nil
+		}).start()
 		l.settle(m)
 		private, hash := dataFile(1, 100)
 		l.removeData(hash)
@@ -298,7 +301,8 @@ func copyTree(t *testing.T, from, to string) {
 func TestNodeNamesWhereRemovedDataMayRemain(t *testing.T) {
 	bubble(t, func(l *lab) {
 		m := l.machine("a", func(c *Config) {
-			c.BootstrapExpect, c.Join = 1, nil
+			c.BootstrapExpect = 1
+			c.Join = nil
 			c.EraseCopies = func(context.Context) error { return errors.New("in use") }
 		}).start()
 		l.settle(m)

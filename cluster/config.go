@@ -216,7 +216,9 @@ func (c Config) withDefaults() Config {
 	}
 	c.RaftMultiplier = cmp.Or(c.RaftMultiplier, 1)
 	if failpoint.Enabled { // so that a short test sees many snapshots, and nodes that need one
-		c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 256, 128, 2*time.Second
+		c.SnapshotThreshold = 256
+		c.TrailingLogs = 128
+		c.SnapshotInterval = 2 * time.Second
 	}
 	c.SnapshotThreshold = cmp.Or(c.SnapshotThreshold, 4096)
 	c.TrailingLogs = cmp.Or(c.TrailingLogs, 2048)

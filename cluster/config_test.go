@@ -86,7 +86,9 @@ func TestRaftMultiplierOnlyLengthensTheTimeouts(t *testing.T) {
 
 func TestRaftGetsTheSettings(t *testing.T) {
 	n := offlineNode()
-	n.cfg.SnapshotThreshold, n.cfg.SnapshotInterval, n.cfg.TrailingLogs = 1, 2, 3
+	n.cfg.SnapshotThreshold = 1
+	n.cfg.SnapshotInterval = 2
+	n.cfg.TrailingLogs = 3
 	if c := n.raftConfig(); c.SnapshotThreshold != 1 || c.SnapshotInterval != 2 || c.TrailingLogs != 3 || !c.NoLegacyTelemetry || c.Logger == nil || recoveryConfig("a", n.log).Logger == nil {
 		t.Errorf("%+v", c)
 	}

@@ -109,7 +109,8 @@ func TestLeaderSurvivesSlowDisks(t *testing.T) {
 // The leader vanishes before any node has noticed that its disk is slow.
 func TestSlowDisksElectALeader(t *testing.T) {
 	slowDiskCases(t, func(l *lab, leader *machine, fsync time.Duration) {
-		survivors, start := l.followers(), time.Now()
+		survivors := l.followers()
+		start := time.Now()
 		for _, m := range survivors {
 			l.net.Isolate(leader.ip, m.ip)
 		}
@@ -123,8 +124,10 @@ func TestSlowDisksElectALeader(t *testing.T) {
 func TestSlowVoteLengthensTheCandidatesTimeout(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, followers := l.awaitLeader(), l.followers()
-		fast, slow := followers[0], followers[1]
+		leader := l.awaitLeader()
+		followers := l.followers()
+		fast := followers[0]
+		slow := followers[1]
 		l.net.Isolate(slow.ip, leader.ip)
 		leader.mustPropose("only the fast node can win")
 		setFsync(400*time.Millisecond, slow)
@@ -160,8 +163,10 @@ func TestLeaderWithoutSuccessorSurvivesAStall(t *testing.T) {
 func TestBusyFollowersAcknowledgeOnlyTheirTerm(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.onFrailDisks(3)
-		leader, followers := l.awaitLeader(), l.followers()
-		term, follower := leader.node.Status().Term, followers[0].node
+		leader := l.awaitLeader()
+		followers := l.followers()
+		term := leader.node.Status().Term
+		follower := followers[0].node
 		if follower.busyResponse(term) != nil {
 			l.t.Error("a follower that does not write answers in raft's place")
 		}
@@ -185,7 +190,8 @@ func TestBusyFollowersAcknowledgeOnlyTheirTerm(t *testing.T) {
 func TestHeartbeatOfAReadIsNeverSkipped(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, start := l.awaitLeader(), time.Now()
+		leader := l.awaitLeader()
+		start := time.Now()
 		for range 20 {
 			if _, err := leader.linear(time.Second); err != nil {
 				l.t.Fatal(err)
@@ -270,14 +276,17 @@ func TestForwardedCommandWaitsForOneWrite(t *testing.T) {
 		leader := l.awaitLeader()
 		setFsync(write/storage.SyncsPerWrite, ms...)
 		for i, follower := range l.followers() {
-			start, before := time.Now(), leader.node.Stats().LastLogIndex
+			start := time.Now()
+			before := leader.node.Stats().LastLogIndex
 			result := follower.mustPropose(fmt.Sprint("forwarded ", i))
 			for _, m := range ms {
 				if _, err := m.node.Store().Wait(l.t.Context(), result.Index); err != nil {
 					l.t.Fatal(err)
 				}
 			}
-			if took, entries := time.Since(start), leader.node.Stats().LastLogIndex-before; took != write || entries != 1 {
+			took := time.Since(start)
+			entries := leader.node.Stats().LastLogIndex - before
+			if took != write || entries != 1 {
 				l.t.Errorf("all nodes have applied it after %s and %d entries", took, entries)
 			}
 		}
@@ -307,7 +316,8 @@ func TestConcurrentCommandsShareWrites(t *testing.T) {
 func TestCommandIsNotAcknowledgedBeforeTheLeaderHasStoredIt(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, followers := l.awaitLeader(), l.followers()
+		leader := l.awaitLeader()
+		followers := l.followers()
 		followers[0].kill()
 		before := leader.node.Status().CommitIndex
 		setFsync(500*time.Millisecond, leader)

@@ -49,7 +49,8 @@ func TestExitedLeaderIsReplacedWithoutATimeout(t *testing.T) {
 				l.settle(ms...)
 				for round := range 4 {
 					time.Sleep(time.Second)
-					old, survivors := l.awaitLeader(), l.followers()
+					old := l.awaitLeader()
+					survivors := l.followers()
 					term := old.node.Status().Term
 					before := l.fastFailovers() - old.node.Stats().FastFailovers
 					l.net.Down(old.ip)
@@ -82,7 +83,8 @@ func TestExitedLeaderIsReplacedWithoutATimeout(t *testing.T) {
 func TestOnlyFollowingVotersTakePartInFastFailover(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		replica := l.machine("replica", asReplica).start()
 		l.settle(replica)
 		for m, want := range map[*machine]bool{leader: false, follower: true, replica: false} {
@@ -96,7 +98,8 @@ func TestOnlyFollowingVotersTakePartInFastFailover(t *testing.T) {
 func TestProbeOfTheLeadersPort(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		group := failoverGroup{follower.node}
 		view, _ := group.View()
 		if got := group.Probe(l.t.Context(), view.Leader); got != failover.Alive {
@@ -158,7 +161,8 @@ func TestSilentLeaderIsReplacedBeforeRaftTimesOut(t *testing.T) {
 		slow := 0
 		for round := range rounds {
 			time.Sleep(3 * time.Second)
-			old, survivors := l.awaitLeader(), l.followers()
+			old := l.awaitLeader()
+			survivors := l.followers()
 			resume := l.net.Stall(old.ip)
 			start := time.Now()
 			_, err := survivors[0].propose(10*time.Second, poll(fmt.Sprint("round ", round)))
@@ -198,7 +202,8 @@ func TestShortSilenceCausesNoElection(t *testing.T) {
 
 func TestCutOffMinorityDeposesNobody(t *testing.T) {
 	withThreeAndFiveVoters(t, func(l *lab) {
-		leader, followers := l.awaitLeader(), l.followers()
+		leader := l.awaitLeader()
+		followers := l.followers()
 		term := leader.node.Status().Term
 		for name, cut := range map[string]func(ip string){
 			"no messages from the leader": func(ip string) { l.net.CutOneWay(leader.ip, ip) },

@@ -60,7 +60,8 @@ func TestReturnedFollowerIsUsedAtOnce(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader := l.awaitLeader()
-		away, other := l.followers()[0], l.followers()[1]
+		away := l.followers()[0]
+		other := l.followers()[1]
 		away.kill()
 		time.Sleep(40 * time.Second)
 		away.start()
@@ -79,7 +80,8 @@ func TestHealedFollowerIsUsedAtOnce(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader := l.awaitLeader()
-		away, other := l.followers()[0], l.followers()[1]
+		away := l.followers()[0]
+		other := l.followers()[1]
 		l.net.Isolate(away.ip, "10.0.0.1", "10.0.0.2", "10.0.0.3")
 		time.Sleep(80 * time.Second)
 		l.net.Heal()
@@ -101,7 +103,8 @@ func TestHealedFollowerKeepsTheLeader(t *testing.T) {
 			bubble(t, func(l *lab) {
 				l.three()
 				leader := l.awaitLeader()
-				away, other := l.followers()[0], l.followers()[1]
+				away := l.followers()[0]
+				other := l.followers()[1]
 				l.net.Isolate(away.ip, leader.ip, other.ip)
 				for range cut / (50 * time.Millisecond) {
 					leader.mustPropose(uuid.New().String())
@@ -175,9 +178,13 @@ func TestPartitionedFollowerDoesNotDisturb(t *testing.T) {
 func TestNodesAgreeAfterSnapshots(t *testing.T) {
 	bubble(t, func(l *lab) {
 		small := func(c *Config) {
-			c.SnapshotThreshold, c.TrailingLogs, c.SnapshotInterval = 20, 5, time.Second
+			c.SnapshotThreshold = 20
+			c.TrailingLogs = 5
+			c.SnapshotInterval = time.Second
 		}
-		a, b, c := l.machine("a", small), l.machine("b", small), l.machine("c", small)
+		a := l.machine("a", small)
+		b := l.machine("b", small)
+		c := l.machine("c", small)
 		for _, m := range []*machine{a, b, c} {
 			m.start()
 		}

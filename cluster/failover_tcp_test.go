@@ -114,7 +114,8 @@ type wiredCluster struct {
 
 func newWiredCluster(t *testing.T) *wiredCluster {
 	t.Helper()
-	c, dir := &wiredCluster{t: t, ca: clustertest.NewCA(t)}, t.TempDir()
+	c := &wiredCluster{t: t, ca: clustertest.NewCA(t)}
+	dir := t.TempDir()
 	ports := reserveAddresses(t, 9)
 	var nodes []*wiredNode
 	for i := range 3 {
@@ -140,7 +141,8 @@ func newWiredCluster(t *testing.T) *wiredCluster {
 	}
 	for _, n := range nodes {
 		if status := n.Status(); status.State == StateLeader {
-			c.leader, c.term = n, status.Term
+			c.leader = n
+			c.term = status.Term
 		} else {
 			c.followers = append(c.followers, n)
 		}
@@ -243,7 +245,9 @@ func (c *wiredCluster) checkNoElection(after string) {
 		if err != nil {
 			c.t.Fatalf("%s: %v", after, err)
 		}
-		if term, count := n.Status().Term, n.Stats().FastFailovers; term != c.term || count > 0 {
+		term := n.Status().Term
+		count := n.Stats().FastFailovers
+		if term != c.term || count > 0 {
 			c.t.Fatalf("%s: %s is in term %d instead of %d, after %d fast failovers", after, n.NodeID(), term, c.term, count)
 		}
 	}

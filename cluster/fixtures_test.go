@@ -60,7 +60,10 @@ func nodeWithLineage(t *testing.T, lineage identity.Lineage) *Node {
 	if err := n.identity.Update(func(d *identity.Directory) { d.ClusterID = "ours" }); err != nil {
 		t.Fatal(err)
 	}
-	if err := n.identity.UpdateLineage(func(l *identity.Lineage) { lineage.Incarnation, *l = l.Incarnation, lineage }); err != nil {
+	if err := n.identity.UpdateLineage(func(l *identity.Lineage) {
+		lineage.Incarnation = l.Incarnation
+		*l = lineage
+	}); err != nil {
 		t.Fatal(err)
 	}
 	return n

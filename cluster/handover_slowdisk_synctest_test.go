@@ -56,7 +56,8 @@ func TestSlowLeaderYieldsOnce(t *testing.T) {
 		t.Run(fmt.Sprintf("%d", steps), func(t *testing.T) {
 			bubble(t, func(l *lab) {
 				ms := l.onFrailDisks(3)
-				leader, client := l.awaitLeader(), l.followers()[0]
+				leader := l.awaitLeader()
+				client := l.followers()[0]
 				term := leader.node.Status().Term
 				for _, fsyncMs := range steps {
 					setFsync(fsyncMs*time.Millisecond, leader)
@@ -78,7 +79,8 @@ func TestSlowLeaderYieldsOnce(t *testing.T) {
 func TestIdleSlowLeaderYields(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		setFsync(300*time.Millisecond, leader)
 		leader.mustPropose("the only write")
 		l.eventually(30*time.Second, "another node leads", func() bool {
@@ -115,8 +117,10 @@ func TestOnlyGoodDiskGetsTheLeadership(t *testing.T) {
 		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
 			bubble(t, func(l *lab) {
 				ms := l.onFrailDisks(c.voters)
-				leader, followers := l.awaitLeader(), l.followers()
-				good, term := followers[0], leader.node.Status().Term
+				leader := l.awaitLeader()
+				followers := l.followers()
+				good := followers[0]
+				term := leader.node.Status().Term
 				setFsync(time.Duration(c.leaderMs)*time.Millisecond, leader)
 				setFsync(time.Duration(c.followerMs)*time.Millisecond, followers[1:]...)
 				stop := l.busy(good)
@@ -158,7 +162,8 @@ func TestHandoversAvoidTheSlowDisk(t *testing.T) {
 			t.Run(fmt.Sprint(name, slow), func(t *testing.T) {
 				bubble(t, func(l *lab) {
 					l.onFrailDisks(3)
-					leader, followers := l.awaitLeader(), l.followers()
+					leader := l.awaitLeader()
+					followers := l.followers()
 					good := followers[1-slow]
 					setFsync(300*time.Millisecond, followers[slow]) // nothing is written, so nobody knows
 					if err := handOver(leader); err != nil {
@@ -197,7 +202,8 @@ func TestStalledLeaderStaysIfNobodyCanSucceedIt(t *testing.T) {
 func TestHungLeaderHandsOverBeforeItExits(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		term := leader.node.Status().Term
 		stall(leader)
 		l.commitsWithin(3*time.Second, follower, "stalled")
@@ -215,7 +221,8 @@ func TestHungLeaderHandsOverBeforeItExits(t *testing.T) {
 func TestHungLeaderDoesNotBlockASecondElection(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, followers := l.awaitLeader(), l.followers()
+		leader := l.awaitLeader()
+		followers := l.followers()
 		l.net.Cut(followers[0].ip, followers[1].ip)
 		stall(leader)
 		if _, err := leader.propose(time.Second, poll("stalled")); err == nil {
@@ -235,7 +242,8 @@ func TestHungLeaderDoesNotBlockASecondElection(t *testing.T) {
 func TestHungFollowerDropsAbandonedRequests(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, hung := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		hung := l.followers()[0]
 		setFsync(time.Minute, hung)
 		leader.mustPropose("never stored")
 		setFsync(0, hung)
@@ -270,7 +278,8 @@ func TestVerySlowDiskDoesNotRecoverBetweenWrites(t *testing.T) {
 func TestOnlyAHungFollowerSendsCallersAway(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, followers := l.awaitLeader(), l.followers()
+		leader := l.awaitLeader()
+		followers := l.followers()
 		hung := followers[0].node
 		if err := hung.ProbeDisk(context.Background()); err != nil {
 			l.t.Errorf("a good disk: %v", err)
@@ -292,7 +301,8 @@ func TestOnlyAHungFollowerSendsCallersAway(t *testing.T) {
 func TestIdleHungLeaderStepsDownAndKeepsRunning(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.onFrailDisks(3)
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		stall(leader)
 		leader.node.proposals.wakeWatchdog()
 		l.eventually(3*time.Second, "I15: its tasks end", func() bool { return leader.node.leading.Load() == nil })

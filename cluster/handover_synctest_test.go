@@ -40,7 +40,8 @@ func (l *lab) threeWith(change func(*Config)) (ms []*machine) {
 func TestYieldGoesToACandidate(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, chosen := l.awaitLeader(), l.followers()[1]
+		leader := l.awaitLeader()
+		chosen := l.followers()[1]
 		if err := leader.node.Yield(l.t.Context(), "a test", []string{chosen.cfg.NodeID}); err != nil {
 			l.t.Fatal(err)
 		}
@@ -85,7 +86,8 @@ func TestHandoversAvoidAnImpairedVoter(t *testing.T) {
 				bubble(t, func(l *lab) {
 					var without atomic.Value
 					l.threeWith(func(c *Config) { c.Impaired = func() bool { return without.Load() == c.NodeID } })
-					leader, followers := l.awaitLeader(), l.followers()
+					leader := l.awaitLeader()
+					followers := l.followers()
 					without.Store(followers[impaired].cfg.NodeID)
 					if err := handOver(l, leader); err != nil {
 						l.t.Fatal(err)
@@ -168,8 +170,10 @@ func TestNodeWithAStuckTaskPassesTheLeadershipOn(t *testing.T) {
 func TestTransportRefusesPipelining(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, follower := l.awaitLeader(), l.followers()[0]
-		id, address := raft.ServerID(follower.cfg.NodeID), raft.ServerAddress(follower.cfg.RaftAdvertise)
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
+		id := raft.ServerID(follower.cfg.NodeID)
+		address := raft.ServerAddress(follower.cfg.RaftAdvertise)
 		pipeline, err := leader.node.group.Transport().AppendEntriesPipeline(id, address)
 		if err == nil {
 			_ = pipeline.Close()
@@ -183,7 +187,9 @@ func TestTransportRefusesPipelining(t *testing.T) {
 func TestTransfer(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, target, via := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		leader := l.awaitLeader()
+		target := l.followers()[0]
+		via := l.followers()[1]
 		if err := via.node.Transfer(l.t.Context(), nil, target.cfg.NodeID); err != nil {
 			t.Fatal(err)
 		}

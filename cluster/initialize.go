@@ -36,7 +36,8 @@ func (n *Node) initialise(ctx context.Context, term Term) error {
 	}
 	defer n.membership.Unlock()
 	if n.store.State().Meta().ClusterID == "" {
-		settings, digest := &pb.SettingsValue{}, ""
+		settings := &pb.SettingsValue{}
+		digest := ""
 		if n.cfg.InitialSettings != nil {
 			settings, digest = n.cfg.InitialSettings()
 		}

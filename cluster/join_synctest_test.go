@@ -51,7 +51,8 @@ func TestNodeRemovedBeforeItsFirstEntryRejoins(t *testing.T) {
 		network := &deaf{}
 		network.on.Store(true)
 		d := l.machine("d", joiner)
-		network.Network, d.cfg.Network = d.cfg.Network, network
+		network.Network = d.cfg.Network
+		d.cfg.Network = network
 		d.start()
 		l.eventually(10*time.Second, "d is admitted", func() bool { return leader.suffrage("d") == "nonvoter" })
 		if _, err := leader.node.Remove(l.t.Context(), nil, "d"); err != nil {
@@ -110,7 +111,10 @@ func TestJoinRequestsAreValidated(t *testing.T) {
 func TestForeignNodeIsRefused(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
-		stranger := l.machine("x", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
+		stranger := l.machine("x", func(c *Config) {
+			c.BootstrapExpect = 1
+			c.Join = nil
+		}).start()
 		l.settle(stranger)
 		if err := stranger.stop(); err != nil {
 			t.Fatal(err)

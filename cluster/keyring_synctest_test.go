@@ -20,7 +20,8 @@ import (
 
 // A key can be used only when all nodes have it, and removed only when no node uses it.
 func TestStepsOfARotation(t *testing.T) {
-	old, fresh := KeyFingerprint([]byte("the old key")), KeyFingerprint([]byte("the new key"))
+	old := KeyFingerprint([]byte("the old key"))
+	fresh := KeyFingerprint([]byte("the new key"))
 	has := func(id, primary string, all ...string) NodeKeys {
 		return NodeKeys{NodeID: id, Keys: Keys{Primary: primary, All: all}}
 	}
@@ -64,7 +65,8 @@ func TestRotationNeedsEveryNode(t *testing.T) {
 
 func TestWholeRotation(t *testing.T) {
 	bubble(t, func(l *lab) {
-		old, fresh := make([]byte, 32), bytes.Repeat([]byte{1}, 32)
+		old := make([]byte, 32)
+		fresh := bytes.Repeat([]byte{1}, 32)
 		var ms [3]*machine
 		for i, id := range []string{"a", "b", "c"} {
 			ms[i] = l.machine(id, func(c *Config) { c.GossipKey = old }).start()
@@ -133,9 +135,12 @@ func TestConfiguredKeyReplacesTheKeyringOnlyIfTheOthersUseIt(t *testing.T) {
 // Operators rotate the gossip key right after replacing the CA, while the nodes are closing their old connections.
 func TestRotationSurvivesClosedConnections(t *testing.T) {
 	bubble(t, func(l *lab) {
-		old, fresh := make([]byte, 32), bytes.Repeat([]byte{1}, 32)
+		old := make([]byte, 32)
+		fresh := bytes.Repeat([]byte{1}, 32)
 		withOldKey := func(c *Config) { c.GossipKey = old }
-		a, b, c := l.machine("a", withOldKey), l.machine("b", withOldKey), l.machine("c", withOldKey)
+		a := l.machine("a", withOldKey)
+		b := l.machine("b", withOldKey)
+		c := l.machine("c", withOldKey)
 		var responses atomic.Int32
 		b.editResponse = func(response any) {
 			if _, ok := response.(*pb.ChangeKeyringResponse); ok && responses.Add(1)%2 == 1 {

@@ -63,7 +63,8 @@ func (d *frailDisk) crash() {
 	d.life++
 	close(d.ended)
 	d.ended = make(chan struct{})
-	d.fails, d.slow = false, 0
+	d.fails = false
+	d.slow = 0
 	d.gaveUp.Store(false)
 	if d.lies {
 		d.now = d.safe.clone()
@@ -213,7 +214,8 @@ type frailStore struct {
 func (s frailStore) write(change func(kept)) error {
 	d := s.disk
 	d.mu.Lock()
-	slow, early := d.slow, d.random.IntN(2) == 0
+	slow := d.slow
+	early := d.random.IntN(2) == 0
 	fails := d.fails && d.life == s.life
 	if slow == 0 {
 		slow = time.Duration(d.random.IntN(1500)) * time.Microsecond
@@ -348,7 +350,8 @@ func (m *machine) open() (*Node, error) {
 		}
 	}
 	m.disk.mu.Lock()
-	store, ended := frailStore{m.disk, m.disk.life}, m.disk.ended
+	store := frailStore{m.disk, m.disk.life}
+	ended := m.disk.ended
 	m.disk.mu.Unlock()
 	frail := m.disk
 	cfg.Exit = func(err error) {
@@ -363,7 +366,8 @@ func (m *machine) open() (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	disk.Log, disk.Votes = remainsLog{disk.Log, store}, remainsVotes{disk.Votes, store}
+	disk.Log = remainsLog{disk.Log, store}
+	disk.Votes = remainsVotes{disk.Votes, store}
 	n, err := newNode(cfg, disk)
 	if err == nil {
 		n.diskFailed = failed

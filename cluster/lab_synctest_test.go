@@ -126,9 +126,12 @@ func (l *lab) machine(id string, change ...func(*Config)) *machine {
 func (m *machine) at(ip string) {
 	m.ip = ip
 	m.cfg.Network = m.lab.net.Host(ip)
-	m.cfg.RaftBind, m.cfg.RaftAdvertise = ":7701", memnet.Addr(ip, 7701)
-	m.cfg.GossipBind, m.cfg.GossipAdvertise = ":7702", memnet.Addr(ip, 7702)
-	m.cfg.GRPCAdvertise, m.cfg.HTTPAdvertise = memnet.Addr(ip, 7700), memnet.Addr(ip, 5000)
+	m.cfg.RaftBind = ":7701"
+	m.cfg.RaftAdvertise = memnet.Addr(ip, 7701)
+	m.cfg.GossipBind = ":7702"
+	m.cfg.GossipAdvertise = memnet.Addr(ip, 7702)
+	m.cfg.GRPCAdvertise = memnet.Addr(ip, 7700)
+	m.cfg.HTTPAdvertise = memnet.Addr(ip, 5000)
 }
 
 func (l *lab) logger() *slog.Logger {
@@ -185,7 +188,8 @@ func (m *machine) tryStart() error {
 	served := make(chan struct{})
 	server := m.server
 	go func() { defer close(served); _ = server.Serve(listener) }()
-	m.cancel, m.done = cancel, make(chan error, 1)
+	m.cancel = cancel
+	m.done = make(chan error, 1)
 	done := m.done
 	go func() {
 		err := node.Run(ctx)

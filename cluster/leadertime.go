@@ -40,7 +40,9 @@ func (n *Node) termStartTime(ctx context.Context) int64 {
 func (t *leaderTime) begin(replicated int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.unix, t.read, t.known = replicated, time.Now(), make(chan struct{})
+	t.unix = replicated
+	t.read = time.Now()
+	t.known = make(chan struct{})
 	if replicated == 0 {
 		t.unix = time.Now().UnixMilli()
 	}
@@ -52,7 +54,8 @@ func (t *leaderTime) set(unix int64) {
 	if t.known == nil {
 		return // this node has never led
 	}
-	t.unix, t.read = unix, time.Now()
+	t.unix = unix
+	t.read = time.Now()
 	select {
 	case <-t.known:
 	default:

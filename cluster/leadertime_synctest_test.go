@@ -29,7 +29,9 @@ func TestTimeOfANewLeader(t *testing.T) {
 		}
 		var leads leaderTime
 		leads.begin(0)
-		if got, now := leads.now(), time.Now().UnixMilli(); got != now {
+		got := leads.now()
+		now := time.Now().UnixMilli()
+		if got != now {
 			t.Errorf("a new cluster begins at %d, want %d", got, now)
 		}
 	})
@@ -72,7 +74,10 @@ func TestCommandsWaitForTheTime(t *testing.T) {
 // without power, that would be over at once.
 func TestDeploymentsBeginAtTheRightTime(t *testing.T) {
 	bubble(t, func(l *lab) {
-		l.machine("a", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
+		l.machine("a", func(c *Config) {
+			c.BootstrapExpect = 1
+			c.Join = nil
+		}).start()
 		leader := l.awaitLeader().node
 		took := func(payload *pb.Payload) time.Duration {
 			leader.clock.begin(time.Now().Add(-48 * time.Hour).UnixMilli())
@@ -95,7 +100,8 @@ func TestNewClusterBeginsAtItsFoundingTime(t *testing.T) {
 	bubble(t, func(l *lab) {
 		founded := time.Now().AddDate(-1, 0, 0)
 		l.machine("a", func(c *Config) {
-			c.BootstrapExpect, c.Join = 1, nil
+			c.BootstrapExpect = 1
+			c.Join = nil
 			c.FoundingTime = func(context.Context) time.Time { return founded }
 		}).start()
 		store := l.awaitLeader().node.Store()

@@ -75,7 +75,11 @@ func (l *lab) threeBehindFirewall(adjustments ...func(*machine)) *firewall {
 
 // partialFaults leave Raft's heartbeats intact.
 func partialFaults(sick string) map[string]dropRule {
-	const grpcPort, raftPort, mtu = "7700", "7701", 1400
+	const (
+		grpcPort = "7700"
+		raftPort = "7701"
+		mtu      = 1400
+	)
 	touches := func(from, to string) bool { return from == sick || to == sick }
 	return map[string]dropRule{
 		"incoming gRPC": func(_, to, port string, _ int) bool { return to == sick && port == grpcPort },
@@ -126,7 +130,8 @@ func TestFollowerWithAPartialFaultIsReportedAndCausesNoElection(t *testing.T) {
 			bubble(t, func(l *lab) {
 				wall := l.threeBehindFirewall()
 				leader := l.awaitLeader()
-				sick, witness := l.followers()[0], l.followers()[1]
+				sick := l.followers()[0]
+				witness := l.followers()[1]
 				roles := map[string]string{leader.cfg.NodeID: "leader", sick.cfg.NodeID: "sick"}
 				links := func() (all []string) {
 					for _, link := range witness.node.reports.Fresh().FailingLinks() {

@@ -79,7 +79,8 @@ func (r *lossRun) changeRole() func() {
 
 // insistently repeats an operator's request at any node until it succeeds. The returned function waits for that.
 func (r *lossRun) insistently(what string, request func(context.Context, *Node) error) (await func()) {
-	random, done := newRandomFrom(r.random), make(chan struct{})
+	random := newRandomFrom(r.random)
+	done := make(chan struct{})
 	r.background.Go(func() {
 		defer close(done)
 		err := ErrNoLeader
@@ -201,7 +202,8 @@ func (r *lossRun) rotateGossipKey(leader *machine) {
 	}
 	step(KeyChange{Operation: InstallKey, Key: key})
 	r.powerOff(leader)
-	called, use := r.apart(leader)[0].node, KeyChange{Operation: UseKey, Fingerprint: KeyFingerprint(key)}
+	called := r.apart(leader)[0].node
+	use := KeyChange{Operation: UseKey, Fingerprint: KeyFingerprint(key)}
 	if err := r.call(10*time.Second, func(ctx context.Context) error { return second(called.ChangeGossipKey(ctx, use)) }); !errors.Is(err, errUnknownKey) {
 		r.report("a key is used while %s is down: %v", leader, err)
 	}

@@ -53,7 +53,9 @@ const (
 )
 
 func (c *clients) begin(l *lab, seed uint64) {
-	c.l, c.seed, c.acknowledged = l, seed, map[string]fsm.Result{}
+	c.l = l
+	c.seed = seed
+	c.acknowledged = map[string]fsm.Result{}
 }
 
 func (c *clients) use(n *Node) {
@@ -133,7 +135,9 @@ func (c *clients) write(ctx context.Context, number int) {
 
 // insist repeats a request until its outcome is known.
 func (c *clients) insist(random *rand.Rand, id string) {
-	command, begun, unknownOutcome := poll(id), time.Now(), false
+	command := poll(id)
+	begun := time.Now()
+	unknownOutcome := false
 	for time.Since(begun) < retryTimeout {
 		if c.failed() {
 			return
@@ -185,7 +189,8 @@ func (c *clients) read(ctx context.Context, number int) {
 			continue
 		}
 		c.mu.Lock()
-		newest, recoveries := c.newest, c.recoveries
+		newest := c.newest
+		recoveries := c.recoveries
 		c.mu.Unlock()
 		limited, cancel := context.WithTimeout(context.Background(), time.Second)
 		state, err := n.Linearize(limited)

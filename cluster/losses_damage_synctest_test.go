@@ -35,7 +35,10 @@ type damage struct {
 }
 
 func damages() []damage {
-	const newest, older = 0, 1
+	const (
+		newest = 0
+		older  = 1
+	)
 	return []damage{
 		{"a bit in the key of the last entry", false, func(f stoppedFiles) error { return f.flipKey(f.last) }},
 		{"a bit in the key of any entry", false, func(f stoppedFiles) error { return f.flipKey(f.first + f.random.Uint64N(f.last-f.first+1)) }},
@@ -127,7 +130,8 @@ func (f stoppedFiles) flipAny(name string) error {
 // flipAt flips one of the length bytes that begin with a pattern. It does so at each match, because raft.db also has
 // pages that are no longer used.
 func (f stoppedFiles) flipAt(name string, pattern []byte, length int) error {
-	offset, bit := f.random.IntN(length), f.bit()
+	offset := f.random.IntN(length)
+	bit := f.bit()
 	return f.edit(name, func(rest []byte) {
 		for {
 			at := bytes.Index(rest, pattern)
@@ -148,7 +152,8 @@ func (f stoppedFiles) flipKey(index uint64) error {
 
 // flipPageHeaders flips the same bit near the beginning of each page, except for the two that have a checksum.
 func (f stoppedFiles) flipPageHeaders() error {
-	offset, bit := f.random.IntN(48), f.bit()
+	offset := f.random.IntN(48)
+	bit := f.bit()
 	return f.edit(storage.LogFile, func(content []byte) {
 		for page := 2 * os.Getpagesize(); page < len(content); page += os.Getpagesize() {
 			content[page+offset] ^= bit

@@ -135,9 +135,16 @@ func (r *lossRun) leaveServeOnlyMode(m *machine) {
 		return
 	}
 	const reason = "the disk is full"
-	disk, snapshots := m.disk, m.snapshots
-	m.disk, m.snapshots, m.cfg.Aside = nil, nil, reason
-	defer func() { m.disk, m.snapshots, m.cfg.Aside = disk, snapshots, "" }()
+	disk := m.disk
+	snapshots := m.snapshots
+	m.disk = nil
+	m.snapshots = nil
+	m.cfg.Aside = reason
+	defer func() {
+		m.disk = disk
+		m.snapshots = snapshots
+		m.cfg.Aside = ""
+	}()
 	if err := r.launch(m); err != nil {
 		r.report("I14: %s does not start in serve-only mode: %v", m, err)
 		return

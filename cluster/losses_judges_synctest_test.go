@@ -24,7 +24,8 @@ type process struct {
 func (r *lossRun) watch(m *machine) {
 	p := &process{began: time.Now(), joins: !m.node.disk.HasState && m.cfg.BootstrapExpect == 0, unwatched: make(chan struct{})}
 	r.processes[m] = p
-	store, id := m.node.Store(), m.cfg.NodeID
+	store := m.node.Store()
+	id := m.cfg.NodeID
 	r.background.Go(func() { // a state can go back and catch up again between two steps
 		var highest uint64
 		for {
@@ -109,7 +110,8 @@ func (r *lossRun) judgeMembers(m *machine) {
 	if index == 0 || index < own.LastIndex() { // the rest of the log may change the members
 		return
 	}
-	at, servers := logPosition{m.node.Recovery(), index}, m.node.group.Servers()
+	at := logPosition{m.node.Recovery(), index}
+	servers := m.node.group.Servers()
 	first, known := r.members[at]
 	if !known {
 		r.members[at] = memberRecord{m.cfg.NodeID, servers}
@@ -289,7 +291,8 @@ func (r *lossRun) reportHealth() {
 	r.await(time.Minute, "the status of a healed cluster reports no fault", func() bool {
 		leader := r.leading()
 		return leader != nil && !slices.ContainsFunc(r.machines, func(m *machine) bool {
-			status, stats := m.node.Status(), m.node.Stats()
+			status := m.node.Status()
+			stats := m.node.Stats()
 			follows := status.HasQuorum && status.LeaderID == leader.cfg.NodeID && stats.Leader == (m == leader)
 			return !follows || status.WaitsFor != "" || m.node.DiskError() != nil || m.node.DiskSlow()
 		})

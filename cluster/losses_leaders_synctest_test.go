@@ -120,7 +120,8 @@ func (r *lossRun) freezeLeaderBriefly(leader *machine) {
 
 // transferLeadership calls any node, and may name the successor.
 func (r *lossRun) transferLeadership(leader *machine) {
-	called, successor := seed.Pick(r.random, r.machines...), ""
+	called := seed.Pick(r.random, r.machines...)
+	successor := ""
 	if r.chance(0.5) {
 		successor = seed.Pick(r.random, r.apart(leader)...).cfg.NodeID
 	}

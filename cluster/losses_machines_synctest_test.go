@@ -196,7 +196,8 @@ func (r *lossRun) describe() string {
 			lines = append(lines, fmt.Sprintf("  %s is down", m))
 			continue
 		}
-		s, stats := m.node.Status(), m.node.Stats()
+		s := m.node.Status()
+		stats := m.node.Stats()
 		lines = append(lines, fmt.Sprintf("  %s: %s in term %d, leader %q, applied %d, log %d, members %v; %s",
 			m, s.State, s.Term, s.LeaderID, s.AppliedIndex, stats.LastLogIndex, s.Servers, s.WaitsFor))
 		if err := m.exit(); err != nil {

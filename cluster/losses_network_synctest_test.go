@@ -101,7 +101,11 @@ const (
 // classifyWrite returns the kind of a write, and the probability that it is late. Rare kinds get a higher one, so that
 // every kind is late in most runs. With TLS, only the size is known.
 func classifyWrite(w memnet.Write) (kind string, probability float64) {
-	const raftPort, installSnapshotRPC, mtu = "7701", 2, 1400
+	const (
+		raftPort           = "7701"
+		installSnapshotRPC = 2
+		mtu                = 1400
+	)
 	raftRequest := w.Port == raftPort && !w.Response
 	switch {
 	case raftRequest && bytes.HasPrefix(w.Data, []byte("HONUASNP")):

@@ -92,7 +92,8 @@ func (r *lossRun) interruptRejoin(m *machine) {
 		return
 	}
 	r.powerOff(m)
-	installed, others := m.snapshots.installed.Load(), addressesOf(r.apart(m))
+	installed := m.snapshots.installed.Load()
+	others := addressesOf(r.apart(m))
 	m.snapshots.afterInstall(func() { r.net.Isolate(m.ip, others...) })
 	r.note("the disk of %s is emptied, and it is cut off after its first snapshot", m)
 	m.wipe()

@@ -68,7 +68,8 @@ func (n *Node) explainLostLog(replies peerStates) string {
 	if n.cfg.BackupDirectory != "" {
 		backup = "the newest backup in " + n.cfg.BackupDirectory
 	}
-	first, where := slices.Min(append(n.initialVoters(), n.cfg.NodeID)), ""
+	first := slices.Min(append(n.initialVoters(), n.cfg.NodeID))
+	where := ""
 	if first != n.cfg.NodeID {
 		where = " on " + first
 	}

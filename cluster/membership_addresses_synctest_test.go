@@ -58,7 +58,9 @@ func TestAddressOfAnAbsentNodeIsReused(t *testing.T) {
 		t.Run(first, func(t *testing.T) {
 			bubble(t, func(l *lab) {
 				ms := l.three()
-				a, b, c := ms[0], ms[1], ms[2]
+				a := ms[0]
+				b := ms[1]
+				c := ms[2]
 				home := b.ip
 				b.kill()
 				l.awaitLeader()
@@ -134,7 +136,8 @@ func TestAMovedNodeIsFoundAtOnce(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		leader := l.awaitLeader()
-		moves, gone := l.followers()[0], l.followers()[1]
+		moves := l.followers()[0]
+		gone := l.followers()[1]
 		moves.kill()
 		holds := leader.decide("while it was away")
 		gone.kill()
@@ -155,9 +158,11 @@ func TestAddressesAreSwappedInAWorkingCluster(t *testing.T) {
 		ms := l.three()
 		leader := l.awaitLeader()
 		others := l.followers()
-		x, y := others[0], others[1]
+		x := others[0]
+		y := others[1]
 		holds := leader.decide("before")
-		xIP, yIP := x.ip, y.ip
+		xIP := x.ip
+		yIP := y.ip
 		if err := x.stop(); err != nil {
 			t.Error(err)
 		}
@@ -194,7 +199,9 @@ func TestAddressIsReusedByAnotherCluster(t *testing.T) {
 			bubble(t, func(l *lab) {
 				ms := l.three()
 				theirs := l.another(c.name, c.ids)
-				a, b, c := ms[0], ms[1], ms[2]
+				a := ms[0]
+				b := ms[1]
+				c := ms[2]
 				l.halt(a, theirs[2])
 				theirs[2].at(a.ip)
 				theirs[2].start()
@@ -224,7 +231,8 @@ func (l *lab) another(name string, ids [3]string) (ms [3]*machine) {
 	l.t.Helper()
 	for i, id := range ids {
 		ms[i] = l.machine("their-"+id, func(c *Config) {
-			c.NodeID, c.ClusterName = id, name
+			c.NodeID = id
+			c.ClusterName = name
 			c.Join = []string{"10.0.0.4:7702", "10.0.0.5:7702", "10.0.0.6:7702"}
 		})
 	}
@@ -307,7 +315,8 @@ func TestClusterSurvivesStaleDNSRecords(t *testing.T) {
 		at := func(m *machine, ip string) {
 			m.at(ip)
 			m.cfg.Network = namedHost{l.net.Host(ip), names}
-			m.cfg.RaftAdvertise, m.cfg.GRPCAdvertise = m.cfg.NodeID+".test:7701", m.cfg.NodeID+".test:7700"
+			m.cfg.RaftAdvertise = m.cfg.NodeID + ".test:7701"
+			m.cfg.GRPCAdvertise = m.cfg.NodeID + ".test:7700"
 		}
 		for _, m := range ms {
 			at(m, m.ip)

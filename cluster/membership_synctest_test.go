@@ -53,7 +53,8 @@ func TestWipedNodeReturnsAsLearner(t *testing.T) {
 		l.three()
 		leader := l.awaitLeader()
 		victim := l.followers()[0]
-		id, before := victim.cfg.NodeID, victim.node.Incarnation()
+		id := victim.cfg.NodeID
+		before := victim.node.Incarnation()
 		victim.kill()
 		victim.wipe()
 		victim.start()
@@ -75,7 +76,8 @@ func TestWipedNodeReturnsAsLearner(t *testing.T) {
 func TestLostLogIsNoticed(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, victim := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		victim := l.followers()[0]
 		before := victim.node.Incarnation()
 		victim.kill()
 		victim.removeLog()
@@ -152,7 +154,10 @@ func TestSilentNonvoterExpires(t *testing.T) {
 			ms = append(ms, l.machine(id, func(c *Config) { c.NonvoterExpiry = limit }).start())
 		}
 		l.settle(ms...)
-		d := l.machine("d", joiner, func(c *Config) { c.Voter, c.NonvoterExpiry = false, limit }).start()
+		d := l.machine("d", joiner, func(c *Config) {
+			c.Voter = false
+			c.NonvoterExpiry = limit
+		}).start()
 		l.settle(d)
 		leader := l.awaitLeader()
 		voter := l.followers()[0]
@@ -199,7 +204,8 @@ func TestVoterIsDemotedByItsSettings(t *testing.T) {
 func TestJoinAtAnAddressInUseIsRefused(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, taken := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		taken := l.followers()[0]
 		request := taken.node.joinRequest()
 		request.NodeId = "impostor"
 		if err := leader.node.handleJoin(l.t.Context(), request); !errors.Is(err, errAddressInUse) || !notExecuted(err) {
@@ -233,12 +239,14 @@ func TestNonvoterMayBePresentAtBootstrap(t *testing.T) {
 func TestLeaderRecordsAndCorrectsAJoiningAddress(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		recorded := func() raft.ServerAddress {
 			server, _ := leader.node.group.Server(follower.cfg.NodeID)
 			return server.Address
 		}
-		request, before := follower.node.joinRequest(), recorded()
+		request := follower.node.joinRequest()
+		before := recorded()
 		request.RaftAddress = "10.0.0.9:7701"
 		if err := leader.node.handleJoin(l.t.Context(), request); err != nil || recorded() != "10.0.0.9:7701" {
 			l.t.Errorf("it is at %s, %v", recorded(), err)

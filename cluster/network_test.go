@@ -117,7 +117,8 @@ func TestClusterOverTCP(t *testing.T) {
 		"mutual TLS and encrypted gossip": func() func(*Config) {
 			ca := clustertest.NewCA(t)
 			return func(c *Config) {
-				c.TLS, c.GossipKey = ca.IdentityOf("server.tcp.honua"), make([]byte, 32)
+				c.TLS = ca.IdentityOf("server.tcp.honua")
+				c.GossipKey = make([]byte, 32)
 			}
 		}(),
 	} {
@@ -141,7 +142,8 @@ func TestClusterOverTCP(t *testing.T) {
 }
 
 func TestPeerPortsAcceptOnlyNodeCertificates(t *testing.T) {
-	ca, foreign := clustertest.NewCA(t), clustertest.NewCA(t)
+	ca := clustertest.NewCA(t)
+	foreign := clustertest.NewCA(t)
 	node := tcpCluster(t, 1, func(c *Config) { c.TLS = ca.IdentityOf("server.tcp.honua") })[0]
 	for _, test := range []struct {
 		name   string

@@ -86,7 +86,8 @@ func TestRenamedHost(t *testing.T) {
 					l.t.Fatal(err)
 				}
 			}
-			m.cfg.NodeID, m.cfg.NodeIDDerived = "renamed", false
+			m.cfg.NodeID = "renamed"
+			m.cfg.NodeIDDerived = false
 			if _, err := Open(m.cfg); !errors.Is(err, ErrDataDirectory) || !strings.Contains(err.Error(), "set it back to "+id) {
 				l.t.Fatalf("a configured id: %v", err)
 			}

@@ -190,7 +190,8 @@ func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
 		Ephemeral: n.cfg.Ephemeral, Copied: n.copied.Load(),
 	}
 	disk := n.progress.Of(caller, incarnation)
-	response.CallerTerm, response.CallerIndex = disk.Term, disk.Index
+	response.CallerTerm = disk.Term
+	response.CallerIndex = disk.Index
 	// The record is read first, so that the configuration and the log are no older than the caller's registration.
 	if record := n.store.State().Node(caller); record != nil {
 		response.CallerIncarnation = record.Incarnation
@@ -205,7 +206,8 @@ func (n *Node) peerState(caller, incarnation string) *pb.GetPeerStateResponse {
 	response.LastLogTerm, response.LastLogIndex = n.disk.LastEntry()
 	response.Voters = n.group.Voters()
 	if id, _ := n.group.Leader(); id != "" {
-		response.LeaderId, response.LeaderGrpcAddress = id, n.grpcAddress(id)
+		response.LeaderId = id
+		response.LeaderGrpcAddress = n.grpcAddress(id)
 	}
 	return response
 }

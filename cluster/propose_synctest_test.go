@@ -60,7 +60,8 @@ func TestRepeatedRequestIsExecutedOnce(t *testing.T) {
 func TestCommandsThatNeverEnterTheLog(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		big := poll("big")
 		big.Caller.Identity = strings.Repeat("x", maxCommandBytes)
 		empty := poll("empty")
@@ -284,7 +285,8 @@ func TestSettingsOfManyEnvironments(t *testing.T) {
 func TestFollowerRejectsLeaderOnlyCalls(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		if !leader.node.disk.Replicates() || follower.node.disk.Replicates() {
 			l.t.Error("the disk of the leader does not know it, or that of a follower believes it")
 		}

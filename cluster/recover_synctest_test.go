@@ -55,7 +55,10 @@ func TestRecoverFromALostMajority(t *testing.T) {
 
 func TestRecoveryOfOneNode(t *testing.T) {
 	bubble(t, func(l *lab) {
-		m := l.machine("a", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
+		m := l.machine("a", func(c *Config) {
+			c.BootstrapExpect = 1
+			c.Join = nil
+		}).start()
 		l.settle(m)
 		m.kill()
 		if err := CheckRecovery(l.t.Context(), m.cfg); !errors.Is(err, ErrRecoveryNotNeeded) || !strings.Contains(err.Error(), "its only voter") {
@@ -79,7 +82,8 @@ func TestRejoinArchivesADamagedLog(t *testing.T) {
 func TestPlanOfARecovery(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
-		term, index := l.leader().node.leading.Load().Number, ms[0].mustPropose("first").Index
+		term := l.leader().node.leading.Load().Number
+		index := ms[0].mustPropose("first").Index
 		time.Sleep(time.Second)
 		l.halt(ms[:]...)
 		plan, err := PlanRecovery("a", ms[0].cfg.DataDirectory, l.logger())

@@ -67,7 +67,9 @@ func TestRemove(t *testing.T) {
 func TestRemovalWithARequestIDIsExecutedOnce(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, gone, follower := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		leader := l.awaitLeader()
+		gone := l.followers()[0]
+		follower := l.followers()[1]
 		ctx := requestid.With(l.t.Context(), requestid.Request{ID: "r1", IssuedAt: time.Now().UnixMilli()})
 		removeEverywhere := func(wantMember bool) {
 			for _, m := range []*machine{follower, leader} {
@@ -100,7 +102,8 @@ func TestRemovalWithARequestIDIsExecutedOnce(t *testing.T) {
 func TestInterruptedRemovalSurvivesTheElectionOfThatNode(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, gone := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		gone := l.followers()[0]
 		ctx := requestid.With(l.t.Context(), newRequest())
 		record := &pb.Payload{Command: &pb.Payload_RecordRemoval{RecordRemoval: &pb.RecordRemoval{NodeId: gone.cfg.NodeID}}}
 		if err := leader.node.proposeRequest(ctx, leader.node.Status().Term, requestid.From(ctx), record); err != nil {
@@ -124,7 +127,9 @@ func TestInterruptedRemovalSurvivesTheElectionOfThatNode(t *testing.T) {
 func TestRemoveKeepsTheQuorum(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, away, other := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		leader := l.awaitLeader()
+		away := l.followers()[0]
+		other := l.followers()[1]
 		away.kill()
 		time.Sleep(3 * time.Second)
 		if _, err := leader.node.Remove(l.t.Context(), nil, other.cfg.NodeID); !errors.Is(err, errWouldLoseQuorum) || !notExecuted(err) {
@@ -140,7 +145,9 @@ func TestRemoveKeepsTheQuorum(t *testing.T) {
 func TestRemoveAfterAnElection(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		old, target, other := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		old := l.awaitLeader()
+		target := l.followers()[0]
+		other := l.followers()[1]
 		if err := old.node.Transfer(l.t.Context(), nil, target.cfg.NodeID); err != nil {
 			t.Fatal(err)
 		}
@@ -159,7 +166,8 @@ func TestRemoveAfterAnElection(t *testing.T) {
 func TestRemovedNodeOutlivesItsConfiguration(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
-		d, e := l.machine("d", joiner).start(), l.machine("e", joiner).start()
+		d := l.machine("d", joiner).start()
+		e := l.machine("e", joiner).start()
 		l.settle(d, e)
 		l.eventually(time.Minute, "five vote", func() bool {
 			return l.awaitLeader().suffrage("d") == "voter" && l.awaitLeader().suffrage("e") == "voter"
@@ -235,7 +243,8 @@ func removeBothHolders(t *testing.T, forwarded bool) {
 	bubble(t, func(l *lab) {
 		all := l.three()
 		leader := l.awaitLeader()
-		holds, called := l.retainFiles(leader), leader
+		holds := l.retainFiles(leader)
+		called := leader
 		if forwarded {
 			called = l.machine("d", joiner).start()
 		}
@@ -250,7 +259,9 @@ func removeBothHolders(t *testing.T, forwarded bool) {
 				outcomes <- err
 			}()
 		}
-		if one, other := <-outcomes, <-outcomes; (one == nil) == (other == nil) || !errors.Is(errors.Join(one, other), errLastHolder) {
+		one := <-outcomes
+		other := <-outcomes
+		if (one == nil) == (other == nil) || !errors.Is(errors.Join(one, other), errLastHolder) {
 			l.t.Fatalf("%v, and %v", one, other)
 		}
 		last := holders[slices.IndexFunc(holders, func(m *machine) bool { return leader.suffrage(m.cfg.NodeID) == "voter" })]

@@ -60,7 +60,9 @@ func (m *machine) verdictOn(stopped *machine) stopcheck.Reason {
 func TestBarrierShowsAHungDisk(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, sound, hung := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		leader := l.awaitLeader()
+		sound := l.followers()[0]
+		hung := l.followers()[1]
 		time.Sleep(5 * time.Second)
 		resume := hung.disk.hang()
 		for _, called := range []*machine{leader, sound} {
@@ -84,7 +86,9 @@ func TestBarrierShowsAHungDisk(t *testing.T) {
 func TestBarrierAllowsForSlowDisks(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.onFrailDisks(3)
-		leader, fast, slow := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		leader := l.awaitLeader()
+		fast := l.followers()[0]
+		slow := l.followers()[1]
 		setFsync(500*time.Millisecond, slow)
 		if got := leader.verdictOn(fast); got != stopcheck.QuorumRemains {
 			l.t.Errorf("the verdict is %s", got)
@@ -96,7 +100,8 @@ func TestBarrierAllowsForSlowDisks(t *testing.T) {
 func TestOnlyBarriersWriteAndAtMostOnceASecond(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, follower := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		follower := l.followers()[0]
 		time.Sleep(5 * time.Second)
 		for evidence, want := range map[stopcheck.Evidence]uint64{stopcheck.Heartbeat: 0, stopcheck.Barrier: 3} {
 			before := leader.lastIndex()

@@ -25,7 +25,8 @@ func TestNodeLeavesRaftWhenItsDiskFails(t *testing.T) {
 				var ms []*machine
 				for i, id := range []string{"a", "b", "c"} {
 					m := l.machine(id)
-					m.disk, m.cfg.Outlives = newFrailDisk(rand.New(rand.NewPCG(1, uint64(i)))), true
+					m.disk = newFrailDisk(rand.New(rand.NewPCG(1, uint64(i))))
+					m.cfg.Outlives = true
 					ms = append(ms, m.start())
 				}
 				l.settle(ms...)
@@ -45,7 +46,8 @@ func TestNodeLeavesRaftWhenItsDiskFails(t *testing.T) {
 				l.leader().mustPropose(uuid.New().String())
 
 				disk := m.disk
-				m.disk, m.cfg.Aside = nil, "the disk is full"
+				m.disk = nil
+				m.cfg.Aside = "the disk is full"
 				m.start()
 				conn, err := l.leader().node.Conn(m.cfg.NodeID)
 				if err != nil {
@@ -62,7 +64,8 @@ func TestNodeLeavesRaftWhenItsDiskFails(t *testing.T) {
 					l.t.Fatal(err)
 				}
 
-				m.disk, m.cfg.Aside = disk, ""
+				m.disk = disk
+				m.cfg.Aside = ""
 				m.start()
 				l.settle(m)
 				l.eventually(10*time.Second, "it has what it missed", func() bool {
@@ -87,7 +90,8 @@ func TestServeOnlyReasonIsParsedFromItsError(t *testing.T) {
 // A node outlives only a disk that takes no writes. Anything else that is wrong with it ends the process.
 func TestProcessSurvivesOnlyFailedWrites(t *testing.T) {
 	for err, outlived := range map[error]bool{fmt.Errorf("%w: raft.db", ErrDiskFailed): true, ErrDamagedSnapshot: false} {
-		ended, failed := false, make(chan error, 1)
+		ended := false
+		failed := make(chan error, 1)
 		(&Config{Outlives: true, Exit: func(error) { ended = true }}).diskFailureHandler(failed)(err)
 		if ended == outlived || len(failed) == 1 != outlived {
 			t.Errorf("%v: ended %t, outlived %d", err, ended, len(failed))

@@ -29,7 +29,8 @@ func TestSnapshotReplacesUncommittedEntries(t *testing.T) {
 				time.Sleep(time.Second)
 				lagging.kill()
 
-				old, others := l.awaitLeader(), l.followers()
+				old := l.awaitLeader()
+				others := l.followers()
 				common := old.lastIndex()
 				l.net.Isolate(old.ip, others[0].ip, others[1].ip)
 				old.appendUncommitted(20)
@@ -112,7 +113,8 @@ func TestRecoveryPlanCountsTheSnapshot(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
 		m := l.awaitLeader()
-		index, term := m.lastIndex()+5, m.node.Status().Term
+		index := m.lastIndex() + 5
+		term := m.node.Status().Term
 		m.compactAt(index)
 		m.kill()
 		plan, err := PlanRecovery(m.cfg.NodeID, m.cfg.DataDirectory, l.logger())
@@ -164,7 +166,8 @@ func (l *lab) awaitSameState(leader, follower *machine) {
 	l.t.Helper()
 	leader.mustPropose("for " + follower.cfg.NodeID)
 	l.eventually(30*time.Second, follower.cfg.NodeID+" has the leader's state", func() bool {
-		want, got := leader.node.Store().State(), follower.node.Store().State()
+		want := leader.node.Store().State()
+		got := follower.node.Store().State()
 		if got.Index() == want.Index() && got.Hash() != want.Hash() {
 			l.t.Fatalf("%s has diverged at index %d", follower.cfg.NodeID, got.Index())
 		}

@@ -61,7 +61,8 @@ func TestLateSnapshotChangesNeitherStateNorMembers(t *testing.T) {
 		if got := lagging.node.Store().State().Index(); got < index {
 			l.t.Errorf("the state went back from index %d to %d", index, got)
 		}
-		if got, want := lagging.node.group.Servers(), leader.node.group.Servers(); !slices.Equal(got, want) {
+		got := lagging.node.group.Servers()
+		if want := leader.node.group.Servers(); !slices.Equal(got, want) {
 			l.t.Errorf("the members are %v, want %v", got, want)
 		}
 	})
@@ -163,7 +164,9 @@ func TestLearnerIsNotPromotedBeforeItHasTheLog(t *testing.T) {
 func TestVoterElectsANodeWhosePromotionItMissed(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, away, other := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		leader := l.awaitLeader()
+		away := l.followers()[0]
+		other := l.followers()[1]
 		away.kill()
 		added := l.machine("d", joiner).start()
 		l.eventually(time.Minute, "the new node votes", func() bool { return added.suffrage("d") == "voter" })
@@ -182,7 +185,9 @@ func TestOtherMembersAreReported(t *testing.T) {
 	for members, wantWarning := range map[string]bool{"[{Voter c 10.0.0.3:7701}]": true, "": false} {
 		t.Run(members, func(t *testing.T) {
 			bubble(t, func(l *lab) {
-				a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
+				a := l.machine("a")
+				b := l.machine("b")
+				c := l.machine("c")
 				var wrong atomic.Bool
 				wrong.Store(true)
 				c.editResponse = func(response any) {

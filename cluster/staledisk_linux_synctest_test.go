@@ -17,7 +17,9 @@ import (
 func TestOlderCopyNeedsAWitnessThatKnowsIt(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, reverted, down := l.awaitLeader(), l.followers()[0], l.followers()[1]
+		leader := l.awaitLeader()
+		reverted := l.followers()[0]
+		down := l.followers()[1]
 		l.halt(reverted, down)
 		saved := filepath.Join(l.dir, "copy")
 		copyDirectory(l.t, reverted.cfg.DataDirectory, saved)

@@ -19,7 +19,8 @@ func TestStatusAndStatsOfEachNode(t *testing.T) {
 		term := leader.node.leading.Load().Number
 		servers := []Server{{"a", "10.0.0.1:7701", true}, {"b", "10.0.0.2:7701", true}, {"c", "10.0.0.3:7701", true}}
 		for _, m := range ms {
-			got, stats := m.node.Status(), m.node.Stats()
+			got := m.node.Status()
+			stats := m.node.Stats()
 			slices.SortFunc(got.Servers, func(a, b Server) int { return strings.Compare(a.ID, b.ID) })
 			want := Status{
 				NodeID: m.cfg.NodeID, Incarnation: m.node.Incarnation(), ClusterID: leader.node.Store().State().Meta().ClusterID, State: StateFollower, Term: term,
@@ -28,7 +29,8 @@ func TestStatusAndStatsOfEachNode(t *testing.T) {
 			}
 			peers := 0
 			if m == leader {
-				want.State, peers = StateLeader, 2
+				want.State = StateLeader
+				peers = 2
 			} else if time.Since(got.LastContact) > time.Second || stats.LastContact != time.Since(got.LastContact) {
 				l.t.Errorf("%s heard its leader at %s, %s ago", m.cfg.NodeID, got.LastContact, stats.LastContact)
 			}
@@ -58,7 +60,9 @@ func TestNodeWithoutALeaderHasNoQuorum(t *testing.T) {
 		if !errors.Is(err, ErrNoLeader) || !strings.Contains(err.Error(), "gossip last saw "+follower.cfg.NodeID+", but not ") {
 			l.t.Error(err)
 		}
-		if status, stats := follower.node.Status(), follower.node.Stats(); status.HasQuorum || stats.HasLeader || stats.Refused != 1 || stats.Unknown != 0 {
+		status := follower.node.Status()
+		stats := follower.node.Stats()
+		if status.HasQuorum || stats.HasLeader || stats.Refused != 1 || stats.Unknown != 0 {
 			l.t.Errorf("%+v\n%+v", status, stats)
 		}
 	})
@@ -69,7 +73,9 @@ func TestStatusWithoutRaft(t *testing.T) {
 		m := l.three()[2]
 		_ = m.stop()
 		cfg := m.cfg
-		cfg.NodeID, cfg.Aside, cfg.State = "another-host-name", "the disk is full", m.node.Store().State()
+		cfg.NodeID = "another-host-name"
+		cfg.Aside = "the disk is full"
+		cfg.State = m.node.Store().State()
 		n, err := Open(cfg)
 		if err != nil {
 			l.t.Fatal(err)

@@ -13,7 +13,8 @@ import (
 func TestGracefulStopHandsOver(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, via := l.awaitLeader(), l.followers()[0]
+		leader := l.awaitLeader()
+		via := l.followers()[0]
 		gap := time.Duration(0)
 		done := make(chan struct{})
 		go func() {
@@ -48,7 +49,8 @@ func TestStoppingNodeSendsCallersAway(t *testing.T) {
 		l.three()
 		leader := l.awaitLeader()
 		var refused error
-		longest, done := time.Duration(0), make(chan struct{})
+		longest := time.Duration(0)
+		done := make(chan struct{})
 		go func() {
 			defer close(done)
 			for i := 0; refused == nil; i++ {

@@ -40,7 +40,8 @@ func TestEveryNodeLearnsWhyTheLeaderChanged(t *testing.T) {
 				l.three()
 				l.settle(l.machine("replica", asReplica).start())
 				time.Sleep(time.Second)
-				old, others := l.awaitLeader(), l.followers()
+				old := l.awaitLeader()
+				others := l.followers()
 				if err := provoke(l, old); err != nil {
 					l.t.Fatal(err)
 				}
@@ -59,7 +60,8 @@ func TestEveryNodeLearnsWhyTheLeaderChanged(t *testing.T) {
 func TestCutOffLeaderCorrectsTheCauseWhenItReturns(t *testing.T) {
 	bubble(t, func(l *lab) {
 		all := l.three()
-		old, others := l.awaitLeader(), l.followers()
+		old := l.awaitLeader()
+		others := l.followers()
 		l.net.Isolate(old.ip, others[0].ip, others[1].ip)
 		cut := time.Now()
 		l.wantCause(old, leaderchange.Silent, others...)

@@ -12,14 +12,16 @@ import (
 func TestTermIsRegainedUnnoticed(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		other, m := l.awaitLeader(), l.followers()[0]
+		other := l.awaitLeader()
+		m := l.followers()[0]
 		// Receivers are served in order: the node hears of the first win, this goroutine of the loss, the node of the next win.
 		synctest.Wait()
 		stolen := make(chan bool, 1)
 		go func() { stolen <- <-m.node.group.Raft().LeaderCh() }()
 		synctest.Wait()
 		for _, step := range [][2]*machine{{other, m}, {m, other}, {other, m}} {
-			from, to := step[0].node.group.Raft(), step[1]
+			from := step[0].node.group.Raft()
+			to := step[1]
 			if err := from.LeadershipTransferToServer(raft.ServerID(to.cfg.NodeID), raft.ServerAddress(to.cfg.RaftAdvertise)).Error(); err != nil {
 				l.t.Fatal(err)
 			}

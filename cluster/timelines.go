@@ -44,15 +44,20 @@ const rejoinCommand = "honua cluster rejoin --config FILE"
 // splitByTimeline returns the responses of nodes with this node's timeline. If an older build admitted this node after a
 // recovery, the node learns of that recovery here.
 func (n *Node) splitByTimeline(replies peerStates) (in, others peerStates, err error) {
-	in, others = peerStates{}, peerStates{}
+	in = peerStates{}
+	others = peerStates{}
 	for id, reply := range replies {
-		peer, own := peerconn.IdentityOf(reply.GetIdentity()), n.self()
+		peer := peerconn.IdentityOf(reply.GetIdentity())
+		own := n.self()
 		if !peer.Diverges(own) {
 			in[id] = reply
 			continue
 		}
 		if own.Recovery == 0 && reply.GetKnowsCaller() && reply.GetCallerIncarnation() == own.Incarnation {
-			if err := n.identity.UpdateLineage(func(l *identity.Lineage) { l.Recovery, l.RecoveryID = peer.Recovery, peer.RecoveryID }); err != nil {
+			if err := n.identity.UpdateLineage(func(l *identity.Lineage) {
+				l.Recovery = peer.Recovery
+				l.RecoveryID = peer.RecoveryID
+			}); err != nil {
 				return nil, nil, err
 			}
 			in[id] = reply

@@ -145,7 +145,8 @@ func TestALogFromBeforeARecoveryIsNotAdmitted(t *testing.T) {
 		if ms[0].suffrage("c") != "" {
 			l.t.Error("it is in the configuration")
 		}
-		late.ClusterId, late.Incarnation = "", "of an empty disk"
+		late.ClusterId = ""
+		late.Incarnation = "of an empty disk"
 		if err := ms[0].node.handleJoin(l.t.Context(), late); err != nil || ms[0].suffrage("c") != "nonvoter" {
 			l.t.Errorf("its empty disk is not: %v", err)
 		}
@@ -240,7 +241,8 @@ func TestALearnerDoesNotStandInTheWayOfARecovery(t *testing.T) {
 func TestSplitBrainTieFencesOneLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
 		l.three()
-		leader, follower := l.awaitLeader().node, l.followers()[0].node
+		leader := l.awaitLeader().node
+		follower := l.followers()[0].node
 		for _, test := range []struct {
 			other  peerconn.Identity
 			voters int

@@ -37,7 +37,11 @@ func TestOldBuildIsNotAdmitted(t *testing.T) {
 		leader := l.awaitLeader()
 		join := func(newest, oldest uint32) error {
 			r := leader.node.joinRequest()
-			r.NodeId, r.Incarnation, r.RaftAddress, r.Format, r.OldestFormat = "late", "late1", "10.0.0.9:7701", newest, oldest
+			r.NodeId = "late"
+			r.Incarnation = "late1"
+			r.RaftAddress = "10.0.0.9:7701"
+			r.Format = newest
+			r.OldestFormat = oldest
 			return leader.node.checkJoin(r)
 		}
 		if err := join(fsm.FormatVersion, fsm.OldestFormat); err != nil {
@@ -112,7 +116,9 @@ func TestNewClusterBeginsWithTheNewestFormat(t *testing.T) {
 // node knows it.
 func TestFinishUpgrade(t *testing.T) {
 	bubble(t, func(l *lab) {
-		a, b, c := l.machine("a"), l.machine("b"), l.machine("c")
+		a := l.machine("a")
+		b := l.machine("b")
+		c := l.machine("c")
 		b.editResponse = func(response any) {
 			if state, ok := response.(*pb.GetPeerStateResponse); ok {
 				state.NewestFormat = format.Floor
@@ -154,7 +160,9 @@ func TestFinishUpgrade(t *testing.T) {
 // The refusal has to arrive before the client gives up its attempt, or the outcome would be unknown.
 func TestFinishUpgradeNamesADeadOldNode(t *testing.T) {
 	bubble(t, func(l *lab) {
-		a, b, old := l.machine("a"), l.machine("b"), l.machine("old")
+		a := l.machine("a")
+		b := l.machine("b")
+		old := l.machine("old")
 		old.editResponse = func(response any) {
 			if state, ok := response.(*pb.GetPeerStateResponse); ok {
 				state.NewestFormat = format.Floor

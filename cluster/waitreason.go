@@ -38,16 +38,20 @@ type waitReason struct {
 // set records why this node is not ready, and the remedy. The text is shown in the status, and logged every minute and
 // whenever it changes. An empty text clears it.
 func (w *waitReason) set(format string, args ...any) {
-	next, now := waitState{reason: fmt.Sprintf(format, args...), since: time.Now()}, time.Now()
+	next := waitState{reason: fmt.Sprintf(format, args...), since: time.Now()}
+	now := time.Now()
 	if next.reason == "" {
 		w.current.Store(nil)
 		return
 	}
 	if before := w.current.Load(); before != nil {
-		next.since, next.logged, next.loggedAt = before.since, before.logged, before.loggedAt
+		next.since = before.since
+		next.logged = before.logged
+		next.loggedAt = before.loggedAt
 	}
 	if now.Sub(next.since) >= waitLogDelay && (next.logged != next.reason || now.Sub(next.loggedAt) >= waitLogInterval) {
-		next.logged, next.loggedAt = next.reason, now
+		next.logged = next.reason
+		next.loggedAt = now
 		w.log.Warn("node is not ready", "reason", next.reason)
 	}
 	w.current.Store(&next)

@@ -77,7 +77,10 @@ func TestWaitReasonNamesAWrongBootstrapExpect(t *testing.T) {
 func TestForeignAndRemovedNodesHaveAWaitReason(t *testing.T) {
 	bubble(t, func(l *lab) {
 		ms := l.three()
-		stranger := l.machine("x", func(c *Config) { c.BootstrapExpect, c.Join = 1, nil }).start()
+		stranger := l.machine("x", func(c *Config) {
+			c.BootstrapExpect = 1
+			c.Join = nil
+		}).start()
 		l.settle(stranger)
 		if err := stranger.stop(); err != nil {
 			l.t.Fatal(err)
@@ -148,7 +151,8 @@ func TestWaitReasonExplainsAMissingBootstrap(t *testing.T) {
 func TestWaitReasonExplainsAMissingLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
 		a := l.three()[0].node
-		keeps, empty := &pb.GetPeerStateResponse{HasState: true, ClusterId: a.expectedClusterID()}, &pb.GetPeerStateResponse{ClusterId: a.expectedClusterID()}
+		keeps := &pb.GetPeerStateResponse{HasState: true, ClusterId: a.expectedClusterID()}
+		empty := &pb.GetPeerStateResponse{ClusterId: a.expectedClusterID()}
 		for want, replies := range map[string]peerStates{
 			"":           {"b": keeps},
 			"start b, c": nil,

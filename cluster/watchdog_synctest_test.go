@@ -51,7 +51,8 @@ func TestHungDiskEndsTheLeader(t *testing.T) {
 	bubble(t, func(l *lab) {
 		leader, disk := l.hanging(3)
 		defer disk.release()
-		id, survivor := leader.cfg.NodeID, l.followers()[0]
+		id := leader.cfg.NodeID
+		survivor := l.followers()[0]
 		start := time.Now()
 		if _, err := leader.propose(time.Second, poll("into the void")); !errors.Is(err, ErrUnknownOutcome) {
 			l.t.Errorf("a write to a hung disk: %v", err)

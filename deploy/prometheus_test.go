@@ -89,7 +89,9 @@ func TestRunbookAlerts(t *testing.T) {
 // Every alert has a test in which it fires, and one in which it does not. No alert fires in a quiet repository, and
 // each has a remedy.
 func TestEveryAlertIsTested(t *testing.T) {
-	fires, quiet, whole := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	fires := map[string]bool{}
+	quiet := map[string]bool{}
+	whole := map[string]bool{}
 	for _, path := range glob(t, "prometheus/tests/*.test.yml") {
 		var file testFile
 		readYAML(t, path, &file)

@@ -22,9 +22,14 @@ func TestRecordHasAllOfACommit(t *testing.T) {
 	m := &pb.CreateDeployment{}
 	filled.Message(m)
 	known := l.creation("production", "c2", "c2")
-	m.Environment, m.ExpectedSequence, m.IdStem = known.GetEnvironment(), known.GetExpectedSequence(), known.GetIdStem()
-	m.Digest, m.PreviousCommit = l.upload("c2"), l.env("production").DeployedCommit()
-	m.Problems, m.ReasonCode = nil, "" // a commit without problems
+	m.Environment = known.GetEnvironment()
+	m.ExpectedSequence = known.GetExpectedSequence()
+	m.IdStem = known.GetIdStem()
+	m.Digest = l.upload("c2")
+	m.PreviousCommit = l.env("production").DeployedCommit()
+	// a commit without problems
+	m.Problems = nil
+	m.ReasonCode = ""
 	id := l.ok(l.lead(m)).DeploymentID
 	nothingIsLost(t, filled.Differences(m, l.deployment(id), filled.Names{
 		"expected_sequence": filled.Other, "id_stem": filled.Other, "earlier_begins_ms": filled.Other, "feeds": filled.Other, "voters": filled.Other,
@@ -50,7 +55,9 @@ func TestNodesAreWhole(t *testing.T) {
 	nothingIsLost(t, filled.Differences(joined, l.state.Node(joined.GetNodeId()), names))
 	reported := &pb.ObserveNode{}
 	filled.Message(reported)
-	reported.NodeId, reported.Incarnation, reported.RaftAddress = joined.GetNodeId(), joined.GetIncarnation(), "moved:1"
+	reported.NodeId = joined.GetNodeId()
+	reported.Incarnation = joined.GetIncarnation()
+	reported.RaftAddress = "moved:1"
 	l.ok(l.lead(reported))
 	nothingIsLost(t, filled.Differences(reported, l.state.Node(joined.GetNodeId()), names))
 	if !l.state.Node(joined.GetNodeId()).Voter {
@@ -62,7 +69,8 @@ func TestTokensAreWhole(t *testing.T) {
 	l := withAllCommands(t)
 	m := &pb.CreateTokenCommand{}
 	filled.Message(m)
-	m.Hash, m.ExpiresAtMs = tokenHash("secret"), l.now+hour
+	m.Hash = tokenHash("secret")
+	m.ExpiresAtMs = l.now + hour
 	id := l.ok(l.submit("ann", m)).Message
 	nothingIsLost(t, filled.Differences(m, l.state.Token(id), filled.Names{"expires_at_ms": "Expires"}))
 }
@@ -71,7 +79,9 @@ func TestImportedRecordsAreWhole(t *testing.T) {
 	l := newLab(t)
 	m := &pb.ImportedDeployment{}
 	filled.Message(m)
-	m.Id, m.Commit, m.State = "production-20231114-010000", oldCommit, uint32(fsm.Failed)
+	m.Id = "production-20231114-010000"
+	m.Commit = oldCommit
+	m.State = uint32(fsm.Failed)
 	l.ok(l.submit("ann", importOf(m)))
 	nothingIsLost(t, filled.Differences(m, l.deployment(m.GetId()), filled.Names{"completed_ms": "CompletedAt", "initiated_by": filled.Other}))
 }

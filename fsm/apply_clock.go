@@ -18,11 +18,13 @@ const ClockTolerance = 60 * 1000
 //
 // The correction itself may come from wrong clocks, so from format 12 it keeps the dates of the history (I38).
 func (c *change) correctTime(command *pb.CorrectTime) (Result, error) {
-	now, ahead := command.GetTimeMs(), c.now()-command.GetTimeMs()
+	now := command.GetTimeMs()
+	ahead := c.now() - command.GetTimeMs()
 	if ahead <= ClockTolerance {
 		return Result{}, refuse(ClassExists, "time_right", "the replicated clock is not ahead of this time by more than a minute")
 	}
-	c.meta.Now, c.meta.RequestHorizon = now, now
+	c.meta.Now = now
+	c.meta.RequestHorizon = now
 	c.timersNotAfter(now)
 	reason := "the cluster's time was ahead of the clocks of a majority"
 	if c.meta.Format >= format.KeptHistory {
@@ -126,10 +128,12 @@ func (c *change) capturesNotAfter(now int64) {
 // notAfter clamps the timestamps of a table's records to now.
 func notAfter[T any](in *table[T], now int64, stamps func(*T) []*int64) {
 	for record := range in.all("") {
-		updated, late := *record, false
+		updated := *record
+		late := false
 		for _, at := range stamps(&updated) {
 			if *at > now {
-				*at, late = now, true
+				*at = now
+				late = true
 			}
 		}
 		if late {
@@ -163,17 +167,22 @@ func (c *change) pausesNotAfter(scope pauseScope, now int64) {
 // environmentNotAfter stores an environment with its timers clamped to now. A running phase gets its full timeout again.
 func (c *change) environmentNotAfter(env Environment, now int64) {
 	env.Changed = c.entry.Index
-	env.LastPoll, env.NextPoll, env.TurnedAt = min(env.LastPoll, now), min(env.NextPoll, now), min(env.TurnedAt, now)
-	env.HealthySince, env.AilingSince = min(env.HealthySince, now), min(env.AilingSince, now)
+	env.LastPoll = min(env.LastPoll, now)
+	env.NextPoll = min(env.NextPoll, now)
+	env.TurnedAt = min(env.TurnedAt, now)
+	env.HealthySince = min(env.HealthySince, now)
+	env.AilingSince = min(env.AilingSince, now)
 	c.pausesNotAfter(env.pauses(), now)
 	env.LayerOutages = slices.Clone(env.LayerOutages)
 	for i := range env.LayerOutages {
 		o := &env.LayerOutages[i]
-		o.Since, o.Ended = min(o.Since, now), min(o.Ended, now)
+		o.Since = min(o.Since, now)
+		o.Ended = min(o.Ended, now)
 	}
 	env.Faults = slices.Clone(env.Faults)
 	for i := range env.Faults {
-		env.Faults[i].Since, env.Faults[i].Over = min(env.Faults[i].Since, now), min(env.Faults[i].Over, now)
+		env.Faults[i].Since = min(env.Faults[i].Since, now)
+		env.Faults[i].Over = min(env.Faults[i].Over, now)
 	}
 	if env.Operation != nil {
 		op := *env.Operation

@@ -44,7 +44,8 @@ func decided[M any](m M, run func(*change, M) (Result, error)) command {
 // requested describes a command that an API caller submits.
 func requested[M any](m M, run func(*change, M) (Result, error)) command {
 	c := decided(m, run)
-	c.decision, c.request = false, true
+	c.decision = false
+	c.request = true
 	return c
 }
 

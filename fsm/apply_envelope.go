@@ -158,7 +158,9 @@ func resultMessage(r Result) *pb.CommandResult {
 		Sequence: r.Sequence, Value: r.Value, Replayed: r.Replayed, Message: r.Message,
 	}
 	if r.Refusal != nil {
-		m.Refusal, m.Reason, m.Message = string(r.Refusal.Class), r.Refusal.Reason, r.Refusal.Message
+		m.Refusal = string(r.Refusal.Class)
+		m.Reason = r.Refusal.Reason
+		m.Message = r.Refusal.Message
 	}
 	return m
 }

@@ -171,7 +171,9 @@ func sealed(payload []byte, leader bool) ([]byte, bool) {
 	if leader {
 		h.Term = 1
 	} else {
-		h.RequestID, h.IssuedAt, h.Caller = "fuzzed", start+1, &pb.Caller{Identity: "eve"}
+		h.RequestID = "fuzzed"
+		h.IssuedAt = start + 1
+		h.Caller = &pb.Caller{Identity: "eve"}
 	}
 	data, err := fsm.Encode(h, p)
 	return data, err == nil

@@ -114,7 +114,8 @@ func TestMostOfAnUpload(t *testing.T) {
 // Commands that need a reason refuse a blank one, and store it without the space around it.
 func TestBlankReasons(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)), environment("staging", plainPolicy()))
-	awaiting, failed := l.commit("production", "c1"), l.commit("staging", "c2")
+	awaiting := l.commit("production", "c1")
+	failed := l.commit("staging", "c2")
 	l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: failed, Reason: " not now\n"}))
 	if d := l.is(failed, fsm.Failed); d.Error != "cancelled by ann: not now" {
 		t.Errorf("%q", d.Error)
@@ -170,7 +171,9 @@ func TestExpiredTokensAreListedForAWeek(t *testing.T) {
 // Each wait times out when the policy in effect says, and not a millisecond earlier, whatever the leader proposes.
 func TestWaitsEndAsThePolicySays(t *testing.T) {
 	policy := approvers(1)
-	policy.ApprovalTimeoutMs, policy.StagingTimeoutMs, policy.HealthCheckTimeoutMs = 7*second, 11*second, 13*second
+	policy.ApprovalTimeoutMs = 7 * second
+	policy.StagingTimeoutMs = 11 * second
+	policy.HealthCheckTimeoutMs = 13 * second
 	late := func(l *lab, _ string) {
 		l.ok(l.lead(&pb.RecordStaging{Environment: "production", ExpectedSequence: l.env("production").Sequence, Operation: l.operation("production"), Deadline: true}))
 	}

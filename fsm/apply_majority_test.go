@@ -20,15 +20,19 @@ func TestI20MajoritiesOfAnyNumberOfVoters(t *testing.T) {
 		for i, id := range nodes {
 			report := &pb.RecordData{NodeId: id, Incarnation: id + "1", Index: l.index, Held: hashes}
 			if noRoom {
-				report.Held, report.NoRoom = nil, hashes
+				report.Held = nil
+				report.NoRoom = hashes
 			}
 			l.ok(l.lead(report))
 			for count, majority := range map[int]int{1: 1, 2: 2, 3: 2, 4: 3, 5: 3} {
-				voters, reported := nodes[:count], min(i+1, count)
-				if got, want := l.state.DataReplicated(hashes[0], voters), !noRoom && reported >= majority; got != want {
+				voters := nodes[:count]
+				reported := min(i+1, count)
+				want := !noRoom && reported >= majority
+				if got := l.state.DataReplicated(hashes[0], voters); got != want {
 					t.Errorf("%d of %d voters have reported, without room %t: replicated is %t", reported, count, noRoom, got)
 				}
-				if got, want := l.state.NoRoomFor(referencesTo("wells"), voters) != nil, noRoom && count-reported < majority; got != want {
+				want = noRoom && count-reported < majority
+				if got := l.state.NoRoomFor(referencesTo("wells"), voters) != nil; got != want {
 					t.Errorf("%d of %d voters have reported, without room %t: refused is %t", reported, count, noRoom, got)
 				}
 			}

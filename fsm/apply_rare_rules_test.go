@@ -82,7 +82,8 @@ func TestGateFindsTheTwinOfACommitThatNoPollRecorded(t *testing.T) {
 	}
 	g.advance(second)
 	g.ok(g.lead(poll))
-	if got, want := g.deployment(ids["production"]).Crossing, g.deployment(ids["staging"]).Digest; got == nil || got.Digest != want {
+	got := g.deployment(ids["production"]).Crossing
+	if want := g.deployment(ids["staging"]).Digest; got == nil || got.Digest != want {
 		t.Errorf("it waits for %+v, want the digest %s", got, want)
 	}
 }

@@ -81,7 +81,8 @@ func FuzzApply(f *testing.F) {
 	for _, e := range l.history {
 		f.Add(e.Data)
 	}
-	state, hash := l.state, l.state.Hash()
+	state := l.state
+	hash := l.state.Hash()
 	f.Fuzz(func(t *testing.T, data []byte) {
 		e := fsm.Entry{Index: state.Index() + 1, Term: 2, Data: data}
 		next, _, err := fsm.Apply(state, e)

@@ -86,7 +86,9 @@ func TestI3ForgottenInAnotherOrderThanIssued(t *testing.T) {
 		return l.apply(fsm.Header{RequestID: id, IssuedAt: at, ProposedAt: l.now, Caller: &pb.Caller{Identity: "ann"}},
 			&pb.ResumeCommand{Environment: "production"})
 	}
-	late, early := l.now+hour, l.now-hour // two callers, with clocks of their own
+	// two callers, with clocks of their own
+	late := l.now + hour
+	early := l.now - hour
 	l.ok(issued(late, "r1"))
 	l.ok(issued(early, "r2"))
 	l.advance(24*hour + 1)

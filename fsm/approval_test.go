@@ -69,7 +69,8 @@ func TestI5WhoMayApprove(t *testing.T) {
 // Each of many approvers counts once, for a deployment and for a rollback that needs approval.
 func TestManyApprovers(t *testing.T) {
 	policy := gatedPolicy()
-	policy.RequiresApproval, policy.MinimumApprovers = true, 6
+	policy.RequiresApproval = true
+	policy.MinimumApprovers = 6
 	l := newLab(t, environment("production", policy))
 	team := []string{"bea", "cyd", "dan", "eve", "fay", "gus"}
 	everybody := func(id string) {
@@ -182,7 +183,9 @@ func TestPolicyInAVersionTakesEffectWithIt(t *testing.T) {
 
 func TestReasonsForApproval(t *testing.T) {
 	policy := plainPolicy()
-	policy.MinimumRisk, policy.ApproveRewrite, policy.ApproveAfterRollback = pb.RiskValue_RISK_VALUE_HIGH, true, true
+	policy.MinimumRisk = pb.RiskValue_RISK_VALUE_HIGH
+	policy.ApproveRewrite = true
+	policy.ApproveAfterRollback = true
 	for _, test := range []struct {
 		name   string
 		alter  func(*pb.CreateDeployment)
@@ -226,10 +229,12 @@ func TestReplayRollbackAsksForOneApproval(t *testing.T) {
 
 func TestLiftingTheHoldOfARewrittenBranchApprovesIt(t *testing.T) {
 	policy := plainPolicy()
-	policy.ApproveRewrite, policy.ForbidAuthorApproval = true, true
+	policy.ApproveRewrite = true
+	policy.ForbidAuthorApproval = true
 	l := newLab(t, environment("production", policy))
 	id := l.commit("production", "c1", func(m *pb.CreateDeployment) {
-		m.Rewritten, m.Contributors = true, []*pb.ContributorValue{{Name: "ann"}}
+		m.Rewritten = true
+		m.Contributors = []*pb.ContributorValue{{Name: "ann"}}
 	})
 	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
 	l.is(id, fsm.AwaitingApproval) // contributors cannot approve their own work this way either
@@ -247,7 +252,8 @@ func TestRejectAndApproveRace(t *testing.T) {
 	for _, rejectFirst := range []bool{true, false} {
 		l := newLab(t, environment("production", approvers(1)))
 		id := l.commit("production", "c1")
-		approve, reject := &pb.ApproveCommand{DeploymentId: id}, &pb.RejectCommand{DeploymentId: id, Reason: "not today"}
+		approve := &pb.ApproveCommand{DeploymentId: id}
+		reject := &pb.RejectCommand{DeploymentId: id, Reason: "not today"}
 		if rejectFirst {
 			l.ok(l.submit("bea", reject))
 			l.refused(l.submit("cyd", approve), fsm.ClassPrecondition, "wrong_state")

@@ -14,7 +14,10 @@ func (c *change) await(env *Environment, d *Deployment) error {
 	env.Waiting = append(env.Waiting, d.ID)
 	d.TrialEnded = 0
 	if c.meta.Format >= format.LayerGates {
-		d.Head, d.Evidence, d.AfterReplaced, d.Corrected = d.Commit, nil, false, ""
+		d.Head = d.Commit
+		d.Evidence = nil
+		d.AfterReplaced = false
+		d.Corrected = ""
 		if d.InitiatedBy != Watcher { // whoever retries a commit wants it, wherever the branch is
 			d.Head = env.KnownHead()
 		}
@@ -47,19 +50,26 @@ func (c *change) lostApprovals(env *Environment, newer *Deployment) string {
 func (c *change) requestApprovals(env *Environment, d *Deployment, again string) error {
 	before := d.Gate()
 	d.Policy = effectivePolicy(c.meta.Settings, env, env.Name)
-	d.First, d.AskedAgain, d.DecidedRisk = c.isFirst(env, d), "", RiskNone
+	d.First = c.isFirst(env, d)
+	d.AskedAgain = ""
+	d.DecidedRisk = RiskNone
 	if gate := d.Gate(); c.meta.Format >= format.LayerGates && before != nil && (gate == nil || gate.Environment != before.Environment) {
-		d.Crossing, d.Evidence, d.AfterReplaced = nil, nil, false
+		d.Crossing = nil
+		d.Evidence = nil
+		d.AfterReplaced = false
 	}
 	if gate := d.Gate(); gate == nil || before == nil || *gate != *before {
 		d.TrialEnded = 0
 	}
 	d.InTrial = c.inTrial(d)
 	c.cross(d)
-	d.Approvals, d.AwaitingSince, d.Reminded = nil, 0, false
+	d.Approvals = nil
+	d.AwaitingSince = 0
+	d.Reminded = false
 	d.suspended = nil
 	noteHeld(env, d)
-	d.ApprovalReasons, d.Required = reasonsUnder(d.Policies(), d, env.AfterRollback), 0
+	d.ApprovalReasons = reasonsUnder(d.Policies(), d, env.AfterRollback)
+	d.Required = 0
 	if len(d.ApprovalReasons) == 0 || d.Overridden {
 		return nil
 	}
@@ -108,7 +118,8 @@ func (c *change) reviewApprovals(env *Environment) {
 			continue
 		}
 		d := *known
-		d.Policy, d.First = policy, c.isFirst(env, known)
+		d.Policy = policy
+		d.First = c.isFirst(env, known)
 		reasons := reasonsUnder(d.Policies(), known, env.AfterRollback)
 		d = *known
 		if known.Policy.same(policy) && known.First == c.isFirst(env, known) && approvalsStillCount(reasons, known.ApprovalReasons) {
@@ -154,7 +165,8 @@ func (c *change) supersede(env *Environment, by *Deployment) error {
 	if c.meta.Format >= format.LayerGates && by.Gate() != nil {
 		return c.supersedeAtGate(env, by)
 	}
-	first, gated := c.oldestPassable(env, by), by.Gate() != nil
+	first := c.oldestPassable(env, by)
+	gated := by.Gate() != nil
 	return c.supersedeWhere(env, by, func(known *Deployment) bool {
 		approved := known.State == Pending && (known.Required > 0 || known.Overridden) && known.approved()
 		replaceable := gated || !approved || by.State == Pending

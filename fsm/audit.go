@@ -21,7 +21,8 @@ func (c *change) audit(action, environment, object, reason, detail string) {
 		Action: action, Environment: environment, Object: object, Reason: reason, Detail: detail,
 	}
 	if caller.GetIdentity() == "" {
-		r.Authentication, r.Source = "system", c.envelope.GetProposer()
+		r.Authentication = "system"
+		r.Source = c.envelope.GetProposer()
 	}
 	c.appendAudit(r)
 }
@@ -100,13 +101,15 @@ type AuditCheck struct {
 // VerifyAudit recomputes the chain from its anchor to its head.
 func VerifyAudit(s *State) AuditCheck {
 	check := AuditCheck{Anchor: s.meta.AuditAnchor, Head: s.meta.AuditHead, First: s.FirstAudit()}
-	previous, next := check.Anchor, check.First
+	previous := check.Anchor
+	next := check.First
 	for r := range s.Audit(0) {
 		if r.Sequence != next || auditHash(previous, r) != r.Hash {
 			check.BrokenAt = r.Sequence
 			return check
 		}
-		previous, next = r.Hash, next+1
+		previous = r.Hash
+		next = next + 1
 		check.Records++
 	}
 	check.Intact = previous == check.Head

@@ -19,7 +19,8 @@ func auditHashes(s *fsm.State) (hashes [][32]byte) {
 // continues reports whether the audit log of `s` is intact, and starts with all audit records of `earlier`, followed by
 // the record of a restore.
 func continues(s, earlier *fsm.State) bool {
-	before, after := auditHashes(earlier), auditHashes(s)
+	before := auditHashes(earlier)
+	after := auditHashes(s)
 	if len(after) <= len(before) || !slices.Equal(after[:len(before)], before) || !fsm.VerifyAudit(s).Intact {
 		return false
 	}
@@ -32,7 +33,8 @@ func TestReplayRestoreKeepsTheAuditLogOfAClusterThatHasServed(t *testing.T) {
 		l := newLab(t)
 		l.deploy("production", "one")
 		l.raise(enabled)
-		saved, file := l.state, l.save()
+		saved := l.state
+		file := l.save()
 		l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "after the backup"}))
 		digest := l.bringBackup(file, 1000)
 		present := l.state

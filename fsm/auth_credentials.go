@@ -4,7 +4,10 @@ package fsm
 // to know its readers before it has a leader.
 func (s *State) Credentials() *State {
 	part := New()
-	part.meta.Format, part.meta.ClusterID, part.meta.Epoch, part.meta.Index = s.meta.Format, s.meta.ClusterID, s.meta.Epoch, s.meta.Index
+	part.meta.Format = s.meta.Format
+	part.meta.ClusterID = s.meta.ClusterID
+	part.meta.Epoch = s.meta.Epoch
+	part.meta.Index = s.meta.Index
 	tablesOf(part).tokens = tablesOf(s).tokens
 	tablesOf(part).sessions = tablesOf(s).sessions
 	return part

@@ -23,7 +23,8 @@ func TestCredentialsOfAState(t *testing.T) {
 		if before.SameCredentials(l.state) == test.changes || !part.SameCredentials(l.state) || part.Node("a") != nil {
 			t.Errorf("%s: the credentials change: %t", name, !test.changes)
 		}
-		if got, want := part.Meta(), l.state.Meta(); got.Index != want.Index || got.Epoch != want.Epoch || got.ClusterID != want.ClusterID || got.Format != want.Format {
+		got := part.Meta()
+		if want := l.state.Meta(); got.Index != want.Index || got.Epoch != want.Epoch || got.ClusterID != want.ClusterID || got.Format != want.Format {
 			t.Errorf("%s: the place in the log is %+v", name, got)
 		}
 	}

@@ -316,9 +316,11 @@ func TestI30RestoreKeepsTheWiderOfTwoErasures(t *testing.T) {
 		newer.ok(newer.erase(roadsIn("gis"), roadsIn("newer")))
 		want := newer.erasure(roadsIn("gis"))
 
-		l, backup := newer, older.save()
+		l := newer
+		backup := older.save()
 		if backupIsNewer {
-			l, backup = older, newer.save()
+			l = older
+			backup = newer.save()
 		}
 		l.ok(l.restore(l.bringBackup(backup, 10_000), true))
 		if got := l.erasure(roadsIn("gis")); got.Through != want.Through || got.Ordinal != want.Ordinal {

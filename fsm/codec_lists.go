@@ -54,12 +54,14 @@ func bucketsField[T any](n protowire.Number, at func(*T) []uint64) field[T] {
 		},
 		func(r *T, v wireValue) error {
 			rest := v.bytes
-			for i, buckets := 0, at(r); i < len(buckets); i++ {
+			buckets := at(r)
+			for i := range len(buckets) {
 				count, size := protowire.ConsumeVarint(rest)
 				if size < 0 {
 					return corruptSnapshotError("bucket %d is not readable", i)
 				}
-				buckets[i], rest = count, rest[size:]
+				buckets[i] = count
+				rest = rest[size:]
 			}
 			if len(rest) > 0 {
 				return corruptSnapshotError("there are too many buckets")

@@ -227,7 +227,8 @@ func plainValue(v protoreflect.Value) any {
 
 // The schema also describes the part of a version that the state hash covers.
 func TestKeysAreDescribed(t *testing.T) {
-	b, u := filled[Version](&counted{}), filled[Upload](&counted{})
+	b := filled[Version](&counted{})
+	u := filled[Upload](&counted{})
 	var sizes []uint64
 	for _, chunk := range u.Chunks {
 		sizes = append(sizes, uint64(len(chunk)))

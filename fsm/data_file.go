@@ -309,7 +309,8 @@ func (c *change) referToData(raw []byte) ([]string, error) {
 		updated := *f
 		updated.Refs++
 		c.dataFiles.put(&updated)
-		hashes, seen[r.SHA256] = append(hashes, r.SHA256), true
+		hashes = append(hashes, r.SHA256)
+		seen[r.SHA256] = true
 	}
 	return hashes, nil
 }
@@ -349,7 +350,8 @@ func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	c.releaseFile(command.GetSha256())
 	gone := DataFile{SHA256: command.GetSha256(), RemovedBy: c.actor(), RemovedAtMs: c.now(), Reason: reason, RemovedIndex: c.entry.Index, Versions: command.GetContents()}
 	if known != nil {
-		gone.Path, gone.Size = known.Path, known.Size
+		gone.Path = known.Path
+		gone.Size = known.Size
 		gone.Versions = slices.Concat(known.Versions, gone.Versions)
 		gone.RemovedRows = known.RemovedRows
 	}

@@ -126,7 +126,8 @@ func TestDataFilesStayWithinTheLimit(t *testing.T) {
 // A removed file is in no version, and its hash stays refused. What is in use has to be replaced first.
 func TestRemovedDataStaysRefused(t *testing.T) {
 	l := dataLab(t, 0)
-	private, public := []byte("names"), []byte("no names")
+	private := []byte("names")
+	public := []byte("no names")
 	l.storeData(private)
 	first := l.deployData("c1", private)
 	remove := &pb.RemoveData{Sha256: hashOf(private), Reason: "personal data"}
@@ -209,7 +210,8 @@ func TestBadPartsOfDataFiles(t *testing.T) {
 		"more than the rest":      {2, func(m *pb.StoreData) { m.Data = versioncodec.Compress(data[2*fsm.DataPart-1:]) }, fsm.ClassInvalid, "part_unreadable"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l, all := dataLab(t, 0), parts(data)
+			l := dataLab(t, 0)
+			all := parts(data)
 			for _, part := range all[:test.after] {
 				l.ok(l.lead(part))
 			}
@@ -222,7 +224,8 @@ func TestBadPartsOfDataFiles(t *testing.T) {
 // A version can only refer to data files that are there, and counts as one user of each.
 func TestReferencesToDataFiles(t *testing.T) {
 	l := dataLab(t, 0)
-	data, half := []byte("features"), bytes.Repeat([]byte("x"), fsm.DataPart+1)
+	data := []byte("features")
+	half := bytes.Repeat([]byte("x"), fsm.DataPart+1)
 	l.storeData(data)
 	l.ok(l.lead(parts(half)[0]))
 	file := func(path string, data []byte, size int) versioncodec.File {
@@ -260,7 +263,8 @@ func TestReferencesToDataFiles(t *testing.T) {
 func TestDataOfWaitingDeploymentsAreInUse(t *testing.T) {
 	l := dataLab(t, 0)
 	l.ok(l.submit("admin", &pb.SetSettings{Reason: "one more", Settings: settings(environment("an-empty-one", plainPolicy()), environment("production", plainPolicy()))}))
-	public, private := []byte("no names"), []byte("names")
+	public := []byte("no names")
+	private := []byte("names")
 	l.storeData(public)
 	l.deployData("c1", public)
 	l.storeData(private)
@@ -296,7 +300,8 @@ func TestUnusedDataOutlastsOneTerm(t *testing.T) {
 // When a removal is repeated, the versions that had the whole file are gone. Old logs still have to be cleaned of them.
 func TestSecondRemovalRemembersTheVersions(t *testing.T) {
 	l := dataLab(t, 100)
-	hash, digest := hashOf([]byte("people")), l.upload("people")
+	hash := hashOf([]byte("people"))
+	digest := l.upload("people")
 	l.ok(l.submit("ann", &pb.RemoveData{Sha256: hash, Reason: "personal", Contents: []string{digest}}))
 	l.ok(l.submit("ann", &pb.RemoveData{Sha256: hash, Reason: "Git was rewritten"}))
 	entry, err := fsm.Encode(fsm.Header{}, wrap(&pb.UploadChunk{Digest: digest}))
@@ -313,7 +318,9 @@ func TestVersionWithRemovedDataIsNotLost(t *testing.T) {
 		l.ok(l.submit("admin", &pb.RemoveData{Sha256: hash, Reason: "personal data"}))
 	}
 	env := l.env("production")
-	if target, lost := l.state.PreviousVersion(env), l.state.LostPreviousVersion(env); target != nil || lost != nil {
+	target := l.state.PreviousVersion(env)
+	lost := l.state.LostPreviousVersion(env)
+	if target != nil || lost != nil {
 		t.Errorf("the target is %v, and %v counts as lost", target, lost)
 	}
 }

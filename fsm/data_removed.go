@@ -47,7 +47,8 @@ func (r RemovedData) in(digest string) bool {
 // Strip returns a state without the removed files, for a snapshot that nobody uses any more. It returns the same state if
 // that has none of them.
 func (r RemovedData) Strip(s *State) *State {
-	c, found := newChange(s, Entry{Index: s.meta.Index, Term: s.meta.Term}, nil), false
+	c := newChange(s, Entry{Index: s.meta.Index, Term: s.meta.Term}, nil)
+	found := false
 	for _, gone := range r.files {
 		if known := tablesOf(s).dataFiles.get(gone.SHA256); known != nil && known.RemovedAtMs == 0 {
 			c.releaseFile(gone.SHA256)

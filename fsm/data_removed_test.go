@@ -12,7 +12,8 @@ import (
 // Commands and states from before a removal are recognised if they have the file, and states can be written without it.
 func TestRemovedDataIsFoundInOlderLogsAndStates(t *testing.T) {
 	l := dataLab(t, 0)
-	private, public := bytes.Repeat([]byte("private"), 10), []byte("public")
+	private := bytes.Repeat([]byte("private"), 10)
+	public := []byte("public")
 	whole := l.deployment(l.deploy("production", "c0"))
 	l.storeData(private)
 	l.deployData("c1", private)

@@ -126,7 +126,8 @@ func (c *change) checkIncarnation(id, incarnation string) error {
 
 // recordData records a node's report of the files on its disk.
 func (c *change) recordData(command *pb.RecordData) (Result, error) {
-	id, incarnation := command.GetNodeId(), command.GetIncarnation()
+	id := command.GetNodeId()
+	incarnation := command.GetIncarnation()
 	if err := c.checkIncarnation(id, incarnation); err != nil {
 		return Result{}, err
 	}
@@ -165,6 +166,7 @@ func (c *change) detachData(command *pb.DetachData) (Result, error) {
 
 func (c *change) detach(known *DataFile) {
 	f := *known
-	f.Detached, f.Parts = true, nil
+	f.Detached = true
+	f.Parts = nil
 	c.dataFiles.put(&f)
 }

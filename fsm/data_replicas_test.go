@@ -96,7 +96,8 @@ func TestFilesForWhichNoMajorityHasRoom(t *testing.T) {
 func TestReplicatedAndLostFiles(t *testing.T) {
 	l := storeLab(t, 100)
 	l.ok(l.reserve("production", "digest", "roads"))
-	f, full := l.dataFile("roads"), []fsm.DataCopy{{NodeID: "a", Incarnation: "a1", NoRoom: true}}
+	f := l.dataFile("roads")
+	full := []fsm.DataCopy{{NodeID: "a", Incarnation: "a1", NoRoom: true}}
 	for name, test := range map[string]struct {
 		file                     fsm.DataFile
 		replicated, lost, noRoom bool
@@ -114,7 +115,9 @@ func TestReplicatedAndLostFiles(t *testing.T) {
 			t.Errorf("%s", name)
 		}
 	}
-	f.Detached, f.Refs, f.Copies = false, 1, []fsm.DataCopy{{NodeID: "a", Incarnation: "a1"}}
+	f.Detached = false
+	f.Refs = 1
+	f.Copies = []fsm.DataCopy{{NodeID: "a", Incarnation: "a1"}}
 	if l.state.DataReplicated("unknown", nil) || l.state.DataLost(nil) || len(l.state.DataOnlyAt("a")) > 0 {
 		t.Error("an unknown file is replicated or lost, or one of the log depends on a node")
 	}

@@ -70,7 +70,9 @@ func (l *lab) offerFiles(env string, texts ...string) *pb.CreateDeployment {
 	l.ok(l.reserve(env, digest, texts...))
 	l.ok(l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)}))
 	command := l.creation(env, digest[:40], "")
-	command.Digest, command.Voters, command.PreviousCommit = digest, threeVoters(), l.env(env).DeployedCommit()
+	command.Digest = digest
+	command.Voters = threeVoters()
+	command.PreviousCommit = l.env(env).DeployedCommit()
 	return command
 }
 
@@ -174,7 +176,8 @@ func TestRemovalEndsReservations(t *testing.T) {
 }
 
 func TestOnlyNewClustersGetTheLargerLimit(t *testing.T) {
-	fresh, upgraded := empty(t), storeLab(t, 0)
+	fresh := empty(t)
+	upgraded := storeLab(t, 0)
 	unset := settings(environment("production", plainPolicy()))
 	fresh.ok(fresh.lead(&pb.InitCluster{ClusterId: "id", Settings: unset}))
 	fresh.ok(fresh.lead(&pb.RaiseFormat{Format: fourthFormat}))
@@ -215,7 +218,8 @@ func TestLongReservationComesInParts(t *testing.T) {
 func TestReservationsThatAreWrong(t *testing.T) {
 	l := storeLab(t, 100)
 	l.ok(l.reserve("production", "digest", "roads"))
-	known, other := hashOf([]byte("roads")), hashOf(nil)
+	known := hashOf([]byte("roads"))
+	other := hashOf(nil)
 	for _, files := range [][]*pb.DataReference{
 		{{Sha256: "no hash"}}, {{Sha256: other, Size: -1}}, {{Sha256: other, Size: 1 << 62}}, {{Sha256: known, Size: 6}}, {{Sha256: other}, {Sha256: known, Size: 5}},
 	} {

@@ -81,7 +81,9 @@ func (c *change) retainedDigests(env *Environment) []string {
 			add(target.Digest, true)
 		}
 	}
-	completed, others, seen := 0, 0, 0
+	completed := 0
+	others := 0
+	seen := 0
 	for d := range c.deployments.by(byAge).back(env.Name+"\x00", join(env.Name, number(^uint64(0)))) {
 		seen++
 		if seen > scanDeployments || (completed >= maxCompletedVersions && others >= maxOtherVersions) {

@@ -61,7 +61,8 @@ func TestUploadInChunks(t *testing.T) {
 
 func TestChunksOfTwoUploadsNeverMix(t *testing.T) {
 	l := newLab(t)
-	one, two := chunks("u1", "seed"), chunks("u2", "seed")
+	one := chunks("u1", "seed")
+	two := chunks("u2", "seed")
 	l.send(one[:3]...)
 	l.refused(l.lead(two[3]), fsm.ClassAborted, "chunk_out_of_order")
 	l.refused(l.lead(one[4]), fsm.ClassAborted, "chunk_out_of_order")

@@ -93,7 +93,8 @@ func (c *change) setActive(env *Environment, op *Operation, target *Deployment, 
 	d := *target
 	d.Activation = op.ActivationIndex
 	c.deployments.put(&d)
-	env.Health, env.HealthMessage = Progressing, ""
+	env.Health = Progressing
+	env.HealthMessage = ""
 	detail := fmt.Sprintf("index=%d digest=%s commit=%s", op.ActivationIndex, target.Digest, target.Commit)
 	if env.Active.PolicyRetained {
 		detail += " retained_policy=" + cmp.Or(env.Active.PolicyCommit, "settings")

@@ -20,7 +20,8 @@ func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) 
 	if held != nil && !reviewed {
 		return Result{}, refuse(ClassPrecondition, "held", "digest is held since deployment %s: %s", held.DeploymentID, held.Reason)
 	}
-	c.earlierBegins, c.corrections = command.GetEarlierBeginsMs(), command.GetCorrections()
+	c.earlierBegins = command.GetEarlierBeginsMs()
+	c.corrections = command.GetCorrections()
 	d, err := c.record(env, command)
 	if err != nil {
 		return Result{}, err
@@ -55,7 +56,8 @@ func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) 
 // failAgain records that a commit which was read again still fails its checks. It holds the version again, or the commit
 // if that could not be read this time.
 func (c *change) failAgain(env *Environment, d *Deployment, command *pb.CreateDeployment) {
-	d.Problems, d.ReasonCode = command.GetProblems(), command.GetReasonCode()
+	d.Problems = command.GetProblems()
+	d.ReasonCode = command.GetReasonCode()
 	d.Error = d.Problems[0]
 	c.appendHistory(d, d.State, PhaseNone, "read again: "+d.Error)
 	c.audit("deployment.failed", env.Name, d.ID, d.ReasonCode, d.Error)
@@ -150,7 +152,8 @@ func (c *change) repeated(known *Deployment, fresh bool) *Deployment {
 	d := *known
 	c.deployments.drop(known.ID) // its key changes if its digest is known by now
 	if fresh {
-		d.Ordinal, d.SupersededBy = c.ordinal(), ""
+		d.Ordinal = c.ordinal()
+		d.SupersededBy = ""
 	}
 	return &d
 }
@@ -199,23 +202,39 @@ func (e *Environment) DeployedCommit() string {
 }
 
 func fill(d *Deployment, environment string, m *pb.CreateDeployment) {
-	d.Environment, d.Commit, d.Digest, d.Branch = environment, m.GetCommit(), m.GetDigest(), m.GetBranch()
+	d.Environment = environment
+	d.Commit = m.GetCommit()
+	d.Digest = m.GetDigest()
+	d.Branch = m.GetBranch()
 	d.PreviousCommit = m.GetPreviousCommit()
-	d.Author, d.AuthorEmail, d.Message = m.GetAuthor(), m.GetAuthorEmail(), m.GetMessage()
-	d.CommittedAt, d.ChangedFiles, d.RelevantFiles = m.GetCommittedAtMs(), m.GetChangedFiles(), m.GetRelevantFiles()
-	d.Risk, d.Plan = Risk(m.GetRisk()), m.GetPlan()
-	d.Rewritten, d.RewrittenAway = m.GetRewritten(), m.GetRewrittenAway()
+	d.Author = m.GetAuthor()
+	d.AuthorEmail = m.GetAuthorEmail()
+	d.Message = m.GetMessage()
+	d.CommittedAt = m.GetCommittedAtMs()
+	d.ChangedFiles = m.GetChangedFiles()
+	d.RelevantFiles = m.GetRelevantFiles()
+	d.Risk = Risk(m.GetRisk())
+	d.Plan = m.GetPlan()
+	d.Rewritten = m.GetRewritten()
+	d.RewrittenAway = m.GetRewrittenAway()
 	d.NextPolicy = policyOf(m.GetNextPolicy())
-	d.EstimatedMs, d.Services = m.GetEstimatedMs(), m.GetServices()
-	d.Signature, d.ContributorsUnknown = signatureOf(m.GetSignature()), m.GetContributorsUnknown()
+	d.EstimatedMs = m.GetEstimatedMs()
+	d.Services = m.GetServices()
+	d.Signature = signatureOf(m.GetSignature())
+	d.ContributorsUnknown = m.GetContributorsUnknown()
 	d.InitiatedBy = m.GetInitiatedBy()
 	if d.InitiatedBy == "" {
 		d.InitiatedBy = Watcher
 	}
 	d.Contributors = contributorsOf(m.GetContributors())
-	d.Problems, d.Error, d.ReasonCode = nil, "", ""
-	d.RolledBackTo, d.Overridden, d.DryRun = "", false, false
-	d.Crossing, d.Base = nil, nil
+	d.Problems = nil
+	d.Error = ""
+	d.ReasonCode = ""
+	d.RolledBackTo = ""
+	d.Overridden = false
+	d.DryRun = false
+	d.Crossing = nil
+	d.Base = nil
 }
 
 func contributorsOf(values []*pb.ContributorValue) (list []Contributor) {

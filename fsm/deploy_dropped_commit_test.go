@@ -180,9 +180,13 @@ func TestReplayNewPlanThatNarrowsOrIsCorrected(t *testing.T) {
 	}{
 		"narrowing":         {fifthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt = true }, fsm.Pending},
 		"before the format": {fourthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt = true }, fsm.AwaitingApproval},
-		"and another risk":  {fifthFormat, func(m *pb.ReplanDeployment) { m.NarrowingExempt, m.NewRisks = true, []string{"a risk"} }, fsm.AwaitingApproval},
+		"and another risk": {fifthFormat, func(m *pb.ReplanDeployment) {
+			m.NarrowingExempt = true
+			m.NewRisks = []string{"a risk"}
+		}, fsm.AwaitingApproval},
 		"corrected": {fifthFormat, func(m *pb.ReplanDeployment) {
-			m.NarrowingExempt, m.Correction = true, &pb.CorrectionValue{DeploymentId: m.GetDeploymentId(), Digest: "d", Summary: "withheld"}
+			m.NarrowingExempt = true
+			m.Correction = &pb.CorrectionValue{DeploymentId: m.GetDeploymentId(), Digest: "d", Summary: "withheld"}
 		}, fsm.AwaitingApproval},
 	} {
 		t.Run(name, func(t *testing.T) {

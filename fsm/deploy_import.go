@@ -59,7 +59,8 @@ func (c *change) importHistory(command *pb.ImportHistory) (Result, error) {
 // addImported adds the new records, as many as the history limit allows beside the
 // existing ones, and returns their number.
 func (c *change) addImported(env *Environment, command *pb.ImportHistory) int {
-	oldest, have := uint64(importedOrdinals)+1, 0
+	oldest := uint64(importedOrdinals) + 1
+	have := 0
 	for d := range c.deployments.by(byAge).all(env.Name + "\x00") {
 		oldest = min(oldest, d.Ordinal)
 		have++
@@ -85,7 +86,8 @@ func (c *change) addImported(env *Environment, command *pb.ImportHistory) int {
 // imported builds the record. A deployment that had not finished when the file was written is Failed, because it cannot
 // continue here.
 func (c *change) imported(env *Environment, m *pb.ImportedDeployment, source string) *Deployment {
-	state, problem := DeploymentState(m.GetState()), m.GetError()
+	state := DeploymentState(m.GetState())
+	problem := m.GetError()
 	message := "imported by " + c.actor() + " from " + source + "; initiated by " + cmp.Or(m.GetInitiatedBy(), "nobody that it names")
 	if !state.Terminal() {
 		problem = "it was " + state.String() + " when it was imported"
@@ -100,7 +102,8 @@ func (c *change) imported(env *Environment, m *pb.ImportedDeployment, source str
 		History: []Transition{{To: state, At: ended, Message: message}},
 	}
 	if state == Failed || state == RolledBack {
-		d.Error, d.ReasonCode = problem, "imported"
+		d.Error = problem
+		d.ReasonCode = "imported"
 	}
 	return d
 }

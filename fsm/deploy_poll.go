@@ -48,9 +48,11 @@ func (c *change) coveredBy(command *pb.ObservePoll) func(environment string) boo
 func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, finding *pb.PollFinding) error {
 	env.NextPoll = command.GetNextPollMs()
 	env.PollDone = max(env.PollDone, command.GetGeneration())
-	env.PollErrorCode, env.PollError = command.GetErrorCode(), command.GetError()
+	env.PollErrorCode = command.GetErrorCode()
+	env.PollError = command.GetError()
 	if code := finding.GetErrorCode(); code != "" && env.PollErrorCode == "" {
-		env.PollErrorCode, env.PollError = code, finding.GetError()
+		env.PollErrorCode = code
+		env.PollError = finding.GetError()
 	}
 	c.endFaults(env)
 	if env.PollErrorCode != "" {
@@ -68,7 +70,8 @@ func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, find
 		return nil
 	}
 	moved := env.LatestCommit != finding.GetCommit()
-	env.LatestCommit, env.LatestDigest = finding.GetCommit(), finding.GetDigest()
+	env.LatestCommit = finding.GetCommit()
+	env.LatestDigest = finding.GetDigest()
 	if env.servesHead() {
 		env.SyncedCommit = env.LatestCommit
 	}

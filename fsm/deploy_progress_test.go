@@ -14,7 +14,9 @@ func (l *lab) respondToStaging(nodes []string, full ...string) {
 	for _, id := range nodes {
 		a := &pb.AnswerValue{NodeId: id, Incarnation: id + "1", Accepted: true}
 		if slices.Contains(full, id) {
-			a.Accepted, a.Abstained, a.Problems = false, true, []string{"no room"}
+			a.Accepted = false
+			a.Abstained = true
+			a.Problems = []string{"no room"}
 		}
 		m.Answers = append(m.Answers, a)
 	}
@@ -33,7 +35,8 @@ func TestProgressPutsOffTheDeadline(t *testing.T) {
 	} {
 		l := storeLab(t, 100)
 		l.ok(l.begin("production", l.createFiles("production", "roads")))
-		begun, timeout := l.now, l.env("production").Operation.Deadline-l.now
+		begun := l.now
+		timeout := l.env("production").Operation.Deadline - l.now
 		report := &pb.RecordProgress{NodeId: "c", Incarnation: "c1", Environment: "production", Operation: l.operation("production"), Step: fsm.StepImport}
 		l.ok(l.lead(report))
 		l.respondToStaging(test.staged)

@@ -65,7 +65,8 @@ func (c *change) notePlan(env *Environment, d *Deployment, command *pb.CreateDep
 	}
 	if c.meta.Format >= format.Replanning {
 		base := env.Base()
-		d.Base, d.Risks = &base, command.GetRisks()
+		d.Base = &base
+		d.Risks = command.GetRisks()
 	}
 	d.NewReading = c.meta.Format >= format.NewReadings && command.GetNewReading()
 }
@@ -82,7 +83,10 @@ func (c *change) replan(command *pb.ReplanDeployment) (Result, error) {
 		return Result{}, refuse(ClassAborted, "stale_base", "deployment %s or the active version changed while it was planned", d.ID)
 	}
 	earlierRisk := d.decidedRisk()
-	d.Base, d.Plan, d.Risk, d.Risks = &base, command.GetPlan(), Risk(command.GetRisk()).known(), command.GetRisks()
+	d.Base = &base
+	d.Plan = command.GetPlan()
+	d.Risk = Risk(command.GetRisk()).known()
+	d.Risks = command.GetRisks()
 	d.DecidedRisk = RiskNone
 	if c.meta.Format >= format.LayerHolds {
 		d.Changes = LayerChangesOf(command.GetChanges())
@@ -94,10 +98,15 @@ func (c *change) replan(command *pb.ReplanDeployment) (Result, error) {
 		d.DecidedRisk = earlierRisk
 	}
 	if m := command.GetLineage(); m != nil {
-		d.PreviousCommit, d.ChangedFiles, d.RelevantFiles = m.GetPreviousCommit(), m.GetChangedFiles(), m.GetRelevantFiles()
-		d.Contributors, d.ContributorsUnknown = contributorsOf(m.GetContributors()), m.GetContributorsUnknown()
+		d.PreviousCommit = m.GetPreviousCommit()
+		d.ChangedFiles = m.GetChangedFiles()
+		d.RelevantFiles = m.GetRelevantFiles()
+		d.Contributors = contributorsOf(m.GetContributors())
+		d.ContributorsUnknown = m.GetContributorsUnknown()
 		if d.InitiatedBy == Watcher { // whoever retries an older commit has not rewritten the branch
-			d.Rewritten, d.RewrittenAway = m.GetRewritten() || (d.Rewritten && d.Tag != ""), m.GetRewrittenAway() // no history shows a moved tag
+			// no history shows a moved tag
+			d.Rewritten = m.GetRewritten() || (d.Rewritten && d.Tag != "")
+			d.RewrittenAway = m.GetRewrittenAway()
 		}
 	}
 	message := "planned again against " + cmp.Or(short(d.PreviousCommit), "nothing") + ": risk " + d.Risk.String()
@@ -181,7 +190,8 @@ func (c *change) dropReasons(env *Environment, d *Deployment) error {
 	if len(d.ApprovalReasons) > 0 || d.State != AwaitingApproval {
 		return nil
 	}
-	d.Required, d.AskedAgain = 0, ""
+	d.Required = 0
+	d.AskedAgain = ""
 	const why = "it needs no approval any more"
 	if err := c.move(d, Pending, why); err != nil {
 		return err

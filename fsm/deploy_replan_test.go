@@ -20,7 +20,9 @@ func (l *lab) replanning(id string) *pb.ReplanDeployment {
 // overtaken returns a deployment that was planned and decided on while an earlier one was on its way, which is active now.
 func overtaken(t *testing.T, risk pb.RiskValue, decide func(l *lab, id string)) (*lab, string) {
 	policy := approvers(1)
-	policy.RequiresApproval, policy.MinimumRisk, policy.ApproveRewrite = false, pb.RiskValue_RISK_VALUE_MEDIUM, true
+	policy.RequiresApproval = false
+	policy.MinimumRisk = pb.RiskValue_RISK_VALUE_MEDIUM
+	policy.ApproveRewrite = true
 	l := newLab(t, environment("production", policy))
 	l.raise(fourthFormat)
 	notifying := settings(environment("production", policy))
@@ -46,8 +48,10 @@ func TestI18NothingBeginsOnAStalePlan(t *testing.T) {
 	for _, decide := range []func(*lab, string){undecided, overridden} {
 		l, id := overtaken(t, pb.RiskValue_RISK_VALUE_LOW, decide)
 		l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonStalePlan)
-		late, other := l.replanning(id), l.replanning(id)
-		late.Activation, other.ExpectedPlanId = 1, "another"
+		late := l.replanning(id)
+		other := l.replanning(id)
+		late.Activation = 1
+		other.ExpectedPlanId = "another"
 		l.refused(l.lead(late), fsm.ClassAborted, "stale_base")
 		l.refused(l.lead(other), fsm.ClassAborted, "stale_base")
 		l.ok(l.lead(l.replanning(id)))
@@ -68,7 +72,10 @@ func TestReplayI18RecordOfAnEarlierFormatIsPlannedAgain(t *testing.T) {
 }
 
 func TestI5ApprovalsOfAnEarlierPlan(t *testing.T) {
-	const low, high = pb.RiskValue_RISK_VALUE_LOW, pb.RiskValue_RISK_VALUE_HIGH
+	const (
+		low  = pb.RiskValue_RISK_VALUE_LOW
+		high = pb.RiskValue_RISK_VALUE_HIGH
+	)
 	removed := []string{"Layer wells: the layer is removed"}
 	by := func(name string) *pb.LineageValue {
 		return &pb.LineageValue{Contributors: []*pb.ContributorValue{{Name: name}}}
@@ -93,7 +100,9 @@ func TestI5ApprovalsOfAnEarlierPlan(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l, id := overtaken(t, test.before, test.decide)
 			m := l.replanning(id)
-			m.Risk, m.NewRisks, m.Lineage = test.after, test.newRisks, test.lineage
+			m.Risk = test.after
+			m.NewRisks = test.newRisks
+			m.Lineage = test.lineage
 			l.ok(l.lead(m))
 			if test.resetReason == "" {
 				l.run("production", id)

@@ -79,8 +79,11 @@ func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryComma
 	}
 	c.lift(env, d)
 	d.Overridden = command.GetOverride()
-	d.Error, d.ReasonCode, d.Problems = "", "", nil
-	d.RolledBackTo, d.Rewritten = "", false
+	d.Error = ""
+	d.ReasonCode = ""
+	d.Problems = nil
+	d.RolledBackTo = ""
+	d.Rewritten = false
 	message := "retried by " + c.actor()
 	if reason := trimSpace(command.GetReason()); reason != "" {
 		message += ": " + reason

@@ -30,11 +30,13 @@ func (c *change) beginStaging(command *pb.BeginStaging) (Result, error) {
 	}
 	op := *env.Operation
 	target := c.deployments.get(op.TargetID)
-	op.Phase, op.Participants = Staging, participants
+	op.Phase = Staging
+	op.Participants = participants
 	op.Deadline = c.now() + c.policyOf(env, target).stagingTimeout()
 	env.Operation = &op
 	if env.Health != Unhealthy {
-		env.Health, env.HealthMessage = Progressing, ""
+		env.Health = Progressing
+		env.HealthMessage = ""
 	}
 	c.retain(env)
 	c.decide(env)
@@ -86,7 +88,8 @@ func (c *change) beginDeployment(env *Environment, id string) error {
 	}
 	d := *known
 	d.Attempts++
-	d.Started, d.DryRun = c.now(), false
+	d.Started = c.now()
+	d.DryRun = false
 	if err := c.move(&d, Applying, "attempt "+fmt.Sprint(d.Attempts)); err != nil {
 		return err
 	}
@@ -138,7 +141,8 @@ func (c *change) recordStaging(command *pb.RecordStaging) (Result, error) {
 	late := c.skipInStaging(env, op, command)
 	code, problems := c.stagingFault(op, late)
 	if failed := command.GetFailedChecks(); len(failed) > 0 && c.meta.Format >= format.DatabaseRows && op.Kind == Deploy {
-		code, problems = ReasonCheckFailed, failed
+		code = ReasonCheckFailed
+		problems = failed
 	}
 	switch {
 	case code != "":

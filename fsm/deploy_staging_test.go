@@ -273,7 +273,8 @@ func TestDryRunShowsARejectionAsFailure(t *testing.T) {
 
 func TestStagingOfSomethingElse(t *testing.T) {
 	l := newLab(t, environment("production", plainPolicy()), environment("staging", plainPolicy()))
-	production, staging := l.commit("production", "c1"), l.commit("staging", "s1")
+	production := l.commit("production", "c1")
+	staging := l.commit("staging", "s1")
 	l.refused(l.begin("production", staging), fsm.ClassPrecondition, "wrong_state")
 	l.refused(l.begin("production", "production-1"), fsm.ClassPrecondition, "wrong_state")
 	m := &pb.BeginStaging{Environment: "production", ExpectedSequence: l.env("production").Sequence, DeploymentId: production, Voters: []string{"a", "b", "c"}}

@@ -11,7 +11,8 @@ import (
 // was approved or overridden waits until the newer one may begin itself.
 func TestSupersessionOfEveryPair(t *testing.T) {
 	policy := plainPolicy()
-	policy.MinimumRisk, policy.MinimumApprovers = pb.RiskValue_RISK_VALUE_HIGH, 2
+	policy.MinimumRisk = pb.RiskValue_RISK_VALUE_HIGH
+	policy.MinimumApprovers = 2
 	override := &pb.ApproveCommand{Override: true, Reason: "r"}
 	ways := map[string]struct {
 		risk      pb.RiskValue
@@ -41,7 +42,8 @@ func TestSupersessionOfEveryPair(t *testing.T) {
 					l.is(id, w.state)
 					return id
 				}
-				first, second := wait("c1", olderName), wait("c2", newerName)
+				first := wait("c1", olderName)
+				second := wait("c2", newerName)
 				want := fsm.Superseded
 				if older.decided && newer.state == fsm.AwaitingApproval {
 					want = older.state

@@ -6,9 +6,11 @@ import "github.com/honua-io/honua-gitops/fsm/format"
 func (c *change) observeTag(env *Environment, tag, commit string) {
 	switch {
 	case c.meta.Format < format.Tags || tag == "":
-		env.LatestTag, env.TaggedCommit = "", ""
+		env.LatestTag = ""
+		env.TaggedCommit = ""
 	case tag != env.LatestTag:
-		env.LatestTag, env.TaggedCommit = tag, commit
+		env.LatestTag = tag
+		env.TaggedCommit = commit
 	case commit != env.TaggedCommit:
 		env.TaggedCommit = ""
 	}

@@ -25,7 +25,11 @@ func TestTagThatMovesIsARewrite(t *testing.T) {
 		for _, poll := range test.polls {
 			l.ok(l.lead(&pb.ObservePoll{Branch: "main", Head: poll[1], Tag: poll[0], Findings: []*pb.PollFinding{{Environment: "production", Commit: poll[1]}}}))
 		}
-		id := l.commit("production", "other files", func(m *pb.CreateDeployment) { m.Tag, m.Commit, m.PreviousCommit = test.tag, test.commit, "c1" })
+		id := l.commit("production", "other files", func(m *pb.CreateDeployment) {
+			m.Tag = test.tag
+			m.Commit = test.commit
+			m.PreviousCommit = "c1"
+		})
 		if d := l.deployment(id); d.Rewritten != test.rewritten || d.Tag != test.tag {
 			t.Errorf("%s: tag %s, rewritten: %t", name, d.Tag, d.Rewritten)
 		}

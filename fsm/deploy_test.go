@@ -55,7 +55,8 @@ func TestFailedChecksAreRecordedOnceAndHeld(t *testing.T) {
 	l := newLab(t)
 	broken := func() *pb.CreateDeployment {
 		m := l.creation("production", "c1", "broken")
-		m.Problems, m.ReasonCode = []string{"metadata.json:3:1: duplicate id", "second"}, "validation_failed"
+		m.Problems = []string{"metadata.json:3:1: duplicate id", "second"}
+		m.ReasonCode = "validation_failed"
 		return m
 	}
 	id := l.ok(l.lead(broken())).DeploymentID
@@ -88,21 +89,26 @@ func TestFailedChecksAreRecordedOnceAndHeld(t *testing.T) {
 func TestCommitThatCannotBeReadIsHeldByItsID(t *testing.T) {
 	l := newLab(t)
 	m := l.creation("production", "c1", "")
-	m.Digest, m.Problems, m.ReasonCode = "", []string{"a symbolic link"}, "rejected_tree"
+	m.Digest = ""
+	m.Problems = []string{"a symbolic link"}
+	m.ReasonCode = "rejected_tree"
 	l.ok(l.lead(m))
 	m.ExpectedSequence = l.env("production").Sequence
 	l.refused(l.lead(m), fsm.ClassPrecondition, "held")
 	if l.state.Hold("production", "commit:c1") == nil {
 		t.Fatal("it is not held")
 	}
-	m.Commit, m.ExpectedSequence = "c2", l.env("production").Sequence
+	m.Commit = "c2"
+	m.ExpectedSequence = l.env("production").Sequence
 	l.ok(l.lead(m))
 }
 
 // refusedTree returns the command for a commit that the present limits refuse. Its version is unknown.
 func (l *lab) refusedTree(commit string) *pb.CreateDeployment {
 	m := l.creation("production", commit, "")
-	m.Digest, m.Problems, m.ReasonCode = "", []string{"metadata.json: is larger than 10 bytes"}, "rejected_tree"
+	m.Digest = ""
+	m.Problems = []string{"metadata.json: is larger than 10 bytes"}
+	m.ReasonCode = "rejected_tree"
 	return m
 }
 
@@ -120,12 +126,15 @@ func TestI12CommitThatCanBeReadLater(t *testing.T) {
 		l.upload("one")
 		m := l.creation("production", "c1", "one")
 		if broken {
-			m.Problems, m.ReasonCode = []string{"no JSON"}, "validation_failed"
+			m.Problems = []string{"no JSON"}
+			m.ReasonCode = "validation_failed"
 			if got := l.ok(l.lead(m)).DeploymentID; got != id || l.state.Hold("production", m.Digest) == nil {
 				t.Fatalf("%s beside %s", got, id)
 			}
 			l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
-			m.Problems, m.ReasonCode, m.ExpectedSequence = nil, "", l.env("production").Sequence
+			m.Problems = nil
+			m.ReasonCode = ""
+			m.ExpectedSequence = l.env("production").Sequence
 		}
 		if got := l.ok(l.lead(m)).DeploymentID; got != id {
 			t.Fatalf("%s is a second record beside %s", got, id)
@@ -178,7 +187,8 @@ func TestI12SupersededVersionThatFailsItsChecks(t *testing.T) {
 	l.deploy("production", "c2")
 	l.is(first, fsm.Superseded)
 	m := l.creation("production", "c1", "c1")
-	m.Problems, m.ReasonCode = []string{"a newer rule"}, "validation_failed"
+	m.Problems = []string{"a newer rule"}
+	m.ReasonCode = "validation_failed"
 	if got := l.ok(l.lead(m)).DeploymentID; got != first {
 		t.Fatalf("%s is a second record beside %s", got, first)
 	}
@@ -215,13 +225,15 @@ func TestIdentifiers(t *testing.T) {
 	first := l.commit("eu-west-1", "c1")
 	second := l.commit("eu-west-1", "c2")
 	third := l.commit("eu-west-1", "c3")
-	if got, want := []string{first, second, third}, []string{stemOf, stemOf + "-2", stemOf + "-3"}; !slices.Equal(got, want) {
+	want := []string{stemOf, stemOf + "-2", stemOf + "-3"}
+	if got := []string{first, second, third}; !slices.Equal(got, want) {
 		t.Fatalf("ids %v, want %v", got, want)
 	}
 	for _, bad := range []string{"", "eu-west-1-2023", "eu-west-" + "20231114-221320", "other-20231114-221320", stemOf + "-2"} {
 		m := l.creation("eu-west-1", "c4", "c1")
 		l.upload("c4")
-		m.Digest, m.IdStem = digestOf("c4"), bad
+		m.Digest = digestOf("c4")
+		m.IdStem = bad
 		l.refused(l.lead(m), fsm.ClassInvalid, "bad_id")
 	}
 	// The records of one environment are never listed for another one whose name

@@ -16,7 +16,8 @@ func (c *change) move(d *Deployment, to DeploymentState, message string) error {
 	}
 	c.appendHistory(d, to, PhaseNone, message)
 	from := d.State
-	d.State, d.Phase = to, PhaseNone
+	d.State = to
+	d.Phase = PhaseNone
 	if to.Terminal() {
 		d.CompletedAt = c.now()
 	} else {
@@ -82,7 +83,8 @@ func actionOf(state DeploymentState) string {
 
 // fail fails a deployment that is not active, and holds its version, so that polling does not deploy it again.
 func (c *change) fail(env *Environment, d *Deployment, code, message string) error {
-	d.ReasonCode, d.Error = code, message
+	d.ReasonCode = code
+	d.Error = message
 	if err := c.move(d, Failed, message); err != nil {
 		return err
 	}

@@ -85,13 +85,17 @@ func (c *change) complete(env *Environment, op *Operation, degraded string) erro
 	}
 	c.close(env, op, true, cmp.Or(degraded, strings.Join(c.overruledProblems(op), "; ")))
 	if degraded != "" {
-		env.Health, env.HealthMessage = Degraded, degraded
+		env.Health = Degraded
+		env.HealthMessage = degraded
 	}
 	return nil
 }
 
 func (c *change) completeDeployment(env *Environment, op *Operation, d *Deployment) error {
-	d.EverCompleted, d.Overridden, d.ReasonCode, d.Error = true, false, "", ""
+	d.EverCompleted = true
+	d.Overridden = false
+	d.ReasonCode = ""
+	d.Error = ""
 	env.LastCompletedID = d.ID
 	c.endDeployedHolds(env, d)
 	env.Counters.Success++
@@ -115,10 +119,13 @@ func (c *change) verificationFailed(env *Environment, op *Operation, problems []
 			c.deployments.put(&d)
 		}
 		c.close(env, op, false, message)
-		env.Health, env.HealthMessage = Unhealthy, message
+		env.Health = Unhealthy
+		env.HealthMessage = message
 		return nil
 	}
-	d.Problems, d.Error, d.ReasonCode = problems, problems[0], "verification_failed"
+	d.Problems = problems
+	d.Error = problems[0]
+	d.ReasonCode = "verification_failed"
 	c.hold(env, &d, d.ReasonCode)
 	target := c.deploymentOf(c.lastGoodActivation(env))
 	if d.Policy.AutoRollback && target != nil {
@@ -126,7 +133,9 @@ func (c *change) verificationFailed(env *Environment, op *Operation, problems []
 		c.deployments.put(&d)
 		c.close(env, op, false, message)
 		env.Operation = c.rollbackOperation(&d, target)
-		env.Operation.Automatic, env.Operation.Cause, env.Operation.Begun = true, message, op.Begun
+		env.Operation.Automatic = true
+		env.Operation.Cause = message
+		env.Operation.Begun = op.Begun
 		env.Health = Progressing
 		return nil
 	}
@@ -134,6 +143,7 @@ func (c *change) verificationFailed(env *Environment, op *Operation, problems []
 		return err
 	}
 	c.close(env, op, false, message)
-	env.Health, env.HealthMessage = Unhealthy, message
+	env.Health = Unhealthy
+	env.HealthMessage = message
 	return nil
 }

@@ -32,7 +32,8 @@ func TestI11GoldenLogs(t *testing.T) {
 		t.Fatalf("%v: %v", files, err)
 	}
 	for _, file := range files {
-		s, entries := fsm.New(), readLog(t, file)
+		s := fsm.New()
+		entries := readLog(t, file)
 		for i, e := range entries {
 			if i%5 == 0 {
 				var snapshot bytes.Buffer

@@ -44,20 +44,24 @@ type trialReader struct {
 // evidence evaluates the changes of a deployment. It returns nil while a manifest is missing.
 func (r *trialReader) evidence(env *Environment, d *Deployment) *Evidence {
 	other := r.c.environments.get(r.environment)
-	before, after := r.c.manifest(env.Name, env.Base().Digest), r.c.manifest(env.Name, d.Digest)
+	before := r.c.manifest(env.Name, env.Base().Digest)
+	after := r.c.manifest(env.Name, d.Digest)
 	if before == nil || after == nil || d.Crossing == nil || other == nil {
 		return nil
 	}
 	if other.Active != nil && other.TrialIndex == 0 {
 		return nil
 	}
-	e, gate, served := &Evidence{}, d.Gate(), d.Crossing.Served
+	e := &Evidence{}
+	gate := d.Gate()
+	served := d.Crossing.Served
 	outages := other.outagesByComponent()
 	for previous, next := range ChangedComponents(before.Components, after.Components) {
 		brings := next.Brings(previous)
 		t := r.counterpart(next)
 		outage := e.outage().merge(outages[next.Name]).merge(outages[t.Name])
-		e.FaultSince, e.FaultEnded = outage.Since, outage.Ended
+		e.FaultSince = outage.Since
+		e.FaultEnded = outage.Ended
 		if slices.ContainsFunc(brings, func(digest string) bool {
 			return slices.Contains(t.Rejected, digest) || slices.Contains(r.named(next.Name).Rejected, digest)
 		}) {
@@ -67,9 +71,11 @@ func (r *trialReader) evidence(env *Environment, d *Deployment) *Evidence {
 		p, tried := t.periodWith(next, brings, orDefault(served, d.Created), gate.HealthyFor)
 		replaced := p.Until > 0 && p.Healthy < gate.HealthyFor
 		if tried {
-			e.Tried, e.Since = appendBounded(e.Tried, next.Name), max(e.Since, p.Since)
+			e.Tried = appendBounded(e.Tried, next.Name)
+			e.Since = max(e.Since, p.Since)
 		} else { // what the other environment had at the same commit stands in for it
-			e.Untried, p = appendBounded(e.Untried, next.Name), t.periodAt(served)
+			e.Untried = appendBounded(e.Untried, next.Name)
+			p = t.periodAt(served)
 			replaced = next.isLayer() && p.Until > 0 && min(p.Healthy, p.Until-served) < gate.HealthyFor
 		}
 		r.used[periodKey{t.Name, p.Since}] = true
@@ -86,7 +92,8 @@ func (r *trialReader) evidence(env *Environment, d *Deployment) *Evidence {
 	case byCommit && served > 0:
 		e.Since = max(e.Since, served)
 	case byCommit, len(e.Replaced) > 0 && served == 0 && !r.c.rules().lost(other, d): // the commit is still on its way there
-		e.Since, e.Replaced = 0, nil
+		e.Since = 0
+		e.Replaced = nil
 	}
 	return e
 }
@@ -153,7 +160,8 @@ func (t *Trial) periodWith(next Component, brings []string, committed, enough in
 		if p.Until > 0 && p.Healthy >= enough {
 			return p, true
 		}
-		newest, found = p, true
+		newest = p
+		found = true
 	}
 	return newest, found
 }

@@ -32,13 +32,15 @@ func (r rules) passageByLayers(own, other *Environment, d *Deployment, now int64
 		since = now
 	}
 	since = max(since, e.Since)
-	p.Opens, p.Healthy = since+d.Gate().HealthyFor, max(0, now-since)
+	p.Opens = since + d.Gate().HealthyFor
+	p.Healthy = max(0, now-since)
 	// The evidence is not final during a verification or a rollback, nor before the leader has checked a new head.
 	op := other.Operation
 	settled := op == nil || (op.Kind == Deploy && op.Phase != Verifying)
 	final := other.TrialIndex == other.Base().Activation && settled && d.Head == own.KnownHead()
 	over := now >= p.Opens && other.AilingSince == 0 && e.FaultSince == 0 && final
-	p.Open, p.Asks = over && !p.Replaced, over && p.Replaced
+	p.Open = over && !p.Replaced
+	p.Asks = over && p.Replaced
 	return p
 }
 
@@ -78,7 +80,8 @@ func (s *State) Gates() iter.Seq2[*Environment, *Gate] { return tablesOf(s).gate
 func (t *tables) gates(settings *Settings) iter.Seq2[*Environment, *Gate] {
 	return func(yield func(*Environment, *Gate) bool) {
 		for i := 0; settings != nil && i < len(settings.Environments); i++ {
-			env, policy := t.environments.get(settings.Environments[i].Name), settings.Environments[i].Policy
+			env := t.environments.get(settings.Environments[i].Name)
+			policy := settings.Environments[i].Policy
 			if env.Active != nil && env.Active.Policy != nil {
 				policy = env.Active.Policy
 			}

@@ -120,7 +120,8 @@ func (g *layered) rollBackStaging(to string) {
 
 func TestGateTimeRunsOnWhileOtherLayersChange(t *testing.T) {
 	g := newLayered(t)
-	id, since := g.both(mistake), g.env("staging").Active.At
+	id := g.both(mistake)
+	since := g.env("staging").Active.At
 	g.watch(10 * minute)
 	g.both("roads:d1:x2 wells:d2:y2")
 	g.opensAt(id, since+hour)
@@ -159,7 +160,8 @@ func TestGateRequestsApprovalAfterAReplacement(t *testing.T) {
 			g.closed(id)
 			g.refused(g.lead(&pb.ObserveGates{DueMs: g.now + 1}), fsm.ClassAborted, "not_due")
 			g.watch(1)
-			d, want := g.is(id, fsm.AwaitingApproval), []fsm.Replacement{{Name: "roads", By: g.env("staging").Active.DeploymentID}}
+			d := g.is(id, fsm.AwaitingApproval)
+			want := []fsm.Replacement{{Name: "roads", By: g.env("staging").Active.DeploymentID}}
 			if len(d.Approvals) > 0 || !slices.Contains(d.ApprovalReasons, "corrected") || !slices.Equal(d.Evidence.Replaced, want) {
 				t.Errorf("%v, %q, %+v", d.Approvals, d.ApprovalReasons, d.Evidence)
 			}
@@ -403,7 +405,8 @@ func TestThreeWaitAtAGate(t *testing.T) {
 			approvedByBea(g.lab, ids[i])
 		}
 	}
-	if got, want := g.env("production").Waiting, []string{ids[0], ids[2], ids[4]}; !slices.Equal(got, want) {
+	want := []string{ids[0], ids[2], ids[4]}
+	if got := g.env("production").Waiting; !slices.Equal(got, want) {
 		t.Errorf("%q wait, want %q", got, want)
 	}
 }
@@ -428,7 +431,8 @@ func TestApprovalEventOmitsADeploymentAtAClosedGate(t *testing.T) {
 			test.then(g, first)
 			changed := settings(gatedBy("staging"), environment("staging", plainPolicy()))
 			withApproval(changed.GetEnvironments()[0].GetPolicy())
-			changed.Environments[1].Branch, changed.Notifications = test.branch, []*pb.NotificationValue{hook("chat")}
+			changed.Environments[1].Branch = test.branch
+			changed.Notifications = []*pb.NotificationValue{hook("chat")}
 			g.ok(g.submit("admin", &pb.SetSettings{Settings: changed}))
 			newer := g.commit("production", "newer000")
 			g.is(earlier, fsm.Pending)

@@ -61,15 +61,25 @@ func (c *change) dropManifests(env *Environment) {
 // has only its name. The lists are sorted by name.
 func ChangedComponents(before, after []Component) iter.Seq2[Component, Component] {
 	return func(yield func(previous, next Component) bool) {
-		for before, after := before, after; len(before)+len(after) > 0; {
+		// Copies, so that the sequence can be iterated again.
+		before := before
+		after := after
+		for len(before)+len(after) > 0 {
 			var previous, next Component
 			switch {
 			case len(after) == 0 || (len(before) > 0 && before[0].Name < after[0].Name):
-				previous, next, before = before[0], Component{Name: before[0].Name}, before[1:]
+				previous = before[0]
+				next = Component{Name: before[0].Name}
+				before = before[1:]
 			case len(before) == 0 || after[0].Name < before[0].Name:
-				previous, next, after = Component{Name: after[0].Name}, after[0], after[1:]
+				previous = Component{Name: after[0].Name}
+				next = after[0]
+				after = after[1:]
 			default:
-				previous, next, before, after = before[0], after[0], before[1:], after[1:]
+				previous = before[0]
+				next = after[0]
+				before = before[1:]
+				after = after[1:]
 			}
 			if previous != next && !yield(previous, next) {
 				return

@@ -23,7 +23,8 @@ func newPair(t testing.TB) *pair {
 // gatedBy returns production with a policy that makes it wait for another environment for an hour.
 func gatedBy(other string) *pb.EnvironmentValue {
 	gate := plainPolicy()
-	gate.Canonical, gate.After = []byte("after "+other), &pb.GateValue{Environment: other, HealthyForMs: hour}
+	gate.Canonical = []byte("after " + other)
+	gate.After = &pb.GateValue{Environment: other, HealthyForMs: hour}
 	return environment("production", gate)
 }
 
@@ -31,7 +32,8 @@ func gatedBy(other string) *pb.EnvironmentValue {
 func (p *pair) push(commit string) (production, staging string) {
 	p.t.Helper()
 	p.advance(second)
-	production, staging = p.commit("production", commit), p.commit("staging", commit)
+	production = p.commit("production", commit)
+	staging = p.commit("staging", commit)
 	p.head(commit, commit)
 	return production, staging
 }
@@ -469,7 +471,8 @@ func TestReplayGateForAnEarlierCommit(t *testing.T) {
 		{Environment: "production", Commit: "c2", Digest: digestOf("c1")}, {Environment: "staging", Commit: "c2", Digest: digestOf("c1")},
 	}}))
 	gate := plainPolicy()
-	gate.Canonical, gate.After = []byte("gate"), &pb.GateValue{Environment: "staging"}
+	gate.Canonical = []byte("gate")
+	gate.After = &pb.GateValue{Environment: "staging"}
 	l.ok(l.submit("admin", &pb.SetSettings{Settings: settings(environment("production", gate), environment("staging", plainPolicy())), Reason: "gate"}))
 	p.closed(production)
 	p.serve(staging)
@@ -576,7 +579,8 @@ func TestRollbackAfterADeploymentThatWasNeverActive(t *testing.T) {
 		},
 	} {
 		l := newLab(t)
-		first, good := l.deploy("production", "c1"), l.deploy("production", "c2")
+		first := l.deploy("production", "c1")
+		good := l.deploy("production", "c2")
 		failed := l.commit("production", "c3")
 		l.ok(l.begin("production", failed))
 		end(l, failed)
@@ -600,7 +604,8 @@ func TestReviewedHolds(t *testing.T) {
 	for reason, reviewed := range map[string]bool{"policy_invalid": true, "validation_failed": true, "rejected": false} {
 		l := newLab(t)
 		m := l.creation("production", "c1", "c1")
-		m.Problems, m.ReasonCode = []string{"unknown key after"}, reason
+		m.Problems = []string{"unknown key after"}
+		m.ReasonCode = reason
 		l.ok(l.lead(m))
 		l.upload("c1")
 		again := l.creation("production", "c1", "c1")

@@ -40,7 +40,8 @@ func (t *Trial) reject(digests []string) {
 func (c *change) editTrial(environment, name string) *Trial {
 	t := &Trial{Environment: environment, Name: name}
 	if known := c.trials.get(join(environment, name)); known != nil {
-		t.Periods, t.Rejected = slices.Clone(known.Periods), slices.Clone(known.Rejected)
+		t.Periods = slices.Clone(known.Periods)
+		t.Rejected = slices.Clone(known.Rejected)
 	}
 	return t
 }
@@ -82,13 +83,15 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 	for t := range c.trials.all(env.Name + "\x00") {
 		served = append(served, t.current())
 	}
-	at, undone := a.trialTime(), c.undoneSince(a)
+	at := a.trialTime()
+	undone := c.undoneSince(a)
 	outages := env.outagesByComponent()
 	for previous, next := range ChangedComponents(served, m.Components) {
 		t := c.editTrial(env.Name, next.Name)
 		if n := len(t.Periods); n > 0 {
 			last := &t.Periods[n-1]
-			last.Until, last.ReplacedBy = at, a.DeploymentID
+			last.Until = at
+			last.ReplacedBy = a.DeploymentID
 			if since := env.healthyDespite(outages[next.Name], at); since > 0 {
 				last.Healthy = max(0, at-max(since, last.Since))
 			}

@@ -14,7 +14,8 @@ func (c *change) assess(env *Environment) {
 	if env.Active == nil || env.Operation != nil || env.Health == Unhealthy {
 		return
 	}
-	env.Health, env.HealthMessage = Healthy, ""
+	env.Health = Healthy
+	env.HealthMessage = ""
 	var findings []string
 	for n := range c.nodes.all("") {
 		if finding := n.finding(env); finding != "" {
@@ -22,7 +23,8 @@ func (c *change) assess(env *Environment) {
 		}
 	}
 	if len(findings) > 0 {
-		env.Health, env.HealthMessage = Degraded, strings.Join(findings, "; ")
+		env.Health = Degraded
+		env.HealthMessage = strings.Join(findings, "; ")
 	}
 }
 

@@ -51,9 +51,11 @@ func (c *change) reportHealth(command *pb.ReportHealth) (Result, error) {
 		return Result{}, refuse(ClassAborted, "not_due", "the health of environment %q is on record", env.Name)
 	}
 	env.Troubled, _ = env.Health.troubled()
-	kind, action := EventRecovered, "environment.recovered"
+	kind := EventRecovered
+	action := "environment.recovered"
 	if env.Troubled {
-		kind, action = EventDegraded, "environment.degraded"
+		kind = EventDegraded
+		action = "environment.degraded"
 	}
 	event := Event{Kind: kind, Environment: env.Name, Reason: env.HealthMessage}
 	if c.meta.Format >= format.LayerFaults && env.Troubled {

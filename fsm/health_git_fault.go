@@ -45,13 +45,15 @@ func (c *change) recordFault(command *pb.RecordFault) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	changed, isNew := false, false
+	changed := false
+	isNew := false
 	for _, env := range affected {
 		altered, first := c.noteFault(env, code)
 		if altered {
 			c.touch(env)
 		}
-		changed, isNew = changed || altered, isNew || first
+		changed = changed || altered
+		isNew = isNew || first
 	}
 	if !changed {
 		return Result{}, refuse(ClassExists, "recorded", "the fault %s is on record", code)

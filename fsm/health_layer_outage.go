@@ -53,7 +53,8 @@ func (o LayerOutage) continued(fault LayerOutage, now int64) LayerOutage {
 		o.Since = now
 		o.Announced = o.Announced && now-o.Ended < healthDebounce
 	}
-	o.Source, o.Partial = fault.Source, fault.Partial
+	o.Source = fault.Source
+	o.Partial = fault.Partial
 	return o
 }
 
@@ -174,7 +175,8 @@ func (c *change) describeFaults(environment string, layers map[string]bool) stri
 // keepOutages carries the outages over a restore, because they describe the databases of today.
 func (e *Environment) keepOutages(before *Environment) {
 	if before.hasFailingLayers() {
-		e.Troubled, e.TurnedAt = before.Troubled, before.TurnedAt
+		e.Troubled = before.Troubled
+		e.TurnedAt = before.TurnedAt
 	}
 	e.LayerOutages = before.LayerOutages
 }

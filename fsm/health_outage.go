@@ -84,7 +84,8 @@ func (s *State) observations() []observation {
 		git := observation{gitSubject, false, 0, Event{Kind: EventGitBack}}
 		for env := range tablesOf(s).environments.all("") {
 			if !env.Retired && slices.Contains(unreachableCodes, env.PollErrorCode) {
-				git.down, git.event = true, Event{Kind: EventGitUnreachable, Reason: env.PollError}
+				git.down = true
+				git.event = Event{Kind: EventGitUnreachable, Reason: env.PollError}
 				break
 			}
 		}
@@ -95,7 +96,9 @@ func (s *State) observations() []observation {
 
 // OutagesDue returns the time from which ObserveOutages changes something, or 0.
 func (s *State) OutagesDue() int64 {
-	due, followed, now := int64(0), 0, max(s.meta.Now, 1)
+	due := int64(0)
+	followed := 0
+	now := max(s.meta.Now, 1)
 	for _, seen := range s.observations() {
 		o := tablesOf(s).outages.get(seen.subject)
 		if o == nil && !seen.down {
@@ -129,7 +132,8 @@ func (c *change) observeOutages(*pb.ObserveOutages) (Result, error) {
 			o = *known
 		}
 		if o.Down != seen.down || o.Since > c.now() { // the clock may have been set back
-			o.Down, o.Since = seen.down, cmp.Or(seen.since, c.now())
+			o.Down = seen.down
+			o.Since = cmp.Or(seen.since, c.now())
 		}
 		if o.Down != o.Reported && c.now() >= o.due() {
 			o.Reported = o.Down

@@ -45,7 +45,11 @@ const twelfthFormat = 12
 // start is when every lab begins, Unix milliseconds.
 const start = 1_700_000_000_000
 
-const second, minute, hour = int64(1000), int64(60_000), int64(3_600_000)
+const (
+	second = int64(1000)
+	minute = int64(60_000)
+	hour   = int64(3_600_000)
+)
 
 // empty returns a lab without a cluster.
 func empty(t testing.TB) *lab {
@@ -173,7 +177,8 @@ func (l *lab) entry(data []byte) fsm.Result {
 	l.t.Helper()
 	l.index++
 	e := fsm.Entry{Index: l.index, Term: l.term, Data: data}
-	before, records := l.state, l.records()
+	before := l.state
+	records := l.records()
 	if err := fsm.Rehearse(before, e); err != nil {
 		l.t.Fatalf("the leader would refuse it: %v", err)
 	}

@@ -20,9 +20,13 @@ func (c *change) registerNode(command *pb.RegisterNode) (Result, error) {
 	} else {
 		c.settingsFiles.drop(n.ID)
 	}
-	n.Incarnation, n.Voter, n.Version = command.GetIncarnation(), command.GetVoter(), command.GetVersion()
-	n.RaftAddress, n.GRPCAddress = command.GetRaftAddress(), command.GetGrpcAddress()
-	n.HTTPAddress, n.GossipAddress = command.GetHttpAddress(), command.GetGossipAddress()
+	n.Incarnation = command.GetIncarnation()
+	n.Voter = command.GetVoter()
+	n.Version = command.GetVersion()
+	n.RaftAddress = command.GetRaftAddress()
+	n.GRPCAddress = command.GetGrpcAddress()
+	n.HTTPAddress = command.GetHttpAddress()
+	n.GossipAddress = command.GetGossipAddress()
 	c.nodes.put(n)
 	c.removedNodes.drop(n.ID)
 	c.assessAll(known, n)
@@ -60,7 +64,8 @@ func (c *change) observeNode(command *pb.ObserveNode) (Result, error) {
 	}
 	n := *known
 	if n.Available != command.GetAvailable() {
-		n.Available, n.Since = command.GetAvailable(), c.now()
+		n.Available = command.GetAvailable()
+		n.Since = c.now()
 		c.audit(availability(n.Available), "", n.ID, "", "")
 	}
 	if n.Available {
@@ -80,10 +85,14 @@ func availability(available bool) string {
 
 // report copies what the node reported about itself.
 func (c *change) report(n *Node, command *pb.ObserveNode) {
-	n.Version, n.Format, n.SettingsDigest = command.GetVersion(), command.GetFormat(), command.GetSettingsDigest()
+	n.Version = command.GetVersion()
+	n.Format = command.GetFormat()
+	n.SettingsDigest = command.GetSettingsDigest()
 	if a := command.GetRaftAddress(); a != "" {
-		n.RaftAddress, n.GRPCAddress = a, command.GetGrpcAddress()
-		n.HTTPAddress, n.GossipAddress = command.GetHttpAddress(), command.GetGossipAddress()
+		n.RaftAddress = a
+		n.GRPCAddress = command.GetGrpcAddress()
+		n.HTTPAddress = command.GetHttpAddress()
+		n.GossipAddress = command.GetGossipAddress()
 	}
 	reported := make([]Served, 0, len(command.GetServes()))
 	for _, s := range command.GetServes() {
@@ -159,7 +168,8 @@ func (c *change) noteServed(p *Participant, active *Active, environment string) 
 	n.Serves = slices.Clone(known.Serves)
 	served := Served{Environment: environment, Epoch: active.Epoch, Index: active.Index, Digest: active.Digest, Healthy: true}
 	if c.meta.Format >= format.ServedProblems && len(p.Problems) > 0 {
-		served.Healthy, served.Message = false, strings.Join(p.Problems, "; ")
+		served.Healthy = false
+		served.Message = strings.Join(p.Problems, "; ")
 	}
 	if served.Healthy { // else the next report brings the faults up to date
 		n.setFaults(environment, nil)

@@ -75,7 +75,8 @@ func (s *State) Deliveries() iter.Seq[*Delivery] { return tablesOf(s).deliveries
 // Undelivered yields the events that still have to be sent to a target, the
 // next one first.
 func (s *State) Undelivered(target string) iter.Seq[*Event] {
-	d, n := tablesOf(s).deliveries.get(target), s.meta.Settings.Notification(target)
+	d := tablesOf(s).deliveries.get(target)
+	n := s.meta.Settings.Notification(target)
 	if d == nil || n == nil {
 		return func(func(*Event) bool) {}
 	}
@@ -229,7 +230,8 @@ func (c *change) noteDropped(d *Delivery, e *Event) {
 
 // recordDelivery records the outcome of a message, if it is the next one of its target.
 func (c *change) recordDelivery(command *pb.RecordDelivery) (Result, error) {
-	known, n := c.deliveries.get(command.GetTarget()), c.meta.Settings.Notification(command.GetTarget())
+	known := c.deliveries.get(command.GetTarget())
+	n := c.meta.Settings.Notification(command.GetTarget())
 	if known == nil { // each target of the settings has one
 		return Result{}, refuse(ClassNotFound, "unknown_notification", "there is no notification %q", command.GetTarget())
 	}
@@ -290,7 +292,8 @@ func (c *change) message(d *Delivery, n *Notification, first, last uint64) []*Ev
 
 // advance moves a target past a message.
 func (c *change) advance(d *Delivery, command *pb.RecordDelivery) {
-	d.Claim, d.Refusals = nil, 0
+	d.Claim = nil
+	d.Refusals = 0
 	defer d.tryAgain()
 	if len(d.Again) > 0 {
 		past := slices.IndexFunc(d.Again, func(e Event) bool { return e.Number == command.GetLast() })
@@ -357,7 +360,8 @@ func (c *change) setAside(d *Delivery, message []*Event, problem string) {
 // changeDelivery lets the leader try all events of a target again, or skips those that wait. Value is the number of
 // events.
 func (c *change) changeDelivery(command *pb.ChangeDelivery) (Result, error) {
-	known, n := c.deliveries.get(command.GetTarget()), c.meta.Settings.Notification(command.GetTarget())
+	known := c.deliveries.get(command.GetTarget())
+	n := c.meta.Settings.Notification(command.GetTarget())
 	if known == nil {
 		return Result{}, refuse(ClassNotFound, "unknown_notification", "there is no notification %q", command.GetTarget())
 	}
@@ -368,10 +372,14 @@ func (c *change) changeDelivery(command *pb.ChangeDelivery) (Result, error) {
 	for range undelivered(c.events.view, known, n) {
 		waiting++
 	}
-	action, count := "notification.retry", uint64(waiting+len(d.SetAside))
+	action := "notification.retry"
+	count := uint64(waiting + len(d.SetAside))
 	if command.GetSkip() {
 		action = "notification.skip"
-		d.Claim, d.Again, d.SetAside, d.Done = nil, nil, nil, c.meta.Events
+		d.Claim = nil
+		d.Again = nil
+		d.SetAside = nil
+		d.Done = c.meta.Events
 		d.Skipped += count
 		d.setProblem("", 0)
 	} else {

@@ -188,7 +188,8 @@ func TestRestoreOnANewClusterTakesMessages(t *testing.T) {
 	l := newRestoreLab(t, "other", "lab")
 	l.ok(l.restore(l.bringBackup(from.save(), fsm.MaxChunk), false))
 	l.waits("a", "resumed staging")
-	if got, want := l.undelivered("a")[0].ID, from.undelivered("a")[0].ID; got != want {
+	got := l.undelivered("a")[0].ID
+	if want := from.undelivered("a")[0].ID; got != want {
 		t.Errorf("event %s became %s", want, got)
 	}
 }

@@ -128,7 +128,8 @@ func (c *change) emit(e Event) {
 	if c.meta.Format < format.Notifications || c.deliveries.len() == 0 {
 		return
 	}
-	e.Number, e.At = c.meta.Events+1, c.now()
+	e.Number = c.meta.Events + 1
+	e.At = c.now()
 	if e.Actor == "" {
 		e.Actor = c.actor()
 	}
@@ -168,7 +169,11 @@ func (c *change) eventID(sequence uint64) string {
 
 // emitDeployment emits an event about a deployment.
 func (c *change) emitDeployment(d *Deployment, e Event) {
-	e.Environment, e.DeploymentID, e.Commit, e.Author, e.Risk = d.Environment, d.ID, d.Commit, d.Author, d.Risk
+	e.Environment = d.Environment
+	e.DeploymentID = d.ID
+	e.Commit = d.Commit
+	e.Author = d.Author
+	e.Risk = d.Risk
 	e.Summary, _, _ = strings.Cut(trimSpace(d.Message), "\n")
 	c.emit(e)
 }
@@ -204,7 +209,9 @@ func (c *change) nameEarlier(d *Deployment, e *Event) {
 		}
 		if earlier.State == Pending && earlier.Ordinal < d.Ordinal && (earlier.Required > 0 || earlier.Overridden) {
 			summary, _, _ := strings.Cut(trimSpace(earlier.Message), "\n")
-			e.EarlierID, e.EarlierSummary, e.EarlierBegins = earlier.ID, shorten(short(earlier.Commit)+" "+summary), c.earlierBegins
+			e.EarlierID = earlier.ID
+			e.EarlierSummary = shorten(short(earlier.Commit) + " " + summary)
+			e.EarlierBegins = c.earlierBegins
 			return
 		}
 	}

@@ -39,7 +39,8 @@ func TestNoticeOfDroppedEvents(t *testing.T) {
 // The number of waiting events is limited. A target that did not get some of them gets one notice with their number.
 func TestEventsAreDroppedBeyondTheLimit(t *testing.T) {
 	c := newChange(New(), Entry{Index: 1}, &pb.Envelope{})
-	c.meta.Format, c.meta.ClusterID = format.Newest, "id"
+	c.meta.Format = format.Newest
+	c.meta.ClusterID = "id"
 	c.meta.Settings = &Settings{Notifications: []Notification{
 		{Name: "all", Type: NotificationWebhook}, {Name: "failures", Type: NotificationMail, Events: []string{"failed"}}, {Name: "fast", Type: NotificationWebhook},
 	}}
@@ -61,7 +62,9 @@ func TestEventsAreDroppedBeyondTheLimit(t *testing.T) {
 	if d := s.Delivery("all"); d.Dropped != 3 {
 		t.Errorf("%d are counted", d.Dropped)
 	}
-	if d, rest := s.Delivery("fast"), len(slices.Collect(s.Undelivered("fast"))); d.Dropped != 0 || rest != 3 {
+	d := s.Delivery("fast")
+	rest := len(slices.Collect(s.Undelivered("fast")))
+	if d.Dropped != 0 || rest != 3 {
 		t.Errorf("of a target that has received the dropped ones, %d are counted, and %d wait", d.Dropped, rest)
 	}
 	if others := slices.Collect(s.Undelivered("failures")); len(others) != 0 {

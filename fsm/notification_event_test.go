@@ -84,7 +84,10 @@ const (
 // There is one event for each change that matters to people, and none for the steps in between.
 func TestEventsAtEdgesOnly(t *testing.T) {
 	l := newMessageLab(t, []*pb.NotificationValue{hook("all")})
-	first := l.commit("production", "c1", func(m *pb.CreateDeployment) { m.Author, m.Message = "Ada", "Add roads\n\nand more" })
+	first := l.commit("production", "c1", func(m *pb.CreateDeployment) {
+		m.Author = "Ada"
+		m.Message = "Add roads\n\nand more"
+	})
 	l.ok(l.submit("bea", &pb.ApproveCommand{DeploymentId: first, Comment: "fine"}))
 	l.run("production", first)
 	l.advance(minute)
@@ -135,7 +138,8 @@ func TestEventsAtEdgesOnly(t *testing.T) {
 // so its status does not change before.
 func TestEventsOfAGatedRollback(t *testing.T) {
 	l := newMessageLab(t, []*pb.NotificationValue{hook("all"), {Name: "status", Type: fsm.NotificationCommitStatus}}, environment("production", gatedPolicy()))
-	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
+	first := l.deploy("production", "c1")
+	second := l.deploy("production", "c2")
 	l.ok(l.rollback("production", ""))
 	l.ok(l.submit("bea", &pb.RejectCommand{DeploymentId: second, Reason: "no"}))
 	l.ok(l.rollback("production", ""))

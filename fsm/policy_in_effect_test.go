@@ -35,7 +35,8 @@ func (l *lab) activateCompared(verdict *pb.PolicyComparison) fsm.Result {
 
 func (l *lab) wantPolicy(name, commit string, retained bool) {
 	l.t.Helper()
-	active, got := l.env("production").Active, string(fsm.PolicyInForce(l.state, "production").Canonical)
+	active := l.env("production").Active
+	got := string(fsm.PolicyInForce(l.state, "production").Canonical)
 	if got != name || active.PolicySource() != commit || active.PolicyRetained != retained {
 		l.t.Fatalf("policy %q of commit %q, retained: %t; want %q, %q, %t", got, active.PolicySource(), active.PolicyRetained, name, commit, retained)
 	}

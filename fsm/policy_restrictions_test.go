@@ -24,7 +24,8 @@ func TestOnlyDeploymentsLiftRestrictions(t *testing.T) {
 }
 
 func TestRestoreMergesRestrictions(t *testing.T) {
-	present, backup := newChange(New(), Entry{}, &pb.Envelope{}), newChange(New(), Entry{}, &pb.Envelope{})
+	present := newChange(New(), Entry{}, &pb.Envelope{})
+	backup := newChange(New(), Entry{}, &pb.Envelope{})
 	present.putRestrictions("production", []string{"b"})
 	present.putRestrictions("staging", []string{"c"})
 	backup.putRestrictions("production", []string{"a"})

@@ -75,7 +75,8 @@ func TestSignaturesBecomeRequired(t *testing.T) {
 func (l *lab) unsignedCreation(commit, text string) *pb.CreateDeployment {
 	m := l.creation("production", commit, text)
 	withSignature("unsigned")(m)
-	m.Problems, m.ReasonCode = []string{"commit " + commit + " is not signed"}, "signature_unsigned"
+	m.Problems = []string{"commit " + commit + " is not signed"}
+	m.ReasonCode = "signature_unsigned"
 	return m
 }
 

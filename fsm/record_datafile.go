@@ -99,7 +99,8 @@ func appendDataFileKey(to []byte, f *DataFile) []byte {
 		return dataFileCodec.append(to, f)
 	}
 	key := *f
-	key.Parts, key.Hash = nil, nil
+	key.Parts = nil
+	key.Hash = nil
 	if size := f.CompressedSize(); size > 0 {
 		key.Parts = [][]byte{bytes.Repeat([]byte{0}, 8)}
 		for i := range 8 {

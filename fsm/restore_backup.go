@@ -94,7 +94,8 @@ type chunkReader struct {
 // Read implements io.Reader.
 func (r *chunkReader) Read(p []byte) (int, error) {
 	for len(r.left) > 0 && r.at == len(r.left[0]) {
-		r.left, r.at = r.left[1:], 0
+		r.left = r.left[1:]
+		r.at = 0
 	}
 	if len(r.left) == 0 {
 		return 0, io.EOF

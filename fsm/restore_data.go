@@ -37,9 +37,13 @@ func (c *change) restoreData(before *State) {
 			continue
 		}
 		f := *saved
-		f.Copies, f.Since = nil, c.entry.Index
+		f.Copies = nil
+		f.Since = c.entry.Index
 		if present := tablesOf(before).dataFiles.get(f.SHA256); present != nil && present.Complete() && (f.Detached || !present.Detached) {
-			f.Copies, f.Since, f.Detached, f.Parts = present.Copies, present.Since, present.Detached, present.Parts
+			f.Copies = present.Copies
+			f.Since = present.Since
+			f.Detached = present.Detached
+			f.Parts = present.Parts
 		}
 		c.dataFiles.put(&f)
 	}
@@ -52,7 +56,8 @@ func (c *change) restoreData(before *State) {
 		again := *gone
 		again.RemovedIndex = c.entry.Index
 		if saved := tablesOf(c.base).dataFiles.get(gone.SHA256); saved != nil && again.Path == "" {
-			again.Path, again.Size = saved.Path, saved.Size
+			again.Path = saved.Path
+			again.Size = saved.Size
 		}
 		c.dataFiles.put(&again)
 		if saved := tablesOf(c.base).dataFiles.get(gone.SHA256); saved == nil || saved.RemovedAtMs == 0 { // else the audit of the backup has it
@@ -70,7 +75,8 @@ func (c *change) abandonVersion(digest string, gone *DataFile) {
 			if waiting.Digest != digest {
 				continue
 			}
-			env, d := *c.environments.get(known.Name), *waiting
+			env := *c.environments.get(known.Name)
+			d := *waiting
 			// The error is always nil, because a deployment that waits may fail.
 			_ = c.fail(&env, &d, "data_removed", "its data file "+short(gone.SHA256)+" was removed by "+gone.RemovedBy)
 			c.decide(&env)

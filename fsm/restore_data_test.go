@@ -42,7 +42,8 @@ func TestRestoreKeepsRemovalsOfFilesInTheBackup(t *testing.T) {
 }
 
 func TestI20RestoreNeedsAMajorityOfHolders(t *testing.T) {
-	old, l := storeLab(t, 100), storeLab(t, 100)
+	old := storeLab(t, 100)
+	l := storeLab(t, 100)
 	old.deployFiles("production", "roads")
 	digest := l.bringBackup(old.save(), 1<<16)
 	restore := &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a test", Voters: threeVoters()}
@@ -110,7 +111,8 @@ func TestBackupCarriesDataFiles(t *testing.T) {
 }
 
 func TestBackupSaysWhichFilesItLacks(t *testing.T) {
-	old, l := storeLab(t, 100), storeLab(t, 100)
+	old := storeLab(t, 100)
+	l := storeLab(t, 100)
 	old.deployFiles("production", "lost", "roads")
 	l.ok(l.restore(l.bringBackup(old.save(), 1<<16), true))
 	l.holdsFiles("b", "roads")

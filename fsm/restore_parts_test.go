@@ -44,7 +44,8 @@ func livedOn(t *testing.T) (l *lab, backup []byte) {
 // A restore does not change the parts of the state that belong to the running cluster, as the manual says.
 func TestRestoreKeepsClusterLocalState(t *testing.T) {
 	l, backup := livedOn(t)
-	revoked, kept := fsm.TokenID([32]byte(tokenHash("revoked later"))), fsm.TokenID([32]byte(tokenHash("kept")))
+	revoked := fsm.TokenID([32]byte(tokenHash("revoked later")))
+	kept := fsm.TokenID([32]byte(tokenHash("kept")))
 	l.ok(l.submit("ann", &pb.RevokeTokenCommand{TokenId: revoked}))
 	made := l.token("made later")
 	l.ok(l.submit("ann", &pb.PauseCommand{All: true, Reason: "restore"}))
@@ -112,7 +113,9 @@ func TestRestoreNeverGoesBack(t *testing.T) {
 	l.deploy("production", "c2")
 	l.advance(hour)
 	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "staging", Reason: "r"}))
-	before, production, staging := l.state.Meta(), *l.env("production"), *l.env("staging")
+	before := l.state.Meta()
+	production := *l.env("production")
+	staging := *l.env("staging")
 	digest := l.bringBackup(backup, fsm.MaxChunk)
 	l.ok(l.restore(digest, false))
 	after := l.state.Meta()
@@ -148,13 +151,15 @@ func TestRestoreOnANewClusterTakesTokens(t *testing.T) {
 	l := newRestoreLab(t, "other", "lab")
 	own := l.token("own")
 	l.ok(l.restore(l.bringBackup(backup, fsm.MaxChunk), false))
-	if got, want := l.tokens(), sorted(append(from.tokens(), own)...); !slices.Equal(got, want) {
+	got := l.tokens()
+	if want := sorted(append(from.tokens(), own)...); !slices.Equal(got, want) {
 		t.Errorf("the new cluster has the tokens %q, not %q", got, want)
 	}
 	// From now on it is no new cluster any more.
 	l.ok(l.submit("ann", &pb.RevokeTokenCommand{TokenId: from.tokens()[0]}))
 	l.ok(l.restore(l.bringBackup(backup, fsm.MaxChunk), true))
-	if got, want := l.tokens(), sorted(from.tokens()[1], own); !slices.Equal(got, want) {
+	got = l.tokens()
+	if want := sorted(from.tokens()[1], own); !slices.Equal(got, want) {
 		t.Errorf("restored again, it has the tokens %q, not %q", got, want)
 	}
 	l.replayed()

@@ -56,7 +56,8 @@ func newRestoreLab(t testing.TB, id, name string) *lab {
 // A restore on an empty cluster brings back history, approvals, audit and what was served, in a new epoch.
 func TestRestoreOnAnEmptyCluster(t *testing.T) {
 	from := eventful(t)
-	saved, file := from.state, from.save()
+	saved := from.state
+	file := from.save()
 	l := newRestoreLab(t, "other", "lab")
 	r := l.ok(l.restore(l.bringBackup(file, 1000), false))
 	got := l.state
@@ -148,7 +149,8 @@ func TestRestoreOnARunningCluster(t *testing.T) {
 	l.deploy("production", "c2")
 	second := l.commit("production", "c3")
 	l.bring("production", second)
-	highest, sequence := l.env("production").LastActivation, l.env("production").Sequence
+	highest := l.env("production").LastActivation
+	sequence := l.env("production").Sequence
 	early := l.now
 	l.advance(minute)
 	l.ok(l.restore(l.bringBackup(file, fsm.MaxChunk), false))

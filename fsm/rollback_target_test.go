@@ -87,7 +87,8 @@ func TestReplayRollingForwardCondemnsNothing(t *testing.T) {
 	l := newLab(t)
 	l.raise(twelfthFormat)
 	l.deploy("production", "c1")
-	second, third := l.deploy("production", "c2"), l.deploy("production", "c3")
+	second := l.deploy("production", "c2")
+	third := l.deploy("production", "c3")
 	for _, step := range []struct{ to, left, hold string }{
 		{"", "c3", "rolled_back"},
 		{third, "c2", "rolled_forward"},
@@ -115,7 +116,10 @@ func (l *lab) activateWithVerdicts(id string, m *pb.Activate) {
 	const name = "production"
 	l.ok(l.begin(name, id))
 	l.ok(l.stage(name, "a", "b", "c"))
-	m.Environment, m.ExpectedSequence, m.Operation, m.Voters = name, l.env(name).Sequence, l.operation(name), []string{"a", "b", "c"}
+	m.Environment = name
+	m.ExpectedSequence = l.env(name).Sequence
+	m.Operation = l.operation(name)
+	m.Voters = []string{"a", "b", "c"}
 	l.ok(l.lead(m))
 	l.ok(l.finish(name, "a", "b", "c"))
 }

@@ -14,7 +14,8 @@ func (l *lab) rollback(env, to string) fsm.Result {
 
 func TestOperatorRollsBack(t *testing.T) {
 	l := newLab(t)
-	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
+	first := l.deploy("production", "c1")
+	second := l.deploy("production", "c2")
 	if r := l.ok(l.rollback("production", "")); r.DeploymentID != second || r.Message != first {
 		t.Fatalf("the result names %s and %s", r.DeploymentID, r.Message)
 	}
@@ -143,7 +144,8 @@ func TestRollbackSkipsDeploymentsThatNeverCompleted(t *testing.T) {
 
 func TestReplayRollbackTwiceGoesFurtherBack(t *testing.T) {
 	l := newLab(t)
-	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
+	first := l.deploy("production", "c1")
+	second := l.deploy("production", "c2")
 	l.deploy("production", "c3")
 	for _, want := range []string{second, first} {
 		l.ok(l.rollback("production", ""))
@@ -179,14 +181,17 @@ func TestRollbackThatIsRejectedByANodeChangesNothing(t *testing.T) {
 
 func gatedPolicy() *pb.PolicyValue {
 	p := plainPolicy()
-	p.RollbackRequiresApproval, p.MinimumApprovers, p.ForbidAuthorApproval = true, 2, true
+	p.RollbackRequiresApproval = true
+	p.MinimumApprovers = 2
+	p.ForbidAuthorApproval = true
 	p.Canonical = []byte("gated")
 	return p
 }
 
 func TestGatedRollback(t *testing.T) {
 	l := newLab(t, environment("production", gatedPolicy()))
-	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
+	first := l.deploy("production", "c1")
+	second := l.deploy("production", "c2")
 	l.ok(l.rollback("production", ""))
 	l.refused(l.begin("production", ""), fsm.ClassPrecondition, "busy")
 	l.refused(l.submit("Ann", &pb.ApproveCommand{DeploymentId: second}), fsm.ClassDenied, "initiator")
@@ -227,7 +232,8 @@ func TestGatedRollbackEndsWithoutApproval(t *testing.T) {
 
 func TestOverrideOfAGatedRollback(t *testing.T) {
 	l := newLab(t, environment("production", gatedPolicy()))
-	first, second := l.deploy("production", "c1"), l.deploy("production", "c2")
+	first := l.deploy("production", "c1")
+	second := l.deploy("production", "c2")
 	l.ok(l.rollback("production", ""))
 	l.refused(l.submit("admin", &pb.ApproveCommand{DeploymentId: second, Override: true}), fsm.ClassInvalid, "no_reason")
 	l.ok(l.submit("admin", &pb.ApproveCommand{DeploymentId: second, Override: true, Reason: "nobody else is awake"}))
@@ -261,7 +267,8 @@ func TestGatedRollbackWaitsForARunningDeployment(t *testing.T) {
 func TestReplayRollbackAndRetryOfTheSameVersion(t *testing.T) {
 	later := func(t *testing.T) (l *lab, first, second string) {
 		l = newLab(t)
-		first, second = l.deploy("production", "c1"), l.deploy("production", "c2")
+		first = l.deploy("production", "c1")
+		second = l.deploy("production", "c2")
 		l.ok(l.rollback("production", ""))
 		l.run("production", "")
 		return l, first, second
@@ -387,7 +394,9 @@ func TestReplayRollbackPastForgottenDeployments(t *testing.T) {
 // I7: a second rollback goes further back, also if the holds were lifted and the first one passed over a version.
 func TestRollbackNeverProposesARolledBackVersion(t *testing.T) {
 	l := newLab(t)
-	oldest, good, passedOver := l.deploy("production", "c1"), l.deploy("production", "c2"), l.deploy("production", "c3")
+	oldest := l.deploy("production", "c1")
+	good := l.deploy("production", "c2")
+	passedOver := l.deploy("production", "c3")
 	l.deploy("production", "c4")
 	l.ok(l.rollback("production", good))
 	l.run("production", "")
@@ -401,7 +410,8 @@ func TestRollbackNeverProposesARolledBackVersion(t *testing.T) {
 }
 
 func TestWhenThereIsNothingToUndo(t *testing.T) {
-	active, failed := &fsm.Active{DeploymentID: "d1"}, &fsm.Deployment{ID: "d2", State: fsm.Failed, ReasonCode: "no_majority"}
+	active := &fsm.Active{DeploymentID: "d1"}
+	failed := &fsm.Deployment{ID: "d2", State: fsm.Failed, ReasonCode: "no_majority"}
 	for name, test := range map[string]struct {
 		env     fsm.Environment
 		current *fsm.Deployment

@@ -30,7 +30,8 @@ func TestRemovedEnvironmentStaysRemovedAndKeepsItsIndex(t *testing.T) {
 	l := newLab(t)
 	l.applyEnvironments("production", "staging")
 	id := l.deploy("staging", "c1")
-	digest, backup := l.deployment(id).Digest, l.save()
+	digest := l.deployment(id).Digest
+	backup := l.save()
 	remove := &pb.RemoveEnvironment{Environment: "staging"}
 	l.refused(l.submit("admin", remove), fsm.ClassPrecondition, "not_retired")
 	l.refused(l.submit("admin", &pb.RemoveEnvironment{Environment: "other"}), fsm.ClassNotFound, "unknown_environment")

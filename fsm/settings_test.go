@@ -132,7 +132,8 @@ func TestHoldsAreBounded(t *testing.T) {
 	l.ok(l.lead(&pb.InitCluster{ClusterId: "id", Settings: s}))
 	for i := range 1010 {
 		m := l.creation("production", fmt.Sprintf("commit-%04d", i), fmt.Sprintf("text %d", i))
-		m.Problems, m.ReasonCode = []string{"wrong"}, "validation_failed"
+		m.Problems = []string{"wrong"}
+		m.ReasonCode = "validation_failed"
 		l.ok(l.lead(m))
 		l.advance(minute)
 	}

@@ -49,7 +49,8 @@ type SnapshotInfo struct {
 // ReadSnapshotInfo reads a snapshot to its end and checks it against its
 // checksum, without building the state. The errors are those of ReadSnapshot.
 func ReadSnapshotInfo(r io.Reader) (SnapshotInfo, error) {
-	in, missing := newFrameReader(r), map[string]versioncodec.Reference{}
+	in := newFrameReader(r)
+	missing := map[string]versioncodec.Reference{}
 	in.skippedPart = func(hash string) { delete(missing, hash) }
 	info, err := in.scan(formats(), func(kind pb.SnapshotKind, body []byte) error {
 		if kind != pb.SnapshotKind_SNAPSHOT_KIND_DATA_FILE {

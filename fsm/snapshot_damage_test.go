@@ -130,7 +130,8 @@ func TestReadSnapshotRefuses(t *testing.T) {
 // A snapshot whose hash is too short is damaged. A damaged header does not mean that the format is later than this build's.
 func TestLyingFrames(t *testing.T) {
 	var b bytes.Buffer
-	f, s := newFrameWriter(&b), New()
+	f := newFrameWriter(&b)
+	s := New()
 	f.header(s)
 	writeRecord(f, pb.SnapshotKind_SNAPSHOT_KIND_META, metaCodec, &s.meta)
 	f.message(pb.SnapshotKind_SNAPSHOT_KIND_TRAILER, &pb.SnapshotTrailer{Records: f.records, StateHash: []byte("short")})

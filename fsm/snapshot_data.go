@@ -42,7 +42,8 @@ type dataPartWriter struct {
 }
 
 func (w *dataPartWriter) writeFile(file *DataFile, content func(io.Writer, *DataFile) error) error {
-	w.file, w.written = file, 0
+	w.file = file
+	w.written = 0
 	if err := content(w, file); err != nil {
 		return err
 	}
@@ -60,7 +61,8 @@ func (w *dataPartWriter) Write(p []byte) (int, error) {
 			w.flush()
 		}
 		n := min(len(rest), DataPart-len(w.pending))
-		w.pending, rest = append(w.pending, rest[:n]...), rest[n:]
+		w.pending = append(w.pending, rest[:n]...)
+		rest = rest[n:]
 	}
 	w.written += int64(len(p))
 	return len(p), w.to.err
@@ -90,7 +92,8 @@ func ReadBackup(r io.Reader, store func(hash string, size int64, content io.Read
 			if len(parts) == 0 {
 				return nil, corruptSnapshotError("data file %s ends early", f.SHA256)
 			}
-			part, parts = parts[0], parts[1:]
+			part = parts[0]
+			parts = parts[1:]
 			return part, nil
 		}})
 		if err != nil {
@@ -114,7 +117,8 @@ func (in *frameReader) readDataFile(body []byte) error {
 		in.skippedPart(part.GetSha256())
 		return nil
 	}
-	hash, first := part.GetSha256(), true
+	hash := part.GetSha256()
+	first := true
 	content := &dataPartReader{left: part.GetSize(), next: func() ([]byte, error) {
 		if first {
 			first = false

@@ -73,7 +73,8 @@ func (in *frameReader) header(f snapshotFormats) (SnapshotInfo, error) {
 // records reads up to the trailer, which it returns.
 func (in *frameReader) records(info *SnapshotInfo, f snapshotFormats, each func(pb.SnapshotKind, []byte) error) (*pb.SnapshotTrailer, error) {
 	var counts [pb.SnapshotKind_SNAPSHOT_KIND_TRAILER]uint64
-	total, last := uint64(0), pb.SnapshotKind_SNAPSHOT_KIND_META
+	total := uint64(0)
+	last := pb.SnapshotKind_SNAPSHOT_KIND_META
 	for {
 		kind, body, err := in.frame()
 		if err != nil {

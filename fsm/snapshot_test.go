@@ -148,7 +148,8 @@ func TestSnapshotSharesRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, b := s.Deployment("a"), s.Deployment("b")
+	a := s.Deployment("a")
+	b := s.Deployment("b")
 	if a.Policy != b.Policy {
 		t.Error("one policy became two")
 	}

@@ -20,7 +20,8 @@ func TestHashCoversOnlyTheRemainingRecords(t *testing.T) {
 		left := map[string]*Hold{}
 		holds := newTables().holds
 		for change := range rapid.IntRange(1, 4).Draw(t, "changes") {
-			before, records := holds, slices.Collect(holds.all(""))
+			before := holds
+			records := slices.Collect(holds.all(""))
 			for step := range rapid.IntRange(0, 8).Draw(t, "steps") {
 				h := &Hold{Environment: "e", Digest: rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "digest"), Reason: fmt.Sprint(change, step)}
 				if rapid.Bool().Draw(t, "put") {
@@ -56,7 +57,8 @@ func TestLateHashIsTheSame(t *testing.T) {
 	late.late = true
 	seed.LogCommand(t)
 	rapid.Check(t, func(t *rapid.T) {
-		a, b := newTables().holds, newTable(&late)
+		a := newTables().holds
+		b := newTable(&late)
 		for range rapid.IntRange(1, 4).Draw(t, "changes") {
 			for step := range rapid.IntRange(0, 8).Draw(t, "steps") {
 				h := &Hold{Environment: "e", Digest: rapid.SampledFrom([]string{"a", "b", "c"}).Draw(t, "digest"), Reason: fmt.Sprint(step)}

@@ -73,7 +73,9 @@ func TestI11ReescapeHidesWhetherGoCanPrintACharacter(t *testing.T) {
 		}
 		printed := `"\\` + string(r) + `f"`
 		escaped := strconv.QuoteToASCII(`\` + string(r) + "f")
-		if a, b := text.reescape(printed), text.reescape(escaped); a != b || (a != printed && a != escaped) {
+		a := text.reescape(printed)
+		b := text.reescape(escaped)
+		if a != b || (a != printed && a != escaped) {
 			t.Fatalf("%U becomes %+q or %+q", r, a, b)
 		}
 	}

@@ -26,7 +26,8 @@ type graph struct {
 func randomGraph(repo *gitserver.Repo, random *rand.Rand, size int) graph {
 	g := graph{ancestors: map[string][]string{}}
 	for i := range size {
-		parents, reached := []string{}, []string(nil)
+		parents := []string{}
+		reached := []string(nil)
 		for _, parent := range random.Perm(i)[:min(i, seed.Pick(random, 0, 1, 1, 1, 1, 2, 2))] {
 			parents = append(parents, g.commits[parent])
 			reached = append(reached, g.ancestors[g.commits[parent]]...)
@@ -73,7 +74,8 @@ func objectsOf(t *testing.T, repo *gitserver.Repo) *objects {
 func TestLineagesAgainstModel(t *testing.T) {
 	seed.Run(t, 4, func(t *testing.T, random *rand.Rand) {
 		repo := gitserver.NewRepo(t, t.TempDir())
-		g, store := randomGraph(repo, random, 12), objectsOf(t, repo)
+		g := randomGraph(repo, random, 12)
+		store := objectsOf(t, repo)
 		for _, commit := range slices.Concat(g.commits, g.commits) {
 			for _, deployed := range append([]string{""}, g.commits...) {
 				line, err := store.lineage(t.Context(), commit, deployed)
@@ -140,7 +142,8 @@ func TestFolderCacheStaysRightBeyondItsLimit(t *testing.T) {
 // The limit and the type that a caller requests apply to a cached object too.
 func TestCachedObjectsAreCheckedForEachCaller(t *testing.T) {
 	repo := gitserver.NewRepo(t, t.TempDir())
-	commit, store := plumbing.NewHash(repo.Commit(gitserver.Change{Files: sample(nil)})), objectsOf(t, repo)
+	commit := plumbing.NewHash(repo.Commit(gitserver.Change{Files: sample(nil)}))
+	store := objectsOf(t, repo)
 	content, err := store.Read(commit, plumbing.CommitObject, maxCommitBytes)
 	must(t, err)
 	size := int64(len(content))

@@ -22,13 +22,15 @@ func TestChildReturnsTheSameResults(t *testing.T) {
 	first := s.repo.Commit(gitserver.Change{Files: sample(nil)})
 	second := s.repo.Commit(gitserver.Change{Files: sample(map[string]string{"environments/production/empty": ""})})
 	for _, url := range []string{s.httpURL(), s.fileURL()} {
-		here, child := s.open(url), s.open(url, inChild(t))
+		here := s.open(url)
+		child := s.open(url, inChild(t))
 		for _, request := range []Request{
 			{Commit: first, Environment: "production"},
 			{Commit: second, Deployed: first, Environment: "production"},
 			{Commit: second, Environment: "nowhere"},
 		} {
-			want, got := read(t, here, request), read(t, child, request)
+			want := read(t, here, request)
+			got := read(t, child, request)
 			if diff := cmp.Diff(want, got, cmp.Comparer(bytesEqual)); diff != "" {
 				t.Errorf("%s (-here +child):\n%s", url, diff)
 			}

@@ -79,11 +79,15 @@ func TestOnlyNamedDataFilesAreRead(t *testing.T) {
 		want = append(want, File{Path: path, SHA256: sum(content), Size: int64(len(content))})
 	}
 	slices.SortFunc(want, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
-	s, work := newSite(t), t.TempDir()
+	s := newSite(t)
+	work := t.TempDir()
 	commit := s.repo.Commit(gitserver.Change{Files: below("gis/maps/", texts)})
 	gitserver.Git(t, work, "clone", "-q", s.repo.Dir, ".")
 	limits := Limits{MaxFileBytes: 100, MaxBundleBytes: 100, MaxDataFileBytes: int64(len(large) + 1)}
-	configure := func(c *Config) { c.Limits, c.Directory = limits, "gis/maps" }
+	configure := func(c *Config) {
+		c.Limits = limits
+		c.Directory = "gis/maps"
+	}
 	for name, read := range map[string]func(DataStore) (*Reading, error){
 		"here": func(d DataStore) (*Reading, error) {
 			return s.open(s.fileURL(), configure).Read(t.Context(), dataRequest(commit, d))
@@ -143,11 +147,13 @@ func TestRefusedDataFiles(t *testing.T) {
 // A file is read once while the store has it. Damage never reaches the store, and a full store spoils no other result.
 func TestDataFilesOnTheirWayToTheStore(t *testing.T) {
 	for _, where := range []func(*Config){func(*Config) {}, inChild(t)} {
-		s, store := newSite(t), &memoryStore{}
+		s := newSite(t)
+		store := &memoryStore{}
 		commit := func(b string) string {
 			return s.repo.Commit(gitserver.Change{Files: sample(map[string]string{productionList: "a b", "a": "same", "b": b})})
 		}
-		m, first := s.open(s.fileURL(), where), commit("one")
+		m := s.open(s.fileURL(), where)
+		first := commit("one")
 		m.ReadEach(t.Context(), []Request{dataRequest(first, &memoryStore{err: syscall.ENOSPC}), dataRequest(first, store)}, func(i int, _ *Reading, err error) {
 			if want := []error{ErrStorage, nil}[i]; !errors.Is(err, want) {
 				t.Errorf("request %d: %v", i, err)

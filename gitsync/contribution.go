@@ -72,7 +72,8 @@ func (o *objects) touch(ctx context.Context, c commit, t *touched, left *int) er
 	}
 	var m *merge
 	for name := range namesIn(slices.Concat(sides, []map[string]object.TreeEntry{result})) {
-		entry, from := result[name], entriesOf(sides, name)
+		entry := result[name]
+		from := entriesOf(sides, name)
 		if allSame(entry, from) {
 			continue
 		}
@@ -165,10 +166,12 @@ func (o *objects) merge(ctx context.Context, parents []plumbing.Hash, left *int)
 		if err != nil {
 			return nil, err
 		}
-		m.trees, m.bases = append(m.trees, n.commit.tree), append(m.bases, areas)
+		m.trees = append(m.trees, n.commit.tree)
+		m.bases = append(m.bases, areas)
 	}
 	if len(m.bases) == 0 { // the histories have nothing in common
-		m.trees, m.bases = append(m.trees, plumbing.ZeroHash), append(m.bases, nil)
+		m.trees = append(m.trees, plumbing.ZeroHash)
+		m.bases = append(m.bases, nil)
 	}
 	return m, nil
 }
@@ -211,7 +214,9 @@ func (m *merge) oneSided(ctx context.Context, result object.TreeEntry, sides, ba
 		}
 		folders = append(folders, names)
 	}
-	into, from, before := folders[0], folders[1:1+len(sides)], folders[1+len(sides):]
+	into := folders[0]
+	from := folders[1 : 1+len(sides)]
+	before := folders[1+len(sides):]
 	for name := range namesIn(folders[:1+len(sides)]) {
 		if ctx.Err() != nil || !m.oneSided(ctx, into[name], entriesOf(from, name), entriesOf(before, name)) {
 			return false

@@ -55,7 +55,10 @@ func TestContributionsToAnEnvironment(t *testing.T) {
 
 // Work that a later commit reverts is not deployed, so neither of the two authors contributes to the deployment.
 func TestRevertedWorkIsNoContribution(t *testing.T) {
-	const a, b = "environments/production/a.json", "environments/production/b.json"
+	const (
+		a = "environments/production/a.json"
+		b = "environments/production/b.json"
+	)
 	s := newSite(t)
 	commit := func(author string, files map[string]string, parents ...string) string {
 		return s.repo.Commit(gitserver.Change{Files: sample(files), Parents: parents, Author: author + " <" + author + "@example.com>"})
@@ -75,7 +78,10 @@ func TestRevertedWorkIsNoContribution(t *testing.T) {
 
 // A merge counts unless each file comes from the only side that changed it.
 func TestContributionsOfMerges(t *testing.T) {
-	const a, b = "environments/production/a.json", "environments/production/b.json"
+	const (
+		a = "environments/production/a.json"
+		b = "environments/production/b.json"
+	)
 	for _, test := range []struct {
 		name                     string
 		base, left, right, merge map[string]string
@@ -98,7 +104,8 @@ func TestContributionsOfMerges(t *testing.T) {
 				return s.repo.Commit(gitserver.Change{Files: sample(files), Parents: append([]string{}, parents...), Author: author + " <" + author + "@example.com>"})
 			}
 			first := commit("first", test.base)
-			left, right := commit("left", test.left, first), commit("right", test.right, first)
+			left := commit("left", test.left, first)
+			right := commit("right", test.right, first)
 			head := commit("merger", test.merge, left, right)
 			got := read(t, s.open(s.fileURL()), Request{Commit: head})
 			if counts := slices.Contains(changers(got), "merger"); counts != test.counts {
@@ -114,7 +121,10 @@ func TestContributionsOfABranchThatIsMergedTwice(t *testing.T) {
 	commit := func(author string, files map[string]string, parents ...string) string {
 		return s.repo.Commit(gitserver.Change{Files: sample(files), Parents: append([]string{}, parents...), Author: author + " <" + author + "@example.com>"})
 	}
-	const a, b = "environments/production/a.json", "environments/production/b.json"
+	const (
+		a = "environments/production/a.json"
+		b = "environments/production/b.json"
+	)
 	first := commit("first", nil)
 	branch := commit("ada", map[string]string{a: "1"}, first)
 	main := commit("bob", map[string]string{b: "1"}, first)
@@ -130,7 +140,11 @@ func TestContributionsOfABranchThatIsMergedTwice(t *testing.T) {
 
 // Whoever last changed a data file contributes to the commit that first names it, wherever the deployed commit is.
 func TestUploadersContributeToTheFirstPublication(t *testing.T) {
-	const homes, parks, roads = "environments/common/data/x/homes.geojson", "environments/common/data/parks.geojson", "environments/common/data/x/roads.geojson"
+	const (
+		homes = "environments/common/data/x/homes.geojson"
+		parks = "environments/common/data/parks.geojson"
+		roads = "environments/common/data/x/roads.geojson"
+	)
 	s := newSite(t)
 	mirror := s.open(s.fileURL())
 	commit := func(author string, files map[string]string, parents ...string) string {

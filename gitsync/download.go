@@ -75,7 +75,8 @@ func newDownload(mirror string) (folder string, lock *flock.Flock, err error) {
 
 // movePacks moves the packs of a download into the mirror. Indexes come last: a pack without one is not looked at.
 func movePacks(download, mirror string) error {
-	from, to := filepath.Join(download, "objects", "pack"), filepath.Join(mirror, "objects", "pack")
+	from := filepath.Join(download, "objects", "pack")
+	to := filepath.Join(mirror, "objects", "pack")
 	files, err := os.ReadDir(from)
 	for _, ending := range []string{".pack", ".idx"} {
 		for _, file := range files {

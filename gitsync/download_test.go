@@ -22,11 +22,13 @@ import (
 type reports struct{ done, largest int64 }
 
 func (r *reports) Fetched(done, total int64) {
-	r.done, r.largest = max(r.done, done), max(r.largest, total)
+	r.done = max(r.done, done)
+	r.largest = max(r.largest, total)
 }
 
 func TestLargeAndMissingFilesAreDeferred(t *testing.T) {
-	small, large := "small", strings.Repeat("x", 3*mib)
+	small := "small"
+	large := strings.Repeat("x", 3*mib)
 	for name, test := range map[string]struct {
 		local, filters bool
 		deferred       int
@@ -44,9 +46,12 @@ func TestLargeAndMissingFilesAreDeferred(t *testing.T) {
 				s.allowFilters()
 			}
 			files := map[string]string{productionList: "export/*", "export/small": small, "export/large": large, "export/twin": large}
-			m, store, progress := s.open(url, inChild(t)), &memoryStore{}, &reports{}
+			m := s.open(url, inChild(t))
+			store := &memoryStore{}
+			progress := &reports{}
 			request := dataRequest(s.repo.Commit(gitserver.Change{Files: sample(files)}), store)
-			request.Defer, request.Progress = true, progress
+			request.Defer = true
+			request.Progress = progress
 			quick := read(t, m, request)
 			if len(quick.Deferred) != test.deferred || store.Has(sum(large)) || store.Has(sum(small)) == test.filters {
 				t.Fatalf("deferred %v, and read %v", quick.Deferred, paths(quick.Files))
@@ -80,11 +85,13 @@ func holdDownload(ctx context.Context, t *testing.T) *heldDownload {
 	h := &heldDownload{site: newSite(t), store: &memoryStore{}, result: make(chan error, 1)}
 	h.allowFilters()
 	commit, content := h.nightly(1)
-	h.mirror, h.content = h.open(h.httpURL(), inChild(t)), content
+	h.mirror = h.open(h.httpURL(), inChild(t))
+	h.content = content
 	request := dataRequest(commit, h.store)
 	request.Defer = true
 	request.Fetch = read(t, h.mirror, request).Deferred[0]
-	arrived, released := make(chan struct{}, 1), make(chan struct{})
+	arrived := make(chan struct{}, 1)
+	released := make(chan struct{})
 	h.release = sync.OnceFunc(func() { close(released) })
 	h.http.Behave(gitserver.Fetch, func(w http.ResponseWriter, r *http.Request, normal http.Handler, closing <-chan struct{}) {
 		body, _ := io.ReadAll(r.Body)
@@ -158,7 +165,8 @@ func TestKilledChildIsRetriedTwice(t *testing.T) {
 		s := newSite(t)
 		commit := s.repo.Commit(gitserver.Change{Files: sample(nil)})
 		m := s.open(s.fileURL(), inChild(t), func(c *Config) {
-			child, attempts := filepath.Join(t.TempDir(), "child"), filepath.Join(t.TempDir(), "attempts")
+			child := filepath.Join(t.TempDir(), "child")
+			attempts := filepath.Join(t.TempDir(), "attempts")
 			script := fmt.Sprintf("#!/bin/sh\necho >>%[1]q\n[ $(wc -l <%[1]q) -le %[2]d ] && kill -9 $$\nexec %[3]q \"$@\"\n", attempts, kills, c.Executable)
 			must(t, os.WriteFile(child, []byte(script), 0o700))
 			c.Executable = child

@@ -31,7 +31,8 @@ func TestReadEach(t *testing.T) {
 	for name, m := range map[string]*Mirror{
 		"fetched": s.open(s.httpURL(), inChild(t)), "in place": s.open(s.fileURL(), inChild(t)), "here": s.open(s.fileURL()),
 	} {
-		alone, next := s.open(s.fileURL()), 0
+		alone := s.open(s.fileURL())
+		next := 0
 		m.ReadEach(t.Context(), requests, func(i int, got *Reading, err error) {
 			if i != next {
 				t.Errorf("%s: answer %d in the place of %d", name, i, next)
@@ -62,7 +63,8 @@ func TestReadEachThatCannotFetch(t *testing.T) {
 	requests := []Request{{Commit: sha, Environment: "production"}, {Commit: sha, Environment: "staging"}, {Commit: sha, Environment: "lab"}}
 	check := func(ctx context.Context, name string, want error) {
 		t.Helper()
-		before, results := s.http.Requests(gitserver.Fetch), 0
+		before := s.http.Requests(gitserver.Fetch)
+		results := 0
 		m.ReadEach(ctx, requests, func(_ int, r *Reading, err error) {
 			results++
 			if !errors.Is(err, want) || r != nil {

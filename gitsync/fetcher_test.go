@@ -32,7 +32,8 @@ func eachServer(t *testing.T, test func(t *testing.T, s *site, url string, login
 	t.Helper()
 	for _, name := range []string{"http 2", "http 0", "ssh 2", "ssh 0"} {
 		t.Run(name, func(t *testing.T) {
-			s, ssh := newSite(t), gitserver.NewSSH(t)
+			s := newSite(t)
+			ssh := gitserver.NewSSH(t)
 			if strings.HasSuffix(name, "0") {
 				s.http.SpeakVersion0()
 				ssh.SpeakVersion0()
@@ -101,7 +102,8 @@ func TestDataFilesAreFetchedApart(t *testing.T) {
 			for i := range count {
 				files[fmt.Sprint("export/", i)] = fmt.Sprint("file ", i)
 			}
-			before, store := s.http.Requests(gitserver.Fetch), &memoryStore{}
+			before := s.http.Requests(gitserver.Fetch)
+			store := &memoryStore{}
 			read(t, s.open(s.httpURL()), dataRequest(s.repo.Commit(gitserver.Change{Files: sample(files)}), store))
 			requests[count] = s.http.Requests(gitserver.Fetch) - before
 			if count > 0 && !store.Has(sum(fmt.Sprint("file ", count-1))) {

@@ -91,7 +91,8 @@ func writeResult(to io.Writer, reading *Reading, failed error) error {
 		return writeFrame(to, frameHeader{Error: packError(failed)})
 	}
 	bare := *reading
-	bare.Files, bare.Policy = nil, nil
+	bare.Files = nil
+	bare.Policy = nil
 	files, contents := packFiles(reading.Files)
 	header := frameHeader{Reading: &bare, Files: files, Policy: reading.Policy != nil, Size: int64(len(reading.Policy))}
 	return writeFrame(to, header, append(contents, reading.Policy)...)
@@ -182,7 +183,8 @@ func (h frameHeader) files(from io.Reader, limits Limits) (files []File, err err
 	for _, f := range h.Files {
 		file := File{Path: f.Path}
 		if f.SHA256 != "" {
-			file.SHA256, file.Size = f.SHA256, f.Size
+			file.SHA256 = f.SHA256
+			file.Size = f.Size
 		}
 		if !f.Stored {
 			file.Content, err = readContent(from, f.Size, min(left, limits.MaxFileBytes))
@@ -245,7 +247,8 @@ func (r *chunkReader) next() error {
 	case header.Size < 0 || header.Size > r.afterChunk:
 		return errOversized
 	case header.Size > 0:
-		r.inChunk, r.afterChunk = header.Size, r.afterChunk-header.Size
+		r.inChunk = header.Size
+		r.afterChunk = r.afterChunk - header.Size
 	case r.afterChunk > 0:
 		return errTruncated
 	default:

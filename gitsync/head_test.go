@@ -97,7 +97,9 @@ func TestHeadIsOneRequest(t *testing.T) {
 	for range 5 {
 		head(t, m)
 	}
-	if asked, listed := s.http.Requests(gitserver.Advertise), s.http.Requests(gitserver.List); asked != 1 || listed != 5 {
+	asked := s.http.Requests(gitserver.Advertise)
+	listed := s.http.Requests(gitserver.List)
+	if asked != 1 || listed != 5 {
 		t.Errorf("%d advertisements and %d listings, want 1 and 5", asked, listed)
 	}
 }
@@ -119,7 +121,8 @@ func TestFetchAfterAPollIsOneRequest(t *testing.T) {
 		if got := read(t, m, Request{Commit: commit}); got.Commit.SHA != commit {
 			t.Errorf("round %d: read %s, want %s", round, got.Commit.SHA, commit)
 		}
-		if asked, want := s.http.Requests(gitserver.Advertise)-before, []int{1, 0, 1}[round]; asked != want {
+		want := []int{1, 0, 1}[round]
+		if asked := s.http.Requests(gitserver.Advertise) - before; asked != want {
 			t.Errorf("round %d: %d advertisements, want %d", round, asked, want)
 		}
 	}

@@ -157,8 +157,12 @@ func (c *caller) stored(ids []string) (map[string]storedBlob, error) {
 }
 
 func (c *caller) putBlob(id string, size int64, content io.Reader) (string, error) {
-	c.unpacked, c.storing = 0, size
-	defer func() { c.unpacked, c.storing = 0, 0 }()
+	c.unpacked = 0
+	c.storing = size
+	defer func() {
+		c.unpacked = 0
+		c.storing = 0
+	}()
 	hash, err := c.requests[c.next].Store.Put(size, content)
 	// A blob can only be verified at its end, and a corrupt one must not be blamed on the store.
 	if _, err := io.Copy(io.Discard, content); err != nil {

@@ -187,7 +187,9 @@ func TestRejectedTrees(t *testing.T) {
 			s := newSite(t)
 			sha := s.repo.Commit(gitserver.Change{Files: c.files})
 			m := s.open(s.fileURL(), func(c *Config) {
-				c.Limits.MaxFileBytes, c.Limits.MaxBundleBytes, c.Limits.MaxFiles = 1000, 2500, 20
+				c.Limits.MaxFileBytes = 1000
+				c.Limits.MaxBundleBytes = 2500
+				c.Limits.MaxFiles = 20
 			})
 			_, err := m.Read(t.Context(), Request{Commit: sha, Environment: "production"})
 			var rejected *RejectedTreeError

@@ -181,7 +181,8 @@ func TestIncompletePack(t *testing.T) {
 			t.Error(err)
 		}
 		request = bytes.Replace(request, []byte("000eofs-delta\n"), []byte("000eofs-delta\n000ethin-pack\n"), 1)
-		r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(request)), int64(len(request))
+		r.Body = io.NopCloser(bytes.NewReader(request))
+		r.ContentLength = int64(len(request))
 		normal.ServeHTTP(w, r)
 	})
 	read(t, m, Request{Commit: s.repo.Commit(gitserver.Change{Files: sample(map[string]string{"environments/production/text": text + "more"})})})

@@ -199,7 +199,8 @@ func progressTo(h host) repository.Progress {
 func (j job) read(ctx context.Context, store *objects, request task, h host) (reading *Reading, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			reading, err = nil, fmt.Errorf("%w: %v", ErrDamaged, p)
+			reading = nil
+			err = fmt.Errorf("%w: %v", ErrDamaged, p)
 		}
 	}()
 	return j.readCommit(ctx, store, newCollector(store, request, h, j.Limits))

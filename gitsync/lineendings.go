@@ -52,7 +52,9 @@ func convertsToLF(columns []string, autocrlf bool) bool {
 	if len(columns) < 3 {
 		return false
 	}
-	index, disk, attribute := columns[0], columns[1], columns[2]
+	index := columns[0]
+	disk := columns[1]
+	attribute := columns[2]
 	if attribute == "attr/text" {
 		return true
 	}
@@ -89,7 +91,8 @@ type crlfToLF struct{ transform.NopResetter }
 // Transform implements transform.Transformer.
 func (crlfToLF) Transform(dst, src []byte, atEOF bool) (written, read int, err error) {
 	if !atEOF && bytes.HasSuffix(src, []byte("\r")) { // the next byte decides
-		src, err = src[:len(src)-1], transform.ErrShortSrc
+		src = src[:len(src)-1]
+		err = transform.ErrShortSrc
 	}
 	for read < len(src) {
 		if bytes.HasPrefix(src[read:], []byte("\r\n")) {

@@ -106,7 +106,8 @@ func (l *listing) searchIn(ctx context.Context, folder entry, wanted *glob.Set) 
 	}
 	seen := map[string]bool{}
 	for _, e := range entries {
-		child, isFolder := entry{joinPath(folder.path, e.Name), e.Hash}, e.Mode == filemode.Dir
+		child := entry{joinPath(folder.path, e.Name), e.Hash}
+		isFolder := e.Mode == filemode.Dir
 		switch {
 		case isFolder && !enters(wanted, child.path):
 			continue

@@ -202,7 +202,10 @@ func TestMirrorOfAnotherBranch(t *testing.T) {
 	m := s.open(s.httpURL())
 	read(t, m, Request{Commit: sha})
 	first := currentMirror(t, m)
-	m2 := s.open(s.httpURL(), func(c *Config) { c.MirrorDir, c.Branch = m.config.MirrorDir, "other" })
+	m2 := s.open(s.httpURL(), func(c *Config) {
+		c.MirrorDir = m.config.MirrorDir
+		c.Branch = "other"
+	})
 	read(t, m2, Request{Commit: other})
 	if currentMirror(t, m2) == first {
 		t.Error("the mirror of main was taken for that of other")

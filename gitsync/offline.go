@@ -151,7 +151,8 @@ func Locate(dir string) (root, directory string, err error) {
 		if filepath.Dir(root) == root {
 			break
 		}
-		root, directory = filepath.Dir(root), path.Join(filepath.Base(root), directory)
+		directory = path.Join(filepath.Base(root), directory)
+		root = filepath.Dir(root)
 	}
 	return "", "", fmt.Errorf("%w: %s is not a Git repository", ErrConfig, dir)
 }
@@ -227,7 +228,10 @@ func (l *Local) readRevision(ctx context.Context, revision string, request Reque
 		return nil, err
 	}
 	j := job{Directory: at.directory, Limits: l.limits, Requests: tasks(request), filesOnly: true}
-	to := &caller{requests: []Request{request}, known: &l.known, results: func(_ int, r *Reading, e error) { reading, err = r, e }}
+	to := &caller{requests: []Request{request}, known: &l.known, results: func(_ int, r *Reading, e error) {
+		reading = r
+		err = e
+	}}
 	to.failRest(j.each(ctx, at.clone.objects(at.commit), isStale, to))
 	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(l.dir, environmentsFolder)) { // the configuration is newer
 		return &Reading{Commit: CommitInfo{SHA: at.commit}, NoEnvironment: true}, nil

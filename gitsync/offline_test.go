@@ -92,7 +92,8 @@ func TestOffline(t *testing.T) {
 	must(t, os.WriteFile(filepath.Join(dir, metadata), []byte("changed"), 0o600))
 	onDisk, err := readLocal(t.Context(), dir, Request{Environment: "production"}, Limits{})
 	must(t, err)
-	files, policy := onDisk.Files, onDisk.Policy
+	files := onDisk.Files
+	policy := onDisk.Policy
 	if string(policy) != "p" || len(files) != 2 || string(files[1].Content) != "changed" {
 		t.Errorf("working tree: %v %q", paths(files), policy)
 	}

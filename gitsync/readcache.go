@@ -185,7 +185,8 @@ func (c *cachedRead) query(query cacheQuery) (cacheResult, error) {
 		c.next.inputs = *query.Inputs
 	}
 	for _, file := range query.Files {
-		path, id := file[0], file[1]
+		path := file[0]
+		id := file[1]
 		if len(path) > maxPathBytes || !untrusted.IsObjectName(id) || len(c.next.configuration) > c.limits.MaxFiles {
 			return result, errOversized
 		}

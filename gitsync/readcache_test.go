@@ -27,7 +27,8 @@ func TestReadCacheChangesNoReading(t *testing.T) {
 	lists := []string{"", "maps/*.csv", "maps/a.csv environments/common/data/*", "**/a.csv", "environments/production/b.csv"}
 	s := newSite(t)
 	m := s.open(s.fileURL())
-	cache, store := new(ReadCache), new(memoryStore)
+	cache := new(ReadCache)
+	store := new(memoryStore)
 	files := map[string]string{"LICENSE": ""}
 	deployed := []string{""}
 	for step := range 150 {
@@ -129,7 +130,9 @@ func (s *retainingStore) Has(hash string) bool {
 
 func TestOnlyReturningDataFilesAreLookedUpOnDisk(t *testing.T) {
 	s := newSite(t)
-	m, store, cache := s.open(s.fileURL()), new(retainingStore), new(ReadCache)
+	m := s.open(s.fileURL())
+	store := new(retainingStore)
+	cache := new(ReadCache)
 	for _, content := range []string{"first", "second", "first"} {
 		files := map[string]string{productionList: "maps/*", "maps/a": content, "maps/b": "unchanged"}
 		request := dataRequest(s.repo.Commit(gitserver.Change{Files: gitserver.Texts(files)}), nil)

@@ -134,7 +134,8 @@ func TestHTTPLogin(t *testing.T) {
 func TestSSHErrors(t *testing.T) {
 	s := newSite(t)
 	s.repo.Commit(gitserver.Change{Files: sample(nil)})
-	server, other := gitserver.NewSSH(t), gitserver.NewSSH(t)
+	server := gitserver.NewSSH(t)
+	other := gitserver.NewSSH(t)
 	dir := t.TempDir()
 	open := filepath.Join(dir, "open")
 	data, err := os.ReadFile(server.KeyFile)

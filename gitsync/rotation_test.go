@@ -44,7 +44,8 @@ func TestSSHFilesAreReadEachTime(t *testing.T) {
 		return s.repo.Commit(gitserver.Change{Files: sample(nil), Message: s.repo.Head("main")})
 	}
 	server := gitserver.NewSSH(t)
-	good, hosts := content(t, server.KeyFile), content(t, server.KnownHosts)
+	good := content(t, server.KeyFile)
+	hosts := content(t, server.KnownHosts)
 	gitserver.NewKey(t, server.KeyFile+".stranger")
 	stranger := content(t, server.KeyFile+".stranger")
 	m := s.open("ssh://git@"+server.Address+s.repo.Dir, inChild(t), func(c *Config) {

@@ -20,7 +20,10 @@ func followTags(t *testing.T, s *site, url string, login func(*Config)) {
 		gitserver.Git(t, s.repo.Dir, append(append([]string{"tag"}, flags...), name, commit)...)
 		return commit
 	}
-	m := s.open(url, login, func(c *Config) { c.Branch, c.Tag = "", ">=1.0.0 <2.0.0" })
+	m := s.open(url, login, func(c *Config) {
+		c.Branch = ""
+		c.Tag = ">=1.0.0 <2.0.0"
+	})
 	finds := func(wantTag, wantCommit, deployed string) {
 		t.Helper()
 		commit, name, err := m.Resolve(t.Context())

@@ -47,11 +47,13 @@ func (r *Reading) addUploaders(ctx context.Context, store *objects, head commit,
 		at    commit
 		paths []string
 	}
-	steps, commits := 0, 0
+	steps := 0
+	commits := 0
 	for open := []search{{head, paths}}; len(open) > 0 && len(paths) > 0; {
 		s := open[len(open)-1]
 		open = open[:len(open)-1]
-		steps, commits = steps+len(s.paths), commits+1
+		steps = steps + len(s.paths)
+		commits = commits + 1
 		cutOff := store.Shallow[s.at.info.SHA] && len(s.at.parents) > 0
 		if cutOff || steps > maxUploaderSteps || commits > maxHistory {
 			r.ContributionsUnknown = true
@@ -92,14 +94,16 @@ func (o *objects) partitionUnchanged(c, parent commit, paths []string) (unchange
 			unchanged = append(unchanged, paths...)
 			return
 		}
-		now, before := o.entriesOfFolder(is, folder), o.entriesOfFolder(was, folder)
+		now := o.entriesOfFolder(is, folder)
+		before := o.entriesOfFolder(was, folder)
 		if now == nil || before == nil {
 			changed = append(changed, paths...)
 			return
 		}
 		for len(paths) > 0 {
 			name, _, _ := strings.Cut(strings.TrimPrefix(paths[0][len(folder):], "/"), "/")
-			child, count := joinPath(folder, name), 1
+			child := joinPath(folder, name)
+			count := 1
 			for count < len(paths) && strings.HasPrefix(paths[count], child+"/") {
 				count++
 			}

@@ -17,12 +17,15 @@ import (
 var required = Verification{Mode: VerifyRequired}
 
 func TestSignatures(t *testing.T) {
-	grace, mallory := newSSHKey(t), newSSHKey(t)
+	grace := newSSHKey(t)
+	mallory := newSSHKey(t)
 	ada := newPGPKey(t, "Ada", "ada@example.com", 0)
 	old := newPGPKey(t, "Old", "old@example.com", 30*time.Minute)
 	stolen := newPGPKey(t, "Stolen", "stolen@example.com", 0)
 	stranger := newPGPKey(t, "Stranger", "x@example.com", 0)
-	late, gone, mail := newSSHKey(t), newSSHKey(t), newSSHKey(t)
+	late := newSSHKey(t)
+	gone := newSSHKey(t)
+	mail := newSSHKey(t)
 	keys := keyFiles(t, ada.public()+old.public()+stolen.revoked(), strings.Join([]string{
 		"# who may", "", `"grace@example.com,!x" ` + grace.line() + " Grace",
 		`late@example.com namespaces="file,gi?",valid-before="20200101Z" ` + late.line(),
@@ -77,7 +80,8 @@ func TestSignatures(t *testing.T) {
 // Either the newest commit or every one since the deployed commit has to be signed. Signers are contributors, also if a
 // child process reads.
 func TestEveryCommit(t *testing.T) {
-	grace, hugo := newSSHKey(t), newSSHKey(t)
+	grace := newSSHKey(t)
+	hugo := newSSHKey(t)
 	keys := keyFiles(t, "", "grace@example.com "+grace.line()+"\nhugo@example.com "+hugo.line()+"\n", "")
 	s := newSite(t)
 	commit := func(message string, sign func([]byte) string) string {
@@ -232,7 +236,8 @@ func TestKeyFiles(t *testing.T) {
 
 // I38: keys are valid by the cluster clock, also in the child process.
 func TestKeysExpireByTheClusterClock(t *testing.T) {
-	grace, s := newSSHKey(t), newSite(t)
+	grace := newSSHKey(t)
+	s := newSite(t)
 	sha := s.repo.Commit(gitserver.Change{Files: sample(nil), Sign: grace.sign})
 	keys := keyFiles(t, "", `grace@example.com valid-before="20200101Z" `+grace.line(), "")
 	for year, want := range map[int]SignatureStatus{2019: SignatureGood, 2021: SignerExpired} {

@@ -180,7 +180,8 @@ func inEnvironments(path string) bool {
 
 // root returns the folder of the configuration in a commit's tree, or the zero hash if there is none.
 func (o *objects) root(tree plumbing.Hash) (root plumbing.Hash, err error) {
-	root, above := tree, ""
+	root = tree
+	above := ""
 	for name := range strings.FieldsFuncSeq(o.directory, func(r rune) bool { return r == '/' }) {
 		root, err = o.folder(root, above, name)
 		if err != nil {

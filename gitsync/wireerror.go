@@ -24,7 +24,8 @@ func packError(err error) *wireError {
 		wire.Code = Code(ErrTimeout)
 	}
 	if rejected, ok := errors.AsType[*RejectedTreeError](err); ok {
-		wire.Path, wire.Reason = rejected.Path, rejected.Reason
+		wire.Path = rejected.Path
+		wire.Reason = rejected.Reason
 	}
 	if wait, ok := errors.AsType[*failure.WaitError](err); ok {
 		wire.Until = wait.Until

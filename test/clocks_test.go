@@ -28,7 +28,8 @@ If it calls the method Now of an fsm.State, put "state" into the variable's name
 
 // I38: a new reading of the machine's clock needs a decision, in each package that knows replicated times.
 func TestOnlyListedPlacesReadTheMachinesClock(t *testing.T) {
-	listed, used := listedClockReaders(t), map[string]bool{}
+	listed := listedClockReaders(t)
+	used := map[string]bool{}
 	readers := findClockReaders(t)
 	for _, place := range slices.Sorted(maps.Keys(readers)) {
 		i := slices.IndexFunc(listed, func(line string) bool {
@@ -64,7 +65,8 @@ func listedClockReaders(t *testing.T) (listed []string) {
 // packages that import neither the state machine nor the API's messages, and so know no replicated times.
 func findClockReaders(t *testing.T) map[string]token.Position {
 	positions := token.NewFileSet()
-	readers, knowsState := map[string]token.Position{}, map[string]bool{}
+	readers := map[string]token.Position{}
+	knowsState := map[string]bool{}
 	err := filepath.WalkDir("..", func(name string, _ fs.DirEntry, err error) error {
 		relative := strings.TrimPrefix(filepath.ToSlash(name), "../")
 		if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.HasPrefix(relative, "test/") {

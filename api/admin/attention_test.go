@@ -44,7 +44,8 @@ func (a *api) rejectStaging(id, problem string) {
 
 func TestFailedRollbackNeedsAttentionUntilSomethingSucceeds(t *testing.T) {
 	a := serve(t)
-	first, second := a.node.Deploy("first"), a.node.Deploy("second")
+	first := a.node.Deploy("first")
+	second := a.node.Deploy("second")
 	policy := fsm.PolicyInForce(a.state(), "development")
 	policy.RollbackRequiresApproval = true
 	a.startRollback()
@@ -200,7 +201,8 @@ func TestAttentionQuotesOnlyVisibleEnvironments(t *testing.T) {
 	for d := range state.Deliveries() {
 		d.Problem = "secret target"
 	}
-	state.Node("n1").Serves[0].Healthy, state.Node("n1").Serves[0].Message = false, "layer a: secret fault"
+	state.Node("n1").Serves[0].Healthy = false
+	state.Node("n1").Serves[0].Message = "layer a: secret fault"
 	service := &clusters{core: &core{Config: Config{Store: a.node.Store()}.withDefaults()}}
 	for environment, secrets := range map[string]int{"production": 0, "development": 4, AllEnvironments: 4} {
 		ctx := withIdentity(t.Context(), Identity{Roles: map[string]Role{environment: Viewer}})

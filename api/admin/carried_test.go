@@ -24,7 +24,9 @@ type noted struct {
 }
 
 func (n *noted) Propose(_ context.Context, requestID string, _ int64, caller *pb.Caller, payload *pb.Payload) (fsm.Result, error) {
-	n.requestID, n.caller, n.payload = requestID, caller, payload
+	n.requestID = requestID
+	n.caller = caller
+	n.payload = payload
 	return fsm.Result{}, errors.New("it is noted")
 }
 
@@ -42,7 +44,8 @@ func TestCommandsAreWhole(t *testing.T) {
 		names filled.Names
 	}{
 		pb.DeploymentService_ApproveDeployment_FullMethodName: {&pb.ApproveDeploymentRequest{}, func(m proto.Message) {
-			m.(*pb.ApproveDeploymentRequest).Id, m.(*pb.ApproveDeploymentRequest).ExpectedPlanId = id, a.node.Store().State().Deployment(id).PlanID()
+			m.(*pb.ApproveDeploymentRequest).Id = id
+			m.(*pb.ApproveDeploymentRequest).ExpectedPlanId = a.node.Store().State().Deployment(id).PlanID()
 		}, ofDeployment},
 		pb.DeploymentService_UnapproveDeployment_FullMethodName: {&pb.UnapproveDeploymentRequest{}, func(m proto.Message) {
 			m.(*pb.UnapproveDeploymentRequest).Id = id
@@ -55,19 +58,22 @@ func TestCommandsAreWhole(t *testing.T) {
 		}, filled.Names{"to_deployment_id": "ToId"}},
 		pb.EnvironmentService_SyncEnvironment_FullMethodName: {&pb.SyncEnvironmentRequest{}, nil, filled.Names{"branch": other, "automatic": other}},
 		pb.EnvironmentService_PauseEnvironment_FullMethodName: {&pb.PauseEnvironmentRequest{}, func(m proto.Message) {
-			m.(*pb.PauseEnvironmentRequest).All, m.(*pb.PauseEnvironmentRequest).Until = false, timestamppb.New(epoch.AddDate(0, 0, 1))
+			m.(*pb.PauseEnvironmentRequest).All = false
+			m.(*pb.PauseEnvironmentRequest).Until = timestamppb.New(epoch.AddDate(0, 0, 1))
 		}, filled.Names{"until_ms": other}},
 		pb.EnvironmentService_ResumeEnvironment_FullMethodName: {&pb.ResumeEnvironmentRequest{}, func(m proto.Message) { m.(*pb.ResumeEnvironmentRequest).All = false }, nil},
 		pb.EnvironmentService_ImportEnvironment_FullMethodName: {&pb.ImportEnvironmentRequest{}, nil, filled.Names{"deployments": other}},
 		pb.TokenService_CreateToken_FullMethodName: {&pb.CreateTokenRequest{}, func(m proto.Message) {
-			m.(*pb.CreateTokenRequest).Hash, m.(*pb.CreateTokenRequest).ExpiresAt = make([]byte, 32), timestamppb.New(epoch.AddDate(0, 0, 1))
+			m.(*pb.CreateTokenRequest).Hash = make([]byte, 32)
+			m.(*pb.CreateTokenRequest).ExpiresAt = timestamppb.New(epoch.AddDate(0, 0, 1))
 			m.(*pb.CreateTokenRequest).Grants = []*pb.Grant{{Role: pb.Role_ROLE_VIEWER}}
 		}, filled.Names{"expires_at_ms": other, "grants": other, "reads": other}},
 		pb.DataService_RemoveDataFile_FullMethodName: {&pb.RemoveDataFileRequest{}, nil, filled.Names{"contents": other}},
 		pb.TokenService_RevokeToken_FullMethodName:   {&pb.RevokeTokenRequest{}, nil, filled.Names{"token_id": "Id"}},
 	} {
 		filled.Message(test.request)
-		fields, m := test.request.ProtoReflect().Descriptor().Fields(), test.request.ProtoReflect()
+		fields := test.request.ProtoReflect().Descriptor().Fields()
+		m := test.request.ProtoReflect()
 		for name, value := range map[protoreflect.Name]string{"request_id": "r-" + string(fields.ByNumber(2).Name()), "environment": "production"} {
 			if field := fields.ByName(name); field != nil {
 				m.Set(field, protoreflect.ValueOfString(value))
@@ -106,7 +112,9 @@ func TestMessagesAreWhole(t *testing.T) {
 	audited := record(&fsm.AuditRecord{}).(*fsm.AuditRecord)
 	activation := record(&fsm.Activation{}).(*fsm.Activation)
 	token := record(&fsm.Token{}).(*fsm.Token)
-	file, keys, progress := record(&fsm.DataFile{}).(*fsm.DataFile), record(&NodeKeys{}).(*NodeKeys), record(&fsm.Progress{}).(*fsm.Progress)
+	file := record(&fsm.DataFile{}).(*fsm.DataFile)
+	keys := record(&NodeKeys{}).(*NodeKeys)
+	progress := record(&fsm.Progress{}).(*fsm.Progress)
 	token.Reads = nil // they are further grants
 	const other = filled.Other
 	for name, test := range map[string]struct {

@@ -47,7 +47,8 @@ func TestChecksOfARequest(t *testing.T) {
 // A caller with credentials can only act under its own name, in any letter case. Without credentials, callers choose
 // their name.
 func TestNamesThatAnIdentityActsUnder(t *testing.T) {
-	bob, nobody := Identity{Name: "Bob", Authentication: "token"}, Identity{Authentication: authenticationNone}
+	bob := Identity{Name: "Bob", Authentication: "token"}
+	nobody := Identity{Authentication: authenticationNone}
 	for _, test := range []struct {
 		identity      Identity
 		claimed, want string

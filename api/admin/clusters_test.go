@@ -55,7 +55,10 @@ func TestStatusOfTheCluster(t *testing.T) {
 		t.Errorf("%v", response)
 	}
 	servers := response.GetServers()
-	one, two, three, four := servers[0], servers[1], servers[2], servers[3]
+	one := servers[0]
+	two := servers[1]
+	three := servers[2]
+	four := servers[3]
 	if !one.GetHealthy() || !one.GetLeader() || one.GetAppliedIndex() != response.GetAppliedIndex() || len(one.GetStateHash()) != 64 || one.GetGrpcAddress() != "127.0.0.1:7700" {
 		t.Errorf("n1: %v", one)
 	}
@@ -120,7 +123,8 @@ func TestNoticesOfAMember(t *testing.T) {
 		{"another state", serverView{node: state.Node("n1"), queried: true, response: &pb.GetNodeStatusResponse{StateHashIndex: state.Index(), StateHash: []byte{1}}}, "its state differs"},
 	}
 	for _, tt := range tests {
-		tt.view.member, tt.view.state = RaftServer{ID: "n1"}, state
+		tt.view.member = RaftServer{ID: "n1"}
+		tt.view.state = state
 		if got := strings.Join(tt.view.notices(), "; "); !strings.Contains(got, tt.message) {
 			t.Errorf("%s: %q", tt.name, got)
 		}
@@ -199,7 +203,8 @@ func TestDifferencesBetweenNodes(t *testing.T) {
 
 // comparisonOfClocks compares nodes n1, n2 and so on, whose clocks are wrong by the given offsets. n1 handles the call.
 func comparisonOfClocks(voters, replicas []time.Duration) comparison {
-	status, responses := Status{NodeID: "n1"}, map[string]*pb.GetNodeStatusResponse{}
+	status := Status{NodeID: "n1"}
+	responses := map[string]*pb.GetNodeStatusResponse{}
 	for i, offset := range slices.Concat(voters, replicas) {
 		id := fmt.Sprint("n", i+1)
 		status.Servers = append(status.Servers, RaftServer{ID: id, Voter: i < len(voters)})
@@ -257,7 +262,9 @@ func TestStatusOfAClusterWhoseTimeIsAhead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if one, two := response.GetServers()[0].GetWarnings(), response.GetServers()[1].GetWarnings(); len(one) != 1 || !strings.Contains(one[0], "the time of the cluster") || len(two) != 0 {
+	one := response.GetServers()[0].GetWarnings()
+	two := response.GetServers()[1].GetWarnings()
+	if len(one) != 1 || !strings.Contains(one[0], "the time of the cluster") || len(two) != 0 {
 		t.Errorf("n1, which leads: %q, n2: %q", one, two)
 	}
 }
@@ -346,7 +353,8 @@ func TestMembersAreListedWhole(t *testing.T) {
 
 func TestStatusCombinesTheNodeAndTheState(t *testing.T) {
 	a := serve(t, func(c *Config) { c.ConsoleURL = "https://gis.example.org/ui" })
-	a.node.status.Term, a.node.status.WaitsFor = 7, "a leader"
+	a.node.status.Term = 7
+	a.node.status.WaitsFor = "a leader"
 	a.node.status.Servers = append(a.node.status.Servers, RaftServer{ID: "n2", RaftAddress: "r:2"})
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "n2", Incarnation: "i2", Voter: true, Version: "v2"}}})
 	a.state().Node("n2").Format = fsm.FormatVersion
@@ -354,7 +362,9 @@ func TestStatusCombinesTheNodeAndTheState(t *testing.T) {
 	prototest.Has(t, got, `term: 7 has_quorum: true format: %d waits_for: "a leader" console_url: "https://gis.example.org/ui"
 		servers { id: "n1" raft_address: "127.0.0.1:7701" voter: true healthy: true }
 		servers { id: "n2" raft_address: "r:2" version: "v2" incarnation: "i2" format: %[1]d healthy: true }`, fsm.FormatVersion)
-	if first, second := got.GetServers()[0].GetWarnings(), got.GetServers()[1].GetWarnings(); len(first) != 0 || len(second) != 1 || !strings.Contains(second[0], "has no vote") {
+	first := got.GetServers()[0].GetWarnings()
+	second := got.GetServers()[1].GetWarnings()
+	if len(first) != 0 || len(second) != 1 || !strings.Contains(second[0], "has no vote") {
 		t.Errorf("the voter has the warnings %q, the new node %q", first, second)
 	}
 }
@@ -373,7 +383,8 @@ type election struct {
 }
 
 func (e *election) Status() (s Status) {
-	s, e.states = e.states[0], e.states[1:]
+	s = e.states[0]
+	e.states = e.states[1:]
 	return s
 }
 

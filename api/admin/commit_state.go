@@ -68,7 +68,11 @@ type commitRule struct {
 // judgeCommit decides whether a commit is served, waiting, failed or unknown. Unless the commit is served, it also
 // returns the reasons. `id` is the commit's id, or empty if the commit was not found.
 func judgeCommit(state *fsm.State, env *fsm.Environment, visible *pb.Environment, id string) (pb.CommitState, []*pb.CommitReason) {
-	const waiting, failed, unknown = pb.CommitState_COMMIT_STATE_WAITING, pb.CommitState_COMMIT_STATE_FAILED, pb.CommitState_COMMIT_STATE_UNKNOWN
+	const (
+		waiting = pb.CommitState_COMMIT_STATE_WAITING
+		failed  = pb.CommitState_COMMIT_STATE_FAILED
+		unknown = pb.CommitState_COMMIT_STATE_UNKNOWN
+	)
 	c := commitCase{state: state, env: env, visible: visible, id: id, graph: state.CommitGraph(env.Name), known: map[string]fsm.Commit{}}
 	if id == "" {
 		return unknown, c.unseen()

@@ -88,9 +88,12 @@ func addNodes(m *pb.Deployment, state *fsm.State, d *fsm.Deployment) {
 			progress.ServedIndex = served.Index
 		}
 		if p, ok := participants[n.ID]; ok {
-			progress.Participant, progress.Problems = true, p.Problems
-			progress.Staged, progress.Rejected = p.Staged == fsm.AnswerYes, p.Staged == fsm.AnswerNo && !p.Abstained
-			progress.Abstained, progress.Lagging = p.Abstained, p.Lagging
+			progress.Participant = true
+			progress.Problems = p.Problems
+			progress.Staged = p.Staged == fsm.AnswerYes
+			progress.Rejected = p.Staged == fsm.AnswerNo && !p.Abstained
+			progress.Abstained = p.Abstained
+			progress.Lagging = p.Lagging
 			progress.Verified = p.Verified == fsm.AnswerYes
 		}
 		m.Nodes = append(m.Nodes, progress)

@@ -10,7 +10,8 @@ import (
 
 func TestNodesOfADeployment(t *testing.T) {
 	a := serve(t)
-	first, second := a.node.Deploy("first"), a.node.Deploy("second")
+	first := a.node.Deploy("first")
+	second := a.node.Deploy("second")
 	next := a.node.Create("development", "next")
 	env := a.node.Environment("development")
 	nodes := func(id string) *pb.Deployment {
@@ -36,7 +37,8 @@ func TestNodesOfADeployment(t *testing.T) {
 
 func TestApprovalsOfARollbackAreShownOnTheReplacedDeployment(t *testing.T) {
 	a := serve(t)
-	first, second := a.node.Deploy("first"), a.node.Deploy("second")
+	first := a.node.Deploy("first")
+	second := a.node.Deploy("second")
 	op := &fsm.Operation{Kind: fsm.Rollback, DeploymentID: second, TargetID: first, Gated: true, Approvals: []fsm.Approval{{Approver: "grace"}}}
 	a.node.Environment("development").Operation = op
 	approvals := func(id string) *pb.Deployment {
@@ -64,6 +66,8 @@ func TestWhichContributorsAreUnidentified(t *testing.T) {
 	prototest.Equal(t, contributions(), want, true)
 	d.State = fsm.Pending
 	prototest.Equal(t, contributions(), want, false)
-	d.State, d.Policy, d.NextPolicy = fsm.AwaitingApproval, &fsm.Policy{}, nil
+	d.State = fsm.AwaitingApproval
+	d.Policy = &fsm.Policy{}
+	d.NextPolicy = nil
 	prototest.Equal(t, contributions(), want, false)
 }

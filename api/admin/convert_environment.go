@@ -19,8 +19,10 @@ func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning
 		Reconciliations: e.Counters.Total, ReconciliationFailures: e.Counters.Failure,
 		PolicyDigest: fsm.PolicyInForce(state, e.Name).Digest(), Policy: policyMessage(state, e), PollError: e.PollError, PollPending: e.PollDone < e.PollRequested,
 	}
-	m.Operation, m.LastOutcome = operationMessage(e.Operation), outcomeMessage(e.LastOutcome)
-	m.Transfer, m.DataWarnings = transferMessage(state, e.Name), findingTexts(dataProblems(state, e, versions))
+	m.Operation = operationMessage(e.Operation)
+	m.LastOutcome = outcomeMessage(e.LastOutcome)
+	m.Transfer = transferMessage(state, e.Name)
+	m.DataWarnings = findingTexts(dataProblems(state, e, versions))
 	m.Faults = faultMessages(state, e)
 	m.RowFindings = rowFindingMessages(state, e.Name)
 	addCapturedTables(m, state)
@@ -32,8 +34,10 @@ func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning
 		m.Planning.Description = attention.DescribePlanning(m.GetPlanning())
 	}
 	if a := e.Active; a != nil {
-		m.DeployedCommit, m.ActiveDigest = a.Commit, a.Digest
-		m.ActivationIndex, m.ActiveDeploymentId = a.Index, a.DeploymentID
+		m.DeployedCommit = a.Commit
+		m.ActiveDigest = a.Digest
+		m.ActivationIndex = a.Index
+		m.ActiveDeploymentId = a.DeploymentID
 	}
 	if target := state.PreviousVersion(e); target != nil {
 		m.RollbackTargetId = target.ID
@@ -67,7 +71,9 @@ func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning
 func servedBy(state *fsm.State, n *fsm.Node, environment string) *pb.ServedBy {
 	m := &pb.ServedBy{NodeId: n.ID, Available: n.Available, Environment: environment}
 	if served, ok := n.Serving(environment); ok {
-		m.ActivationIndex, m.Digest, m.Message = served.Index, served.Digest, served.Message
+		m.ActivationIndex = served.Index
+		m.Digest = served.Digest
+		m.Message = served.Message
 		if a := state.Activation(environment, served.Index); a != nil && a.Digest == served.Digest {
 			m.Commit = a.Commit
 		}

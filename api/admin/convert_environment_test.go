@@ -16,8 +16,11 @@ func TestEnvironmentShowsCountersHoldsAndOperations(t *testing.T) {
 	cancelled := a.node.Create("development", "bad")
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: cancelled, Reason: "no"}}})
 	a.node.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "holidays"}}})
-	env, digest := a.node.Environment("development"), a.state().Deployment(cancelled).Digest
-	env.Counters.Total, env.Counters.Failure, env.Operation = 5, 2, &fsm.Operation{Kind: fsm.Deploy}
+	env := a.node.Environment("development")
+	digest := a.state().Deployment(cancelled).Digest
+	env.Counters.Total = 5
+	env.Counters.Failure = 2
+	env.Operation = &fsm.Operation{Kind: fsm.Deploy}
 	a.node.Environment("production").Retired = true
 	prototest.Has(t, must(a.environments.ListEnvironments(t.Context(), &pb.ListEnvironmentsRequest{}))(t), `freeze { reason: "holidays" } environments {
 		reconciliations: 5 reconciliation_failures: 2 policy_digest: "%x" sync_status: SYNC_STATUS_SYNCING

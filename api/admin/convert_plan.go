@@ -15,7 +15,10 @@ import (
 // commits.
 func planMessage(d *fsm.Deployment, plan plans.Plan) *pb.Plan {
 	m := planning.Message(plan)
-	m.Environment, m.FromCommit, m.ToCommit, m.Risk = d.Environment, d.PreviousCommit, d.Commit, riskMessage(d.Risk)
+	m.Environment = d.Environment
+	m.FromCommit = d.PreviousCommit
+	m.ToCommit = d.Commit
+	m.Risk = riskMessage(d.Risk)
 	m.EstimatedDurationSeconds = uint64((max(d.EstimatedMs, 0) + 999) / 1000)
 	return m
 }
@@ -52,7 +55,8 @@ func commitMessages(state *fsm.State, d *fsm.Deployment, plan plans.Plan) []*pb.
 		if older.SupersededBy != replaced || older.PreviousCommit != d.PreviousCommit || len(list) == maxCommits {
 			break
 		}
-		list, replaced = append(list, first(older)), older.ID
+		list = append(list, first(older))
+		replaced = older.ID
 	}
 	return list
 }

@@ -69,7 +69,8 @@ func TestPlanMessageIsWhole(t *testing.T) {
 			},
 		}, "private"),
 	}
-	want.Modified[0].Fields, want.Modified[0].Values = []string{"access"}, []*pb.FieldChange{{Field: "access", Before: "public", After: "private"}}
+	want.Modified[0].Fields = []string{"access"}
+	want.Modified[0].Values = []*pb.FieldChange{{Field: "access", Before: "public", After: "private"}}
 	if diff := cmp.Diff(want, got, protocmp.Transform()); diff != "" {
 		t.Error(diff)
 	}
@@ -92,7 +93,9 @@ func TestCommitsOfAPlan(t *testing.T) {
 	}
 	for i, d := range all {
 		all[i] = a.state().Deployment(d.ID)
-		all[i].PreviousCommit, all[i].Commit, all[i].Message = "base", fmt.Sprint("c", i), fmt.Sprintf("subject %d\n\nbody", i)
+		all[i].PreviousCommit = "base"
+		all[i].Commit = fmt.Sprint("c", i)
+		all[i].Message = fmt.Sprintf("subject %d\n\nbody", i)
 	}
 	commits := func(plan plans.Plan) *pb.PlanDeploymentResponse {
 		return &pb.PlanDeploymentResponse{Commits: commitMessages(a.state(), all[2], plan)}
@@ -100,7 +103,10 @@ func TestCommitsOfAPlan(t *testing.T) {
 	prototest.Equal(t, commits(plans.Plan{Commits: []plans.PlannedCommit{{Commit: "c9", Author: "Grace", Message: "m"}}}), `commits { commit: "c9" author: "Grace" message: "m" }`)
 
 	// The plan of an earlier release has no commits: those of the deployments that it replaced are shown.
-	const c2, c1 = `commits { commit: "c2" author: "Ada" message: "subject 2" }`, `commits { commit: "c1" author: "Ada" message: "subject 1" }`
+	const (
+		c2 = `commits { commit: "c2" author: "Ada" message: "subject 2" }`
+		c1 = `commits { commit: "c1" author: "Ada" message: "subject 1" }`
+	)
 	prototest.Equal(t, commits(plans.Plan{}), c2+c1+`commits { commit: "c0" author: "Ada" message: "subject 0" }`)
 	all[0].PreviousCommit = "another"
 	prototest.Equal(t, commits(plans.Plan{}), c2+c1)

@@ -50,8 +50,10 @@ func TestLastHolderOfDataIsRemovedOnlyByForce(t *testing.T) {
 func TestActiveDataThatAreMissingAreNamed(t *testing.T) {
 	a := serve(t)
 	a.deploy(a.commitData(t, "development", "first", "roads", "rivers", "lakes"))
-	roads, rivers := dataReference("roads").SHA256, dataReference("rivers").SHA256
-	a.state().DataFile(roads).Copies, a.state().DataFile(rivers).RemovedAtMs = nil, 1
+	roads := dataReference("roads").SHA256
+	rivers := dataReference("rivers").SHA256
+	a.state().DataFile(roads).Copies = nil
+	a.state().DataFile(rivers).RemovedAtMs = 1
 	want := []string{
 		"development: no node has the data file roads.geojson; copy it to data/" + roads + " in the data directory of one node",
 		"development: the data file rivers.geojson (" + rivers + ") was removed, and its layers answer 503; commit another version",

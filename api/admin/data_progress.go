@@ -58,7 +58,8 @@ func (w *deploymentWatch) sendProgress(state *fsm.State) error {
 			transfer = stagingTransfer(state, env)
 		}
 		if len(transfer.GetNodes()) == 0 && w.id == "" {
-			d, transfer = nil, transferMessage(state, env.Name)
+			d = nil
+			transfer = transferMessage(state, env.Name)
 		}
 		if len(transfer.GetNodes()) == 0 || proto.Equal(transfer, w.progress[env.Name]) {
 			continue
@@ -73,7 +74,8 @@ func (w *deploymentWatch) sendProgress(state *fsm.State) error {
 
 // stagingTransfer describes the nodes that are busy with the data of an environment's operation.
 func stagingTransfer(state *fsm.State, env *fsm.Environment) *pb.DataTransfer {
-	op, m := env.Operation, &pb.DataTransfer{Environment: env.Name}
+	op := env.Operation
+	m := &pb.DataTransfer{Environment: env.Name}
 	if target := state.Deployment(op.TargetID); target != nil {
 		m.Commit = target.Commit
 	}

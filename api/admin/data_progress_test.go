@@ -37,7 +37,8 @@ func TestWatchShowsProgressWithData(t *testing.T) {
 		a.node.Lead(fsm.ReserveData(environment, "digest", "commit of "+environment, []versioncodec.Reference{{Path: "a", SHA256: versioncodec.Digest(nil), Size: 9}})[0])
 		report(environment, 0, fsm.StepTransfer, 4)
 	}
-	plain, next := watch(false), watch(true)
+	plain := watch(false)
+	next := watch(true)
 	if m := next().GetTransfer(); m.GetCommit() != "commit of development" || m.GetNodes()[0].GetDoneBytes() != 4 {
 		t.Errorf("the transfer is %v", m)
 	}

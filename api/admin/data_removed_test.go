@@ -35,7 +35,8 @@ func TestRemovalOfAWholeFile(t *testing.T) {
 	if a.node.Store().State().Version(digest) != nil {
 		t.Error("the content with the file is still there")
 	}
-	nodes["n1"].AppliedIndex, nodes["n2"].AppliedIndex = removed.GetAppliedIndex(), removed.GetAppliedIndex()
+	nodes["n1"].AppliedIndex = removed.GetAppliedIndex()
+	nodes["n2"].AppliedIndex = removed.GetAppliedIndex()
 	nodes["n2"].RemovedData = []string{"the log"}
 	list, err := service.ListDataFiles(t.Context(), &pb.ListDataFilesRequest{})
 	if err != nil {

@@ -25,7 +25,9 @@ func (a *api) commitData(t *testing.T, environment, word string, names ...string
 	var hashes []string
 	for _, name := range names {
 		r := dataReference(name)
-		listed, references, hashes = append(listed, r.File()), append(references, r), append(hashes, r.SHA256)
+		listed = append(listed, r.File())
+		references = append(references, r)
+		hashes = append(hashes, r.SHA256)
 	}
 	encoded := must(versioncodec.Encode(listed))(t)
 	digest := versioncodec.Digest(encoded)
@@ -48,7 +50,8 @@ func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
 	a.deploy(a.commitData(t, "development", "the third", "roads"))
 	client := pb.NewDataServiceClient(a.conn)
 	list := func() (*pb.ListDataFilesResponse, map[string]*pb.DataFile) {
-		response, byPath := must(client.ListDataFiles(t.Context(), &pb.ListDataFilesRequest{}))(t), map[string]*pb.DataFile{}
+		response := must(client.ListDataFiles(t.Context(), &pb.ListDataFilesRequest{}))(t)
+		byPath := map[string]*pb.DataFile{}
 		for _, f := range response.GetFiles() {
 			byPath[f.GetPath()] = f
 		}

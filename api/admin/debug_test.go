@@ -63,7 +63,8 @@ func TestCollectDebug(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	content, problems := map[string]string{}, map[string]string{}
+	content := map[string]string{}
+	problems := map[string]string{}
 	for _, part := range parts {
 		if part.GetNodeId() != "n1" || len(part.GetData()) > debugPart {
 			t.Errorf("a part of %s has %d bytes", part.GetNodeId(), len(part.GetData()))
@@ -89,7 +90,8 @@ func TestCollectDebug(t *testing.T) {
 func TestCollectDebugRefuses(t *testing.T) {
 	_, err := collected(t, serve(t), false)
 	wantCode(t, err, codes.FailedPrecondition, "NO_DEBUG")
-	entered, release := make(chan struct{}), make(chan struct{})
+	entered := make(chan struct{})
+	release := make(chan struct{})
 	a := serve(t, func(c *Config) {
 		c.Debug = func(context.Context, bool) iter.Seq[support.File] {
 			return func(yield func(support.File) bool) {

@@ -196,7 +196,9 @@ func TestActorOfAChange(t *testing.T) {
 func TestBadInput(t *testing.T) {
 	a := serve(t)
 	long := strings.Repeat("x", 5000)
-	d, e, c := a.deployments, a.environments, a.clusters
+	d := a.deployments
+	e := a.environments
+	c := a.clusters
 	tests := []struct {
 		name   string
 		call   func() error

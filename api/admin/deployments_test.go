@@ -32,7 +32,8 @@ func TestListDeploymentsPagesTheNewestFirst(t *testing.T) {
 	}
 	slices.Reverse(want)
 	var got []string
-	token, pages := "", 0
+	token := ""
+	pages := 0
 	for {
 		page, err := a.deployments.ListDeployments(t.Context(), &pb.ListDeploymentsRequest{PageSize: 3, PageToken: token})
 		if err != nil {
@@ -41,7 +42,8 @@ func TestListDeploymentsPagesTheNewestFirst(t *testing.T) {
 		if page.GetAppliedIndex() != a.node.Store().State().Index() {
 			t.Errorf("applied index %d", page.GetAppliedIndex())
 		}
-		got, pages = append(got, ids(page.GetDeployments())...), pages+1
+		got = append(got, ids(page.GetDeployments())...)
+		pages = pages + 1
 		token = page.GetNextPageToken()
 		if token == "" {
 			break

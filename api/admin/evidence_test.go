@@ -74,7 +74,8 @@ func TestGateShowsItsEvidence(t *testing.T) {
 	a.node.Gate("main", time.Hour)
 	id := a.node.Push("new")
 	d := a.state().Deployment(id)
-	d.State, d.AskedAgain = fsm.AwaitingApproval, "the plan changed"
+	d.State = fsm.AwaitingApproval
+	d.AskedAgain = "the plan changed"
 	d.Evidence = &fsm.Evidence{Tried: []string{"a"}, Untried: []string{"b"}, Rejected: []string{"c"}, Replaced: []fsm.Replacement{{Name: "d", By: "c1"}, {Name: "e", By: "c1"}, {Name: "f"}, {Name: "g", By: "c2"}}}
 	m := deploymentMessage(a.state(), d)
 	prototest.Has(t, m, `plan_id: %q asked_again: "the plan changed" gate { environment: "development" tried: "a" untried: "b" rejected: "c" replaced: ["d", "e", "f", "g"] replaced_by: ["c1", "c2"] }`, d.PlanID())

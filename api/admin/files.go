@@ -64,8 +64,10 @@ func compare(response *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deplo
 	} else if d.PreviousCommit != "" {
 		return nil
 	}
-	old, now := before.Parse(d.Environment).Model, next.Parse(d.Environment).Model
-	oldFiles, nowFiles := filesOf(before), filesOf(next)
+	old := before.Parse(d.Environment).Model
+	now := next.Parse(d.Environment).Model
+	oldFiles := filesOf(before)
+	nowFiles := filesOf(next)
 	response.Files = fileDifferences(oldFiles, nowFiles, withheldFiles(old, oldFiles), withheldFiles(now, nowFiles))
 	for _, v := range plans.Values(plan, old, now) {
 		name := v.Field

@@ -201,7 +201,9 @@ func TestCompareTwoEnvironments(t *testing.T) {
 	if got := response.GetPlan().GetModified()[0].GetData().GetReason(); got != "Roads to All roads" {
 		t.Errorf("the features change from %q", got)
 	}
-	if from, to := response.GetPlan().GetFromCommit(), response.GetPlan().GetToCommit(); from != sha || to != sha {
+	from := response.GetPlan().GetFromCommit()
+	to := response.GetPlan().GetToCommit()
+	if from != sha || to != sha {
 		t.Errorf("from %s to %s", from, to)
 	}
 	a.node.Advance(time.Second)
@@ -210,7 +212,8 @@ func TestCompareTwoEnvironments(t *testing.T) {
 }
 
 func TestFilesThatAreNotShownLineByLine(t *testing.T) {
-	large, binary := bytes.Repeat([]byte("a"), maxComparedBytes+1), []byte{0xff}
+	large := bytes.Repeat([]byte("a"), maxComparedBytes+1)
+	binary := []byte{0xff}
 	for _, pair := range [][2][]byte{{large, nil}, {nil, large}, {binary, nil}, {nil, binary}} {
 		prototest.Equal(t, fileDifference("a.txt", pair[0], pair[1], false), `path: "a.txt" truncated: true difference: "%d bytes before, %d bytes after"`, len(pair[0]), len(pair[1]))
 	}

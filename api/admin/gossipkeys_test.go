@@ -31,7 +31,8 @@ func (k twoKeyrings) Change(ctx context.Context, _ string, _ []byte, _ string) (
 func serveKeyrings(t *testing.T, failure error) *api {
 	t.Helper()
 	return serve(t, func(c *Config) {
-		c.GossipKeys, c.GossipFingerprint = twoKeyrings{failure}, func(key []byte) string { return fmt.Sprint(len(key), " bytes") }
+		c.GossipKeys = twoKeyrings{failure}
+		c.GossipFingerprint = func(key []byte) string { return fmt.Sprint(len(key), " bytes") }
 	})
 }
 
@@ -41,14 +42,20 @@ type noMembers struct{ twoKeyrings }
 func (noMembers) List(context.Context) []NodeKeys { return nil }
 
 func TestNodeThatKnowsNoMembersListsNoKeys(t *testing.T) {
-	a := serve(t, func(c *Config) { c.GossipKeys, c.GossipFingerprint = noMembers{}, func([]byte) string { return "" } })
+	a := serve(t, func(c *Config) {
+		c.GossipKeys = noMembers{}
+		c.GossipFingerprint = func([]byte) string { return "" }
+	})
 	if got, err := a.clusters.ListGossipKeys(t.Context(), &pb.ListGossipKeysRequest{}); status.Code(err) != codes.Unavailable {
 		t.Errorf("got %v, %v; want an error after which a client calls another node", got, err)
 	}
 }
 
 func TestWhichKeysAChangeTakes(t *testing.T) {
-	const install, use = pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL, pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE
+	const (
+		install = pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL
+		use     = pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE
+	)
 	const nodes = `nodes { node_id: "n1" primary: "k1" } nodes { node_id: "n2" primary: "k2" }`
 	a := serveKeyrings(t, nil)
 	prototest.Equal(t, must(a.clusters.ListGossipKeys(t.Context(), &pb.ListGossipKeysRequest{}))(t), nodes)

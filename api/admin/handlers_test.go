@@ -56,7 +56,8 @@ func (s *oneRequest) RecvMsg(to any) error {
 
 // A method checks the role itself, too: the server only knows whether the caller has it in some environment.
 func TestMethodsCheckTheRoleThemselves(t *testing.T) {
-	a, all := serve(t), handlers{}
+	a := serve(t)
+	all := handlers{}
 	a.server.core.register(all)
 	a.node.Notify(&pb.NotificationValue{Name: "x", Type: "webhook"})
 	elsewhere := withIdentity(t.Context(), Identity{Name: "eve", Authentication: "token", Roles: map[string]Role{"development": Admin}})
@@ -70,7 +71,8 @@ func TestMethodsCheckTheRoleThemselves(t *testing.T) {
 
 // No text of a request may be too long for the log.
 func TestMethodsCheckEveryText(t *testing.T) {
-	a, all := serve(t), handlers{}
+	a := serve(t)
+	all := handlers{}
 	a.server.core.register(all)
 	a.node.Notify(&pb.NotificationValue{Name: "x", Type: "webhook"})
 	root := withIdentity(t.Context(), Identity{Name: "root", Authentication: authenticationNone, Roles: map[string]Role{AllEnvironments: Admin}})
@@ -94,7 +96,8 @@ func TestMethodsCheckEveryText(t *testing.T) {
 
 // Whoever misspells an environment is told so, also where a change or a stream of changes was requested.
 func TestMethodsOfUnknownEnvironments(t *testing.T) {
-	a, all := serve(t), handlers{}
+	a := serve(t)
+	all := handlers{}
 	a.server.core.register(all)
 	root := withIdentity(t.Context(), Identity{Name: "root", Authentication: authenticationNone, Roles: map[string]Role{AllEnvironments: Admin}})
 	for method, request := range map[string]proto.Message{

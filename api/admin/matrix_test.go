@@ -136,7 +136,8 @@ func (w *whoever) Identify(context.Context) (Identity, error) {
 func (w *whoever) become(i Identity, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.identity, w.err = i, err
+	w.identity = i
+	w.err = err
 }
 
 // callMethod makes one call and returns its code. It ends a stream after the first message.

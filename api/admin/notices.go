@@ -178,7 +178,8 @@ func (v serverView) ownFile() (keys []string, known bool) {
 
 // followed reports whether the node's file is the one that was followed or overruled last.
 func (v serverView) followed() bool {
-	settings, recorded := v.state.Settings(), v.node.SettingsDigest
+	settings := v.state.Settings()
+	recorded := v.node.SettingsDigest
 	return settings == nil || settings.FileDigest == "" || recorded == "" || recorded == settings.FileDigest
 }
 

@@ -21,12 +21,18 @@ func TestNoticesOfANode(t *testing.T) {
 		"well":                {func(*serverView, *fsm.Served) {}, ""},
 		"well, and hidden":    {func(v *serverView, _ *fsm.Served) { v.hidden = map[string]bool{"development": true} }, ""},
 		"another node halted": {func(v *serverView, _ *fsm.Served) { v.status.Halted = errUnheardOf }, ""},
-		"halted":              {func(v *serverView, _ *fsm.Served) { v.status.Halted, v.status.NodeID = errUnheardOf, "n2" }, "halted, it applies nothing any more"},
-		"nothing served":      {func(_ *serverView, s *fsm.Served) { s.Digest = "" }, "serves nothing of development yet"},
-		"an earlier epoch":    {func(_ *serverView, s *fsm.Served) { s.Epoch = 0 }, "serves activation 2 of development, the newest is 2"},
-		"an earlier version":  {func(_ *serverView, s *fsm.Served) { s.Index = 1 }, "serves activation 1 of development, the newest is 2"},
-		"ill":                 {func(_ *serverView, s *fsm.Served) { s.Healthy = false }, "development: the table is gone"},
-		"ill, and hidden": {func(v *serverView, s *fsm.Served) { s.Healthy, v.hidden = false, map[string]bool{"development": true} },
+		"halted": {func(v *serverView, _ *fsm.Served) {
+			v.status.Halted = errUnheardOf
+			v.status.NodeID = "n2"
+		}, "halted, it applies nothing any more"},
+		"nothing served":     {func(_ *serverView, s *fsm.Served) { s.Digest = "" }, "serves nothing of development yet"},
+		"an earlier epoch":   {func(_ *serverView, s *fsm.Served) { s.Epoch = 0 }, "serves activation 2 of development, the newest is 2"},
+		"an earlier version": {func(_ *serverView, s *fsm.Served) { s.Index = 1 }, "serves activation 1 of development, the newest is 2"},
+		"ill":                {func(_ *serverView, s *fsm.Served) { s.Healthy = false }, "development: the table is gone"},
+		"ill, and hidden": {func(v *serverView, s *fsm.Served) {
+			s.Healthy = false
+			v.hidden = map[string]bool{"development": true}
+		},
 			"development: people with a role there see what is wrong"},
 		"a slow disk": {func(v *serverView, _ *fsm.Served) { v.response = &pb.GetNodeStatusResponse{FsyncMs: 120} }, ""},
 		"a hung disk": {func(v *serverView, _ *fsm.Served) {
@@ -34,7 +40,9 @@ func TestNoticesOfANode(t *testing.T) {
 			v.node.Available = false
 		}, "has taken 20s: its disk hangs"},
 		"lost": {func(v *serverView, _ *fsm.Served) {
-			v.queried, v.node.Available, v.status.HasQuorum = true, false, true
+			v.queried = true
+			v.node.Available = false
+			v.status.HasQuorum = true
 		}, "if it never comes back: honua cluster remove n2"},
 	} {
 		node := &fsm.Node{ID: "n2", Available: true, Serves: []fsm.Served{{Environment: "development", Epoch: 1, Index: 2, Digest: active.Digest, Healthy: true, Message: "the table is gone"}}}

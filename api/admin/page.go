@@ -74,7 +74,8 @@ func page[R any, M proto.Message](items iter.Seq[R], size int, convert func(R) M
 		if bytes > maxPageBytes && len(page) > 0 {
 			return page, last, true
 		}
-		page, last = append(page, m), item
+		page = append(page, m)
+		last = item
 	}
 	return page, last, false
 }

@@ -12,9 +12,11 @@ import (
 
 func TestWhichDeploymentIsPlanned(t *testing.T) {
 	a := serve(t)
-	first, second := a.node.Deploy("first"), a.node.Deploy("second")
+	first := a.node.Deploy("first")
+	second := a.node.Deploy("second")
 	env := a.node.Environment("development")
-	active, digest := *env, a.state().Deployment(first).Digest
+	active := *env
+	digest := a.state().Deployment(first).Digest
 	for name, test := range map[string]struct {
 		change func()
 		want   string
@@ -27,7 +29,8 @@ func TestWhichDeploymentIsPlanned(t *testing.T) {
 		"a rollback is applied":             {func() { env.Operation = &fsm.Operation{DeploymentID: second, TargetID: first} }, first},
 	} {
 		*env = active
-		env.LatestCommit, env.LatestDigest = admintest.Commit("first"), digest
+		env.LatestCommit = admintest.Commit("first")
+		env.LatestDigest = digest
 		test.change()
 		if d := must(planned(a.state(), "", "development"))(t); cmp.Or(d, &fsm.Deployment{}).ID != test.want {
 			t.Errorf("%s: %+v", name, d)

@@ -93,7 +93,8 @@ func redactJSON(name string, text []byte) []byte {
 }
 
 func redactJSONValue(v *hujson.Value, secret bool) {
-	v.BeforeExtra, v.AfterExtra = redactLines(v.BeforeExtra), redactLines(v.AfterExtra)
+	v.BeforeExtra = redactLines(v.BeforeExtra)
+	v.AfterExtra = redactLines(v.AfterExtra)
 	switch value := v.Value.(type) {
 	case *hujson.Object:
 		value.AfterExtra = redactLines(value.AfterExtra)
@@ -136,7 +137,8 @@ func redactYAML(text []byte) []byte {
 func redactYAMLNode(n *yaml.Node, secret bool) (changed bool) {
 	for _, comment := range []*string{&n.HeadComment, &n.LineComment, &n.FootComment} {
 		shown := string(redactLines([]byte(*comment)))
-		changed, *comment = changed || shown != *comment, shown
+		changed = changed || shown != *comment
+		*comment = shown
 	}
 	if n.Kind == yaml.AliasNode && n.Alias.Kind == yaml.ScalarNode {
 		n = n.Alias

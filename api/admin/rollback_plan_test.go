@@ -28,7 +28,8 @@ func TestPlanOfARollback(t *testing.T) {
 		ids[2]: {ids[2], "roads", ids[2] + " was rolled back itself: "},
 	} {
 		response := a.plan(t, &pb.PlanDeploymentRequest{Environment: "development", Id: to, Rollback: true})
-		plan, warnings := response.GetPlan(), strings.Join(response.GetPlan().GetWarnings(), "\n")
+		plan := response.GetPlan()
+		warnings := strings.Join(response.GetPlan().GetWarnings(), "\n")
 		if !response.GetRollback() || response.GetDeployment().GetId() != want.target || response.GetAppliedIndex() != a.node.Store().State().Index() ||
 			len(plan.GetModified()) != 1 || plan.GetModified()[0].GetId() != want.layer || !slices.Equal(plan.GetModified()[0].GetFields(), []string{"title"}) ||
 			!strings.HasPrefix(warnings, want.warning) {

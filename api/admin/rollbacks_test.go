@@ -13,7 +13,8 @@ import (
 func TestRollbackUndoesOnlyTheExpectedDeployment(t *testing.T) {
 	a := serve(t)
 	a.node.Deploy("first")
-	good, bad := a.node.Deploy("good"), a.node.Deploy("bad")
+	good := a.node.Deploy("good")
+	bad := a.node.Deploy("bad")
 	undo := func(id string) (*pb.RollbackDeploymentResponse, error) {
 		return a.deployments.RollbackDeployment(t.Context(), &pb.RollbackDeploymentRequest{
 			RequestId: id, Environment: "development", ExpectedActiveId: bad, Reason: "incident",
@@ -34,7 +35,8 @@ func TestRollbackUndoesOnlyTheExpectedDeployment(t *testing.T) {
 
 func TestGetRollbackFindsAnOutcomeAfterLaterOnes(t *testing.T) {
 	a := serve(t)
-	good, bad := a.node.Deploy("good"), a.node.Deploy("bad")
+	good := a.node.Deploy("good")
+	bad := a.node.Deploy("bad")
 	get := func(id uint64) (*pb.GetRollbackResponse, error) {
 		return pb.NewRollbackServiceClient(a.conn).GetRollback(t.Context(), &pb.GetRollbackRequest{Environment: "development", OperationId: id})
 	}

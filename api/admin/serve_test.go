@@ -44,7 +44,8 @@ func requiredConfig(t *testing.T, node *oneNode) Config {
 
 func serve(t *testing.T, alter ...func(*Config)) *api {
 	t.Helper()
-	node, log := newOneNode(t), &lockedBuffer{}
+	node := newOneNode(t)
+	log := &lockedBuffer{}
 	cfg := requiredConfig(t, node)
 	cfg.Logger = slog.New(slog.NewTextHandler(log, nil))
 	cfg.Now = func() time.Time { return epoch }
@@ -128,7 +129,8 @@ func clientErrorOf(t *testing.T, err error) clientError {
 			if d.GetDomain() != "gitops.honua.io" {
 				t.Errorf("domain %q", d.GetDomain())
 			}
-			found.reason, found.metadata = d.GetReason(), d.GetMetadata()
+			found.reason = d.GetReason()
+			found.metadata = d.GetMetadata()
 		case *errdetails.BadRequest:
 			for _, v := range d.GetFieldViolations() {
 				found.fields = append(found.fields, v.GetField())

@@ -32,10 +32,12 @@ func (s *clusters) servers(ctx context.Context, state *fsm.State, status Status)
 	views := make([]serverView, len(status.Servers))
 	for i, member := range status.Servers {
 		v := serverView{member: member, node: state.Node(member.ID), state: state, status: status, differs: compared.differences(member.ID), degraded: degraded[member.ID]}
-		v.queried, v.response = s.Nodes != nil && member.ID != status.NodeID, responses[member.ID]
+		v.queried = s.Nodes != nil && member.ID != status.NodeID
+		v.response = responses[member.ID]
 		v.hidden = hidden
 		v.reports = reports
-		messages[i], views[i] = v.message(), v
+		messages[i] = v.message()
+		views[i] = v
 		if messages[i].GetLeader() { // one line is enough for the whole cluster
 			if line := compared.replicatedTime(state); line != "" {
 				messages[i].Warnings = append(slices.Clone(messages[i].Warnings), line)
@@ -62,7 +64,8 @@ func (s *clusters) inspect(ctx context.Context, status Status) (responses map[st
 	defer cancel()
 	var mu sync.Mutex
 	var calls sync.WaitGroup
-	responses, degraded = make(map[string]*pb.GetNodeStatusResponse, len(status.Servers)), map[string]AsideError{}
+	responses = make(map[string]*pb.GetNodeStatusResponse, len(status.Servers))
+	degraded = map[string]AsideError{}
 	for _, member := range status.Servers {
 		calls.Go(func() {
 			response, err := s.Nodes.NodeStatus(bounded, member.ID)
@@ -113,8 +116,12 @@ func (v serverView) message() *pb.Server {
 		Leader: v.member.ID == v.status.LeaderID,
 	}
 	if n := v.node; n != nil {
-		m.GrpcAddress, m.HttpAddress, m.GossipAddress = n.GRPCAddress, n.HTTPAddress, n.GossipAddress
-		m.Version, m.Incarnation, m.Format = n.Version, n.Incarnation, n.Format
+		m.GrpcAddress = n.GRPCAddress
+		m.HttpAddress = n.HTTPAddress
+		m.GossipAddress = n.GossipAddress
+		m.Version = n.Version
+		m.Incarnation = n.Incarnation
+		m.Format = n.Format
 		for _, served := range n.Serves {
 			if e := v.state.Environment(served.Environment); e == nil || !e.Removed {
 				m.Serves = append(m.Serves, servedBy(v.state, n, served.Environment))
@@ -122,19 +129,26 @@ func (v serverView) message() *pb.Server {
 		}
 	}
 	if a := v.response; a != nil {
-		m.AppliedIndex, m.StateHash = a.GetAppliedIndex(), hex.EncodeToString(a.GetStateHash())
-		m.Version, m.Incarnation, m.Format = a.GetVersion(), a.GetIncarnation(), a.GetFormat()
+		m.AppliedIndex = a.GetAppliedIndex()
+		m.StateHash = hex.EncodeToString(a.GetStateHash())
+		m.Version = a.GetVersion()
+		m.Incarnation = a.GetIncarnation()
+		m.Format = a.GetFormat()
 	}
 	if v.member.ID == v.status.NodeID {
-		m.AppliedIndex, m.StateHash = v.state.Index(), hash(v.state.Hash())
+		m.AppliedIndex = v.state.Index()
+		m.StateHash = hash(v.state.Hash())
 	}
-	m.Backup, m.StartedMs, m.Warnings = v.response.GetBackup(), v.response.GetStartedMs(), v.response.GetWarnings()
+	m.Backup = v.response.GetBackup()
+	m.StartedMs = v.response.GetStartedMs()
+	m.Warnings = v.response.GetWarnings()
 	if v.learning() {
 		m.Warnings = append(slices.Clone(m.Warnings), "began with an empty data directory and has no vote until it has kept up for ten seconds: stop no other node before; "+
 			"a container needs a volume to keep its data")
 	}
 	m.WithdrawalUnconfirmed = v.response.GetWithdrawalIndex() < v.state.Meta().LastWithdrawal
-	m.Notices, m.OverruledKeys = v.notices(), v.overruled()
+	m.Notices = v.notices()
+	m.OverruledKeys = v.overruled()
 	m.Healthy = len(m.Notices) == 0
 	m.Condition = string(v.condition())
 	return m

@@ -66,7 +66,8 @@ func TestDifferingSettings(t *testing.T) {
 
 // No field of the settings is left out of the comparison.
 func TestDifferingSettingsLookAtEveryField(t *testing.T) {
-	n, whole := admintest.New(t), func() *pb.SettingsValue {
+	n := admintest.New(t)
+	whole := func() *pb.SettingsValue {
 		v := fileValue()
 		v.Notifications = []*pb.NotificationValue{{Name: "chat", Type: "teams", Url: "${HOOK}"}}
 		return v

@@ -105,7 +105,8 @@ func restoreRestrictions(state, saved *fsm.State) (all []*pb.RestrictionsValue) 
 			added.Entries = []string{model.PrivateEnvironment}
 		}
 		if len(added.GetEntries()) > 0 {
-			all, size = append(all, added), size+proto.Size(added)
+			all = append(all, added)
+			size = size + proto.Size(added)
 		}
 	}
 	return all
@@ -113,7 +114,8 @@ func restoreRestrictions(state, saved *fsm.State) (all []*pb.RestrictionsValue) 
 
 // readBackup checks a whole backup, and stores its data files on this node.
 func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Lease) (*fsm.State, error) {
-	sum, in := sha256.New(), &io.LimitedReader{R: file, N: int64(h.GetSize())}
+	sum := sha256.New()
+	in := &io.LimitedReader{R: file, N: int64(h.GetSize())}
 	saved, err := fsm.ReadBackup(io.TeeReader(in, sum), func(hash string, size int64, content io.Reader) error {
 		if lease.Has(hash) {
 			return nil
@@ -158,7 +160,9 @@ func (s *clusters) replicate(ctx context.Context, digest string, files []version
 		}
 	}
 	for {
-		changed, state, voters := s.Store.Changed(), s.Store.State(), s.voterIDs()
+		changed := s.Store.Changed()
+		state := s.Store.State()
+		voters := s.voterIDs()
 		if r := state.Reservation(""); !r.Granted() || r.Digest != digest {
 			return nil, &problem{failure: Aborted, reason: "backup_incomplete",
 				message: "the data files of the backup are no longer reserved: the leader changed meanwhile, or another upload began; begin again"}

@@ -104,7 +104,10 @@ func TestFilesOfAForeignBackupAreSpreadOnlyByForce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := serve(t, func(c *Config) { c.Data, c.Proposer = ownDisk{blobs: blobs}, noReservations{c.Proposer} })
+	a := serve(t, func(c *Config) {
+		c.Data = ownDisk{blobs: blobs}
+		c.Proposer = noReservations{c.Proposer}
+	})
 	file := foreignBackup(t, "roads")
 	restore := func(force bool) error {
 		stream, err := a.clusters.RestoreSnapshot(t.Context())

@@ -12,11 +12,13 @@ import (
 )
 
 func TestFilesWithFeaturesAreNotShown(t *testing.T) {
-	a, all := serve(t), files("Roads", "a.geojson")
+	a := serve(t)
+	all := files("Roads", "a.geojson")
 	for _, name := range []string{"common/data/a.txt", "development/data/a.txt", "common/layers/staff.yaml", "development/a.csv"} {
 		all["environments/"+name] = "withheld"
 	}
-	all["environments/development/a.json"], all["environments/development/README.md"] = `{"type":"Feature","id":"withheld"}`, "shown"
+	all["environments/development/a.json"] = `{"type":"Feature","id":"withheld"}`
+	all["environments/development/README.md"] = "shown"
 	all["environments/development/esri.json"] = `{"features":[{"attributes":{"owner":"withheld"}}]}`
 	response := a.plan(t, &pb.PlanDeploymentRequest{Id: a.commit(t, strings.Repeat("01", 20), all), IncludeFiles: true}).String()
 	if strings.Contains(response, "withheld") || !strings.Contains(response, "shown") {
@@ -74,14 +76,16 @@ func TestReasonsOfAnotherEnvironmentAreHidden(t *testing.T) {
 		g.Gate("main", 2*time.Hour)
 		g.Push("new")
 		test.change(g)
-		c, state := &core{Config: Config{Store: g.Store()}.withDefaults()}, g.Store().State()
+		c := &core{Config: Config{Store: g.Store()}.withDefaults()}
+		state := g.Store().State()
 		d := state.Deployment(g.waiting("production"))
 		m := &pb.Deployment{Id: d.ID}
 		addWaiting(m, state, d)
 		addDecision(m, state, d)
 		for _, role := range []Role{NoRole, Viewer} {
 			caller := Identity{Roles: map[string]Role{"production": Viewer, "development": role}}
-			service, ctx := &clusters{core: c}, withIdentity(t.Context(), caller)
+			service := &clusters{core: c}
+			ctx := withIdentity(t.Context(), caller)
 			servers, members := service.servers(ctx, state, Status{Servers: []RaftServer{{ID: "n1"}}})
 			entries := service.attention(ctx, state, &pb.GetStatusResponse{Servers: servers}, members)
 			shown := fmt.Sprint(c.withoutOtherEnvironments(caller, m), c.withoutOtherEnvironments(caller, servers[0]), entries)

@@ -121,7 +121,8 @@ func TestClosedGates(t *testing.T) {
 // What keeps an environment from serving a commit is the first deployment that waits for somebody.
 func TestBlockerOfAnEnvironment(t *testing.T) {
 	n := admintest.New(t)
-	approval, window := n.Create("production", "new"), n.Create("development", "new")
+	approval := n.Create("production", "new")
+	window := n.Create("development", "new")
 	for _, test := range []struct {
 		name    string
 		waiting []string
@@ -136,7 +137,8 @@ func TestBlockerOfAnEnvironment(t *testing.T) {
 	} {
 		state := n.Store().State()
 		env := *state.Environment("development")
-		env.Waiting, env.Operation = test.waiting, test.op
+		env.Waiting = test.waiting
+		env.Operation = test.op
 		if got, blocked := blockerOf(state, &env); !strings.HasPrefix(got, test.want) || (test.want == "" && got != "") || blocked {
 			t.Errorf("%s: %q, %t", test.name, got, blocked)
 		}

@@ -42,7 +42,8 @@ func TestCachedReaderEndsWhenItsTokenExpires(t *testing.T) {
 func TestUserInfoIsCachedByToken(t *testing.T) {
 	var calls atomic.Int64
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		token, call := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "), calls.Add(1)
+		token := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+		call := calls.Add(1)
 		if token == "refused" {
 			w.WriteHeader(http.StatusForbidden)
 		}

@@ -88,7 +88,8 @@ func TestLastMomentOfCredentials(t *testing.T) {
 
 // Tokens of an OpenID Connect provider are accepted up to the limits of their contents.
 func TestMostOfAnOIDCToken(t *testing.T) {
-	p, now := newProvider(t), moment
+	p := newProvider(t)
+	now := moment
 	key := p.newKey("k1", "ES256")
 	p.publish(key)
 	o := p.verifier(&now, nil)
@@ -103,8 +104,10 @@ func TestMostOfAnOIDCToken(t *testing.T) {
 // The issuer is asked again exactly after the pause, and a key that it has revoked is accepted exactly until the
 // stored keys are too old.
 func TestWhenTheIssuerIsAskedAgain(t *testing.T) {
-	p, now := newProvider(t), moment
-	old, fresh := p.newKey("old", "ES256"), p.newKey("fresh", "ES256")
+	p := newProvider(t)
+	now := moment
+	old := p.newKey("old", "ES256")
+	fresh := p.newKey("fresh", "ES256")
 	p.publish(old)
 	o := p.verifier(&now, nil)
 	accepted := func(what string, want bool, at time.Time, token string) {
@@ -114,7 +117,8 @@ func TestWhenTheIssuerIsAskedAgain(t *testing.T) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	byOld, byFresh := p.sign(old, p.claims(nil)), p.sign(fresh, p.claims(nil))
+	byOld := p.sign(old, p.claims(nil))
+	byFresh := p.sign(fresh, p.claims(nil))
 	accepted("the first key", true, moment, byOld)
 	p.publish(fresh)
 	accepted("the next key, within the pause", false, moment.Add(issuerPause-time.Millisecond), byFresh)

@@ -50,7 +50,9 @@ func (a *Authenticator) Identify(ctx context.Context) (admin.Identity, error) {
 		}
 	}
 	if state != nil && a.config.Node != nil && a.config.Node(*state) {
-		identity.Name, identity.Authentication, identity.Node = byNode, byNode, true
+		identity.Name = byNode
+		identity.Authentication = byNode
+		identity.Node = true
 		return identity, nil
 	}
 	token, err := bearer(ctx)
@@ -96,7 +98,8 @@ func parseBearer(values []string) (string, error) {
 
 func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Identity) error {
 	if a.isAdminToken(token) {
-		to.Name, to.Authentication = AdminTokenIdentity, ByToken
+		to.Name = AdminTokenIdentity
+		to.Authentication = ByToken
 		to.Roles = Grants{admin.AllEnvironments: admin.Admin}
 		return nil
 	}
@@ -119,7 +122,9 @@ func (a *Authenticator) byToken(ctx context.Context, token string, to *admin.Ide
 	if err != nil {
 		return err
 	}
-	to.Name, to.Authentication, to.Groups = claims.Identity, ByOIDC, a.configured(claims.Groups)
+	to.Name = claims.Identity
+	to.Authentication = ByOIDC
+	to.Groups = a.configured(claims.Groups)
 	to.Roles = a.grouped(claims.Identity, claims.Groups)
 	if len(to.Groups) == 0 {
 		to.UnmatchedGroups = claims.Groups[:min(len(claims.Groups), maxUnmatchedGroups)]
@@ -156,7 +161,8 @@ func (a *Authenticator) isAdminToken(token string) bool {
 		a.config.Logger.Error("Auth.AdminToken cannot be read; it is not accepted", "error", err)
 		return false
 	}
-	given, want := sha256.Sum256([]byte(token)), sha256.Sum256([]byte(known))
+	given := sha256.Sum256([]byte(token))
+	want := sha256.Sum256([]byte(known))
 	return known != "" && subtle.ConstantTimeCompare(given[:], want[:]) == 1
 }
 
@@ -197,7 +203,10 @@ func (a *Authenticator) bear(token *fsm.Token, to *admin.Identity) error {
 	if !a.config.Now().Before(expires) {
 		return fmt.Errorf("%w: token %s was valid until %s", errExpiredToken, token.ID, expires.UTC().Format(time.RFC3339))
 	}
-	to.Name, to.Authentication, to.TokenID, to.Roles = token.Identity, ByToken, token.ID, tokenGrants(token)
+	to.Name = token.Identity
+	to.Authentication = ByToken
+	to.TokenID = token.ID
+	to.Roles = tokenGrants(token)
 	return nil
 }
 

@@ -179,7 +179,8 @@ func TestIdentify(t *testing.T) {
 // state.
 func TestTokenMadeElsewhereJustNow(t *testing.T) {
 	r := newRig(t)
-	behind, asked := fsm.NewStore(fsm.New()), 0
+	behind := fsm.NewStore(fsm.New())
+	asked := 0
 	var unreachable error
 	a, err := New(Config{
 		Tokens: behind, Cluster: "gis", Now: func() time.Time { return r.now },
@@ -283,7 +284,8 @@ func TestConfigNamesWhatIsMissing(t *testing.T) {
 
 func TestOnlyConfiguredWaysIdentify(t *testing.T) {
 	r := newRig(t)
-	r.config.OIDC, r.config.AdminToken = nil, nil
+	r.config.OIDC = nil
+	r.config.AdminToken = nil
 	if _, err := r.Identify(shown("a.b.c", nil)); !errors.Is(err, errUnknownToken) {
 		t.Errorf("a JWT without an issuer: %v", err)
 	}

@@ -89,7 +89,8 @@ func (k *keySet) find(ctx context.Context, id string) []jose.JSONWebKey {
 			k.log.WarnContext(ctx, "the OIDC issuer's keys cannot be fetched", "url", cmp.Or(k.file, k.url), "error", err)
 			return found
 		}
-		k.keys, k.fetched = keys, now
+		k.keys = keys
+		k.fetched = now
 		found = k.named(id)
 	}
 	return found

@@ -223,7 +223,8 @@ func (o *OIDC) ready(ctx context.Context) (*keySet, error) {
 		o.config.Logger.WarnContext(ctx, "the OIDC issuer does not say where its keys are: no token of it is accepted", "issuer", o.config.Issuer, "error", err)
 		return nil, fmt.Errorf("%w: %w", unreachable, err)
 	}
-	o.endpoint, o.about = provider.Endpoint(), document
+	o.endpoint = provider.Endpoint()
+	o.about = document
 	o.keys = &keySet{url: document.Keys, client: o.client, algorithms: o.algorithms(), now: o.config.Now, log: o.config.Logger}
 	return o.keys, nil
 }

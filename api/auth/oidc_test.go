@@ -170,7 +170,8 @@ func (p *provider) verifier(now *time.Time, alter func(*OIDCConfig)) *OIDC {
 
 func TestOIDCChecks(t *testing.T) {
 	p := newProvider(t)
-	key, elliptic := p.newKey("k1", "RS256"), p.newKey("k2", "ES256")
+	key := p.newKey("k1", "RS256")
+	elliptic := p.newKey("k2", "ES256")
 	p.publish(key, elliptic)
 	stranger := p.newKey("k1", "RS256")
 	secret := jose.JSONWebKey{Key: []byte("0123456789abcdef0123456789abcdef"), KeyID: "k1", Algorithm: "HS256"}
@@ -237,8 +238,10 @@ func TestOIDCChecks(t *testing.T) {
 
 // A new key of the issuer is accepted. A key that the issuer has revoked is accepted only for a short time.
 func TestOIDCKeysRotate(t *testing.T) {
-	p, now := newProvider(t), moment
-	old, fresh := p.newKey("old", "RS256"), p.newKey("fresh", "RS256")
+	p := newProvider(t)
+	now := moment
+	old := p.newKey("old", "RS256")
+	fresh := p.newKey("fresh", "RS256")
 	p.publish(old)
 	o := p.verifier(&now, nil)
 	verify := func(key jose.JSONWebKey) error {
@@ -265,8 +268,10 @@ func TestOIDCKeysRotate(t *testing.T) {
 
 // Tokens with invented key ids do not make this node ask the issuer each time.
 func TestOIDCIsNotAskedAtWill(t *testing.T) {
-	p, now := newProvider(t), moment
-	key, invented := p.newKey("k1", "RS256"), p.newKey("invented", "RS256")
+	p := newProvider(t)
+	now := moment
+	key := p.newKey("k1", "RS256")
+	invented := p.newKey("invented", "RS256")
 	p.publish(key)
 	o := p.verifier(&now, nil)
 	for range 50 {
@@ -284,7 +289,8 @@ func TestOIDCIsNotAskedAtWill(t *testing.T) {
 
 // While the issuer is down, tokens are accepted only if its keys are already known.
 func TestOIDCWithoutIssuer(t *testing.T) {
-	p, now := newProvider(t), moment
+	p := newProvider(t)
+	now := moment
 	key := p.newKey("k1", "RS256")
 	p.publish(key)
 	p.down = true
@@ -309,7 +315,8 @@ func TestOIDCWithoutIssuer(t *testing.T) {
 
 // A key of an unknown kind does not affect the other keys.
 func TestOIDCForeignKeys(t *testing.T) {
-	p, now := newProvider(t), moment
+	p := newProvider(t)
+	now := moment
 	key := p.newKey("k1", "RS256")
 	p.publish(key)
 	p.foreign = []string{
@@ -324,7 +331,9 @@ func TestOIDCForeignKeys(t *testing.T) {
 // The error for a refused token says which check failed.
 func TestOIDCReasons(t *testing.T) {
 	p := newProvider(t)
-	key, forged, unknown := p.newKey("k1", "RS256"), p.newKey("k1", "RS256"), p.newKey("k2", "RS256")
+	key := p.newKey("k1", "RS256")
+	forged := p.newKey("k1", "RS256")
+	unknown := p.newKey("k2", "RS256")
 	p.publish(key)
 	with := func(name string, value any) string {
 		return p.sign(key, p.claims(func(claims map[string]any) { claims[name] = value }))
@@ -343,7 +352,8 @@ func TestOIDCReasons(t *testing.T) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
-	now, log := moment, &bytes.Buffer{}
+	now := moment
+	log := &bytes.Buffer{}
 	o := p.verifier(&now, func(c *OIDCConfig) { c.Logger = slog.New(slog.NewTextHandler(log, nil)) })
 	p.publish()
 	if _, err := o.Verify(t.Context(), p.sign(key, p.claims(nil))); !errors.Is(err, errNoKeys) || !strings.Contains(log.String(), "none of its 0 keys") {
@@ -353,11 +363,14 @@ func TestOIDCReasons(t *testing.T) {
 
 // Tokens with many groups work. If the issuer leaves the groups out because there are too many, the error says so.
 func TestOIDCManyGroups(t *testing.T) {
-	p, now := newProvider(t), moment
+	p := newProvider(t)
+	now := moment
 	key := p.newKey("k1", "RS256")
 	p.publish(key)
 	r := newRig(t)
-	r.config.OIDC, r.config.Groups, r.identities = p.verifier(&now, nil), map[string]Grants{"last": {"production": admin.Approver}}, nil
+	r.config.OIDC = p.verifier(&now, nil)
+	r.config.Groups = map[string]Grants{"last": {"production": admin.Approver}}
+	r.identities = nil
 	groups := []any{7, nil}
 	for i := range 1000 {
 		groups = append(groups, fmt.Sprintf("5f3c1f5e-0000-4000-8000-%012d", i))
@@ -378,7 +391,8 @@ func TestOIDCManyGroups(t *testing.T) {
 	for name, value := range map[string]any{"_claim_names": map[string]string{"groups": "src1"}, "hasgroups": true} {
 		token := p.sign(key, p.claims(func(c map[string]any) {
 			delete(c, "groups")
-			c[name], c["_claim_sources"] = value, map[string]any{"src1": map[string]string{"endpoint": "https://graph.example.org"}}
+			c[name] = value
+			c["_claim_sources"] = map[string]any{"src1": map[string]string{"endpoint": "https://graph.example.org"}}
 		}))
 		if _, err := r.Identify(shown(token, nil)); !errors.Is(err, ErrJWT) || !strings.Contains(err.Error(), "more groups") {
 			t.Errorf("%s: %v", name, err)
@@ -457,7 +471,8 @@ func TestKeysOfAFailingIssuer(t *testing.T) {
 
 // An issuer that does not answer is not asked again at once, however many tokens come.
 func TestUnreachableIssuerIsLeftAlone(t *testing.T) {
-	p, asked := newProvider(t), 0
+	p := newProvider(t)
+	asked := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		asked++
 		http.Error(w, "down", http.StatusServiceUnavailable)
@@ -528,7 +543,8 @@ func TestDocumentsOfAFailingIssuer(t *testing.T) {
 		t.Errorf("%+v", found)
 	}
 	s := o.SignIn("client", func() (string, error) { return "", nil })
-	o.keys, o.about.Revocation = &keySet{}, server.URL
+	o.keys = &keySet{}
+	o.about.Revocation = server.URL
 	if err := s.revoke(t.Context(), "token"); err == nil || !strings.Contains(err.Error(), "502") {
 		t.Errorf("revoking: %v", err)
 	}
@@ -547,7 +563,11 @@ func TestTokenOfTheCommandLineIsForUs(t *testing.T) {
 }
 
 func TestWhatTheUserInfoEndpointMayAnswer(t *testing.T) {
-	const asked, unavailable, refused = "asked", "unavailable", "refused"
+	const (
+		asked       = "asked"
+		unavailable = "unavailable"
+		refused     = "refused"
+	)
 	for name, test := range map[string]struct {
 		access, subject string
 		status          int
@@ -557,7 +577,8 @@ func TestWhatTheUserInfoEndpointMayAnswer(t *testing.T) {
 		"down": {"token", "ada", http.StatusBadGateway, unavailable}, "busy": {"token", "ada", http.StatusTooManyRequests, unavailable},
 		"forbidden": {"token", "ada", http.StatusForbidden, refused},
 	} {
-		calls, now := 0, time.Unix(0, 0)
+		calls := 0
+		now := time.Unix(0, 0)
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			calls++
 			w.WriteHeader(test.status)
@@ -601,7 +622,8 @@ func TestUserInfoIsNotAskedWithoutTLSOrForOmittedGroups(t *testing.T) {
 
 // I38: a node whose own clock is behind accepts no expired token.
 func TestOIDCTokenExpiresByExpiryTime(t *testing.T) {
-	p, own := newProvider(t), moment.AddDate(0, 0, -1)
+	p := newProvider(t)
+	own := moment.AddDate(0, 0, -1)
 	key := p.newKey("k1", "RS256")
 	p.publish(key)
 	for age, valid := range map[time.Duration]bool{0: true, 2 * time.Hour: false} {

@@ -30,7 +30,8 @@ func succeed[T any](value T, err error) func(*testing.T) T {
 
 func authenticatorWith(t *testing.T, c auth.Config) *auth.Authenticator {
 	t.Helper()
-	c.Tokens, c.Cluster = fsm.NewStore(fsm.New()), "gis"
+	c.Tokens = fsm.NewStore(fsm.New())
+	c.Cluster = "gis"
 	return succeed(auth.New(c))(t)
 }
 
@@ -51,7 +52,8 @@ func TestAnOutageOfUserInfoIsNotAMissingRole(t *testing.T) {
 	token := succeed(client.WithBrowser(t.Context(), 0, func(page string) { download(t, page) }))(t).Token
 	now := time.Now()
 	verifier := succeed(auth.NewOIDC(auth.OIDCConfig{Issuer: issuer.URL, CLIClientID: authtest.CLIClientID, Now: func() time.Time { return now }}))(t)
-	groups, own := map[string]auth.Grants{"gis": {"*": admin.Approver}}, map[string]auth.Grants{authtest.Olga: {"*": admin.Viewer}}
+	groups := map[string]auth.Grants{"gis": {"*": admin.Approver}}
+	own := map[string]auth.Grants{authtest.Olga: {"*": admin.Viewer}}
 	identify := func(c auth.Config) (admin.Identity, error) {
 		c.OIDC = verifier
 		return authenticatorWith(t, c).IdentifyReader(t.Context(), token, true)
@@ -94,7 +96,8 @@ func TestASessionThatBeginsDuringAnOutageGetsItsGroupsLater(t *testing.T) {
 
 func TestWorkloadKeysFromAFile(t *testing.T) {
 	const cluster = "kubernetes/serviceaccount" // there is nothing to ask at this issuer
-	file, now := filepath.Join(t.TempDir(), "jwks.json"), time.Now()
+	file := filepath.Join(t.TempDir(), "jwks.json")
+	now := time.Now()
 	config := auth.OIDCConfig{Issuer: cluster, Audience: "honua", Now: func() time.Time { return now }}
 	identify := func(issuer *auth.OIDC, token string) error {
 		workload := auth.Workload{Name: "etl", Issuer: issuer, Claims: map[string]string{"sub": "etl"}}
@@ -121,7 +124,9 @@ func TestWorkloadKeysFromAFile(t *testing.T) {
 	}
 	second := rotate()
 	now = now.Add(5 * time.Minute)
-	if old, rotated := identify(issuer, first), identify(issuer, second); old == nil || rotated != nil {
+	old := identify(issuer, first)
+	rotated := identify(issuer, second)
+	if old == nil || rotated != nil {
 		t.Errorf("after a rotation: the old key: %v, the new key: %v", old, rotated)
 	}
 	if err := os.WriteFile(file, []byte(`{"keys": []}`), 0o600); err != nil {

@@ -77,8 +77,10 @@ func TestCachedReaderEndsWithItsToken(t *testing.T) {
 }
 
 func TestUnavailableIssuerIsNoWrongToken(t *testing.T) {
-	p, now := newProvider(t), moment
-	key, other := p.newKey("one", "ES256"), p.newKey("other", "ES256")
+	p := newProvider(t)
+	now := moment
+	key := p.newKey("one", "ES256")
+	other := p.newKey("other", "ES256")
 	p.publish(key)
 	o := p.verifier(&now, nil)
 	left, cancel := context.WithCancel(t.Context())

@@ -80,14 +80,17 @@ func TestGoogleIsAskedForARefreshToken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	issuer.keys, issuer.about.Issuer = &keySet{}, googleIssuer // as if Google had been asked already
+	// as if Google had been asked already
+	issuer.keys = &keySet{}
+	issuer.about.Issuer = googleIssuer
 	revocation := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the grant of all devices is revoked") }))
 	defer revocation.Close()
 	issuer.about.Revocation = revocation.URL
 	if err := issuer.SignIn("console", func() (string, error) { return "", nil }).revoke(t.Context(), "token"); err != nil {
 		t.Error(err)
 	}
-	issuer.endpoint.AuthURL, issuer.about.Scopes = googleIssuer+"/o/oauth2/v2/auth", []string{"openid", "email", "profile"}
+	issuer.endpoint.AuthURL = googleIssuer + "/o/oauth2/v2/auth"
+	issuer.about.Scopes = []string{"openid", "email", "profile"}
 	address, err := issuer.SignIn("console", func() (string, error) { return "", nil }).Address(t.Context(), redirect, NewProof())
 	if err != nil {
 		t.Fatal(err)
@@ -113,7 +116,8 @@ func TestRefusedCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.keys, o.endpoint = &keySet{}, oauth2.Endpoint{TokenURL: server.URL}
+	o.keys = &keySet{}
+	o.endpoint = oauth2.Endpoint{TokenURL: server.URL}
 	s := o.SignIn("console", func() (string, error) { return "", nil })
 	if _, err := s.Token(t.Context(), "https://honua.example.org/ui/login/callback", "code", Proof{}); err == nil || !strings.Contains(err.Error(), "invalid_grant") {
 		t.Errorf("it says %v", err)

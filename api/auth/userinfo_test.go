@@ -33,7 +33,8 @@ func TestClaimsFromUserInfo(t *testing.T) {
 		"no answer, and no name":  {nil, "email", "refused"},
 		"no answer, but a name":   {nil, "groups", authtest.Olga + " []"},
 	} {
-		o, proof := newOffice(t, authtest.Products()["Dex"]), auth.NewProof()
+		o := newOffice(t, authtest.Products()["Dex"])
+		proof := auth.NewProof()
 		o.issuer.Withhold(test.info, strings.Fields(test.withheld)...)
 		page, err := o.nodes[0].Address(t.Context(), callback, proof)
 		if err != nil {

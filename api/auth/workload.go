@@ -98,7 +98,10 @@ func (a *Authenticator) byWorkload(ctx context.Context, token string, to *admin.
 	if len(matched) == 0 {
 		return isJob, refusal
 	}
-	to.Name, to.Authentication, to.Groups, to.Roles = workloadPrefix+slices.Min(matched), ByWorkload, matched, a.workloadRoles(matched)
+	to.Name = workloadPrefix + slices.Min(matched)
+	to.Authentication = ByWorkload
+	to.Groups = matched
+	to.Roles = a.workloadRoles(matched)
 	return true, nil
 }
 

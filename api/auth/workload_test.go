@@ -20,7 +20,9 @@ import (
 func TestTokensOfJobs(t *testing.T) {
 	type claims = map[string]any
 	platform := func() *authtest.Issuer { return authtest.New(t, authtest.Products()["Dex"], time.Now) }
-	github, gitlab, kubernetes := platform(), platform(), platform()
+	github := platform()
+	gitlab := platform()
+	kubernetes := platform()
 	verifier := func(issuer *authtest.Issuer, audience string) *auth.OIDC {
 		o, err := auth.NewOIDC(auth.OIDCConfig{Issuer: issuer.URL, Audience: audience})
 		if err != nil {

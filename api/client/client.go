@@ -147,16 +147,20 @@ func dialOptions(config Config) []grpc.DialOption {
 
 // Pauses between attempts are short at first, because a failover ends soon, and longer after shortPausesFor.
 const (
-	shortPauseLeast, shortPauseMost = 5 * time.Millisecond, 25 * time.Millisecond
-	longPauseLeast, longPauseMost   = 50 * time.Millisecond, 250 * time.Millisecond
-	shortPausesFor                  = 3 * time.Second
+	shortPauseLeast = 5 * time.Millisecond
+	shortPauseMost  = 25 * time.Millisecond
+	longPauseLeast  = 50 * time.Millisecond
+	longPauseMost   = 250 * time.Millisecond
+	shortPausesFor  = 3 * time.Second
 )
 
 // pause waits a little before the next attempt, or until the context ends.
 func pause(ctx context.Context, since time.Duration) {
-	least, limit := shortPauseLeast, shortPauseMost
+	least := shortPauseLeast
+	limit := shortPauseMost
 	if since > shortPausesFor {
-		least, limit = longPauseLeast, longPauseMost
+		least = longPauseLeast
+		limit = longPauseMost
 	}
 	clock.Sleep(ctx, least+rand.N(limit-least)) //nolint:gosec // spreads load, keeps no secret
 }

@@ -22,7 +22,8 @@ import (
 )
 
 func TestStaysWithTheNodeThatAnswers(t *testing.T) {
-	first, second := startNode(t, &fakeNode{}), startNode(t, &fakeNode{})
+	first := startNode(t, &fakeNode{})
+	second := startNode(t, &fakeNode{})
 	c := newTestClient(t, Config{Addresses: []string{testports.Address(t), first.address, second.address}})
 	for range 5 {
 		if _, err := c.Deployments().ListDeployments(withDeadline(t, 5*time.Second), &pb.ListDeploymentsRequest{}); err != nil {
@@ -38,7 +39,8 @@ func TestStaysWithTheNodeThatAnswers(t *testing.T) {
 }
 
 func TestGoesOnWhenItsNodeIsKilled(t *testing.T) {
-	first, second := startNode(t, &fakeNode{}), startNode(t, &fakeNode{})
+	first := startNode(t, &fakeNode{})
+	second := startNode(t, &fakeNode{})
 	c := newTestClient(t, Config{Addresses: []string{first.address, second.address}})
 	approve := func() error {
 		_, err := c.Deployments().ApproveDeployment(withDeadline(t, 5*time.Second), &pb.ApproveDeploymentRequest{Id: "d"})
@@ -84,7 +86,8 @@ func TestRepeatsUnknownOutcomesUnderTheSameID(t *testing.T) {
 		}
 		return &pb.ApproveDeploymentResponse{}, nil
 	}
-	first, second := startNode(t, &fakeNode{approve: flaky}), startNode(t, &fakeNode{approve: flaky})
+	first := startNode(t, &fakeNode{approve: flaky})
+	second := startNode(t, &fakeNode{approve: flaky})
 	c := newTestClient(t, Config{Addresses: []string{first.address, second.address}})
 	request := &pb.ApproveDeploymentRequest{Id: "d"}
 	if _, err := c.Deployments().ApproveDeployment(withDeadline(t, 5*time.Second), request); err != nil {
@@ -275,7 +278,9 @@ func TestReadsHaveNoOutcome(t *testing.T) {
 
 // attempt returns a change that was begun ten seconds ago.
 func attempt(c *Client, a attempts) *attempts {
-	a.client, a.started, a.silence = c, time.Now().Add(-10*time.Second), time.Second
+	a.client = c
+	a.started = time.Now().Add(-10 * time.Second)
+	a.silence = time.Second
 	a.call.method = pb.DeploymentService_ApproveDeployment_FullMethodName
 	a.call.message = &pb.ApproveDeploymentRequest{}
 	return &a
@@ -285,7 +290,8 @@ func attempt(c *Client, a attempts) *attempts {
 func TestLastAttempt(t *testing.T) {
 	node := startNode(t, &fakeNode{})
 	c := newTestClient(t, Config{Addresses: []string{node.address}})
-	soon, later := withDeadline(t, lastAttempt-time.Millisecond), withDeadline(t, time.Hour)
+	soon := withDeadline(t, lastAttempt-time.Millisecond)
+	later := withDeadline(t, time.Hour)
 	for _, test := range []struct {
 		name    string
 		ctx     context.Context
@@ -353,7 +359,8 @@ func TestDeadlineBeforeThereIsAConnection(t *testing.T) {
 }
 
 func TestTurnsToTheNodeThatASlowOneRecommends(t *testing.T) {
-	leader, unlisted := startNode(t, &fakeNode{}), startNode(t, &fakeNode{})
+	leader := startNode(t, &fakeNode{})
+	unlisted := startNode(t, &fakeNode{})
 	for recommended, want := range map[*fakeNode]int{leader: 1, unlisted: 0} {
 		slow := startNode(t, &fakeNode{list: func(ctx context.Context) (*pb.ListDeploymentsResponse, error) {
 			return &pb.ListDeploymentsResponse{}, grpc.SetTrailer(ctx, metadata.Pairs(connection.PreferTrailer, recommended.address))

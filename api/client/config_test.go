@@ -34,7 +34,8 @@ func TestValidate(t *testing.T) {
 func TestNewRequestID(t *testing.T) {
 	shape := regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$`)
 	now := time.UnixMilli(0x0123456789ab)
-	first, second := NewRequestID(now), NewRequestID(now)
+	first := NewRequestID(now)
+	second := NewRequestID(now)
 	if !shape.MatchString(first) || first[:13] != "01234567-89ab" {
 		t.Errorf("%s", first)
 	}

@@ -54,7 +54,8 @@ func (a *authority) issue(name string, ago time.Duration, issue func(*tlsfiles.A
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	cert, key = a.file(name+".pem"), a.file(name+".key")
+	cert = a.file(name + ".pem")
+	key = a.file(name + ".key")
 	if err := pair.Write(cert, key); err != nil {
 		a.t.Fatal(err)
 	}
@@ -99,7 +100,8 @@ func serve(t *testing.T, server *grpc.Server) string {
 // If the two ends do not agree about a certificate, or about TLS, the error names the cause, the date and what to do. It
 // says that no node answers only if none does.
 func TestWhyANodeCannotBeCalled(t *testing.T) {
-	ours, theirs := newAuthority(t), newAuthority(t)
+	ours := newAuthority(t)
+	theirs := newAuthority(t)
 	person := func(ago time.Duration) (cert, key string) {
 		return ours.issue("ann"+ago.String(), ago, func(ca *tlsfiles.Authority) (tlsfiles.Pair, error) { return ca.IssueClient("ann", year) })
 	}

@@ -123,7 +123,8 @@ func (e *endpoint) close() {
 	if e.current != nil {
 		conns = append(conns, e.current)
 	}
-	e.current, e.closed = nil, true
+	e.current = nil
+	e.closed = true
 	e.mu.Unlock()
 	for _, conn := range conns {
 		_ = conn.Close()

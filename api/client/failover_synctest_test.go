@@ -28,7 +28,8 @@ func (s scriptedEnvironments) GetEnvironment(context.Context, *pb.GetEnvironment
 // inMemory returns a client of two addresses that both lead to a server in memory.
 func inMemory(t *testing.T, get func() (*pb.GetEnvironmentResponse, error)) *Client {
 	t.Helper()
-	listener, server := bufconn.Listen(1<<16), grpc.NewServer()
+	listener := bufconn.Listen(1 << 16)
+	server := grpc.NewServer()
 	pb.RegisterEnvironmentServiceServer(server, scriptedEnvironments{get: get})
 	go func() { _ = server.Serve(listener) }()
 	t.Cleanup(server.Stop)

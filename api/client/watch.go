@@ -88,11 +88,15 @@ func resume[M indexed](ctx context.Context, c *Client, after cursor, open opener
 	if len(c.config.Addresses) > 1 { // a node that is cut off would never send another event
 		ctx = metadata.AppendToOutgoingContext(ctx, connection.FailFastHeader, "true")
 	}
-	heard, broken := false, time.Time{}
+	heard := false
+	broken := time.Time{}
 	for {
-		began, opened, received := after, time.Now(), false
+		began := after
+		opened := time.Now()
+		received := false
 		err := receive(ctx, after, open, func(m M) bool {
-			heard, received = true, true
+			heard = true
+			received = true
 			if m.GetIndex() > 0 {
 				after = cursor{max(after.index, m.GetIndex()), m.GetResumeToken()}
 			}

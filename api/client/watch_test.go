@@ -38,7 +38,8 @@ func TestWatchResumesWithoutAGap(t *testing.T) {
 		<-stream.Context().Done()
 		return stream.Context().Err()
 	}
-	first, second := startNode(t, &fakeNode{watch: serve}), startNode(t, &fakeNode{watch: serve})
+	first := startNode(t, &fakeNode{watch: serve})
+	second := startNode(t, &fakeNode{watch: serve})
 	c := newTestClient(t, Config{Addresses: []string{first.address, second.address}})
 	var got []uint64
 	err := connection.Each(c.WatchDeployments(withDeadline(t, 5*time.Second), &pb.WatchDeploymentsRequest{}), func(m *pb.WatchDeploymentsResponse) error {
@@ -130,7 +131,8 @@ func TestWatchIsOpenedAgainAfterItsCredentialsExpired(t *testing.T) {
 		}
 		return status.Error(codes.Unauthenticated, "the token has expired")
 	}})
-	c, received := newTestClient(t, Config{Addresses: []string{node.address}}), 0
+	c := newTestClient(t, Config{Addresses: []string{node.address}})
+	received := 0
 	err := connection.Each(c.WatchDeployments(withDeadline(t, time.Minute), &pb.WatchDeploymentsRequest{}), func(*pb.WatchDeploymentsResponse) error {
 		received++
 		return nil

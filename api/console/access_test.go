@@ -15,7 +15,8 @@ func TestLocalConsoleRefusesProxies(t *testing.T) {
 	for _, localOnly := range []bool{true, false} {
 		s := newSite(t, func(c *Config) { c.LocalOnly = localOnly })
 		for _, sign := range []string{"Accept", "X-Forwarded-For", "Forwarded", "X-Real-IP", "Via", "Origin", "HTTP/1.0"} {
-			w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "http://127.0.0.1:5000/ui/api/session", nil)
+			w := httptest.NewRecorder()
+			r := httptest.NewRequest(http.MethodGet, "http://127.0.0.1:5000/ui/api/session", nil)
 			r.Header.Set("Origin", "http://127.0.0.1:5000")
 			r.Header.Set(sign, "https://gis.example.org")
 			if sign == "HTTP/1.0" {
@@ -32,7 +33,8 @@ func TestLocalConsoleRefusesProxies(t *testing.T) {
 func TestCookieIsSecureAtAnHTTPSAddress(t *testing.T) {
 	s := newSite(t)
 	for _, scheme := range []string{"https", "http"} {
-		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "http://127.0.0.1/ui/api/session", strings.NewReader(`{"token":"ada-token"}`))
+		w := httptest.NewRecorder()
+		r := httptest.NewRequest(http.MethodPost, "http://127.0.0.1/ui/api/session", strings.NewReader(`{"token":"ada-token"}`))
 		origin.Config{Public: origin.Origin{Scheme: scheme, Host: "honua.example.org"}}.Handler(s.handler).ServeHTTP(w, r)
 		if c := w.Result().Cookies(); len(c) != 1 || c[0].Secure != (scheme == "https") || strings.HasPrefix(c[0].Name, "__Host-") != c[0].Secure {
 			t.Errorf("%s: %v", scheme, c)
@@ -61,7 +63,8 @@ func TestNoPartOfAnEarlierTokenStays(t *testing.T) {
 
 func TestPreviewNeedsTheRoleInItsEnvironment(t *testing.T) {
 	s := newSite(t, func(c *Config) {
-		c.Preview, c.PreviewRole = newBuilder(t), admin.Approver
+		c.Preview = newBuilder(t)
+		c.PreviewRole = admin.Approver
 		c.Identify = func(context.Context, admin.Caller) (admin.Identity, error) {
 			return admin.Identity{Roles: map[string]admin.Role{"production": admin.Viewer, "development": admin.Approver}}, nil
 		}

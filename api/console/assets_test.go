@@ -30,7 +30,8 @@ func TestAllModulesArePreloaded(t *testing.T) {
 }
 
 func TestImportsFormNoCircle(t *testing.T) {
-	imports, done := regexp.MustCompile(`(?m)(?:^import|\bfrom) '(\.[^']+)'`), map[string]bool{}
+	imports := regexp.MustCompile(`(?m)(?:^import|\bfrom) '(\.[^']+)'`)
+	done := map[string]bool{}
 	var visit func(name string, importers []string)
 	visit = func(name string, importers []string) {
 		if at := slices.Index(importers, name); at >= 0 {

@@ -42,7 +42,8 @@ func TestPreviewCacheAgainstModel(t *testing.T) {
 			for step := range 40 {
 				synctest.Sleep(seed.Pick(random, 0, 0, previewAge/2, previewAge/2-1))
 				model = slices.DeleteFunc(model, func(c cached) bool { return time.Since(c.askedAt) >= previewAge })
-				id, outdated := fmt.Sprint("production-", random.IntN(previews+1)), random.IntN(6) == 0
+				id := fmt.Sprint("production-", random.IntN(previews+1))
+				outdated := random.IntN(6) == 0
 				if outdated {
 					b.opened[id] = []string{fmt.Sprint("source", step)}
 				}

@@ -40,7 +40,8 @@ func TestRefusals(t *testing.T) {
 
 // A detail that this build does not know must not hide the error itself.
 func TestErrorsWithUnknownDetails(t *testing.T) {
-	s, recorder := newSite(t), httptest.NewRecorder()
+	s := newSite(t)
+	recorder := httptest.NewRecorder()
 	err := status.FromProto(&spb.Status{Code: int32(codes.NotFound), Message: "no such thing", Details: []*anypb.Any{{TypeUrl: "type.googleapis.com/example.Newer"}}}).Err()
 	s.handler.refuse(recorder, httptest.NewRequest(http.MethodGet, "/ui/", nil), err)
 	if recorder.Code != http.StatusNotFound || !strings.Contains(recorder.Body.String(), "no such thing") {

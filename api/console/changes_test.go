@@ -46,7 +46,11 @@ func TestChangesOfALayer(t *testing.T) {
 	}
 	b.registry.Swap("production", now)
 	b.model = model("next")
-	s := newSite(t, func(c *Config) { c.Preview, c.PreviewRole, c.Catalogs = b, admin.Approver, b.registry })
+	s := newSite(t, func(c *Config) {
+		c.Preview = b
+		c.PreviewRole = admin.Approver
+		c.Catalogs = b.registry
+	})
 	changes := "/ui/preview/" + s.cluster.Create("production", "wells") + "/changes/"
 	for _, test := range []struct {
 		who, path string
@@ -80,8 +84,12 @@ func TestChangesOfALayer(t *testing.T) {
 // The version with which a preview is compared needs the role in its own environment.
 func TestChangesAgainstAnotherEnvironment(t *testing.T) {
 	b := newBuilder(t)
-	s := newSite(t, func(c *Config) { c.Preview, c.PreviewRole = b, admin.Viewer })
-	own, foreign := s.cluster.Create("production", "wells"), s.cluster.Create("development", "wells")
+	s := newSite(t, func(c *Config) {
+		c.Preview = b
+		c.PreviewRole = admin.Viewer
+	})
+	own := s.cluster.Create("production", "wells")
+	foreign := s.cluster.Create("development", "wells")
 	for _, path := range []string{"", "/changes/lakes"} {
 		for who, refused := range map[string]bool{ada: false, lou: true} {
 			_, alone, _ := s.ask("GET", "/ui/preview/"+own+path+"?against="+own, "", "Authorization", who)

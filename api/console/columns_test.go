@@ -71,7 +71,11 @@ func columnsSite(t *testing.T, serving *registry.Registry, served *model.Model, 
 		t.Fatal(problems)
 	}
 	serving.Swap("production", now)
-	s := newSite(t, func(c *Config) { c.Preview, c.PreviewRole, c.Catalogs = b, admin.Approver, serving })
+	s := newSite(t, func(c *Config) {
+		c.Preview = b
+		c.PreviewRole = admin.Approver
+		c.Catalogs = serving
+	})
 	return s, "/ui/preview/" + s.cluster.Create("production", "wells") + "/columns/"
 }
 
@@ -85,7 +89,10 @@ func (s *site) gained(path string) (found gainedColumns) {
 }
 
 func TestColumnsAreThoseThatTheAudienceGains(t *testing.T) {
-	const wells, longer = `"name":"Mill","owner":"Town"`, `"name":"Mill","owner":"Town","key":"K1"`
+	const (
+		wells  = `"name":"Mill","owner":"Town"`
+		longer = `"name":"Mill","owner":"Town","key":"K1"`
+	)
 	type layers = []model.Layer
 	with := func(layer model.Layer, change func(*model.Layer)) model.Layer {
 		change(&layer)
@@ -150,7 +157,8 @@ func TestColumnsDescribeOnlyVisibleValues(t *testing.T) {
 		`"status":"open"`,
 		`"status":"closed","remarks":"secret@example.org","kind":"secret"`,
 	))
-	before, after := listing("status"), listing("status", "remarks", "kind")
+	before := listing("status")
+	after := listing("status", "remarks", "kind")
 	before.Filter = "status = 'open'"
 	after.Filter = before.Filter
 	b.model = wellsModel(wellsFile(), after)

@@ -61,7 +61,10 @@ func (k *keeper) End(_ context.Context, token string) error {
 // Whoever was blocked is asked to sign in.
 func TestSessionsAreRenewed(t *testing.T) {
 	sessions := &keeper{}
-	s := newSite(t, func(c *Config) { c.SignIn, c.Sessions = sessions, sessions })
+	s := newSite(t, func(c *Config) {
+		c.SignIn = sessions
+		c.Sessions = sessions
+	})
 	for _, path := range []string{"/ui/api/session", "/ui/api/watch"} {
 		_, answer, header := s.ask("GET", path, "", "Cookie", "honua-c1-0=old") // the answer of a stream is complete when it ends
 		if cookie := strings.Join(header["Set-Cookie"], " "); !strings.Contains(cookie, "honua-c1-0=ada-token;") || strings.Contains(answer, `"signIn":true`) || strings.Contains(answer, "signedout") {
@@ -194,7 +197,10 @@ func (s *site) ask(method, path, body string, headers ...string) (status int, an
 	return response.StatusCode, string(content), response.Header
 }
 
-const ada, lou = "Bearer ada-token", "Bearer look-token"
+const (
+	ada = "Bearer ada-token"
+	lou = "Bearer look-token"
+)
 
 func TestCallsAreThoseOfTheAPI(t *testing.T) {
 	s := newSite(t)
@@ -470,7 +476,10 @@ func newBuilderOf(t *testing.T, folder string) *builder {
 
 func TestPreviews(t *testing.T) {
 	b := newBuilder(t)
-	s := newSite(t, func(c *Config) { c.Preview, c.PreviewRole = b, admin.Approver })
+	s := newSite(t, func(c *Config) {
+		c.Preview = b
+		c.PreviewRole = admin.Approver
+	})
 	id := s.cluster.Create("production", "roads")
 	if status, answer, _ := s.ask("GET", "/ui/preview/"+id, "", "Authorization", lou); status != http.StatusForbidden {
 		t.Errorf("somebody who may only look: %d %s", status, answer)
@@ -494,7 +503,8 @@ func TestPreviews(t *testing.T) {
 	if len(s.handler.previews.entries) != previews {
 		t.Errorf("%d previews are kept", len(s.handler.previews.entries))
 	}
-	b.hangs, b.begun = s.cluster.Create("production", "swamps"), make(chan struct{})
+	b.hangs = s.cluster.Create("production", "swamps")
+	b.begun = make(chan struct{})
 	slow, leave := context.WithCancel(t.Context())
 	left := make(chan error, 1)
 	go func() { _, err := s.handler.open(slow, b.hangs, ""); left <- err }()
@@ -596,7 +606,10 @@ func (i *issuer) Token(_ context.Context, _, code string, proof auth.Proof) (str
 
 func TestSignInAtTheIssuer(t *testing.T) {
 	login := &issuer{token: "ada-token"}
-	s := newSite(t, func(c *Config) { c.SignIn, c.PublicURL = login, "https://honua.example.org" })
+	s := newSite(t, func(c *Config) {
+		c.SignIn = login
+		c.PublicURL = "https://honua.example.org"
+	})
 	const page = "/ui/environments/eu.prod?layer=a%20b.c"
 	status, _, header := s.ask("GET", "/ui/login/start?next="+url.QueryEscape(page), "")
 	if status != http.StatusFound || header.Get("Location") != "https://login.example.org/?redirect=https://honua.example.org/ui/login/callback" {
@@ -703,7 +716,8 @@ func TestHome(t *testing.T) {
 		{"10.1.2.3:5000", "", "/ogc"}, {"honua.example.org", "", "/ogc"},
 		{"10.1.2.3:5000", "x", "/ui/"}, {"honua.example.org", "x", "/ui/"}, {"other.example.org", "x", "/ogc"},
 	} {
-		r, recorder := httptest.NewRequest(http.MethodGet, "/", nil), httptest.NewRecorder()
+		r := httptest.NewRequest(http.MethodGet, "/", nil)
+		recorder := httptest.NewRecorder()
 		r.Host = test.host
 		if test.token != "" {
 			r.Header.Set("Authorization", "Bearer "+test.token)

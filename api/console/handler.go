@@ -131,7 +131,8 @@ func fail(w http.ResponseWriter, status int, message string) {
 func answer(w http.ResponseWriter, status int, document any) {
 	body, err := json.Marshal(document)
 	if err != nil {
-		status, body = http.StatusInternalServerError, []byte(`{"message":"The answer could not be made."}`)
+		status = http.StatusInternalServerError
+		body = []byte(`{"message":"The answer could not be made."}`)
 	}
 	answerRaw(w, status, body)
 }

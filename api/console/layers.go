@@ -43,8 +43,10 @@ func (h *Handler) layers(w http.ResponseWriter, r *http.Request) {
 	}
 	query := r.URL.Query()
 	skip, _ := strconv.Atoi(query.Get("offset")) // a value that is not a number counts as 0
-	wanted, only := strings.ToLower(query.Get("find")), query.Get("environment")
-	found, total := []listedLayer{}, 0
+	wanted := strings.ToLower(query.Get("find"))
+	only := query.Get("environment")
+	found := []listedLayer{}
+	total := 0
 	for _, environment := range productionFirst(h.config.Catalogs.Environments()) {
 		if (only != "" && environment != only) || identity.RoleIn(environment) < admin.Viewer {
 			continue

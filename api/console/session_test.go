@@ -31,7 +31,10 @@ func TestSessionsAreNotRenewedInVain(t *testing.T) {
 		renewed      bool
 	}{{"GET", "/ui/api/session", true}, {"GET", "/ui/static/app.js", false}, {"DELETE", "/ui/api/session", false}} {
 		sessions := &renewals{}
-		s := newSite(t, func(c *Config) { c.SignIn, c.Sessions = sessions, sessions })
+		s := newSite(t, func(c *Config) {
+			c.SignIn = sessions
+			c.Sessions = sessions
+		})
 		s.ask(test.method, test.path, "", "Cookie", "honua-c1-0=old")
 		if len(sessions.asked) > 0 != test.renewed {
 			t.Errorf("%s %s renews %q", test.method, test.path, sessions.asked)
@@ -65,7 +68,10 @@ func TestWhatTheSessionTellsThePages(t *testing.T) {
 		{map[string]admin.Role{admin.ReaderPrefix + "production": 0}, newBuilder(t), `"reader":true,` + fmt.Sprintf(all, false)},
 	} {
 		s := newSite(t, func(c *Config) {
-			c.Version, c.BaseMap.URL, c.Preview, c.PreviewRole = "v1", "https://tiles.example.org/{z}", test.builder, admin.Approver
+			c.Version = "v1"
+			c.BaseMap.URL = "https://tiles.example.org/{z}"
+			c.Preview = test.builder
+			c.PreviewRole = admin.Approver
 			c.Identify = func(context.Context, admin.Caller) (admin.Identity, error) {
 				return admin.Identity{Roles: test.roles}, nil
 			}

@@ -53,7 +53,8 @@ func (h *Handler) status(ctx context.Context, identity admin.Identity) []byte {
 		h.config.Logger.Error("the status cannot be written as JSON", "error", err)
 		return b.data
 	}
-	b.at, b.data = time.Now(), data
+	b.at = time.Now()
+	b.data = data
 	return data
 }
 
@@ -71,7 +72,9 @@ func (s *stream) pumpStatus(ctx context.Context, to chan<- event) {
 		}
 		e := event{source: -1, present: first}
 		if data := s.h.status(ctx, identity); !bytes.Equal(data, last) {
-			last, e.name, e.data = data, eventStatus, data
+			last = data
+			e.name = eventStatus
+			e.data = data
 		}
 		if e.name != "" || e.present {
 			pass(ctx, to, e)

@@ -17,7 +17,8 @@ func (h *Handler) serveClientExamples(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusUnauthorized, err.Error())
 		return
 	}
-	environment, layer := r.URL.Query().Get("environment"), r.URL.Query().Get("layer")
+	environment := r.URL.Query().Get("environment")
+	layer := r.URL.Query().Get("layer")
 	if identity.RoleIn(environment) < admin.Viewer {
 		fail(w, http.StatusForbidden, "You may not see this environment.")
 		return
@@ -33,7 +34,8 @@ func (h *Handler) serveClientExamples(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusNotFound, "The environment has no such layer.")
 		return
 	}
-	usages, private := ogc.Usages, h.privateLayers(current)(served.Definition())
+	usages := ogc.Usages
+	private := h.privateLayers(current)(served.Definition())
 	if private {
 		usages = ogc.PrivateUsages
 	}

@@ -70,14 +70,17 @@ func TestWhyAStreamEnds(t *testing.T) {
 }
 
 func TestEventIdIsThatOfTheSlowestWatch(t *testing.T) {
-	h, w := newSite(t).handler, &strings.Builder{}
+	h := newSite(t).handler
+	w := &strings.Builder{}
 	s := &stream{h: h, out: bufio.NewWriter(w), resumeIndexes: []uint64{0, 0}, awaited: 1}
 	for _, e := range []event{{source: 0, index: 9}, {name: "a", source: 1, index: 7}, {name: "b", source: 1, index: 3, present: true}, {source: 0, present: true}} {
 		if err := errors.Join(s.send(e), s.out.Flush()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got, id := w.String(), "id: c1.1/7\n"; got != id+"event: a\ndata: \n\n"+id+"event: b\ndata: \n\n"+id+"event: "+eventReady+"\ndata: {}\n\n" {
+	got := w.String()
+	id := "id: c1.1/7\n"
+	if got != id+"event: a\ndata: \n\n"+id+"event: b\ndata: \n\n"+id+"event: "+eventReady+"\ndata: {}\n\n" {
 		t.Error(got)
 	}
 	if _, ok := h.resumed(&http.Request{Header: http.Header{"Last-Event-Id": {"c1.1/x"}}}); ok {

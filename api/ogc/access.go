@@ -92,9 +92,11 @@ func (x *exchange) identify() (Reader, error) {
 // authorize decides what the sender may see, before any route, ETag or cache is asked. If that does not include the
 // resource, it answers and returns false. The answer for a private layer is the same as for one that does not exist.
 func (x *exchange) authorize() bool {
-	v, named := &x.view, x.at.collection != ""
+	v := &x.view
+	named := x.at.collection != ""
 	if value, given := x.params.lookup(loginParameter); given && value == "" {
-		v.login, x.params = true, x.params.without(loginParameter)
+		v.login = true
+		x.params = x.params.without(loginParameter)
 	}
 	layer, exists := x.documents.catalog.Layer(x.at.collection)
 	service, private := x.documents.private[layer]
@@ -109,7 +111,8 @@ func (x *exchange) authorize() bool {
 	case !named:
 		v.readable = slices.DeleteFunc(slices.Clone(x.documents.services), func(service string) bool { return !reads(service) })
 	case public || (exists && reads(service)):
-		v.layer, v.private = layer, private
+		v.layer = layer
+		v.private = private
 	}
 	withheld := v.layer == nil && (named || len(v.readable) < len(x.documents.services))
 	partial, ok := v.reader.(partialReader)

@@ -38,10 +38,15 @@ func identifyByService(w http.ResponseWriter, r *http.Request) (Reader, error) {
 
 // privateBench serves the public towns, and the private layers pipes and cables of the services water and power.
 func privateBench(t *testing.T) *bench {
-	b := townBench(t, func(c *Config) { c.Identify, c.Pages = identifyByService, &Pages{} })
+	b := townBench(t, func(c *Config) {
+		c.Identify = identifyByService
+		c.Pages = &Pages{}
+	})
 	m := townModel()
-	m.Settings.ResponseCaching.Enabled, m.Settings.ResponseCaching.Public = true, true
-	m.Settings.Cors.Enabled, m.Settings.Cors.AllowedOrigins = true, []string{"*"}
+	m.Settings.ResponseCaching.Enabled = true
+	m.Settings.ResponseCaching.Public = true
+	m.Settings.Cors.Enabled = true
+	m.Settings.Cors.AllowedOrigins = []string{"*"}
 	for service, id := range map[string]string{"water": "pipes", "power": "cables"} {
 		m.Services = append(m.Services, model.Service{ID: service, Layers: []model.Layer{{ID: id, DataSource: "towns", Service: service, Private: true}}})
 	}
@@ -51,7 +56,11 @@ func privateBench(t *testing.T) *bench {
 
 func TestWhoReadsWhat(t *testing.T) {
 	b := privateBench(t)
-	const shared, personal, never = "public, max-age=60", "private, no-store", "no-store"
+	const (
+		shared   = "public, max-age=60"
+		personal = "private, no-store"
+		never    = "no-store"
+	)
 	for _, test := range []struct {
 		who, path string
 		status    int
@@ -96,11 +105,13 @@ func TestRestrictionsHoldAtOnce(t *testing.T) {
 	var restrictions []string
 	known := true
 	b := townBench(t, func(c *Config) {
-		c.Identify, c.Restrictions = identifyByService, func(string, string) ([]string, bool) { return restrictions, known }
+		c.Identify = identifyByService
+		c.Restrictions = func(string, string) ([]string, bool) { return restrictions, known }
 	})
 	expect := func(who string, status int) {
 		t.Helper()
-		w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodGet, "/ogc/collections/towns", nil)
+		w := httptest.NewRecorder()
+		r := httptest.NewRequest(http.MethodGet, "/ogc/collections/towns", nil)
 		r.Header.Set("Authorization", who)
 		b.handler.ServeHTTP(w, r)
 		if w.Code != status {
@@ -119,7 +130,8 @@ func TestRestrictionsHoldAtOnce(t *testing.T) {
 	expect("water", 503)
 	restrictions = []string{model.Withheld("another")}
 	expect("", 200)
-	restrictions, known = nil, false
+	restrictions = nil
+	known = false
 	expect("", 503)
 }
 
@@ -135,7 +147,8 @@ func TestCORSWithCachesAndCredentials(t *testing.T) {
 }
 
 func TestFilterOfATileOnlyNarrows(t *testing.T) {
-	b, model := townBench(t, nil), townModel()
+	b := townBench(t, nil)
+	model := townModel()
 	model.Services[0].Layers[0].Filter = "size < 500"
 	b.activate("digest-2", model)
 	tile := string(b.get("/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0?filter=size+IN+(400,600)").body)
@@ -224,7 +237,8 @@ func TestAccessControlIsDescribed(t *testing.T) {
 	if err := json.Unmarshal(b.get("/ogc/api", "Authorization", "water").body, &api); err != nil {
 		t.Fatal(err)
 	}
-	pipes, towns := api.Paths["/collections/pipes/items"].Get, api.Paths["/collections/towns/items"].Get
+	pipes := api.Paths["/collections/pipes/items"].Get
+	towns := api.Paths["/collections/towns/items"].Get
 	got := fmt.Sprint(api.Components.SecuritySchemes, api.Security, pipes.Security, towns.Security)
 	const want = "map[basic:{http basic} bearer:{http bearer}] [map[] map[bearer:[]] map[basic:[]]] [map[bearer:[]] map[basic:[]]] []"
 	if got != want {

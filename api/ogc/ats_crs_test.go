@@ -111,7 +111,8 @@ func toCRS84(uri string, p []float64) (lon, lat float64) {
 // crsTransform checks that every position in another system, converted back, equals the default one.
 func (s *suite) crsTransform() {
 	same := func(what, uri string, plain, turned json.RawMessage) {
-		before, after := positions(s.T, plain), positions(s.T, turned)
+		before := positions(s.T, plain)
+		after := positions(s.T, turned)
 		if len(before) != len(after) {
 			s.Errorf("%s in %s: %d positions, not %d", what, uri, len(after), len(before))
 			return

@@ -23,9 +23,11 @@ func (s *suite) queryables(c collection) []queryable {
 		case strings.HasPrefix(format, "geometry-"):
 			kind = "geometry"
 		case format == "date":
-			kind, value = format, "DATE('2022-04-14')"
+			kind = format
+			value = "DATE('2022-04-14')"
 		case format == "date-time":
-			kind, value = format, "TIMESTAMP('2022-04-14T14:48:46Z')"
+			kind = format
+			value = "TIMESTAMP('2022-04-14T14:48:46Z')"
 		}
 		all = append(all, queryable{`"` + name + `"`, kind, value})
 	}
@@ -91,7 +93,8 @@ func (s *suite) expressionConstruction() {
 
 func (s *suite) filterWGS84() {
 	s.eachQueryable(func(c collection, q queryable) {
-		if got, want := s.selected(c, "S_INTERSECTS("+q.name+",BBOX(-180,-90,180,90))"), s.selected(c, q.name+" IS NOT NULL"); got != want {
+		got := s.selected(c, "S_INTERSECTS("+q.name+",BBOX(-180,-90,180,90))")
+		if want := s.selected(c, q.name+" IS NOT NULL"); got != want {
 			s.Errorf("%s: the world has %s, not %s", c.ID, got, want)
 		}
 		s.refused(s.filterPath(c, "S_INTERSECTS("+q.name+",BBOX(1000000,1000000,2000000,2000000))"))
@@ -140,7 +143,9 @@ func (s *suite) cqlIsNull() {
 
 func (s *suite) cqlBoolean() {
 	for _, c := range s.collections() {
-		if all, none := s.selected(c, "true"), s.selected(c, "false"); all == "" || none != "" {
+		all := s.selected(c, "true")
+		none := s.selected(c, "false")
+		if all == "" || none != "" {
 			s.Errorf("%s: true selects %q, false %q", c.ID, all, none)
 		}
 	}
@@ -157,7 +162,9 @@ func (s *suite) cqlLogical() {
 func (s *suite) cqlLike() {
 	s.eachQueryable(func(c collection, q queryable) {
 		s.apart(c, q.name+" like '_%'", q.name+" like ''")
-		if one, other := s.selected(c, q.name+" LIKE '%'"), s.selected(c, q.name+" like '%%'"); one != other {
+		one := s.selected(c, q.name+" LIKE '%'")
+		other := s.selected(c, q.name+" like '%%'")
+		if one != other {
 			s.Errorf("%s: %s, %s", c.ID, one, other)
 		}
 		s.selected(c, q.name+` like '\%\_'`)
@@ -172,7 +179,8 @@ func (s *suite) cqlCasei() {
 
 func (s *suite) cqlCaseiLike() {
 	s.eachQueryable(func(c collection, q queryable) {
-		one, other := s.selected(c, "CASEI("+q.name+") LIKE casei('tow%')"), s.selected(c, "CASEI("+q.name+") LIKE casei('TOW%')")
+		one := s.selected(c, "CASEI("+q.name+") LIKE casei('tow%')")
+		other := s.selected(c, "CASEI("+q.name+") LIKE casei('TOW%')")
 		if one != other || (c.ID == "towns" && q.name == `"name"` && one == "") {
 			s.Errorf("%s, %s: %s, %s", c.ID, q.name, one, other)
 		}

@@ -188,7 +188,8 @@ func (s *suite) timeStamp() {
 // numberMatched checks that numberMatched is the number of features on all pages together, for different selections.
 func (s *suite) numberMatched() {
 	for _, query := range []string{"limit=7", "limit=7&port=true", "limit=7&bbox=-100,-1,-50,1", "limit=7&datetime=2000-02-01/.."} {
-		total, matched := 0, -1
+		total := 0
+		matched := -1
 		for path := "/ogc/collections/towns/items?" + query; path != ""; {
 			page := decode[featurePage](s.T, s.get(path))
 			if matched >= 0 && *page.NumberMatched != matched {

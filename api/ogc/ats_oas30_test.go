@@ -153,10 +153,12 @@ func (s *suite) oasImplementation() {
 				value = "mvt"
 			}
 			if p.Name == shownParameter { // any property will do
-				value, known = map[bool]string{true: "kind", false: "size"}[strings.Contains(path, "places")], true
+				value = map[bool]string{true: "kind", false: "size"}[strings.Contains(path, "places")]
+				known = true
 			}
 			if p.Name == sortParameter {
-				value, known = "-"+map[bool]string{true: "kind", false: "size"}[strings.Contains(path, "places")], true
+				value = "-" + map[bool]string{true: "kind", false: "size"}[strings.Contains(path, "places")]
+				known = true
 			}
 			if !known {
 				s.Errorf("%s: no value for %s", template, p.Name)

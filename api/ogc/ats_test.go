@@ -193,9 +193,11 @@ func newSuite(t *testing.T, makeWorld func(*bench) world) *suite {
 		BBox:       []float64{-180, -90, 180, 90},
 		Properties: []model.Property{{Name: "kind", Type: "string"}, {Name: "seen", Type: "datetime"}},
 	}
-	layers[1].GeometryType, layers[1].SRID = "Point", 4326
+	layers[1].GeometryType = "Point"
+	layers[1].SRID = 4326
 	for i := range layers {
-		layers[i].Table, layers[i].GeometryColumn = layers[i].DataSource, w.geometry
+		layers[i].Table = layers[i].DataSource
+		layers[i].GeometryColumn = w.geometry
 	}
 	s.activate("digest-1", m)
 	return s

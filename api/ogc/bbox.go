@@ -21,13 +21,16 @@ func parseBBox(text string, in system) (*geo.BBox, error) {
 			"lower-left longitude, latitude (, height), upper-right longitude, latitude (, height)")
 	}
 	half := len(numbers) / 2
-	lower, upper := numbers[:half], numbers[half:]
+	lower := numbers[:half]
+	upper := numbers[half:]
 	if half == 3 && lower[2] > upper[2] {
 		return nil, badParameter("bbox", "a box whose lower height is not above its upper one")
 	}
-	x, y := 0, 1
+	x := 0
+	y := 1
 	if in.crs.NorthFirst {
-		x, y = 1, 0
+		x = 1
+		y = 0
 	}
 	box := geo.BBox{MinX: lower[x], MinY: lower[y], MaxX: upper[x], MaxY: upper[y], SRID: in.crs.SRID}
 	if box.MinY > box.MaxY {

@@ -23,7 +23,8 @@ import (
 )
 
 func withoutSpool(h *Handler) *Handler {
-	h.spool.Memory, h.spool.Disk = admission.NewQuota(0), admission.NewQuota(0)
+	h.spool.Memory = admission.NewQuota(0)
+	h.spool.Disk = admission.NewQuota(0)
 	return h
 }
 
@@ -80,7 +81,8 @@ func crowdHandler(t *testing.T, kind string, source *borders) *Handler {
 	m := generation(0)
 	m.DataSources[0].Type = kind
 	layer := &m.Services[0].Layers[0]
-	layer.Description, layer.Properties = strings.Repeat("long ", 20_000), []model.Property{{Name: "name", Type: "string"}}
+	layer.Description = strings.Repeat("long ", 20_000)
+	layer.Properties = []model.Property{{Name: "name", Type: "string"}}
 	c, problems := r.Build(t.Context(), registry.BuildInput{Environment: "production", Digest: "d", Model: m})
 	if c == nil {
 		t.Fatal(problems)
@@ -165,7 +167,8 @@ func TestSlotsAreForLocalSources(t *testing.T) {
 				// Requests for one tile would share a query.
 				atZoom := func(zoom string) string { return strings.Replace(path, "Quad/0", "Quad/"+zoom, 1) }
 				visit(t, h, 1, path)
-				same, other := visit(t, h, 1, atZoom("1")).read(), visit(t, h, 2, atZoom("2")).read()
+				same := visit(t, h, 1, atZoom("1")).read()
+				other := visit(t, h, 2, atZoom("2")).read()
 				document := visit(t, h, 3, "?limit=1").read()
 				if limited := working == 2; source.working.Load() != working || same.isBusy() != limited || document.isBusy() != limited || other.isBusy() {
 					t.Errorf("%s %s: %d queries; statuses %d, %d, %d", kind, path, source.working.Load(), same.Code, other.Code, document.Code)
@@ -227,8 +230,11 @@ func TestResponsesWithoutASpool(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			h := withoutSpool(crowdHandler(t, model.TypePostgreSQL, &borders{}))
 			h.spool.Memory = admission.NewQuota(2) // the first response begins in the spool
-			first, second := visit(t, h, 1, path), visit(t, h, 2, path)
-			if third, page := visit(t, h, 3, path).read(), visit(t, h, 3, "?f=html").read(); !third.isBusy() || !page.isBusy() {
+			first := visit(t, h, 1, path)
+			second := visit(t, h, 2, path)
+			third := visit(t, h, 3, path).read()
+			page := visit(t, h, 3, "?f=html").read()
+			if !third.isBusy() || !page.isBusy() {
 				t.Errorf("%s: statuses %d and %d", path, third.Code, page.Code)
 			}
 			for i, v := range []*visitor{first.read(), second.read(), visit(t, h, 3, path).read()} {
@@ -244,9 +250,11 @@ func TestUnreadDocumentsAndDownloadsAreBounded(t *testing.T) {
 	for path, shared := range map[string]bool{"?limit=1": false, "/towns/items?f=csv": false, "/towns": true} {
 		synctest.Test(t, func(t *testing.T) {
 			h := crowdHandler(t, "Scripted", &borders{})
-			h.sentDocuments, h.sentDownloads = admission.NewQuota(150_000), admission.NewQuota(400_000)
+			h.sentDocuments = admission.NewQuota(150_000)
+			h.sentDownloads = admission.NewQuota(400_000)
 			first := visit(t, h, 1, path)
-			same, other := visit(t, h, 1, path).read(), visit(t, h, 2, path).read()
+			same := visit(t, h, 1, path).read()
+			other := visit(t, h, 2, path).read()
 			first.read()
 			if later := visit(t, h, 1, path).read(); same.isBusy() == shared || other.Code != http.StatusOK || later.Code != http.StatusOK {
 				t.Errorf("%s: the same client gets %d, another %d, and the first later %d", path, same.Code, other.Code, later.Code)

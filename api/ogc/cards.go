@@ -48,7 +48,8 @@ func (x *exchange) collectCards(ctx context.Context, layers ...*registry.Layer) 
 	ctx, cancel := context.WithTimeout(ctx, countPatience)
 	defer cancel()
 	for _, layer := range layers {
-		d, summary := x.localized(layer.Definition()), x.summarize(ctx, layer)
+		d := x.localized(layer.Definition())
+		summary := x.summarize(ctx, layer)
 		_, private := x.documents.private[layer]
 		c := card{
 			ID: d.ID, Title: titleOf(d), Description: d.Description, Keywords: d.Keywords(), Private: private,

@@ -11,9 +11,11 @@ import (
 
 func TestSearchOfCollections(t *testing.T) {
 	for _, size := range []int{20, 10_000} {
-		b, model := pageBench(t), manyLayers(size)
+		b := pageBench(t)
+		model := manyLayers(size)
 		last := &model.Services[0].Layers[size-1]
-		last.Title, last.Description = "Bäume <i>", "Street trees"
+		last.Title = "Bäume <i>"
+		last.Description = "Street trees"
 		b.activate("digest-2", model)
 		for search, want := range map[string]int{"": size, "layer-0001": 10, "TREES bÄume": 1, "trees towns": 0, "towns": size - 1} {
 			document := decode[collections](t, b.get("/ogc/collections?limit=5&q="+url.QueryEscape(search)))
@@ -66,7 +68,8 @@ func TestPagesHaveNoTraceOfWhatIsHidden(t *testing.T) {
 }
 
 func TestPageOfALayer(t *testing.T) {
-	b, m := pageBench(t), townModel()
+	b := pageBench(t)
+	m := townModel()
 	layer := &m.Services[0].Layers[0]
 	layer.BBox = []float64{-71.15973344377686, 42.35350619765158, -71.06729690368995, 42.402529952644386}
 	layer.Terms.License = model.License{Name: "CC0", URL: "https://example.org/cc0"}
@@ -81,7 +84,8 @@ func TestPageOfALayer(t *testing.T) {
 }
 
 func TestCardNamesTheGeometryOfAnUntypedFile(t *testing.T) {
-	b, m := pageBench(t), townModel()
+	b := pageBench(t)
+	m := townModel()
 	m.Services[0].Layers = []model.Layer{{ID: "towns", DataSource: "towns", Service: "gis-service", GeometryType: "Geometry"}}
 	b.activate("digest-2", m)
 	b.get("/ogc/collections?f=html").shows(t, "Points")

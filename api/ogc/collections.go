@@ -19,7 +19,9 @@ const maxSearchWords = 16
 // collections answers with the list of layers: all of them, or the part that the parameters q, limit and offset select.
 func (x *exchange) collections(ctx context.Context) {
 	layers := x.layers()
-	limit, offset, whole := len(layers), 0, true
+	limit := len(layers)
+	offset := 0
+	whole := true
 	for name, into := range map[string]*int{"limit": &limit, "offset": &offset} {
 		text, given := x.params.lookup(name)
 		if !given {
@@ -30,7 +32,8 @@ func (x *exchange) collections(ctx context.Context) {
 			x.problem(http.StatusBadRequest, badParameter(name, "an integer of at least "+map[string]string{"limit": "1", "offset": "0"}[name]).Error())
 			return
 		}
-		*into, whole = number, false
+		*into = number
+		whole = false
 	}
 	if search, given := x.params.lookup(searchParameter); given {
 		words := strings.Fields(strings.ToLower(search))
@@ -38,7 +41,8 @@ func (x *exchange) collections(ctx context.Context) {
 			x.problem(http.StatusBadRequest, badParameter(searchParameter, "at most "+strconv.Itoa(maxSearchWords)+" words").Error())
 			return
 		}
-		layers, whole = matching(layers, words), false
+		layers = matching(layers, words)
+		whole = false
 	}
 	if whole {
 		x.located(ctx, func() any { return x.collectionsDocument(layers) }, layers...)

@@ -48,7 +48,8 @@ func TestManyCollections(t *testing.T) {
 		}
 	}
 	seen := map[string]bool{}
-	path, pages := "/ogc/collections?limit=3000", 0
+	path := "/ogc/collections?limit=3000"
+	pages := 0
 	for ; path != ""; pages++ {
 		document := decode[collections](t, b.get(path))
 		for _, c := range document.Collections {

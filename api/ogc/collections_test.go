@@ -13,7 +13,8 @@ import (
 func manyLayers(count int) *model.Model {
 	model := townModel()
 	layer := model.Services[0].Layers[0]
-	layer.BBox, model.Services[0].Layers = nil, nil
+	layer.BBox = nil
+	model.Services[0].Layers = nil
 	for i := range count {
 		layer.ID = fmt.Sprintf("layer-%05d", i)
 		model.Services[0].Layers = append(model.Services[0].Layers, layer)
@@ -22,9 +23,11 @@ func manyLayers(count int) *model.Model {
 }
 
 func TestCollectionHasAllOfItsDefinition(t *testing.T) {
-	b, m := townBench(t, nil), townModel()
+	b := townBench(t, nil)
+	m := townModel()
 	layer := &m.Services[0].Layers[0]
-	layer.Title, layer.Description = "Towns", "All of them"
+	layer.Title = "Towns"
+	layer.Description = "All of them"
 	layer.Terms.License = model.License{Name: "CC0", URL: "https://example.org/cc0"}
 	b.activate("digest-2", m)
 	got := decode[collection](t, b.get("/ogc/collections/"+layer.ID))

@@ -20,21 +20,28 @@ import (
 // owner. The hidden values depend on the secret; with an odd one, hidden rows have other ids and types too.
 func homesBench(t *testing.T, secret uint64, columns dataset.Scheduler) (*bench, *dataset.Cache) {
 	t.Helper()
-	b, cache := newBench(t, nil), dataset.NewCache(dataset.Config{Directory: t.TempDir(), ColumnScheduler: columns})
+	b := newBench(t, nil)
+	cache := dataset.NewCache(dataset.Config{Directory: t.TempDir(), ColumnScheduler: columns})
 	t.Cleanup(cache.Close)
 	driver, err := indexed.New(indexed.Config{DataDirectory: b.directory, Logger: b.logger, Indexes: cache})
 	if err != nil {
 		t.Fatal(err)
 	}
 	b.drivers[model.TypeGeoJSON] = driver
-	public, hidden := rand.New(rand.NewPCG(1, 0)), rand.New(rand.NewPCG(secret, 1))
+	public := rand.New(rand.NewPCG(1, 0))
+	hidden := rand.New(rand.NewPCG(secret, 1))
 	features := make([]string, 1500)
 	for i := range features {
-		r, id, status, quote := public, i, "open", ""
+		r := public
+		id := i
+		status := "open"
+		quote := ""
 		if i%3 == 0 {
-			r, status = hidden, "sealed"
+			r = hidden
+			status = "sealed"
 			if secret%2 == 1 {
-				id, quote = 10_000+i, `"`
+				id = 10_000 + i
+				quote = `"`
 			}
 		}
 		features[i] = fmt.Sprintf(`{"type":"Feature","id":%d,"geometry":{"type":"Point","coordinates":[%d,%d]},"properties":{"street":"Οδός %d","rooms":%s,"status":%q,"owner":"%d"}}`,
@@ -43,9 +50,12 @@ func homesBench(t *testing.T, secret uint64, columns dataset.Scheduler) (*bench,
 	b.write("towns.geojson", `{"type":"FeatureCollection","features":[`+strings.Join(features, ",")+`]}`)
 	m := townModel()
 	listed := m.Services[0].Layers[0]
-	listed.ID, listed.Filter, listed.IDColumn = "listed", "status = 'open'", ""
+	listed.ID = "listed"
+	listed.Filter = "status = 'open'"
+	listed.IDColumn = ""
 	unlisted := listed
-	unlisted.ID, unlisted.Properties = "unlisted", nil
+	unlisted.ID = "unlisted"
+	unlisted.Properties = nil
 	listed.Properties = []model.Property{{Name: "street", Type: "string"}, {Name: "rooms", Type: "integer"}}
 	m.Services[0].Layers = []model.Layer{listed, unlisted}
 	b.activate("digest", m)
@@ -68,7 +78,8 @@ func TestHiddenRowsAndColumnsAffectNoAnswer(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 100 {
 		query := homesQuery(r)
-		want, got := scanned.get(query), indexed.get(query)
+		want := scanned.get(query)
+		got := indexed.get(query)
 		body := strings.ReplaceAll(string(got.body), indexed.server.URL, scanned.server.URL)
 		if got.StatusCode != http.StatusOK || body != string(want.body) {
 			t.Fatalf("%s: %s\n%.1000s\nwant\n%.1000s", query, got.Status, body, want.body)

@@ -13,7 +13,9 @@ const towns100 = "/ogc/collections/towns/items"
 // headSays checks that HEAD answers with the same length as GET.
 func (s *suite) headSays() {
 	for _, path := range []string{"/ogc", "/ogc/collections", towns100, towns100 + "/1"} {
-		if whole, head := s.get(path), s.do(http.MethodHead, path); head.ContentLength != int64(len(whole.body)) {
+		whole := s.get(path)
+		head := s.do(http.MethodHead, path)
+		if head.ContentLength != int64(len(whole.body)) {
 			s.Errorf("HEAD %s: %d of %d bytes", path, head.ContentLength, len(whole.body))
 		}
 	}

@@ -24,7 +24,8 @@ func parseInterval(text string) (cql.During, error) {
 	}
 	var interval cql.During
 	var startOK, endOK bool
-	startOpen, endOpen := isOpen(before), isOpen(after)
+	startOpen := isOpen(before)
+	endOpen := isOpen(after)
 	if !startOpen {
 		interval.From, _, startOK = parseInstant(before)
 	}
@@ -49,7 +50,8 @@ func isOpen(text string) bool { return text == "" || text == ".." }
 func parseInstant(text string) (from, to time.Time, ok bool) {
 	leap := time.Duration(0)
 	if before, after, found := strings.Cut(text, ":59:60"); found {
-		text, leap = before+":59:59"+after, time.Second
+		text = before + ":59:59" + after
+		leap = time.Second
 	}
 	from, to, ok = instant.Parse(text)
 	return from.Add(leap), to.Add(leap), ok

@@ -68,7 +68,9 @@ func (h *Handler) documentCacheOf(c *registry.Catalog, restrictions []string) *d
 		e.cors = loopbackCORS(settings.Cors)
 	}
 	if h.config.Preauthorized {
-		e.control, e.cors = []string{"no-store"}, cors{} // a commit that nobody has approved must not decide who gets its data
+		// a commit that nobody has approved must not decide who gets its data
+		e.control = []string{"no-store"}
+		e.cors = cors{}
 	} else {
 		e.privacy = newPrivacy(c, restrictions)
 	}
@@ -109,7 +111,8 @@ func (e *documentCache) page(key pageKey, version uint64, render func() (*page, 
 		return nil, err
 	}
 	now := time.Now()
-	rendered.version, rendered.until = version, now.Add(pageShare*now.Sub(begun))
+	rendered.version = version
+	rendered.until = now.Add(pageShare * now.Sub(begun))
 	e.pages.Add(key, rendered, rendered.size()+len(key.base))
 	return rendered, nil
 }

@@ -62,7 +62,8 @@ type spatial struct {
 }
 
 func (x *exchange) landingDocument() landing {
-	about, base := x.about(), x.base
+	about := x.about()
+	base := x.base
 	info := about.Info.OrZero()
 	own := []link{
 		{Href: base, Rel: "self", Type: typeJSON, Title: "This document"},

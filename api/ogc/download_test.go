@@ -179,7 +179,8 @@ func TestTextDownloadsAreCompressed(t *testing.T) {
 	b := townBench(t, nil)
 	for _, f := range []string{"csv", "geojson-file"} {
 		path := "/ogc/collections/towns/items?f=" + f
-		plain, zipped := b.get(path), b.get(path, "Accept-Encoding", "gzip")
+		plain := b.get(path)
+		zipped := b.get(path, "Accept-Encoding", "gzip")
 		reader, err := gzip.NewReader(bytes.NewReader(zipped.body))
 		if err != nil {
 			t.Fatal(f, err)

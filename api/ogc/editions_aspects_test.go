@@ -42,15 +42,19 @@ func fieldChanges(b *bench) map[string]fieldChange {
 	at := model.Position{File: "other.json", Line: 7}
 	replaceFile := func(s *source, path, content string) {
 		other := b.commit(s.Type, path, content)
-		s.Data, s.Files = other.Data, other.Files
+		s.Data = other.Data
+		s.Files = other.Files
 	}
 	edited := func(s *source) string { return strings.ReplaceAll(aspectFiles[s.Type], "Aalst", "Alost") }
 	return map[string]fieldChange{
-		"Layer.ID":             {keepsEdition, func(l *layer, _ *source) { l.ID = "other" }},
-		"Layer.Title":          {keepsEdition, func(l *layer, _ *source) { l.Title = "Other" }},
-		"Layer.Description":    {keepsEdition, func(l *layer, _ *source) { l.Description = "Other" }},
-		"Layer.Terms":          {keepsEdition, func(l *layer, _ *source) { l.Terms.Attribution = "Other" }},
-		"Layer.DataSource":     {keepsEdition, func(l *layer, s *source) { l.DataSource, s.ID = "other", "other" }},
+		"Layer.ID":          {keepsEdition, func(l *layer, _ *source) { l.ID = "other" }},
+		"Layer.Title":       {keepsEdition, func(l *layer, _ *source) { l.Title = "Other" }},
+		"Layer.Description": {keepsEdition, func(l *layer, _ *source) { l.Description = "Other" }},
+		"Layer.Terms":       {keepsEdition, func(l *layer, _ *source) { l.Terms.Attribution = "Other" }},
+		"Layer.DataSource": {keepsEdition, func(l *layer, s *source) {
+			l.DataSource = "other"
+			s.ID = "other"
+		}},
 		"Layer.Table":          {eitherWay, func(l *layer, _ *source) { l.Table = "other" }},
 		"Layer.GeometryColumn": {eitherWay, func(l *layer, _ *source) { l.GeometryColumn = "shape" }},
 		"Layer.GeometryType":   {changesFeatures, func(l *layer, _ *source) { l.GeometryType = "MultiPoint" }},
@@ -91,7 +95,10 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"Layer.Properties.Extra":       {keepsEdition, func(l *layer, _ *source) { l.Properties[0].Extra = extra }},
 		"Layer.Properties.Description": {keepsEdition, func(l *layer, _ *source) { l.Properties[0].Description = "Other" }},
 
-		"DataSource.ID":               {keepsEdition, func(l *layer, s *source) { l.DataSource, s.ID = "other", "other" }},
+		"DataSource.ID": {keepsEdition, func(l *layer, s *source) {
+			l.DataSource = "other"
+			s.ID = "other"
+		}},
 		"DataSource.Type":             {changesFeatures, func(_ *layer, s *source) { s.Type = model.TypeShapefile }},
 		"DataSource.ConnectionString": {keepsEdition, func(_ *layer, s *source) { s.ConnectionString = "other" }},
 		"DataSource.Data":             {changesFeatures, func(_ *layer, s *source) { replaceFile(s, s.Path, edited(s)) }},
@@ -139,7 +146,8 @@ func readAspects(b *bench, kind string, change func(*model.Layer, *model.DataSou
 	source := b.commit(kind, "towns."+strings.ToLower(kind), aspectFiles[kind])
 	source.Options.FileColumn = "file"
 	if kind != model.TypeGeoJSON {
-		source.Options.X, source.Options.Y = "lon", "lat"
+		source.Options.X = "lon"
+		source.Options.Y = "lat"
 	}
 	if kind == model.TypeCSV {
 		source.Options.Encoding = "windows-1252"

@@ -172,7 +172,8 @@ func TestConsistentPagingExemptsTablesThatChangeOften(t *testing.T) {
 }
 
 func TestLayerWithoutEditionsRefusesAPin(t *testing.T) {
-	b, m := townBench(t, nil), townModel()
+	b := townBench(t, nil)
+	m := townModel()
 	consistentPaging(m)
 	b.activate("digest-2", m)
 	if got := b.get(townItems); got.Header.Get("Honua-Edition") != "" || strings.Contains(string(got.body), "page-version") {

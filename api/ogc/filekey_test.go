@@ -37,7 +37,8 @@ func changeTowns(change func(*model.Layer)) func(*model.Model) {
 
 // I31: a client that sends no If-Range still cannot resume in another edition.
 func TestPortalDownloadsResumeOnlyTheSameFile(t *testing.T) {
-	b, other := fileBench(t, nil), fileBench(t, nil)
+	b := fileBench(t, nil)
+	other := fileBench(t, nil)
 	b.publish(towns(20, "a"))
 	other.publish(towns(20, "a"))
 	old := b.buttons()
@@ -105,7 +106,8 @@ func TestNodeCatchesUpWithAKey(t *testing.T) {
 	retitled := changeTowns(func(l *model.Layer) { l.Title = "Cities" })
 	ahead := fileBench(t, nil)
 	ahead.publish(towns(3, "a"), retitled)
-	path, edition := ahead.buttons()[0], ahead.get(townItems).Header.Get(editionHeader)
+	path := ahead.buttons()[0]
+	edition := ahead.get(townItems).Header.Get(editionHeader)
 	meanwhile := func() {}
 	b := fileBench(t, func(c *Config) {
 		c.PublishedEdition = func(context.Context, string, string) string {

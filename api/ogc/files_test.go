@@ -100,7 +100,8 @@ func TestFileOfAnEditionIsAnOrdinaryFile(t *testing.T) {
 	b.publish(towns(100, "a"))
 	for _, path := range bothFiles {
 		got := b.get(path).expect(t, http.StatusOK, cacheable)
-		whole, sum := got.body, sha256.Sum256(got.body)
+		whole := got.body
+		sum := sha256.Sum256(got.body)
 		etag := fmt.Sprintf(`"%x"`, sum)
 		fixed := fmt.Sprintf("%s%x/%s", townFiles, sum, filepath.Base(path))
 		for _, at := range []string{path, fixed} {
@@ -152,7 +153,10 @@ func TestRangesDoNotMixEditions(t *testing.T) {
 }
 
 func TestFilesObeyIfUnmodifiedSince(t *testing.T) {
-	const condition, earlier = "If-Unmodified-Since", "Sun, 09 Sep 2001 01:46:39 GMT"
+	const (
+		condition = "If-Unmodified-Since"
+		earlier   = "Sun, 09 Sep 2001 01:46:39 GMT"
+	)
 	b := fileBench(t, nil)
 	b.publishAt(towns(3, "a"), time.Unix(1e9, 5e8))
 	path := bothFiles[0]
@@ -187,7 +191,8 @@ func TestNodesMakeTheSameBytes(t *testing.T) {
 		layer.Description = "Revised"
 		layer.Info.Translations = []datasetinfo.Translation{{Language: "fr", Title: "Villes", Description: "Toutes"}}
 	}
-	one, other := fileBench(t, nil), fileBench(t, nil)
+	one := fileBench(t, nil)
+	other := fileBench(t, nil)
 	one.publishAt(towns(100, "a"), updated.Add(-time.Hour))
 	for _, path := range bothFiles {
 		one.get(path)
@@ -344,7 +349,8 @@ func TestErasureAbortsTheTransferOfAnEarlierEdition(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	finished, stalled := begin(), begin()
+	finished := begin()
+	stalled := begin()
 	erase() // as if another layer were erased
 	b.publish(towns(3, "b"))
 	wait.Until(t, "the file is deleted", func() bool { return len(b.editionFiles()) == 0 })

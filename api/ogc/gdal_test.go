@@ -27,7 +27,9 @@ func TestRoundTripWithGDAL(t *testing.T) {
 	b := newBench(t, nil)
 	b.write("mixed.geojson", mixed)
 	modelOf := func(source model.DataSource, layer model.Layer) *model.Model {
-		source.ID, layer.DataSource, layer.Service = "source", "source", "gis-service"
+		source.ID = "source"
+		layer.DataSource = "source"
+		layer.Service = "gis-service"
 		return &model.Model{
 			Environment: "production", Settings: model.DefaultSettings(), DataSources: []model.DataSource{source},
 			Services: []model.Service{{ID: "gis-service", Layers: []model.Layer{layer}}},
@@ -52,7 +54,8 @@ func TestRoundTripWithGDAL(t *testing.T) {
 	b.activate("digest-2", modelOf(model.DataSource{Type: "GeoPackage", ConnectionString: "copy.gpkg"}, model.Layer{ID: "copy", Table: "mixed"}))
 	got := decode[featurePage](t, b.get("/ogc/collections/copy/items"))
 	// From a schema, GDAL cannot make a number column that holds integers beyond 2^53, so they become texts.
-	want.Features[0].Properties["widest"], want.Features[1].Properties["widest"] = "1", "9007199254740993"
+	want.Features[0].Properties["widest"] = "1"
+	want.Features[1].Properties["widest"] = "9007199254740993"
 	for i, f := range want.Features {
 		delete(got.Features[i].Properties, "fid")
 		delete(got.Features[i].Properties, "tags") // GDAL's GeoPackages have no lists

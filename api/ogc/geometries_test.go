@@ -40,7 +40,8 @@ func TestSkipGeometryLeavesTheGeometryOut(t *testing.T) {
 			t.Errorf("%s: got %s", path, body)
 		}
 	}
-	if got, want := string(b.get(townItems+"?f=csv&skipGeometry=true").body), "id,name\n1,\"Inland\"\n2,\"Coast\"\n"; got != want {
+	want := "id,name\n1,\"Inland\"\n2,\"Coast\"\n"
+	if got := string(b.get(townItems + "?f=csv&skipGeometry=true").body); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := b.get(townItems + "?skipGeometry=yes"); got.StatusCode != http.StatusBadRequest {

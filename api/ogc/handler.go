@@ -219,7 +219,8 @@ func (x *exchange) dispatch(ctx context.Context) {
 	case routeCollection, routeQueryables, routeSortables, routeSchema, routeFeatureSchema, routeItems, routeItem,
 		routeFile, routeTilesets, routeTileset, routeTile:
 		layer := x.view.layer
-		x.collection, x.title = layer.Definition().ID, titleOf(x.localized(layer.Definition()))
+		x.collection = layer.Definition().ID
+		x.title = titleOf(x.localized(layer.Definition()))
 		switch x.at.route {
 		case routeCollection:
 			x.located(ctx, func() any { return x.collectionPage(layer) }, layer)

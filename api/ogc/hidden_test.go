@@ -18,7 +18,8 @@ func TestHiddenProperties(t *testing.T) {
 		{"type":"Feature","id":2,"geometry":{"type":"GeometryCollection","geometries":[{"type":"Point","coordinates":[1,2],"salary":77002}]},"properties":{"salary":77002,"name":"b"}}]}`)
 	m := townModel()
 	layer := &m.Services[0].Layers[0]
-	layer.Properties, layer.GeometryType = []model.Property{{Name: "name", Type: "string"}}, "Geometry"
+	layer.Properties = []model.Property{{Name: "name", Type: "string"}}
+	layer.GeometryType = "Geometry"
 	b.activate("digest-1", m)
 	const collection = "/ogc/collections/towns"
 	for _, path := range []string{

@@ -90,7 +90,8 @@ func (h *Handler) wantsPage(r *http.Request) bool {
 		return false
 	}
 	accept := parseAccept(strings.Join(r.Header["Accept"], ","))
-	page, other := accept.weight(typeHTML), max(accept.weight(typeJSON), accept.weight(typeGeoJSON))
+	page := accept.weight(typeHTML)
+	other := max(accept.weight(typeJSON), accept.weight(typeGeoJSON))
 	return page > other || (accept[typeHTML] > 0 && page == other)
 }
 
@@ -197,7 +198,8 @@ func (d pageData) Enclosures() (found []crumb) {
 	seen := map[string]bool{}
 	for _, l := range links {
 		one, _ := l.(map[string]any)
-		href, mediaType := cellText(one["href"]), cellText(one["type"])
+		href := cellText(one["href"])
+		mediaType := cellText(one["type"])
 		if one["rel"] == "enclosure" && !d.IsPublisherLink(href) && !seen[mediaType] {
 			seen[mediaType] = true
 			href = cmp.Or(d.Edition.resumable[href], href)
@@ -248,7 +250,8 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	if x.aborted {
 		x.replaceByProblem(answer)
 	}
-	at, prefix := x.at, origin.Of(r).Path
+	at := x.at
+	prefix := origin.Of(r).Path
 	conditions := r.URL.Query()
 	if x.locale.hasParameter {
 		conditions.Del(languageParameter)
@@ -416,7 +419,9 @@ func (d *pageData) complete(query url.Values, properties []model.Property) {
 		}
 		// The address may have a value that its property cannot have.
 		if value := query.Get(p.Name); d.Status == http.StatusBadRequest && !isReserved(p.Name) && value != "" && strings.Contains(cellText(d.Document["detail"]), p.Name) {
-			d.Form.Property, d.Form.Value, d.Form.Problem = p.Name, value, cellText(d.Document["detail"])
+			d.Form.Property = p.Name
+			d.Form.Value = value
+			d.Form.Problem = cellText(d.Document["detail"])
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(query)) {
@@ -463,7 +468,8 @@ func (h *Handler) aboutLayer(r *http.Request) (facts layerFacts) {
 	x.resolve(r.Context(), func(ctx context.Context) {
 		facts.web = x.documents.cors.settings.Enabled && x.documents.cors.any
 		about := x.about()
-		facts.catalog, facts.description = about.Title, about.Description
+		facts.catalog = about.Title
+		facts.description = about.Description
 		if x.at.route == routeLanding {
 			facts.terms = about.Terms
 			facts.info = about.Info.OrZero()
@@ -556,7 +562,8 @@ func (d *pageData) column(name string, query url.Values) column {
 	by := "+" + name
 	switch query.Get(sortParameter) {
 	case name, by:
-		c.Sorted, by = "ascending", "-"+name
+		c.Sorted = "ascending"
+		by = "-" + name
 	case "-" + name:
 		c.Sorted = "descending"
 	}
@@ -678,6 +685,8 @@ func localPath(address string) string {
 	if err != nil {
 		return ""
 	}
-	u.Scheme, u.Host, u.User = "", "", nil
+	u.Scheme = ""
+	u.Host = ""
+	u.User = nil
 	return u.String()
 }

@@ -35,7 +35,8 @@ func periodText(intervals [][]*string) string {
 	if len(intervals) == 0 {
 		return ""
 	}
-	from, to := dayText(intervals[0][0]), dayText(intervals[0][1])
+	from := dayText(intervals[0][0])
+	to := dayText(intervals[0][1])
 	switch {
 	case from == to:
 		return from

@@ -30,7 +30,9 @@ func TestFactsOfALayer(t *testing.T) {
 }
 
 func TestPeriodText(t *testing.T) {
-	spring, noon, autumn := new("2020-03-01T00:00:00Z"), new("2020-03-01T12:00:00Z"), new("2021-10-31T23:59:59.5Z")
+	spring := new("2020-03-01T00:00:00Z")
+	noon := new("2020-03-01T12:00:00Z")
+	autumn := new("2021-10-31T23:59:59.5Z")
 	for want, interval := range map[string][]*string{
 		"": {nil, nil}, "Until 1 Mar 2020": {nil, spring}, "1 Mar 2020": {spring, noon}, "1 Mar 2020 to 31 Oct 2021": {spring, autumn},
 	} {

@@ -196,19 +196,28 @@ func filterValue(propertyType, text string) (value any, must string) {
 		must = "a number"
 	case "boolean":
 		// ogr2ogr and QGIS send 1 and 0 for true and false.
-		value, valid = text == "true" || text == "1", slices.Contains([]string{"true", "false", "1", "0"}, text)
+		value = text == "true" || text == "1"
+		valid = slices.Contains([]string{"true", "false", "1", "0"}, text)
 		must = "true or false, 1 or 0"
 	case "date":
 		day, err := time.Parse(time.DateOnly, text)
-		value, valid, must = day, err == nil, "a date like 2026-01-31"
+		value = day
+		valid = err == nil
+		must = "a date like 2026-01-31"
 	case "datetime":
 		at, _, ok := instant.Parse(text)
-		value, valid, must = at.UTC(), ok, "a date and time like 2026-01-31T12:00:00Z"
+		value = at.UTC()
+		valid = ok
+		must = "a date and time like 2026-01-31T12:00:00Z"
 	case "time":
 		_, err := time.Parse(time.TimeOnly, text)
-		value, valid, must = text, err == nil, "a time like 12:00:00"
+		value = text
+		valid = err == nil
+		must = "a time like 12:00:00"
 	case "uuid":
-		value, valid, must = strings.ToLower(text), geo.IsUUID(text), "a UUID"
+		value = strings.ToLower(text)
+		valid = geo.IsUUID(text)
+		must = "a UUID"
 	default:
 		value = text
 	}

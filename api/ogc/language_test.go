@@ -156,7 +156,10 @@ func TestPropertyNamedLangWins(t *testing.T) {
 
 func TestContactAndLinksAreWhereClientsLook(t *testing.T) {
 	b := agencyBench(t, model.NewestDialect, agency)
-	const email, terms = `"emails":[{"value":"geo@example.org"}]`, `"https://example.org/terms","rel":"terms-of-service"`
+	const (
+		email = `"emails":[{"value":"geo@example.org"}]`
+		terms = `"https://example.org/terms","rel":"terms-of-service"`
+	)
 	for path, wanted := range map[string][]string{
 		"":                     {email, terms, `/ogc?lang=fr","rel":"alternate"`},
 		"/collections":         {email, terms},

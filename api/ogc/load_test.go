@@ -38,7 +38,11 @@ func generation(n int) *model.Model {
 // Each response comes from exactly one activated digest, the one that its header names, even while catalogs are swapped
 // (I6): 100 clients and 200 deployments, without a failed or mixed response.
 func TestResponsesAreOfOneDigestUnderSwaps(t *testing.T) {
-	const generations, swaps, clients = 4, 200, 100
+	const (
+		generations = 4
+		swaps       = 200
+		clients     = 100
+	)
 	b := newBench(t, nil)
 	for n := range generations {
 		column := fmt.Sprintf("column%d", n)
@@ -47,7 +51,8 @@ func TestResponsesAreOfOneDigestUnderSwaps(t *testing.T) {
 	b.activate("0", generation(0))
 	stop := make(chan struct{})
 	var group sync.WaitGroup
-	answered, failed := make(chan struct{}), make(chan struct{})
+	answered := make(chan struct{})
+	failed := make(chan struct{})
 	var once sync.Once
 	for client := range clients {
 		group.Go(func() {
@@ -242,7 +247,8 @@ func TestMemoryDoesNotGrowWithLimit(t *testing.T) {
 			runtime.ReadMemStats(&after)
 			return (after.TotalAlloc - before.TotalAlloc) / 5
 		}
-		few, many := cost(10), cost(10_000)
+		few := cost(10)
+		many := cost(10_000)
 		// Under the race detector, pools drop buffers at random, so allow for one more set of them.
 		if many > few+2<<20 {
 			t.Errorf("%s: %d bytes for 10 features, %d for 10,000", encoding, few, many)

@@ -41,7 +41,11 @@ func living() uint64 {
 
 // The memory in use during a request does not grow with the layer.
 func TestMemoryDoesNotGrowWithTheLayer(t *testing.T) {
-	const few, many, allowed = 2_000, 40_000, 256 << 10
+	const (
+		few     = 2_000
+		many    = 40_000
+		allowed = 256 << 10
+	)
 	held := map[string]int64{}
 	for _, count := range []int{few, many} {
 		b := newBench(t, func(c *Config) { c.Observe = nil })
@@ -54,7 +58,8 @@ func TestMemoryDoesNotGrowWithTheLayer(t *testing.T) {
 			if kind == "GeoPackage" {
 				m.DataSources[0] = model.DataSource{ID: "towns", Type: kind, ConnectionString: "towns.gpkg"}
 				layer := &m.Services[0].Layers[0]
-				layer.Table, layer.GeometryColumn = "towns", "geom"
+				layer.Table = "towns"
+				layer.GeometryColumn = "geom"
 				b.activate("digest-2", m)
 			}
 			for _, query := range []string{

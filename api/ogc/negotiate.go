@@ -69,7 +69,8 @@ func negotiate(offers []format, p params, r *http.Request) (format, int) {
 	weight := 0.0
 	for _, offer := range offers {
 		if q := ranges.weight(offer.mediaType); q > weight {
-			best, weight = offer, q
+			best = offer
+			weight = q
 		}
 	}
 	if weight == 0 {

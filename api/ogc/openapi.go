@@ -19,7 +19,9 @@ type object = map[string]any
 
 // apiDocument returns the OpenAPI 3.0 definition of the API for the layers that the sender may see.
 func (x *exchange) apiDocument() any {
-	c, layers, private := x.documents.catalog, x.layers(), x.documents.private
+	c := x.documents.catalog
+	layers := x.layers()
+	private := x.documents.private
 	settings := c.Model().Settings.Ogc
 	paths := object{
 		"/":                           get("landing", "Landing page", references("documentFormat"), reply("The landing page", "landing")),

@@ -154,7 +154,8 @@ func (x *exchange) writePage(p *page, chosen format) {
 		return
 	}
 	header["Content-Type"] = chosen.header
-	body, length := p.body, p.length
+	body := p.body
+	length := p.length
 	if len(body) >= minGzipBytes && acceptsGzip(x.r) {
 		body, length = p.compressed()
 		header.Set("Content-Encoding", "gzip")

@@ -79,7 +79,8 @@ func (f conditionForm) condition(properties []model.Property) (string, error) {
 	}
 	value, err := literal(properties[i].Type, strings.TrimSpace(f.Value))
 	if properties[i].Type == "string" {
-		value, err = text(f.Value), nil
+		value = text(f.Value)
+		err = nil
 	}
 	return name + " " + f.Comparison + " " + value, err
 }

@@ -26,7 +26,8 @@ func TestRefusedParameters(t *testing.T) {
 }
 
 func TestSortingByManyProperties(t *testing.T) {
-	layer, names := &model.Layer{}, []string{}
+	layer := &model.Layer{}
+	names := []string{}
 	for _, letter := range strings.Split("abcdefghi", "") {
 		layer.Properties = append(layer.Properties, model.Property{Name: letter, Type: "string"})
 		names = append(names, letter)

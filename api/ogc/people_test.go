@@ -89,7 +89,10 @@ func newPeoples(t *testing.T) *peoples {
 }
 
 func (p *peoples) add(source model.DataSource, layer model.Layer, forGDAL ...string) {
-	layer.Title, layer.Service, layer.DataSource, layer.GeometryColumn = layer.ID, "gis", layer.ID, "geom"
+	layer.Title = layer.ID
+	layer.Service = "gis"
+	layer.DataSource = layer.ID
+	layer.GeometryColumn = "geom"
 	source.ID = layer.ID
 	p.model.DataSources = append(p.model.DataSources, source)
 	p.model.Services[0].Layers = append(p.model.Services[0].Layers, layer)

@@ -51,7 +51,8 @@ func (s *suite) inQGIS(layer, spatial string) *qgis {
 		return !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(classes, "http://www.opengis.net/spec/"+name) })
 	}
 	q.mayFilter = conforms("cql2/1.0/conf/cql2-text", "cql2/1.0/conf/basic-cql2", "ogcapi-features-3/1.0/conf/filter", "ogcapi-features-3/1.0/conf/features-filter")
-	q.mayLike, q.mayCasei = conforms("cql2/1.0/conf/advanced-comparison-operators"), conforms("cql2/1.0/conf/case-insensitive-comparison")
+	q.mayLike = conforms("cql2/1.0/conf/advanced-comparison-operators")
+	q.mayCasei = conforms("cql2/1.0/conf/case-insensitive-comparison")
 	q.mayIntersect = conforms("cql2/1.0/conf/" + spatial)
 	queryables := decode[schemaDocumentOf](s.T, s.get(at+"/queryables", "Accept", typeSchema))
 	q.geometry = strings.Join(withRole(queryables, "primary-geometry"), ",")

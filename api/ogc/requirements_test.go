@@ -19,7 +19,9 @@ func shownBy(id string, shown ...func(*suite)) requirement { return requirement{
 // requirements returns all requirements of the classes that the server conforms to, in OGC API Features 1.0 Part 1 (OGC 17-069r4),
 // Part 2 (18-058r1), Part 3 (19-079r2) and Part 5 (23-058), and in the core of OGC API Tiles (20-057).
 func requirements() map[string][]requirement {
-	schemas, queryables, sortables := eachSchema("schema"), eachSchema("queryables"), eachSchema("sortables")
+	schemas := eachSchema("schema")
+	queryables := eachSchema("queryables")
+	sortables := eachSchema("sortables")
 	return map[string][]requirement{
 		"Features Part 1": {
 			shownBy("/req/core/root-op", (*suite).rootOp),
@@ -273,7 +275,9 @@ func (s *suite) noGlobalSystems() {
 // null.
 func (s *suite) filterResponse() {
 	s.eachQueryable(func(c collection, q queryable) {
-		holds, fails, unknown := s.selected(c, q.name+" > "+q.value), s.selected(c, "NOT "+q.name+" > "+q.value), s.selected(c, q.name+" IS NULL")
+		holds := s.selected(c, q.name+" > "+q.value)
+		fails := s.selected(c, "NOT "+q.name+" > "+q.value)
+		unknown := s.selected(c, q.name+" IS NULL")
 		both := s.selected(c, q.name+" > "+q.value+" OR NOT "+q.name+" > "+q.value)
 		all := s.selected(c, "TRUE")
 		if len(holds+fails) == 0 || len(strings.Fields(holds+" "+fails)) != len(strings.Fields(both)) || len(strings.Fields(both+" "+unknown)) != len(strings.Fields(all)) {

@@ -73,7 +73,8 @@ func (x *exchange) schema(ctx context.Context, layer *registry.Layer) {
 // schemaDocument returns the logical schema of a collection's features: properties and geometry side by side, with their
 // roles.
 func schemaDocument(base string, layer *model.Layer, description *geo.Description) members {
-	times, spatial := geo.TimeColumns(layer, description.Properties), geometryName(layer)
+	times := geo.TimeColumns(layer, description.Properties)
+	spatial := geometryName(layer)
 	var properties members
 	identified := false
 	for i, p := range description.Properties {

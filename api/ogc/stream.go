@@ -36,7 +36,8 @@ func (h *Handler) newStream(x *exchange) *stream {
 	if !ok {
 		s = &stream{buffer: make([]byte, 0, streamBytes)}
 	}
-	s.x, s.zip = x, acceptsGzip(x.r) && x.r.Method != http.MethodHead
+	s.x = x
+	s.zip = acceptsGzip(x.r) && x.r.Method != http.MethodHead
 	return s
 }
 
@@ -81,7 +82,8 @@ func (x *exchange) sendPrecompressed(body, compressed []byte) {
 
 // send sends a whole response. A cached tile is not copied to the spool if the spool's memory quota has room for it.
 func (s *stream) send(body []byte) error {
-	client, memory := admission.Client(s.x.r.Context()), s.x.h.spool.Memory
+	client := admission.Client(s.x.r.Context())
+	memory := s.x.h.spool.Memory
 	if s.precompressed && len(body) > streamBytes && memory.Take(client, int64(len(body))) {
 		defer memory.Return(client, int64(len(body)))
 		return s.sendAsIs(body)

@@ -62,7 +62,8 @@ func parseTarget(path, standard string) (target, bool) {
 		if err != nil {
 			return at, false
 		}
-		at.environment, at.prefix = environment, "/environments/"+name+"/ogc"
+		at.environment = environment
+		at.prefix = "/environments/" + name + "/ogc"
 	} else if strings.HasPrefix(path, versionedPrefix) {
 		at.prefix = versionedPrefix
 	}
@@ -127,7 +128,8 @@ func (at target) within(rest string) (target, bool) {
 	case len(parts) == 2 && parts[1] == "items":
 		at.route = routeItems
 	case len(parts) == 3 && parts[1] == "items":
-		at.route, at.feature = routeItem, parts[2]
+		at.route = routeItem
+		at.feature = parts[2]
 	case len(parts) == 3 && parts[1] == "files":
 		at.route = routeFile
 		at.file = parts[2]
@@ -163,7 +165,8 @@ func (at target) ofTiles(parts []string) (target, bool) {
 	case 1:
 		at.route = routeTileset
 	case 4:
-		at.route, at.tile = routeTile, [3]string(parts[1:])
+		at.route = routeTile
+		at.tile = [3]string(parts[1:])
 	default:
 		return at, false
 	}

@@ -13,7 +13,10 @@ func TestTermsAndTitleAreWhereClientsLook(t *testing.T) {
 	m.About = model.About{Title: "Open maps", Terms: model.Terms{License: model.License{Name: "CC0-1.0", URL: "https://example.org/zero"}}}
 	m.Services[0].Layers[0].Terms = model.Terms{Attribution: "The <script> town", License: model.License{Name: "ODbL-1.0", URL: "https://example.org/odbl"}}
 	b.activate("digest-2", m)
-	const tiles, credit = "/collections/towns/tiles/WebMercatorQuad", "The &lt;script&gt; town"
+	const (
+		tiles  = "/collections/towns/tiles/WebMercatorQuad"
+		credit = "The &lt;script&gt; town"
+	)
 	const anchor = `<a rel="license" href="https://example.org/odbl">ODbL-1.0</a>`
 	for path, wanted := range map[string][]string{
 		"":                                {`"title":"Open maps"`, `"https://example.org/zero","rel":"license"`},
@@ -33,7 +36,8 @@ func TestTermsAndTitleAreWhereClientsLook(t *testing.T) {
 		}
 	}
 	m = townModel()
-	m.Services[0].Layers[0].Private, m.Services[0].Layers[0].Terms.Attribution = true, "confidential"
+	m.Services[0].Layers[0].Private = true
+	m.Services[0].Layers[0].Terms.Attribution = "confidential"
 	b.activate("digest-3", m)
 	if body := string(b.get("/ogc/collections/towns?f=html").body); strings.Contains(body, "confidential") {
 		t.Errorf("the page of a private layer shows its terms:\n%s", body)

@@ -182,9 +182,11 @@ func tileJSON(base, query string, layer *model.Layer, description *geo.Descripti
 	setText(document, "attribution", creditOf(layer.Terms))
 	if box != nil {
 		half := len(box) / 2
-		west, east := box[0], box[half]
+		west := box[0]
+		east := box[half]
 		if west > east { // bounds must not cross the antimeridian (3.5)
-			west, east = -180, 180
+			west = -180
+			east = 180
 		}
 		document["bounds"] = []float64{west, max(box[1], -85.051129), east, min(box[half+1], 85.051129)}
 	}

@@ -49,12 +49,14 @@ func usages(base, layer string, private bool) []Usage {
 	qgis := "Choose Layer, Add Layer, Add WFS / OGC API - Features Layer, and make a new connection to this URL."
 	curl := "curl " + shell.Quote(at+"/items?f=json&limit=100")
 	gdal := "ogr2ogr " + shell.Quote(fileName(layer)+".gpkg") + " " + shell.Quote("OAPIF:"+base) + " " + shell.Quote(layer)
-	imports, headers := "io, urllib.request", ""
+	imports := "io, urllib.request"
+	headers := ""
 	if private {
 		qgis += " Under Authentication, Basic, enter any user name, and your token as the password."
 		curl += ` -H "Authorization: Bearer $HONUA_TOKEN"`
 		gdal = `GDAL_HTTP_USERPWD="reader:$HONUA_TOKEN" ` + gdal
-		imports, headers = "io, os, urllib.request", pythonAuthorization
+		imports = "io, os, urllib.request"
+		headers = pythonAuthorization
 	}
 	// GeoPandas reads a download with either of its engines. Fiona refuses GDAL's driver for OGC API Features.
 	python := "import " + imports + "\nimport geopandas\n\n" +
@@ -76,10 +78,12 @@ func usages(base, layer string, private bool) []Usage {
 
 // fileUsages returns samples that read the files of a layer's edition with GDAL, DuckDB and GeoPandas.
 func fileUsages(base, layer string, private bool) []Usage {
-	geoPackage, parquet := fileURL(base, layer, "", ".gpkg"), fileURL(base, layer, "", ".parquet")
+	geoPackage := fileURL(base, layer, "", ".gpkg")
+	parquet := fileURL(base, layer, "", ".parquet")
 	gdal := "ogrinfo -ro -so -al " + shell.Quote("/vsicurl/"+geoPackage)
 	duckDB := "INSTALL spatial;\nLOAD spatial;\n"
-	imports, headers := "io, urllib.request", ""
+	imports := "io, urllib.request"
+	headers := ""
 	if private {
 		gdal = `GDAL_HTTP_HEADERS="Authorization: Bearer $HONUA_TOKEN" ` + gdal
 		duckDB += "CREATE SECRET (TYPE http, SCOPE " + sqlText(base+"/") + ", BEARER_TOKEN 'your token');\n"

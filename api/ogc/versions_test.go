@@ -38,7 +38,8 @@ func TestPagesByPositionDoNotMixVersions(t *testing.T) {
 		"file":   func(b *bench, _ *model.Layer) { b.write("towns.geojson", withoutIDs(30, "other")) },
 		"filter": func(_ *bench, layer *model.Layer) { layer.Filter = "size > 20" },
 	} {
-		b, model := pageBench(t), townModel()
+		b := pageBench(t)
+		model := townModel()
 		b.write("towns.geojson", withoutIDs(30, "a"))
 		third := b.linkOfPage(b.linkOfPage(first, "next"), "next")
 		second := b.linkOfPage(third, "prev")
@@ -80,7 +81,8 @@ func TestTileURLsHaveAVersion(t *testing.T) {
 }
 
 func TestPropertyNamedLikeTheTileVersion(t *testing.T) {
-	b, model := townBench(t, nil), townModel()
+	b := townBench(t, nil)
+	model := townModel()
 	b.write("towns.geojson", strings.ReplaceAll(towns(9, "a"), `"mark"`, `"v"`))
 	model.Services[0].Layers[0].Properties[1].Name = "v"
 	b.activate("digest-2", model)
@@ -96,13 +98,17 @@ func TestPropertyNamedLikeTheTileVersion(t *testing.T) {
 }
 
 func TestOnlyTheNodesOwnVersionIsCacheable(t *testing.T) {
-	b, m := townBench(t, nil), townModel()
+	b := townBench(t, nil)
+	m := townModel()
 	foreign := b.tileURL("towns")
 	m.Settings.ResponseCaching = model.CacheSettings{Enabled: true, Public: true, MaxAge: time.Hour}
 	b.activate("digest-2", m)
 	own := b.tileURL("towns")
 	b.write("towns.geojson", towns(100, "changed without a deployment"))
-	const tileset, cacheable = "/ogc/collections/towns/tiles/WebMercatorQuad", "public, max-age=3600"
+	const (
+		tileset   = "/ogc/collections/towns/tiles/WebMercatorQuad"
+		cacheable = "public, max-age=3600"
+	)
 	items := strings.NewReplacer("tiles/WebMercatorQuad/0/0/0", "items").Replace
 	for path, want := range map[string]string{
 		own: cacheable, own + "?port=true": cacheable, tileset + "/0/0/0": cacheable, items(own): cacheable,
@@ -135,7 +141,8 @@ func TestETagsFollowTheLayerAndNotTheDeployment(t *testing.T) {
 		"page size":  {func(m *model.Model) { m.Settings.Ogc.DefaultLimit = 3 }, http.StatusOK},
 	} {
 		for _, path := range []string{"/ogc/collections/towns/tiles/WebMercatorQuad/0/0/0", "/ogc/collections/towns/items"} {
-			b, model := townBench(t, nil), townModel()
+			b := townBench(t, nil)
+			model := townModel()
 			etag := b.get(path).Header.Get("Etag")
 			test.change(model)
 			b.activate("digest-2", model)

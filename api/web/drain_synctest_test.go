@@ -21,7 +21,8 @@ func TestAcceptedConnectionsAreAnswered(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		listener, ended := bufconn.Listen(4096), make(chan error)
+		listener := bufconn.Listen(4096)
+		ended := make(chan error)
 		go func() { ended <- server.Serve(listener) }()
 		conn, err := listener.Dial()
 		if err != nil {
@@ -47,7 +48,8 @@ func TestUnusedConnectionDoesNotDelayAStop(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		listener, ended := bufconn.Listen(4096), make(chan error)
+		listener := bufconn.Listen(4096)
+		ended := make(chan error)
 		go func() { ended <- server.Serve(listener) }()
 		conn, err := listener.Dial()
 		if err != nil {

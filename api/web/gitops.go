@@ -60,7 +60,8 @@ func gitopsHealth(v view, now time.Time) gitopsDocument {
 		c.GitWatcher = max(c.GitWatcher, degraded)
 	}
 	d.Status = max(c.GitWatcher, c.GitRepository, c.DeploymentStateStore)
-	d.LastReconciliation, d.NextPoll = present(last), present(next)
+	d.LastReconciliation = present(last)
+	d.NextPoll = present(next)
 	return d
 }
 

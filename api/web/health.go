@@ -81,7 +81,8 @@ func (h *Health) Stale(environment string) string {
 	now := h.now()
 	g := h.last.Load()
 	if g == nil || now.Sub(g.at) > staleFor || now.Before(g.at) {
-		v, clusterTime := look(h.node), h.clusterTime()
+		v := look(h.node)
+		clusterTime := h.clusterTime()
 		g = &staleCache{at: now, codes: make(map[string]string, len(v.environments))}
 		for _, e := range v.environments {
 			g.codes[e.name] = staleCodes(v.stale(e, clusterTime))
@@ -95,7 +96,8 @@ func (h *Health) Stale(environment string) string {
 func answer(w http.ResponseWriter, code int, document any) {
 	body, err := json.Marshal(document)
 	if err != nil {
-		code, body = http.StatusInternalServerError, []byte(`{"status":"Unhealthy"}`)
+		code = http.StatusInternalServerError
+		body = []byte(`{"status":"Unhealthy"}`)
 	}
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")

@@ -63,7 +63,8 @@ func TestReadiness(t *testing.T) {
 		}, time.Second, 200, "no-leader", "slow or hung disk of this node"},
 		{"catching up", func(n *testNode, _ *admintest.Node) { n.contact.CaughtUp = false }, time.Second, 200, "catching-up", "reading what it missed"},
 		{"from disk, before raft is up", func(n *testNode, _ *admintest.Node) {
-			n.state, n.contact = fsm.New(), Contact{NodeID: "n1"}
+			n.state = fsm.New()
+			n.contact = Contact{NodeID: "n1"}
 		}, time.Second, 200, "no-leader", `"ready":true`},
 		{"a backup that failed", func(n *testNode, _ *admintest.Node) {
 			n.contact.Backups = &Backups{Directory: "/backups", Interval: time.Hour, Err: errors.New("no space left on device")}
@@ -92,10 +93,12 @@ func TestReadiness(t *testing.T) {
 		{"another settings file", func(n *testNode, _ *admintest.Node) { n.contact.DifferingSettings = []string{"GitOps.DryRun"} },
 			time.Second, 200, "", `"warnings":[{"code":"settings-differ","message":"its settings file differs from what is in force in GitOps.DryRun"`},
 		{"a settings file that was overruled", func(n *testNode, _ *admintest.Node) {
-			n.contact.DifferingSettings, n.contact.Overruled = []string{"GitOps.DryRun"}, true
+			n.contact.DifferingSettings = []string{"GitOps.DryRun"}
+			n.contact.Overruled = true
 		}, time.Second, 200, "", `"warnings":[{"code":"settings-overruled"`},
 		{"the remedy for an overruled settings file", func(n *testNode, _ *admintest.Node) {
-			n.contact.DifferingSettings, n.contact.Overruled = []string{"GitOps.DryRun"}, true
+			n.contact.DifferingSettings = []string{"GitOps.DryRun"}
+			n.contact.Overruled = true
 		}, time.Second, 200, "", "restart the node"},
 		{"paused and held", func(n *testNode, c *admintest.Node) {
 			c.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{Environment: "development", Reason: "census"}}})
@@ -108,10 +111,13 @@ func TestReadiness(t *testing.T) {
 		{"not built yet", func(n *testNode, _ *admintest.Node) { n.serving = nil }, time.Second, 503, "", "activation 1 is not served by this node yet"},
 		{"halted", func(n *testNode, _ *admintest.Node) { n.contact.Halted = errors.New("entry 7") }, time.Second, 503, "halted", "entry 7"},
 		{"a new cluster", func(n *testNode, _ *admintest.Node) {
-			n.state, n.serving = admintest.New(t).Store().State(), nil
+			n.state = admintest.New(t).Store().State()
+			n.serving = nil
 		}, time.Second, 503, "", "no configuration has been activated"},
 		{"an empty node", func(n *testNode, _ *admintest.Node) {
-			n.state, n.serving, n.contact = fsm.New(), nil, Contact{NodeID: "n1"}
+			n.state = fsm.New()
+			n.serving = nil
+			n.contact = Contact{NodeID: "n1"}
 		}, time.Second, 503, "no-leader", "this node serves nothing"},
 	}
 	for _, tt := range tests {
@@ -152,7 +158,8 @@ func TestHiddenPollErrorGetsGeneralAdvice(t *testing.T) {
 func TestReadyForRollout(t *testing.T) {
 	node, _ := serving(t)
 	health := func(leader, caughtUp bool, age time.Duration, path string) int {
-		node.contact.HasQuorum, node.contact.CaughtUp = leader, caughtUp
+		node.contact.HasQuorum = leader
+		node.contact.CaughtUp = caughtUp
 		h := NewHealth(node, time.Now)
 		h.Since(time.Now().Add(-age))
 		answer := httptest.NewRecorder()
@@ -174,7 +181,11 @@ func TestReadyForRollout(t *testing.T) {
 }
 
 func TestGitopsHealth(t *testing.T) {
-	const h, d, u = healthy, degraded, unhealthy
+	const (
+		h = healthy
+		d = degraded
+		u = unhealthy
+	)
 	tests := []struct {
 		name                       string
 		alter                      func(*testNode, *admintest.Node)

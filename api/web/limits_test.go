@@ -79,7 +79,10 @@ func TestLimits(t *testing.T) {
 // Headers up to the limit are accepted. Larger ones are answered with 431; net/http itself allows 4 KiB more.
 func TestHeaderBytes(t *testing.T) {
 	address := listening(t, nil)
-	const head, tail = "GET /health/live HTTP/1.1\r\nHost: x\r\nConnection: close\r\nX-Padding: ", "\r\n\r\n"
+	const (
+		head = "GET /health/live HTTP/1.1\r\nHost: x\r\nConnection: close\r\nX-Padding: "
+		tail = "\r\n\r\n"
+	)
 	for size, want := range map[int]int{maxHeaderBytes: 200, maxHeaderBytes + 8<<10: http.StatusRequestHeaderFieldsTooLarge} {
 		if got := say(t, address, head+strings.Repeat("x", size-len(head)-len(tail))+tail); got != want {
 			t.Errorf("%d bytes: %d, want %d", size, got, want)
@@ -131,7 +134,10 @@ func TestAnswersThatNobodyReadsAreCutOff(t *testing.T) {
 			}
 		}
 	})
-	server, _ := newTestServer(t, node, after(0), func(c *Config) { c.WriteTimeout, c.Features = 300*time.Millisecond, endless })
+	server, _ := newTestServer(t, node, after(0), func(c *Config) {
+		c.WriteTimeout = 300 * time.Millisecond
+		c.Features = endless
+	})
 	address := listen(t, server)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", address)
 	if err != nil {

@@ -23,7 +23,9 @@ func TestRemovedEnvironmentLeavesNoSeries(t *testing.T) {
 		t.Error("an environment that is retired and still served has no series")
 	}
 	cluster.Call(&pb.Payload{Command: &pb.Payload_RemoveEnvironment{RemoveEnvironment: &pb.RemoveEnvironment{Environment: "development"}}})
-	if left, others := series("development"), series("production"); left > 0 || others == 0 {
+	left := series("development")
+	others := series("production")
+	if left > 0 || others == 0 {
 		t.Errorf("the removed environment has %d series, and the other one %d", left, others)
 	}
 }

@@ -424,7 +424,8 @@ honua_gitops_paused{environment="production"} 1
 
 func TestFifthScrapeIsToldToComeBack(t *testing.T) {
 	_, metrics := observed(t)
-	entered, release := make(chan struct{}), make(chan struct{})
+	entered := make(chan struct{})
+	release := make(chan struct{})
 	if err := metrics.Register(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "slow"}, func() float64 {
 		entered <- struct{}{}
 		<-release

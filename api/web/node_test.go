@@ -59,7 +59,8 @@ func poll(cluster *admintest.Node, failure string) {
 	if failure == "" {
 		command.Head = admintest.Commit("roads")
 	} else {
-		command.ErrorCode, command.Error = "repository_unavailable", failure
+		command.ErrorCode = "repository_unavailable"
+		command.Error = failure
 	}
 	cluster.Lead(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: command}})
 }

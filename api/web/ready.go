@@ -158,7 +158,8 @@ func readyOf(e environmentView, stale []notice) readyEnvironment {
 		r.Stale = []notice{}
 	}
 	if e.active != nil {
-		r.ActiveIndex, r.ActiveDigest = e.active.Index, e.active.Digest
+		r.ActiveIndex = e.active.Index
+		r.ActiveDigest = e.active.Digest
 	}
 	return r
 }

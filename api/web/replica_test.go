@@ -17,17 +17,23 @@ func TestI23ReadinessOfAReplica(t *testing.T) {
 		change      func(*Contact)
 		want        []string
 	}{
-		"up to date":                       {elapsed: time.Hour},
-		"behind for a moment":              {deployments: 1, elapsed: 4 * time.Second},
-		"behind for five seconds":          {deployments: 1, elapsed: 6 * time.Second, want: []string{"replica-behind"}},
-		"behind an older activation":       {deployments: 2, elapsed: 12 * time.Second, want: []string{"replica-behind"}},
-		"behind, with a slow clock":        {deployments: 2, elapsed: -time.Minute, want: []string{"replica-behind"}},
-		"behind without a leader":          {deployments: 1, elapsed: time.Hour, change: func(c *Contact) { c.LeaderID, c.HasQuorum = "", false }},
-		"behind in another environment":    {deployments: 1, elapsed: time.Hour, change: func(c *Contact) { c.Replica.DefaultEnvironment = "production" }},
-		"a voter that is behind":           {deployments: 1, elapsed: time.Hour, change: func(c *Contact) { c.Replica = nil }},
-		"a missing layer":                  {change: func(c *Contact) { c.Replica.MissingLayers = 1 }, want: []string{"replica-layers"}},
-		"a missing layer without a leader": {change: func(c *Contact) { c.Replica.MissingLayers, c.HasQuorum = 1, false }},
-		"layers not checked yet":           {change: func(c *Contact) { c.Replica.LayersChecked = false }, want: []string{"replica-unchecked"}},
+		"up to date":                 {elapsed: time.Hour},
+		"behind for a moment":        {deployments: 1, elapsed: 4 * time.Second},
+		"behind for five seconds":    {deployments: 1, elapsed: 6 * time.Second, want: []string{"replica-behind"}},
+		"behind an older activation": {deployments: 2, elapsed: 12 * time.Second, want: []string{"replica-behind"}},
+		"behind, with a slow clock":  {deployments: 2, elapsed: -time.Minute, want: []string{"replica-behind"}},
+		"behind without a leader": {deployments: 1, elapsed: time.Hour, change: func(c *Contact) {
+			c.LeaderID = ""
+			c.HasQuorum = false
+		}},
+		"behind in another environment": {deployments: 1, elapsed: time.Hour, change: func(c *Contact) { c.Replica.DefaultEnvironment = "production" }},
+		"a voter that is behind":        {deployments: 1, elapsed: time.Hour, change: func(c *Contact) { c.Replica = nil }},
+		"a missing layer":               {change: func(c *Contact) { c.Replica.MissingLayers = 1 }, want: []string{"replica-layers"}},
+		"a missing layer without a leader": {change: func(c *Contact) {
+			c.Replica.MissingLayers = 1
+			c.HasQuorum = false
+		}},
+		"layers not checked yet": {change: func(c *Contact) { c.Replica.LayersChecked = false }, want: []string{"replica-unchecked"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			node, cluster := serving(t)

@@ -122,7 +122,8 @@ func TestMetricsOnTheirOwnListener(t *testing.T) {
 
 // Shutdown cuts off requests that do not end in time.
 func TestShutdownIsBounded(t *testing.T) {
-	entered, release := make(chan struct{}), make(chan struct{})
+	entered := make(chan struct{})
+	release := make(chan struct{})
 	slow := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { close(entered); <-release })
 	node, _ := serving(t)
 	server, _ := newTestServer(t, node, after(0), func(c *Config) { c.Features = slow })

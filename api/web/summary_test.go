@@ -11,12 +11,13 @@ import (
 func TestSummary(t *testing.T) {
 	node, _ := serving(t)
 	health := NewHealth(node, after(time.Minute))
-	if got, want := health.Summary(), "serving development (activation 1); leader n1"; got != want {
-		t.Errorf("%q, not %q", got, want)
+	if got := health.Summary(); got != "serving development (activation 1); leader n1" {
+		t.Errorf("the summary is %q", got)
 	}
-	node.contact.LeaderID, node.contact.HasQuorum = "", false
-	if got, want := health.Summary(), "serving development (activation 1); possibly out of date: no-leader"; got != want {
-		t.Errorf("%q, not %q", got, want)
+	node.contact.LeaderID = ""
+	node.contact.HasQuorum = false
+	if got := health.Summary(); got != "serving development (activation 1); possibly out of date: no-leader" {
+		t.Errorf("the summary is %q", got)
 	}
 	node.serving = nil
 	want := "not ready: environment development: activation 1 is not served by this node yet; wait until the node has built it; its log messages say why"

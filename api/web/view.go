@@ -52,7 +52,8 @@ func look(n Node) view {
 	state := n.State()
 	v := view{contact: n.Contact(), replicatedNow: moment(state.Now())}
 	if s := state.Settings(); s != nil {
-		v.initialised, v.pollInterval = true, time.Duration(s.PollInterval)*time.Millisecond
+		v.initialised = true
+		v.pollInterval = time.Duration(s.PollInterval) * time.Millisecond
 	}
 	served := map[string]Served{}
 	for _, s := range n.Serving() {

@@ -336,7 +336,8 @@ func TestSlowSendersAreBounded(t *testing.T) {
 	slow := &endless{begun: make(chan struct{}), release: make(chan struct{})}
 	request := githubDelivery(pushed).request()
 	request.Body = io.NopCloser(slow)
-	recorder, done := httptest.NewRecorder(), make(chan struct{})
+	recorder := httptest.NewRecorder()
+	done := make(chan struct{})
 	go func() { defer close(done); r.handler.deliver(recorder, request) }()
 	wait.Receive(t, slow.begun)
 	if code, _ := r.send(githubDelivery(pushed)); code != http.StatusTooManyRequests {
@@ -405,7 +406,9 @@ func TestConfigIsChecked(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 	}
-	good.Now, good.Observe, good.Limits = nil, nil, Limits{}
+	good.Now = nil
+	good.Observe = nil
+	good.Limits = Limits{}
 	h, err := New(good)
 	if err != nil || h.Limits != defaultLimits() || h.Now().IsZero() {
 		t.Errorf("%+v, %v", h, err)

@@ -149,7 +149,8 @@ func readBitbucket(body []byte) (push, error) {
 	}
 	for _, change := range m.Changes {
 		one := ofRef(change.Ref.ID, change.Type == "DELETE")
-		p.branches, p.tags = append(p.branches, one.branches...), append(p.tags, one.tags...)
+		p.branches = append(p.branches, one.branches...)
+		p.tags = append(p.tags, one.tags...)
 	}
 	if len(p.branches)+len(p.tags) == 0 {
 		p.ignored = "no branch was moved"

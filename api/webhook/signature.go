@@ -85,7 +85,8 @@ func checkGitlab(r unverifiedDelivery, secret string) error {
 		return errUnsigned
 	}
 	// Compare hashes, which have the same length, so that the time does not reveal the length of the secret.
-	given, wanted := sha256.Sum256([]byte(token)), sha256.Sum256([]byte(secret))
+	given := sha256.Sum256([]byte(token))
+	wanted := sha256.Sum256([]byte(secret))
 	if subtle.ConstantTimeCompare(given[:], wanted[:]) != 1 {
 		return errSignature
 	}

@@ -120,7 +120,9 @@ func (s *Saver) once(ctx context.Context) (time.Duration, error) {
 	kept, limited := s.retention()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.status.Err, s.status.Kept, s.status.LimitedByDisk = err, kept, limited
+	s.status.Err = err
+	s.status.Kept = kept
+	s.status.LimitedByDisk = limited
 	if !at.IsZero() {
 		s.status.LastSuccess = at
 	}
@@ -241,7 +243,8 @@ func (s *Saver) retain(now time.Time) error {
 		return err
 	}
 	all = byRecency(all, now)
-	budget, keep := s.budget(), min(s.cfg.Keep, len(all))
+	budget := s.budget()
+	keep := min(s.cfg.Keep, len(all))
 	for _, old := range all[keep:] {
 		if err := os.Remove(old.path); err != nil {
 			return err

@@ -224,7 +224,10 @@ func TestFutureBackupsDoNotPushOutNewOnes(t *testing.T) {
 func TestNodesWithUnequalClocksKeepTheInterval(t *testing.T) {
 	for _, skew := range []time.Duration{time.Microsecond, 2 * time.Millisecond, -2 * time.Millisecond, 700 * time.Millisecond, 10 * time.Second} {
 		b := newBench(t)
-		often := func(c *Config) { c.Interval, c.Keep = time.Second, 100 }
+		often := func(c *Config) {
+			c.Interval = time.Second
+			c.Keep = 100
+		}
 		savers := []*Saver{b.saver("node1", often), b.saver("node2", often, func(c *Config) { c.Now = func() time.Time { return b.now.Add(skew) } })}
 		for step := range 24 {
 			for _, i := range []int{step % 2, 1 - step%2} {

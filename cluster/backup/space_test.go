@@ -23,7 +23,10 @@ type smallDisk struct {
 	least int64
 }
 
-const diskUnits, reserveUnits = 100, 10
+const (
+	diskUnits    = 100
+	reserveUnits = 10
+)
 
 func newSmallDisk(t *testing.T) *smallDisk {
 	var backup bytes.Buffer
@@ -50,7 +53,8 @@ func (d *smallDisk) statfs(directory string) (diskspace.Space, error) {
 
 func (d *smallDisk) start(keep int) *Saver {
 	s := d.saver("node1", func(c *Config) {
-		c.Keep, c.Headroom = keep, func() int64 { return d.headroom * d.unit }
+		c.Keep = keep
+		c.Headroom = func() int64 { return d.headroom * d.unit }
 	})
 	s.statfs = d.statfs
 	return s
@@ -83,7 +87,8 @@ func TestOldestBackupsMakeRoom(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newSmallDisk(t)
-			d.others, d.headroom = test.others, test.headroom
+			d.others = test.others
+			d.headroom = test.headroom
 			s := d.start(test.keep)
 			saved := d.saveHourly(s, 10)
 			if got := d.files(); !slices.Equal(got, saved[:test.kept]) {
@@ -121,11 +126,13 @@ func TestNewestTwoBackupsSurviveAFullDisk(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(d.dir, future), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	d.others, d.now = 88, d.now.Add(time.Hour)
+	d.others = 88
+	d.now = d.now.Add(time.Hour)
 	if _, err := s.once(t.Context()); !errors.Is(err, errNoRoom) {
 		t.Errorf("the backup ended with %v", err)
 	}
-	if got, want := d.files(), saved[:2]; !slices.Equal(got, want) {
+	want := saved[:2]
+	if got := d.files(); !slices.Equal(got, want) {
 		t.Errorf("kept %q, want %q", got, want)
 	}
 

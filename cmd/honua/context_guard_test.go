@@ -20,7 +20,8 @@ func withContext(t *testing.T, address string) map[string]string {
 	t.Helper()
 	variables := map[string]string{connection.EnvContextsFile: filepath.Join(t.TempDir(), "contexts.json")}
 	err := connection.NewStore(lookupIn(variables)).Update(func(all *connection.Contexts) error {
-		all.Current, all.ByName["production"] = "production", &connection.Context{Addresses: []string{address}}
+		all.Current = "production"
+		all.ByName["production"] = &connection.Context{Addresses: []string{address}}
 		return nil
 	})
 	if err != nil {
@@ -42,7 +43,10 @@ func TestAChangeThroughAnImplicitContextAsksWhileDevRuns(t *testing.T) {
 	}
 	production := api.serve(t)
 	_, port, _ := net.SplitHostPort(production)
-	const approve, dev = "deployment approve production-20261121-143022 --async", "127.0.0.1:7700"
+	const (
+		approve = "deployment approve production-20261121-143022 --async"
+		dev     = "127.0.0.1:7700"
+	)
 	for name, test := range map[string]struct {
 		line, dev, answer     string
 		script, stopped, asks bool
@@ -71,7 +75,8 @@ func TestAChangeThroughAnImplicitContextAsksWhileDevRuns(t *testing.T) {
 		s := cli.NewSession(strings.NewReader(test.answer), &out, &out, env)
 		s.Interactive = !test.script
 		code := run(t.Context(), s, strings.Fields(test.line))
-		asked, named := strings.Contains(out.String(), "honua dev is running"), strings.Contains(out.String(), "Context: production")
+		asked := strings.Contains(out.String(), "honua dev is running")
+		named := strings.Contains(out.String(), "Context: production")
 		declined := test.asks && test.changes == 0
 		if changed := changes.Swap(0); asked != test.asks || changed != test.changes || !named || (code != cli.ExitDone) != declined {
 			t.Errorf("%s: exit code %d, %d changes:\n%s", name, code, changed, &out)

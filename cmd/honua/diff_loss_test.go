@@ -18,7 +18,10 @@ func TestDiffFailsOnAFileThatLostItsGeometries(t *testing.T) {
 
 func TestDiffDoesNotCountCoordinatesAsRemainingColumns(t *testing.T) {
 	t.Parallel()
-	const old, next = "name,lon,lat\nA,4.1,51.1\nB,4.2,51.2\n", "lon,lat\n4.1,51.1\n4.2,51.2\n"
+	const (
+		old  = "name,lon,lat\nA,4.1,51.1\nB,4.2,51.2\n"
+		next = "lon,lat\n4.1,51.1\n4.2,51.2\n"
+	)
 	for _, flags := range [][]string{{"--fail-on-signs"}, {"--fail-on-signs", "--x", "lon", "--y", "lat"}} {
 		if got := diffTexts(t, "stops.csv", old, next, flags...); got.code != 2 || !strings.Contains(got.out, "loses 1 of 1 column: name") {
 			t.Errorf("%q: exit code %d:\n%s%s", flags, got.code, got.out, got.err)

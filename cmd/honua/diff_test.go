@@ -31,7 +31,11 @@ func diffTexts(t *testing.T, name, old, next string, flags ...string) outcome {
 
 func TestDiffExitCodes(t *testing.T) {
 	t.Parallel()
-	const header, first, second = "name,lon,lat\n", "A,4.1,51.1\n", "B,4.2,51.2\n"
+	const (
+		header = "name,lon,lat\n"
+		first  = "A,4.1,51.1\n"
+		second = "B,4.2,51.2\n"
+	)
 	for next, want := range map[string][3]int{
 		header + second + first:            {0, 0, 0},
 		header + first:                     {0, 2, 0},

@@ -55,7 +55,8 @@ func documentedCommands(page, text string) (found []documentedCommand) {
 // shellWords splits a command line at spaces outside of quotes. It stops at the first pipe or redirection.
 func shellWords(line string) (words []string) {
 	var word strings.Builder
-	quote, begun := rune(0), false
+	quote := rune(0)
+	begun := false
 	end := func() {
 		if begun {
 			words = append(words, word.String())
@@ -68,7 +69,8 @@ func shellWords(line string) (words []string) {
 		case quote != 0 && r == quote:
 			quote = 0
 		case quote == 0 && (r == '\'' || r == '"'):
-			quote, begun = r, true
+			quote = r
+			begun = true
 		case quote == 0 && (r == ' ' || r == '\n'):
 			end()
 		default:

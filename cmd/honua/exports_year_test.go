@@ -39,7 +39,9 @@ func (e hydrantExport) content(extension string) string {
 		if e.reversed {
 			n = hydrantCount + 1 - row
 		}
-		date, lon, lat := e.writeDate(installedAt(n)), -71.1+float64(n%7)/100, 42.3+float64(n)/1000
+		date := e.writeDate(installedAt(n))
+		lon := -71.1 + float64(n%7)/100
+		lat := 42.3 + float64(n)/1000
 		if extension == ".csv" {
 			rows = append(rows, fmt.Sprintf("%d,H%d,%s,%d,%.4f,%.4f", row, 7*n, date, 500+n, lon, lat))
 			continue
@@ -103,8 +105,14 @@ func TestLayerSurvivesAYearOfExports(t *testing.T) {
 		{func(e *hydrantExport) { e.writeDate = inLayout(time.DateOnly) }, 0},
 		{func(e *hydrantExport) { e.dateColumn = "built" }, 1},
 		{func(e *hydrantExport) { e.writeDate = inLayout("02.01.2006") }, 0},
-		{func(e *hydrantExport) { e.writeDate, e.reversed = milliseconds, false }, 0},
-		{func(e *hydrantExport) { e.name, e.flowColumn = "export", "GPM" }, 1},
+		{func(e *hydrantExport) {
+			e.writeDate = milliseconds
+			e.reversed = false
+		}, 0},
+		{func(e *hydrantExport) {
+			e.name = "export"
+			e.flowColumn = "GPM"
+		}, 1},
 		{func(e *hydrantExport) { e.dateColumn = "BUILT" }, 1},
 		{func(e *hydrantExport) { e.writeDate = seconds }, 1},
 	}

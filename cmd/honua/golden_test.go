@@ -65,7 +65,8 @@ func TestFormatsAgree(t *testing.T) {
 	address := sampleAPI().serve(t)
 	for _, command := range []string{"status", "deployment list", "environment list", "cluster status"} {
 		args := append(strings.Fields(command), "--address", address, "-o")
-		asJSON, asYAML := honua(t, append(args, "json")...), honua(t, append(args, "yaml")...)
+		asJSON := honua(t, append(args, "json")...)
+		asYAML := honua(t, append(args, "yaml")...)
 		var fromJSON, fromYAML any
 		if err := json.Unmarshal([]byte(asJSON.out), &fromJSON); err != nil {
 			t.Fatalf("%s: %v", command, err)

@@ -13,7 +13,8 @@ import (
 
 func TestVersionFlagEqualsTheCommand(t *testing.T) {
 	for _, format := range []string{"table", "json"} {
-		if got, want := honua(t, "--version", "-o", format), honua(t, "version", "-o", format); got != want || got.out == "" {
+		got := honua(t, "--version", "-o", format)
+		if want := honua(t, "version", "-o", format); got != want || got.out == "" {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

@@ -12,7 +12,8 @@ import (
 
 // SQLite opens files by URI, which differs between operating systems. So do separators, and when files can be deleted.
 func TestAGeoPackageIsAddedByItsNativePath(t *testing.T) {
-	dir, temporary := filepath.Join(t.TempDir(), "GIS data"), t.TempDir()
+	dir := filepath.Join(t.TempDir(), "GIS data")
+	temporary := t.TempDir()
 	t.Setenv("TMPDIR", temporary)
 	t.Setenv("TMP", temporary)
 	if got := honua(t, "init", dir); got.code != cli.ExitDone {

@@ -106,7 +106,8 @@ func (m *model) start() {
 		},
 	})
 	m.require(err == nil, "a store opens after any crash: %v", err)
-	m.store, m.leases = store, nil
+	m.store = store
+	m.leases = nil
 	m.announced = map[string][2]bool{}
 	for range 2 {
 		m.leases = append(m.leases, modelLease{store.Lease(), map[*modelFile]bool{}})
@@ -115,7 +116,8 @@ func (m *model) start() {
 		content, exists := m.disk.Content(store.Path(f.hash))
 		f.stored = exists && content == f.text && !f.banned
 		f.unverified = exists && content != f.text
-		f.writing, f.receiving = 0, 0
+		f.writing = 0
+		f.receiving = 0
 	}
 	for _, path := range m.disk.Paths() {
 		m.require(!strings.HasSuffix(path, ".new"), "a start deletes temporary files: %s", path)
@@ -218,7 +220,8 @@ func (m *model) put(f *modelFile) {
 func (m *model) receive(f *modelFile) {
 	sent := seed.Pick(m.random, f.text, f.text, f.text, f.corrupt())
 	end := seed.Pick(m.random, len(sent), m.random.IntN(len(sent)+1))
-	busy, store := f.receiving > 0, m.store
+	busy := f.receiving > 0
+	store := m.store
 	f.receiving++
 	alive, err := m.write("Receive", f, func() error {
 		return store.Receive(f.hash, int64(len(f.text)), func(w io.Writer, offset int64) error {
@@ -265,7 +268,8 @@ func (m *model) receiveAlone(f *modelFile) {
 
 func (m *model) copy(f *modelFile) {
 	var got strings.Builder
-	offset, before := m.random.IntN(len(f.text)+1), *f
+	offset := m.random.IntN(len(f.text) + 1)
+	before := *f
 	alive, err := m.call("Copy", f, func() error { return m.store.Copy(&got, f.hash, int64(offset)) })
 	if alive {
 		m.require(err != nil || got.String() == f.text[offset:], "Copy succeeds only with the right bytes: %q from %d", &got, offset)
@@ -284,7 +288,8 @@ func (m *model) verify(f *modelFile) {
 
 func (m *model) sync(f *modelFile) {
 	content, _ := m.disk.Content(m.store.Path(f.hash))
-	had, drops := m.store.Has(f.hash) && content == f.text && !f.banned, f.drops
+	had := m.store.Has(f.hash) && content == f.text && !f.banned
+	drops := f.drops
 	alive, err := m.call("Sync", f, m.store.Sync)
 	if alive && err == nil && had && f.drops == drops {
 		synced, exists := m.disk.Synced(m.store.Path(f.hash))

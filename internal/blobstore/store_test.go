@@ -98,7 +98,8 @@ func TestWrongContentIsNotKept(t *testing.T) {
 
 func TestDamageIsFoundAlsoBeforeTheOffset(t *testing.T) {
 	s := open(t, Config{})
-	good, bad := put(t, s, "roads"), put(t, s, "wells")
+	good := put(t, s, "roads")
+	bad := put(t, s, "wells")
 	must(t, os.WriteFile(s.Path(bad), []byte("bells"), 0o600))
 	var rest strings.Builder
 	if err := s.Copy(&rest, good, 2); err != nil || rest.String() != "ads" {
@@ -139,13 +140,16 @@ func TestWritesShareTheRoom(t *testing.T) {
 func TestPruneAndErase(t *testing.T) {
 	banned := map[string]bool{}
 	s := open(t, Config{Banned: func(hash string) bool { return banned[hash] }})
-	wanted, one, two := put(t, s, "wanted"), s.Lease(), s.Lease()
+	wanted := put(t, s, "wanted")
+	one := s.Lease()
+	two := s.Lease()
 	put(t, s, "old")
 	one.Add(put(t, s, "leased"))
 	two.Add(hashOf("leased"))
 	two.Add(put(t, s, "people"))
 	_, _ = receive(s, "patients", "pat")
-	banned[hashOf("people")], banned[hashOf("patients")] = true, true
+	banned[hashOf("people")] = true
+	banned[hashOf("patients")] = true
 	if _, err := s.Open(hashOf("people")); !errors.Is(err, ErrBanned) {
 		t.Errorf("a banned file is opened: %v", err)
 	}
@@ -177,7 +181,8 @@ func TestOtherFilesAreNeitherDeletedNorHandedOut(t *testing.T) {
 }
 
 func TestUnreadableFileStaysUntilNobodyWantsIt(t *testing.T) {
-	s, hash := open(t, Config{}), hashOf("roads")
+	s := open(t, Config{})
+	hash := hashOf("roads")
 	must(t, os.Mkdir(s.Path(hash), 0o700)) // it can be opened, and not read
 	if err := s.Verify(hash); !errors.Is(err, ErrDamaged) || s.Has(hash) {
 		t.Error(err)

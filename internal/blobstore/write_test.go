@@ -50,7 +50,8 @@ func sends(text string) func(io.Writer, int64) error {
 
 func TestLargeFileIsSyncedInPartsAndItsNameOnce(t *testing.T) {
 	disk := &countingDisk{}
-	s, text := open(t, Config{Files: disk}), strings.Repeat("x", syncEvery+1<<20)
+	s := open(t, Config{Files: disk})
+	text := strings.Repeat("x", syncEvery+1<<20)
 	must(t, s.Receive(hashOf(text), int64(len(text)), sends(text)))
 	if disk.syncs != 2 {
 		t.Errorf("%d syncs of the file", disk.syncs)
@@ -72,7 +73,8 @@ func TestWhatIsNotReceived(t *testing.T) {
 		"on a full disk":  {hashOf("roads"), "roads", syscall.ENOSPC, ErrNoRoom},
 		"a wrong content": {hashOf("roads"), "toads", nil, ErrDamaged},
 	} {
-		s, asked := open(t, Config{Files: &countingDisk{failure: test.failure}}), 0
+		s := open(t, Config{Files: &countingDisk{failure: test.failure}})
+		asked := 0
 		err := s.Receive(test.hash, 5, func(w io.Writer, offset int64) error {
 			asked++
 			return sends(test.sent)(w, offset)
@@ -92,7 +94,8 @@ func TestPartThatIsTooLongIsReplaced(t *testing.T) {
 }
 
 func TestFileOfAnOperatorCountsWhenItIsComplete(t *testing.T) {
-	s, hash := open(t, Config{Size: func(string) int64 { return 5 }}), hashOf("roads")
+	s := open(t, Config{Size: func(string) int64 { return 5 }})
+	hash := hashOf("roads")
 	for _, text := range []string{"ro", "roads"} {
 		must(t, os.WriteFile(s.Path(hash), []byte(text), 0o600))
 		if err := s.Verify(hash); (err == nil) != (text == "roads") || s.Has(hash) != (err == nil) {

@@ -51,7 +51,8 @@ func Get() Info {
 			*field = unknown
 		}
 	}
-	info.Go, info.Platform = runtime.Version(), runtime.GOOS+"/"+runtime.GOARCH
+	info.Go = runtime.Version()
+	info.Platform = runtime.GOOS + "/" + runtime.GOARCH
 	return info
 }
 

@@ -102,6 +102,9 @@ func tablesToDeploy(versions *planning.Versions, state *fsm.State, d *fsm.Deploy
 // BatchPause returns how long a loop that looks at all of some tables waits before it looks again. When many tables change
 // together, each look then covers many changes, and the total work grows only with their number.
 func BatchPause(tables int) time.Duration {
-	const perTable, longest = 2 * time.Millisecond, time.Second
+	const (
+		perTable = 2 * time.Millisecond
+		longest  = time.Second
+	)
 	return min(time.Duration(tables)*perTable, longest)
 }

@@ -32,7 +32,8 @@ func TestPublicAddress(t *testing.T) {
 
 // A proxy makes a loopback address public, so the console is off there by default unless people must sign in.
 func TestConsoleBehindAProxy(t *testing.T) {
-	loopback, public := "Api__HttpAddress=127.0.0.1:5000", "Api__PublicUrl=https://gis.example.org"
+	loopback := "Api__HttpAddress=127.0.0.1:5000"
+	public := "Api__PublicUrl=https://gis.example.org"
 	for _, test := range []struct {
 		name      string
 		variables []string

@@ -183,7 +183,8 @@ func (k Keys) byID() map[string]Key {
 
 // Changes returns the keys that another file adds, removes or gives another value.
 func (k Keys) Changes(next Keys) (changed Keys) {
-	before, after := k.byID(), next.byID()
+	before := k.byID()
+	after := next.byID()
 	all := maps.Clone(before)
 	maps.Copy(all, after)
 	for _, id := range slices.Sorted(maps.Keys(all)) {

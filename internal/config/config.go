@@ -100,7 +100,9 @@ func parseChecked(name string, data []byte, environ []string, check func(*Config
 	c := &Config{file: name}
 	p := &pass{sources: map[string]string{}}
 	c.describe(&table{pass: p, node: root})
-	c.sources, c.values, c.Warnings = p.sources, p.values, p.warnings
+	c.sources = p.sources
+	c.values = p.values
+	c.Warnings = p.warnings
 	problems = append(problems, p.problems...)
 	problems = append(problems, misplacedAccess(root, environ)...)
 	problems = append(problems, c.derive()...)

@@ -15,7 +15,8 @@ func (c *Config) derive() Problems {
 		if err != nil {
 			problems = append(problems, c.problem("Cluster.NodeId", "is not set and the host has no name: %v", err))
 		}
-		c.Cluster.NodeID, c.Cluster.NodeIDDerived = name, true
+		c.Cluster.NodeID = name
+		c.Cluster.NodeIDDerived = true
 	}
 	if host := hostOf(c.Cluster.RaftAddress); c.Cluster.AdvertiseHost == "" && host != "0.0.0.0" && host != "::" {
 		c.Cluster.AdvertiseHost = host

@@ -52,9 +52,11 @@ func keyTable() string {
 			written[section] = true
 			continue
 		}
-		shown, meaning := e.Default, e.Text
+		shown := e.Default
+		meaning := e.Text
 		if found := explainedDefault.FindStringSubmatch(meaning); found != nil && (shown == "" || shown == "[]") {
-			meaning, shown = found[1], found[2]
+			meaning = found[1]
+			shown = found[2]
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", e.Key, ClassOf(e.Key),
 			text.Replace(types.Replace(e.Type)), cmp.Or(text.Replace(shown), "–"), text.Replace(meaning))

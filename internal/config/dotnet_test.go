@@ -68,7 +68,8 @@ func TestEncodings(t *testing.T) {
 	text := `{ "GitOps": { "Credentials": { "Password": "Grüße" } } }`
 	var little, big []byte
 	for _, unit := range utf16.Encode([]rune(text)) {
-		little, big = append(little, byte(unit), byte(unit>>8)), append(big, byte(unit>>8), byte(unit))
+		little = append(little, byte(unit), byte(unit>>8))
+		big = append(big, byte(unit>>8), byte(unit))
 	}
 	want, err := ReadKeys("app.json", []byte(text))
 	if err != nil {

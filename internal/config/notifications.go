@@ -91,7 +91,8 @@ func (n *Notification) missing() (keys []string) {
 
 func (c *Config) checkNotifications() (problems Problems) {
 	for _, name := range slices.Sorted(maps.Keys(c.Notifications)) {
-		n, section := c.Notifications[name], "Notifications."+name
+		n := c.Notifications[name]
+		section := "Notifications." + name
 		if !environmentName().MatchString(name) {
 			problems = append(problems, c.problem(section, `%q cannot be a notification's name; use letters, digits, ".", "_" and "-", at most 63`, name))
 		}

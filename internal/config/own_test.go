@@ -22,7 +22,8 @@ func TestOwn(t *testing.T) {
 		}
 		own[name] = path
 	}
-	link, folder := filepath.Join(dir, "link"), filepath.Join(dir, "folder")
+	link := filepath.Join(dir, "link")
+	folder := filepath.Join(dir, "folder")
 	for from, to := range map[string]string{link: own["admin"], folder: filepath.Join(dir, "data")} {
 		if err := os.Symlink(to, from); err != nil {
 			t.Fatal(err)
@@ -32,10 +33,16 @@ func TestOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	reference := func(name string) Secret { return Secret("${file:" + own[name] + "}") }
-	user, address := "${GIT_USER}", "https://x/${GIT_PATH}.git"
-	admin, hook, gossip, password := reference("admin"), reference("hook"), reference("gossip"), Secret("a${GIT_A}b${file:"+own["git"]+"}${GIT_B")
+	user := "${GIT_USER}"
+	address := "https://x/${GIT_PATH}.git"
+	admin := reference("admin")
+	hook := reference("hook")
+	gossip := reference("gossip")
+	password := Secret("a${GIT_A}b${file:" + own["git"] + "}${GIT_B")
 	c := &Config{file: own["appsettings.json"]}
-	c.Cluster.DataDirectory, c.Cluster.TLS.KeyFile, c.API.TLS.KeyFile = filepath.Join(dir, "data"), own["node.key"], own["api.key"]
+	c.Cluster.DataDirectory = filepath.Join(dir, "data")
+	c.Cluster.TLS.KeyFile = own["node.key"]
+	c.API.TLS.KeyFile = own["api.key"]
 	c.GitOps.Credentials.SSHKeyFile = own["id_git"]
 	for _, value := range []any{Secret(user), address, admin, hook, gossip, password, nil, 3} {
 		c.values = append(c.values, heldValue{"x", func() any { return value }})

@@ -69,7 +69,8 @@ func (c *Config) checkEnvironments() (problems Problems) {
 
 func (c *Config) checkTags() (problems Problems) {
 	for _, name := range slices.Sorted(maps.Keys(c.GitOps.Environments)) {
-		e, key := c.GitOps.Environments[name], "GitOps.Environments."+name+".Tag"
+		e := c.GitOps.Environments[name]
+		key := "GitOps.Environments." + name + ".Tag"
 		_, err := tagrange.Parse(e.Tag)
 		switch {
 		case c.Source(key) == "" && e.Tag == "", e.Tag == "" && e.Branch != "":

@@ -79,6 +79,7 @@ func withoutLogin(text string) string {
 	if address.User != nil {
 		address.User = url.User("redacted")
 	}
-	address.RawQuery, address.Fragment = "", ""
+	address.RawQuery = ""
+	address.Fragment = ""
 	return address.String()
 }

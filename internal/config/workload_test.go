@@ -18,8 +18,14 @@ func TestWorkloadsThatLetStrangersInAreRefused(t *testing.T) {
 		{"Audience", func(w *Workload) { w.Audience = "" }},
 		{"Audience", func(w *Workload) { w.Audience = "console" }},
 		{"Issuer", func(w *Workload) { w.Issuer = "http://git.example.org" }},
-		{"", func(w *Workload) { w.Issuer, w.KeysFile = "kubernetes/serviceaccount", "jwks.json" }},
-		{"Issuer", func(w *Workload) { w.Issuer, w.KeysFile = "", "jwks.json" }},
+		{"", func(w *Workload) {
+			w.Issuer = "kubernetes/serviceaccount"
+			w.KeysFile = "jwks.json"
+		}},
+		{"Issuer", func(w *Workload) {
+			w.Issuer = ""
+			w.KeysFile = "jwks.json"
+		}},
 		{"Roles", func(w *Workload) { w.Roles = nil }},
 	} {
 		w := Workload{Issuer: "https://git.example.org", Audience: "honua", Claims: map[string]string{"project_path": "city/*", "ref": "main"}, Roles: []string{"viewer"}}

@@ -26,7 +26,8 @@ func TestAdditionalCRSDeliversOffshoreGeometriesOrWarns(t *testing.T) {
 		l := newLab(t)
 		spec := l.commit(collectionOf(shape("Point", "[1,52]"), shape("Point", test.position)))
 		spec.Dialect = model.NewestDialect
-		x, layer := l.open(l.start(Config{}), spec), &model.Layer{CRS: []int{test.code}}
+		x := l.open(l.start(Config{}), spec)
+		layer := &model.Layer{CRS: []int{test.code}}
 		text, err := x.Get(t.Context(), layer, "1", nil, geo.CRS{SRID: test.code})
 		l.must(err)
 		var feature struct {

@@ -197,7 +197,9 @@ func (c *Cache) buildInMemory(ctx context.Context, m *meter) (*index.Index, erro
 
 // build runs an import. If the destination ended it, that is the error, whatever the reader made of it.
 func (c *Cache) build(ctx context.Context, m *meter, write func([]byte) error) (err error) {
-	m.write, m.written, m.err = write, 0, nil
+	m.write = write
+	m.written = 0
+	m.err = nil
 	if c.config.Executable == "" || m.job.inline {
 		err = m.job.run(ctx, m)
 	} else {

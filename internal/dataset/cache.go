@@ -228,9 +228,12 @@ func (c *Cache) publish(ctx context.Context, key string, e *entry, x *index.Inde
 	defer close(e.done)
 	if cause := context.Cause(ctx); err == nil && (c.entries == nil || e.spec.has(c.removed)) {
 		x.Close()
-		x, err = nil, cmp.Or(cause, errRemoved)
+		x = nil
+		err = cmp.Or(cause, errRemoved)
 	}
-	e.index, e.err, e.expires = x, err, time.Now().Add(grace)
+	e.index = x
+	e.err = err
+	e.expires = time.Now().Add(grace)
 	switch {
 	case err == nil:
 		c.indexColumnsOnDemand(key, e.spec, x)
@@ -264,7 +267,8 @@ func (c *Cache) Close() {
 			e.index.Close()
 		}
 	}
-	c.entries, c.retired = nil, nil
+	c.entries = nil
+	c.retired = nil
 	ends := c.cancelColumn()
 	c.mu.Unlock()
 	for _, e := range entries {

@@ -16,8 +16,13 @@ import (
 func TestPruneKeepsWhatIsNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
-		previous, forgotten, served, planned, replaced := l.commit(pointsFile(1)), l.commit(pointsFile(2)), l.commit(pointsFile(3)), l.commit(pointsFile(4)), l.commit(pointsFile(5))
-		earlier, c := l.start(Config{}), l.start(Config{})
+		previous := l.commit(pointsFile(1))
+		forgotten := l.commit(pointsFile(2))
+		served := l.commit(pointsFile(3))
+		planned := l.commit(pointsFile(4))
+		replaced := l.commit(pointsFile(5))
+		earlier := l.start(Config{})
+		c := l.start(Config{})
 		l.must(errors.Join(earlier.Import(t.Context(), previous, nil), earlier.Import(t.Context(), forgotten, nil), c.Import(t.Context(), planned, nil), c.Import(t.Context(), replaced, nil)))
 		l.must(os.WriteFile(filepath.Join(l.indexes, previous.Key()+".1"+temporaryEnding), nil, 0o600))
 		x := l.open(c, served)
@@ -38,12 +43,16 @@ func TestRemovalReachesEveryIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
 		secret := pointsFile(1)
-		served, unopened, waiting, other := l.commit(secret), l.commit(pointsFile(2), secret), l.commit(pointsFile(large), secret), l.commit(pointsFile(2))
+		served := l.commit(secret)
+		unopened := l.commit(pointsFile(2), secret)
+		waiting := l.commit(pointsFile(large), secret)
+		other := l.commit(pointsFile(2))
 		l.must(l.start(Config{}).Import(t.Context(), unopened, nil))
 		c := l.start(Config{})
 		deleted := l.open(c, served)
 		l.must(os.Remove(deleted.Path()))
-		rebuilt, innocent := l.open(c, served), l.open(c, other)
+		rebuilt := l.open(c, served)
+		innocent := l.open(c, other)
 		defer l.occupy(c.Jobs())()
 		outcome := make(chan error, 1)
 		go func() { outcome <- c.Import(t.Context(), waiting, nil) }()
@@ -63,7 +72,9 @@ func TestRemovalReachesEveryIndex(t *testing.T) {
 func TestImportsWaitForTheScheduler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
-		c, heavy, small := l.start(Config{}), l.commit(pointsFile(large)), l.commit(pointsFile(1))
+		c := l.start(Config{})
+		heavy := l.commit(pointsFile(large))
+		small := l.commit(pointsFile(1))
 		release := l.occupy(c.Jobs())
 		impatient, cancel := context.WithCancel(t.Context())
 		outcomes := make(chan error, 2)
@@ -85,9 +96,11 @@ func TestImportsWaitForTheScheduler(t *testing.T) {
 
 func TestRemovalSparesTheSameFileInTheDataDirectory(t *testing.T) {
 	l := newLab(t)
-	c, committed := l.start(Config{}), l.commit(pointsFile(1))
+	c := l.start(Config{})
+	committed := l.commit(pointsFile(1))
 	moved := Spec{Type: committed.Type, Files: committed.Files}
-	gone, served := l.open(c, committed), l.open(c, moved)
+	gone := l.open(c, committed)
+	served := l.open(c, moved)
 	l.must(c.Prune(nil, func(string) bool { return true }))
 	l.expectOnDisk(moved)
 	if !gone.Revoked() || served.Revoked() {

@@ -21,7 +21,8 @@ func TestChildBuildsTheSameIndex(t *testing.T) {
 	var built [][]byte
 	for _, executable := range []string{"", os.Args[0]} {
 		l := newLab(t)
-		c, spec := l.start(Config{Executable: executable}), l.commit(pointsFile(large))
+		c := l.start(Config{Executable: executable})
+		spec := l.commit(pointsFile(large))
 		var steps []int64
 		l.must(c.Import(t.Context(), spec, func(done int64) { steps = append(steps, done) }))
 		if len(steps) < 3 || !slices.IsSorted(steps) || slices.Max(steps) > spec.Size() || slices.Max(steps) < spec.Size()/2 {
@@ -65,7 +66,8 @@ func TestWhoIsAtFault(t *testing.T) {
 		"more than 1024 MiB of memory": {config: Config{Executable: exiting(confined.ExitMemory)}, invalid: true},
 	} {
 		l := newLab(t)
-		c, spec := l.start(test.config), l.commit(pointsFile(large))
+		c := l.start(test.config)
+		spec := l.commit(pointsFile(large))
 		spec.IDColumn = "\n" // ends the line that the script reads
 		if test.harm != nil {
 			l.must(test.harm(filepath.Join(l.data, spec.Files[0].SHA256)))
@@ -84,7 +86,8 @@ func TestWhoIsAtFault(t *testing.T) {
 
 func TestCallersShareOneImport(t *testing.T) {
 	l := newLab(t)
-	c, spec := l.start(Config{}), l.commit(pointsFile(large))
+	c := l.start(Config{})
+	spec := l.commit(pointsFile(large))
 	var callers sync.WaitGroup
 	for range 8 {
 		callers.Go(func() {
@@ -131,7 +134,8 @@ func TestIndexInMemoryIfTheDiskTakesNone(t *testing.T) {
 
 func TestKeys(t *testing.T) {
 	key := func(change func(*model.DataSource, *model.Layer)) string {
-		source, layer := model.DataSource{Type: model.TypeCSV, Data: model.DataFile{Path: "a/f", SHA256: "1"}}, model.Layer{}
+		source := model.DataSource{Type: model.TypeCSV, Data: model.DataFile{Path: "a/f", SHA256: "1"}}
+		layer := model.Layer{}
 		change(&source, &layer)
 		return SpecOf(source, &layer).Key()
 	}
@@ -141,13 +145,17 @@ func TestKeys(t *testing.T) {
 		"content": func(s *model.DataSource, _ *model.Layer) { s.Data.SHA256 = "2" },
 		"type":    func(s *model.DataSource, _ *model.Layer) { s.Type = model.TypeGeoJSON },
 		"dialect": func(s *model.DataSource, _ *model.Layer) {
-			s.Type, s.Dialect = model.TypeGeoJSON, model.Dialect(4)
+			s.Type = model.TypeGeoJSON
+			s.Dialect = model.Dialect(4)
 		},
 		"option":     func(s *model.DataSource, _ *model.Layer) { s.Options.X = "east" },
 		"fileColumn": func(s *model.DataSource, _ *model.Layer) { s.Options.FileColumn = "f" },
-		"its value":  func(s *model.DataSource, _ *model.Layer) { s.Options.FileColumn, s.Data.Path = "f", "b/f" },
-		"table":      func(_ *model.DataSource, l *model.Layer) { l.Table = "t" },
-		"srid":       func(_ *model.DataSource, l *model.Layer) { l.SRID = 3857 },
+		"its value": func(s *model.DataSource, _ *model.Layer) {
+			s.Options.FileColumn = "f"
+			s.Data.Path = "b/f"
+		},
+		"table": func(_ *model.DataSource, l *model.Layer) { l.Table = "t" },
+		"srid":  func(_ *model.DataSource, l *model.Layer) { l.SRID = 3857 },
 		"listed type": func(_ *model.DataSource, l *model.Layer) {
 			l.Properties = []model.Property{{Name: "zip", Type: "string"}}
 		},
@@ -157,7 +165,10 @@ func TestKeys(t *testing.T) {
 		}
 		seen[key(change)] = name
 	}
-	if seen[key(func(s *model.DataSource, l *model.Layer) { s.Data.Path, l.Title = "b/f", "Copy" })] != "nothing" {
+	if seen[key(func(s *model.DataSource, l *model.Layer) {
+		s.Data.Path = "b/f"
+		l.Title = "Copy"
+	})] != "nothing" {
 		t.Error("a copy in another folder has another key")
 	}
 }
@@ -166,7 +177,8 @@ func TestKeys(t *testing.T) {
 func TestKilledImportIsRetried(t *testing.T) {
 	for kills, want := range map[int]error{1: nil, 2: nil, 3: ErrKilled} {
 		l := newLab(t)
-		child, attempts := filepath.Join(t.TempDir(), "child"), filepath.Join(t.TempDir(), "attempts")
+		child := filepath.Join(t.TempDir(), "child")
+		attempts := filepath.Join(t.TempDir(), "attempts")
 		self, err := os.Executable()
 		l.must(err)
 		script := fmt.Sprintf("#!/bin/sh\necho >>%[1]q\n[ $(/usr/bin/wc -l <%[1]q) -le %[2]d ] && kill -9 $$\nexec %[3]q \"$@\"\n", attempts, kills, self)

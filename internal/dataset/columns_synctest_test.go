@@ -93,8 +93,10 @@ func idleScheduler() Scheduler { return ScheduleOn(scheduler.New(scheduler.Confi
 
 func TestColumnsAreBuiltOnceAndOneAtATime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, g := newLab(t), &stepper{pass: make(chan error)}
-		c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(0))
+		l := newLab(t)
+		g := &stepper{pass: make(chan error)}
+		c := l.start(Config{ColumnScheduler: g.schedule})
+		spec := l.commit(tableFile(0))
 		x := l.open(c, spec)
 		l.expectColumns(c, ColumnStats{})
 		for _, column := range []string{"a", "b", "a", "b", "unknown"} {
@@ -153,7 +155,8 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 			t.Run(fmt.Sprintf("%s, restart %t", name, restart), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					l := newLab(t)
-					c, spec := l.start(Config{ColumnScheduler: idleScheduler()}), l.commit(tableFile(0))
+					c := l.start(Config{ColumnScheduler: idleScheduler()})
+					spec := l.commit(tableFile(0))
 					x := l.open(c, spec)
 					l.sortBy(x, "a")
 					path := c.columnFiles(spec.Key())[0]
@@ -161,7 +164,8 @@ func TestDamagedColumnIndexIsRebuilt(t *testing.T) {
 					l.must(errors.Join(err, harm(path, slices.Clone(content))))
 					want := ColumnStats{Open: 1, Built: 2}
 					if restart {
-						c, want.Built = l.start(Config{ColumnScheduler: idleScheduler()}), 1
+						c = l.start(Config{ColumnScheduler: idleScheduler()})
+						want.Built = 1
 						x = l.open(c, spec)
 						l.must(os.WriteFile(filepath.Join(l.indexes, spec.Key()+".1"+temporaryEnding), content[:100], 0o600))
 						l.must(c.Prune(keep(spec), nil))
@@ -236,8 +240,10 @@ func TestColumnIndexesEndWithTheirData(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				l, g := newLab(t), &stepper{pass: make(chan error)}
-				c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(1))
+				l := newLab(t)
+				g := &stepper{pass: make(chan error)}
+				c := l.start(Config{ColumnScheduler: g.schedule})
+				spec := l.commit(tableFile(1))
 				x := l.open(c, spec)
 				for _, column := range []string{"a", "b", "c1"} {
 					l.sortBy(x, column)
@@ -254,8 +260,10 @@ func TestColumnIndexesEndWithTheirData(t *testing.T) {
 
 func TestCloseEndsAColumnBuild(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, g := newLab(t), &stepper{pass: make(chan error)}
-		c, spec := l.start(Config{ColumnScheduler: g.schedule}), l.commit(tableFile(0))
+		l := newLab(t)
+		g := &stepper{pass: make(chan error)}
+		c := l.start(Config{ColumnScheduler: g.schedule})
+		spec := l.commit(tableFile(0))
 		x := l.open(c, spec)
 		l.sortBy(x, "a")
 		c.Close()

@@ -70,7 +70,8 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 		lo19    = projected(geographic("D_Hartebeesthoek_1994", "6378137.0,298.257223563"), "Transverse_Mercator_South_Orientated", "central_meridian=19")
 		krovak  = projected(geographic("D_S_JTSK", "6377397.155,299.1528128"), "Krovak",
 			"Pseudo_Standard_Parallel_1=78.5 Scale_Factor=0.9999 Azimuth=30.28813975277778 Longitude_Of_Center=24.83333333333333 Latitude_Of_Center=49.5")
-		inUTM, kassel = []float64{534095.236, 5794523.631}, []float64{9.5, 52.3}
+		inUTM  = []float64{534095.236, 5794523.631}
+		kassel = []float64{9.5, 52.3}
 	)
 	for name, test := range map[string]struct {
 		crs  string
@@ -116,7 +117,8 @@ func TestCRSIsObeyedOrRefused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLab(t)
-			source, layer := l.pointsIn(test.crs, test.xy), &model.Layer{SRID: test.srid, GeometryType: "Point"}
+			source := l.pointsIn(test.crs, test.xy)
+			layer := &model.Layer{SRID: test.srid, GeometryType: "Point"}
 			source.Dialect = model.Dialect(5)
 			x := l.open(l.start(Config{}), SpecOf(source, layer))
 			findings := slices.DeleteFunc(x.Check(layer), func(f geo.Finding) bool { return f.Code != geo.CodeSRID })

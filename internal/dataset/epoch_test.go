@@ -128,7 +128,10 @@ func TestDoubtfulEpochIsServedWithAWarning(t *testing.T) {
 }
 
 func TestLocalTimesOfJSONGetNoZone(t *testing.T) {
-	const local, utc = `"2030-06-01T19:00:00"`, `"2030-06-01T19:00:00Z"`
+	const (
+		local = `"2030-06-01T19:00:00"`
+		utc   = `"2030-06-01T19:00:00Z"`
+	)
 	for _, test := range []struct{ value, epoch, want string }{
 		{local, "", local},
 		{`"2030\/06\/01 19:00"`, "", local},

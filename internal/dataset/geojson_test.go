@@ -54,7 +54,8 @@ func TestRepairsFollowTheDialect(t *testing.T) {
 		{shape("LineString", "[[7,51],[7,5100]]"), "", "not all longitudes and latitudes", true},
 	} {
 		l := newLab(t)
-		c, spec := l.start(Config{}), l.commit(collectionOf(shape("Point", "[1,1]"), test.in))
+		c := l.start(Config{})
+		spec := l.commit(collectionOf(shape("Point", "[1,1]"), test.in))
 		x := l.open(c, spec)
 		found := verdict(x, &model.Layer{})
 		if string(x.Geometry(1)) != test.want || !strings.Contains(found, test.warning) || (found == "") != (test.warning == "") || strings.Contains(found, "error:") {
@@ -68,7 +69,8 @@ func TestRepairsFollowTheDialect(t *testing.T) {
 }
 
 func TestSystemOfAFile(t *testing.T) {
-	metres, degrees := collectionOf(shape("Point", "[1113194.9079327357,0]")), collectionOf(shape("Point", "[10,0]"))
+	metres := collectionOf(shape("Point", "[1113194.9079327357,0]"))
+	degrees := collectionOf(shape("Point", "[10,0]"))
 	named := func(file, name string) string {
 		return strings.TrimSuffix(file, "}") + `,"crs":{"properties":{"name":"` + name + `"}}}`
 	}
@@ -88,7 +90,8 @@ func TestSystemOfAFile(t *testing.T) {
 		{metres, 2, model.Dialect(4), "EPSG:2, which cannot be converted"},
 		{metres, 3857, model.Dialect(3), "found 4326"},
 	} {
-		l, layer := newLab(t), &model.Layer{SRID: test.srid}
+		l := newLab(t)
+		layer := &model.Layer{SRID: test.srid}
 		x := l.open(l.start(Config{}), SpecOf(model.DataSource{Type: model.TypeGeoJSON, Files: l.commit(test.file).Files, Dialect: test.dialect}, layer))
 		found := verdict(x, layer)
 		if (test.refusal == "" && (found != "" || string(x.Geometry(0)) != shape("Point", "[10,0]"))) ||
@@ -115,7 +118,9 @@ func TestFeatureWithoutItsTypeFollowsTheDialect(t *testing.T) {
 		spec := l.commit(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,` + parts + `},` + test.element + `]}`)
 		spec.Dialect = test.dialect
 		x := l.open(l.start(Config{}), spec)
-		if hasGeometry, hasValues := string(x.Geometry(1)) == point, string(x.Properties(1)) == `{"n":1}`; hasGeometry != test.served || hasValues != test.served {
+		hasGeometry := string(x.Geometry(1)) == point
+		hasValues := string(x.Properties(1)) == `{"n":1}`
+		if hasGeometry != test.served || hasValues != test.served {
 			t.Errorf("%+v: %s, %s", test, x.Geometry(1), x.Properties(1))
 		}
 		if found := verdict(x, &model.Layer{}); !strings.Contains(found, "features[1]: its type is") {

@@ -107,7 +107,8 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 			err = j.invalid("its reader failed: %v", cause)
 		}
 	}()
-	read, groups := readerOf(j.Spec.Type), j.Spec.groups()
+	read := readerOf(j.Spec.Type)
+	groups := j.Spec.groups()
 	if own := j.readers[j.Spec.Type]; own != nil {
 		read = own
 	}

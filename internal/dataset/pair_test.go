@@ -28,7 +28,8 @@ func TestOptionsChooseTheOrderOfACSVPair(t *testing.T) {
 		l := newLab(t)
 		source := model.DataSource{Type: fileformat.CSV, Dialect: test.dialect, Files: l.commit(test.content).Files}
 		source.Files[0].Path = "data/towns.csv"
-		source.Options.X, source.Options.Y = test.x, test.y
+		source.Options.X = test.x
+		source.Options.Y = test.y
 		x, err := l.start(Config{}).Open(t.Context(), SpecOf(source, &model.Layer{}))
 		got := fmt.Sprint(err)
 		if err == nil {

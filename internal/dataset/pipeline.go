@@ -77,7 +77,8 @@ func (p *pipeline) drain(b *batch) {
 	for i := 0; i < len(b.features) && p.err == nil; i++ {
 		p.err = p.sink.Add(&b.features[i])
 	}
-	b.features, b.memory = b.features[:0], b.memory[:0]
+	b.features = b.features[:0]
+	b.memory = b.memory[:0]
 }
 
 // flush returns when the sink has all features.
@@ -127,6 +128,7 @@ func (l *lockedDestination) advance(bytes int) error {
 		return nil
 	}
 	defer l.mu.Unlock()
-	bytes, l.read = l.read, 0
+	bytes = l.read
+	l.read = 0
 	return l.to.advance(bytes)
 }

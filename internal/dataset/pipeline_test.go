@@ -17,7 +17,8 @@ func TestOrderAndErrorsAcrossBatches(t *testing.T) {
 	l := newLab(t)
 	geometries := slices.Repeat([]string{"null"}, 3*batchFeatures)
 	geometries[batchFeatures+7] = shape("LineString", "["+strings.Repeat("[1,2],", batchBytes/5)+"[3,4]]")
-	c, file := l.start(Config{}), collectionOf(geometries...)
+	c := l.start(Config{})
+	file := collectionOf(geometries...)
 	x := l.open(c, l.commit(file))
 	for i, geometry := range geometries {
 		if string(x.Properties(i)) != fmt.Sprintf(`{"n":%d}`, i) || cmp.Or(string(x.Geometry(i)), "null") != geometry {

@@ -45,8 +45,10 @@ func TestScrubFindsSilentDamage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := newLab(t)
-				c, spec := l.start(Config{ColumnScheduler: idleScheduler()}), l.commit(tableFile(0))
-				x, other := l.open(c, spec), l.open(c, l.commit(pointsFile(3)))
+				c := l.start(Config{ColumnScheduler: idleScheduler()})
+				spec := l.commit(tableFile(0))
+				x := l.open(c, spec)
+				other := l.open(c, l.commit(pointsFile(3)))
 				l.sortBy(x, "a")
 				good, err := os.ReadFile(x.Path())
 				l.must(err)
@@ -83,7 +85,8 @@ func TestScrubFindsSilentDamage(t *testing.T) {
 func TestScrubFindsADamagedColumnIndex(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t)
-		c, spec := l.start(Config{ColumnScheduler: idleScheduler()}), l.commit(tableFile(0))
+		c := l.start(Config{ColumnScheduler: idleScheduler()})
+		spec := l.commit(tableFile(0))
 		x := l.open(c, spec)
 		l.sortBy(x, "a")
 		l.rot(l.openForWriting(c.columnFiles(spec.Key())[0]))

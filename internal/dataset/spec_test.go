@@ -13,7 +13,12 @@ import (
 func TestSpecHasTheOptionsOfSourceAndLayer(t *testing.T) {
 	file := model.DataFile{Path: "a.csv"}
 	source := model.DataSource{Type: "CSV", Data: file}
-	source.Options.X, source.Options.Y, source.Options.WKT, source.Options.Delimiter, source.Options.Encoding, source.Options.FileColumn = "x", "y", "wkt", ";", "latin1", "file"
+	source.Options.X = "x"
+	source.Options.Y = "y"
+	source.Options.WKT = "wkt"
+	source.Options.Delimiter = ";"
+	source.Options.Encoding = "latin1"
+	source.Options.FileColumn = "file"
 	layer := &model.Layer{Table: "t", IDColumn: "id", GeometryColumn: "shape", SRID: 25832, Properties: []model.Property{{Name: "n", Type: "integer"}}}
 	want := Spec{Type: "CSV", Files: []model.DataFile{file}, FileColumn: "file", IDColumn: "id", Options: reader.Options{
 		Dialect: model.Dialect(4), X: "x", Y: "y", WKT: "wkt", Delimiter: ";", Encoding: "latin1", Table: "t", GeometryColumn: "shape", SRID: 25832, Types: map[string]string{"n": "integer"},

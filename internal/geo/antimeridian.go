@@ -38,9 +38,12 @@ func Around(boxes []BBox, wraps int) []BBox {
 	all := boxes[:len(boxes):len(boxes)]
 	for _, b := range boxes {
 		for shift := WorldWidth(b.EPSG()); shift > 0 && wraps > 0 && shift <= float64(wraps)*WorldWidth(b.EPSG()); shift += WorldWidth(b.EPSG()) {
-			west, east := b, b
-			west.MinX, west.MaxX = b.MinX-shift, b.MaxX-shift
-			east.MinX, east.MaxX = b.MinX+shift, b.MaxX+shift
+			west := b
+			east := b
+			west.MinX = b.MinX - shift
+			west.MaxX = b.MaxX - shift
+			east.MinX = b.MinX + shift
+			east.MaxX = b.MaxX + shift
 			all = append(all, west, east)
 		}
 	}
@@ -65,7 +68,10 @@ func OnMap(b *BBox) *BBox {
 		shifted.MaxX = 180
 	default:
 		// Adding and subtracting 360 leaves noise in the last digits, so round up to nine decimals.
-		const decimals, noise = 1e9, 1e-13
+		const (
+			decimals = 1e9
+			noise    = 1e-13
+		)
 		shifted.MaxX = math.Ceil((shifted.MaxX-360-noise)*decimals) / decimals
 	}
 	return &shifted

@@ -52,7 +52,8 @@ func TestBeyondTheAntimeridian(t *testing.T) {
 }
 
 func TestBoxesAroundTheWorld(t *testing.T) {
-	box, metres := BBox{MinX: 10, MaxX: 20}, BBox{MinX: 10, MaxX: 20, SRID: 25832}
+	box := BBox{MinX: 10, MaxX: 20}
+	metres := BBox{MinX: 10, MaxX: 20, SRID: 25832}
 	want := []BBox{box, metres, {MinX: -350, MaxX: -340}, {MinX: 370, MaxX: 380}}
 	if got := Around([]BBox{box, metres}, 1); !slices.Equal(got, want) {
 		t.Errorf("%v", got)

@@ -51,7 +51,8 @@ func ForLayer(message, id string) string {
 // stores or sends goes through it; only local commands, whose user can read the data, show them.
 func Redact(f Finding) Finding {
 	if f.Redacted != "" {
-		f.Message, f.Redacted = f.Redacted, ""
+		f.Message = f.Redacted
+		f.Redacted = ""
 	}
 	return f
 }
@@ -62,7 +63,8 @@ func (f Finding) Problem(model *model.Model, definition *model.Layer) model.Prob
 	for s := range model.Services {
 		for l := range model.Services[s].Layers {
 			if &model.Services[s].Layers[l] == definition {
-				service, layer = s, l
+				service = s
+				layer = l
 			}
 		}
 	}

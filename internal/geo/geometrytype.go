@@ -6,7 +6,8 @@ import "strings"
 // type accept single geometries. Layers of lines or polygons also accept those of several parts: imports give all rows of
 // a table the multiple type if one row needs it, and Esri's software has no other name for them.
 func FitsType(found, declared string) bool {
-	found, declared = strings.ToLower(found), strings.ToLower(declared)
+	found = strings.ToLower(found)
+	declared = strings.ToLower(declared)
 	switch declared {
 	case "", "geometry", found, "multi" + found:
 		return true

@@ -6,7 +6,8 @@ import (
 )
 
 func TestCursorsOfAPage(t *testing.T) {
-	after, before := &Cursor{Passed: 10, Matched: 30}, &Cursor{Passed: 10, Matched: 30, Before: true}
+	after := &Cursor{Passed: 10, Matched: 30}
+	before := &Cursor{Passed: 10, Matched: 30, Before: true}
 	const none = -1
 	for name, test := range map[string]struct {
 		q                       Query
@@ -29,7 +30,8 @@ func TestCursorsOfAPage(t *testing.T) {
 			}
 			return &Cursor{Key: "id", Value: value, Before: value == "first", Passed: passed, Matched: test.matched}
 		}
-		got, want := Page{Matched: test.counted, Returned: 3}, Page{Matched: test.matched, Returned: 3, Keyed: true, Previous: cursor(test.previous, "first"), Next: cursor(test.next, "last")}
+		got := Page{Matched: test.counted, Returned: 3}
+		want := Page{Matched: test.matched, Returned: 3, Keyed: true, Previous: cursor(test.previous, "first"), Next: cursor(test.next, "last")}
 		got.SetCursors(test.q, "id", "first", "last", test.more)
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %d match, between %+v and %+v", name, got.Matched, got.Previous, got.Next)

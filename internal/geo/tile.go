@@ -40,7 +40,8 @@ func (t Tile) Exists() bool {
 // Box returns the area of the tile in metres of Web Mercator, enlarged on each side by margin times its size.
 func (t Tile) Box(margin float64) BBox {
 	size := 2 * mercatorEdge / float64(int(1)<<t.Matrix)
-	west, north := size*float64(t.Column)-mercatorEdge, mercatorEdge-size*float64(t.Row)
+	west := size*float64(t.Column) - mercatorEdge
+	north := mercatorEdge - size*float64(t.Row)
 	return BBox{
 		MinX: west - margin*size, MinY: north - size - margin*size, MaxX: west + size + margin*size, MaxY: north + margin*size, SRID: WebMercator,
 	}

@@ -10,7 +10,8 @@ import (
 
 func TestExposureWarningsInOrder(t *testing.T) {
 	staging := modeltest.FromText("a@city f=7; b@city g=2")
-	staging.Environment, staging.Settings.Ogc.Private = "staging", true
+	staging.Environment = "staging"
+	staging.Settings.Ogc.Private = true
 	test := modeltest.FromText("b@staff g=2; c i=3")
 	test.Environment = "test"
 	production := modeltest.FromText("a f=7; b g=2; c@staff i=3; p@staff j=4; q j=4;" + extractAndWhole)

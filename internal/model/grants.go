@@ -55,7 +55,8 @@ func (s *DataSource) withoutAuxiliaryFiles() (files []DataFile) {
 func (m *Model) grantsOver(files func(*DataSource) []DataFile) []exposure.Grant {
 	m = OrEmpty(m)
 	type table struct{ source, name string }
-	sources, resolved := SourcesByID(m), map[table][]exposure.Source{}
+	sources := SourcesByID(m)
+	resolved := map[table][]exposure.Source{}
 	grants := make([]exposure.Grant, 0, m.LayerCount())
 	for layer := range m.Layers() {
 		g := exposure.Grant{Layer: layer.ID, Rows: exposure.ParseRows(layer.Filter)}
@@ -67,7 +68,8 @@ func (m *Model) grantsOver(files func(*DataSource) []DataFile) []exposure.Grant 
 			if resolved[key] == nil {
 				resolved[key] = source.resolve(layer.Table, files(source))
 			}
-			g.Sources, g.Columns = resolved[key], layer.publishedColumns(source)
+			g.Sources = resolved[key]
+			g.Columns = layer.publishedColumns(source)
 		}
 		grants = append(grants, g)
 	}
@@ -130,7 +132,8 @@ func (s *DataSource) resolve(table string, files []DataFile) (sources []exposure
 		isPart := sidecar.Role == fileformat.Part && len(sources) > 0
 		switch {
 		case !isPart:
-			common.Location, common.Contents = exposure.RepositoryFile(file.Path), []string{file.SHA256}
+			common.Location = exposure.RepositoryFile(file.Path)
+			common.Contents = []string{file.SHA256}
 			sources = append(sources, common)
 		case sidecar.IdentifiesData:
 			last := &sources[len(sources)-1]

@@ -107,7 +107,8 @@ func (m *Model) Restricted(restrictions []string) *Model {
 		_, found := kept[l.ID]
 		l.Private = l.Private || found
 	})
-	restricted.InForce, restricted.KeptFor = restrictions, kept
+	restricted.InForce = restrictions
+	restricted.KeptFor = kept
 	return restricted
 }
 

@@ -36,7 +36,12 @@ func (a accessFiles) model(t *testing.T) *model.Model {
 	return parsed.Model
 }
 
-const isPrivate, isPublic, allPrivate, otherFile = `"access":"private"`, `"access":"public"`, `"Ogc":{"Access":"private"}`, `"datasource":"b"`
+const (
+	isPrivate  = `"access":"private"`
+	isPublic   = `"access":"public"`
+	allPrivate = `"Ogc":{"Access":"private"}`
+	otherFile  = `"datasource":"b"`
+)
 
 func TestAnyPrivateWins(t *testing.T) {
 	for files, want := range map[accessFiles][2]bool{
@@ -44,7 +49,8 @@ func TestAnyPrivateWins(t *testing.T) {
 		{layer: isPublic, service: isPrivate}: {true, false}, {layer: isPublic, settings: allPrivate}: {true, true},
 		{settings: `"Ogc":{"Access":"public"},"honua":{"authentication":{"enforce":true}}`}: {},
 	} {
-		s, parsed := files.model(t).Services, files.parse(model.Dialect(4))
+		s := files.model(t).Services
+		parsed := files.parse(model.Dialect(4))
 		if got := [2]bool{s[0].Layers[0].Private, s[1].Layers[0].Private}; got != want || !parsed.Must || parsed.Dialect != model.Dialect(4) || parsed.Ignored.Line == 0 {
 			t.Errorf("%+v: %v, %+v", files, got, parsed)
 		}
@@ -61,7 +67,9 @@ func TestKeysThatWouldHideNothing(t *testing.T) {
 		{settings: `"Access":"private"`}, {settings: `"Ogc:Access":"private"`}, {settings: `"Ocg":{"Access":"private"}`}, {settings: `"Ogc":{"Acces":"private"}`},
 		{settings: `"honua":{"authentication":{"enforce":true}}`}, {settings: `"honua:authentication:enforce":"True"`},
 	} {
-		if now, earlier := files.parse(model.Dialect(4)), files.parse(model.Dialect(3)); now.Model != nil || earlier.Model == nil {
+		now := files.parse(model.Dialect(4))
+		earlier := files.parse(model.Dialect(3))
+		if now.Model != nil || earlier.Model == nil {
 			t.Errorf("%+v: %v; earlier %v", files, now.Problems, earlier.Problems)
 		}
 	}
@@ -76,7 +84,9 @@ func TestExposures(t *testing.T) {
 		{}: 1, {source: `"datasource":"copy"`}: 1, {source: otherFile}: 0, {layer: isPrivate}: 0, {layer: `"filter":"a = 1"`}: 0,
 		{layer: `"properties":[{"name":"a","type":"string"}]`}: 0,
 	} {
-		if here, there := private.Exposures(files.model(t)), files.model(t).Exposures(private); len(here) != want || len(there) != want {
+		here := private.Exposures(files.model(t))
+		there := files.model(t).Exposures(private)
+		if len(here) != want || len(there) != want {
 			t.Errorf("%+v: %v, %v", files, here, there)
 		}
 	}

@@ -26,7 +26,8 @@ func TestComposition(t *testing.T) {
 	for _, s := range got.Settings {
 		settings[s.Name] = s
 	}
-	app, shared := AppSettingsPath("production"), sharedConfigPath
+	app := AppSettingsPath("production")
+	shared := sharedConfigPath
 	for _, want := range []model.ComposedSetting{
 		{Name: "Ogc.MaxLimit", Value: 500, Origin: model.FromEnvironment, Source: model.Position{File: app, Line: 1, Column: 22},
 			Overrides: model.Position{File: shared, Line: 4, Column: 35}},

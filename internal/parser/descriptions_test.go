@@ -18,7 +18,10 @@ func TestEpochNeedsATimeColumnOfAFile(t *testing.T) {
 				"services: [{id: s, title: S, layers: [{id: a, title: A, datasource: d, geometryType: Point, srid: 4326, properties: [{name: at, " + property + "}]}]}]")},
 		})
 	}
-	const inRepository, onNodes = "path: /a.geojson", "connectionString: a.geojson"
+	const (
+		inRepository = "path: /a.geojson"
+		onNodes      = "connectionString: a.geojson"
+	)
 	for _, test := range []struct{ source, property, refusal string }{
 		{inRepository, "type: date, epoch: Milliseconds", ""},
 		{inRepository, "type: integer, epoch: seconds", "needs the type date or datetime"},
@@ -88,7 +91,9 @@ func TestTranslationsOfAServiceTakeMemoryInProportionToTheFiles(t *testing.T) {
 		}
 		return float64(after.TotalAlloc-before.TotalAlloc) / float64(len(content))
 	}
-	if small, large := allocatedPerByte(50), allocatedPerByte(500); large > 2*small {
+	small := allocatedPerByte(50)
+	large := allocatedPerByte(500)
+	if large > 2*small {
 		t.Errorf("%.0f bytes are allocated for each byte of a small file, and %.0f for a large one", small, large)
 	}
 }

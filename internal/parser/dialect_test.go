@@ -140,7 +140,8 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 			t.Errorf("%s: dialect %d, %v", name, parsed.Dialect, parsed.Problems)
 			continue
 		}
-		if got, want := withoutPlaces(t, parsed.Model), withoutPlaces(t, want); got != want {
+		got := withoutPlaces(t, parsed.Model)
+		if want := withoutPlaces(t, want); got != want {
 			t.Errorf("%s: it means\n%s, not\n%s", name, got, want)
 		}
 	}

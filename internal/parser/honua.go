@@ -65,7 +65,8 @@ func (p *parser) honuaDefaults(v value, l *model.Layer, of *serviceParts) {
 	case v.has("datasource"):
 	case of.dataSource.doc != nil:
 		if !of.resolved {
-			of.resolved, of.source = true, p.reference(of.dataSource)
+			of.resolved = true
+			of.source = p.reference(of.dataSource)
 		}
 		l.DataSource = of.source
 	case of.index >= 0:
@@ -216,7 +217,8 @@ func (p *parser) serviceOgc(v value, parts *serviceParts) {
 func (p *parser) pageLimit(v value) {
 	n, ok := v.integer(1, 1<<31-1)
 	if ok && (p.limit == 0 || n < p.limit) {
-		p.limit, p.limited = n, v
+		p.limit = n
+		p.limited = v
 	}
 }
 

@@ -68,9 +68,13 @@ func (d *document) refuse(offset int, code, message string) {
 
 // decode converts the content to UTF-8 without a byte order mark. It reports why that fails, and returns false then.
 func (d *document) decode() bool {
-	since, form, remedy := model.Dialect(dialects.Lenient), "a byte order mark", "it begins with a byte order mark; save it as UTF-8 without BOM"
+	since := model.Dialect(dialects.Lenient)
+	form := "a byte order mark"
+	remedy := "it begins with a byte order mark; save it as UTF-8 without BOM"
 	if charset.ValidPrefix(d.content[:min(len(d.content), utf8.UTFMax)]) == 0 { // unlike the mark of UTF-8, those of UTF-16 are no UTF-8
-		since, form, remedy = dialects.DeclaredText, "a file in UTF-16", "it is UTF-16; save it as UTF-8"
+		since = dialects.DeclaredText
+		form = "a file in UTF-16"
+		remedy = "it is UTF-16; save it as UTF-8"
 	}
 	isMarked := !charset.IsVerbatim(bytes.NewReader(d.content), "")
 	if isMarked {

@@ -76,7 +76,8 @@ func (p *parser) unknownSection(section value) {
 	if access := section.get("Access"); access.doc != nil && access.kind() == kindString && model.Spelled(access.text(), accessValues()) != "" {
 		access.refuseIfHiding(nil)
 	}
-	path, at := strings.Split(model.Fold(section.name()), ":"), section
+	path := strings.Split(model.Fold(section.name()), ":")
+	at := section
 	for i, name := range []string{"honua", "authentication", "enforce"} {
 		if i >= len(path) {
 			at = at.get(name)

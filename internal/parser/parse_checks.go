@@ -65,17 +65,22 @@ func (p *parser) supportsChecks(v value, source *model.DataSource) bool {
 func (p *parser) check(v value, live bool) model.Check {
 	c := model.Check{Pos: v.position()}
 	var rules []string
-	misspelled, hasSeverity := false, false
+	misspelled := false
+	hasSeverity := false
 	for name, member := range v.fields(checkKeys()) {
 		switch name {
 		case "every":
-			c.Every, rules = condition(member), append(rules, name)
+			c.Every = condition(member)
+			rules = append(rules, name)
 		case "unique":
-			c.Unique, rules = uniqueColumns(member), append(rules, name)
+			c.Unique = uniqueColumns(member)
+			rules = append(rules, name)
 		case "count":
-			c.Count, rules = countRange(member), append(rules, name)
+			c.Count = countRange(member)
+			rules = append(rules, name)
 		case "fresh":
-			c.Fresh, rules = p.freshness(member, live), append(rules, name)
+			c.Fresh = p.freshness(member, live)
+			rules = append(rules, name)
 		case "message":
 			c.Message = member.text()
 		case "severity":
@@ -204,7 +209,8 @@ func ageLimit(v value) time.Duration {
 func checkSchema() Schema {
 	limit := Schema{"type": "integer", "minimum": 0}
 	count := object(countKeys(), Schema{"min": limit, "max": limit})
-	count["additionalProperties"], count["minProperties"] = false, 1
+	count["additionalProperties"] = false
+	count["minProperties"] = 1
 	fresh := object(freshKeys(), Schema{"within": typed("string"), "column": typed("string")})
 	fresh["additionalProperties"] = false
 	fresh["required"] = []string{"within"}

@@ -65,7 +65,8 @@ func (p *parser) requirePlace(v value) {
 	if v.kind() != kindObject {
 		return
 	}
-	file, connection := v.get("path"), v.get("connectionString")
+	file := v.get("path")
+	connection := v.get("connectionString")
 	switch {
 	case file.doc != nil && connection.doc != nil:
 		file.fail(model.CodeInvalid, "is given together with connectionString; keep path for a file of this repository, or connectionString for other data")

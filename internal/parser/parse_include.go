@@ -94,7 +94,8 @@ func (p *parser) readIncludes() {
 	for _, root := range p.ownIncludes {
 		p.readInclude(root)
 	}
-	p.ownLayers, p.layers = p.layers, map[string]model.Position{}
+	p.ownLayers = p.layers
+	p.layers = map[string]model.Position{}
 	for _, root := range p.commonIncludes {
 		p.readInclude(root)
 	}
@@ -153,7 +154,9 @@ func idOf(v value) string {
 
 // mergeService merges a later definition of the same service into s. Values that s already has take precedence.
 func mergeService(s *model.Service, later model.Service) {
-	s.Title, s.Description, s.Terms = cmp.Or(s.Title, later.Title), cmp.Or(s.Description, later.Description), inheritTerms(s.Terms, later.Terms)
+	s.Title = cmp.Or(s.Title, later.Title)
+	s.Description = cmp.Or(s.Description, later.Description)
+	s.Terms = inheritTerms(s.Terms, later.Terms)
 	s.Info = s.Info.Or(later.Info)
 	if later.Extra != nil {
 		maps.Copy(later.Extra, s.Extra)
@@ -163,7 +166,9 @@ func mergeService(s *model.Service, later model.Service) {
 		s.Layers = slices.Grow(s.Layers, len(s.Layers))
 	}
 	for _, layer := range later.Layers {
-		layer.Service, layer.Terms = s.ID, inheritTerms(layer.Terms, later.Terms) // a licence stays with the layers for which it was written
+		// a licence stays with the layers for which it was written
+		layer.Service = s.ID
+		layer.Terms = inheritTerms(layer.Terms, later.Terms)
 		s.Layers = append(s.Layers, layer)
 	}
 }

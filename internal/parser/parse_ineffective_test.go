@@ -38,7 +38,10 @@ func (h hidingFiles) model(t *testing.T) *model.Model {
 
 // A key that would hide something, and does not, is an error in the commit that introduces it, and a warning afterwards.
 func TestIneffectiveKeys(t *testing.T) {
-	const filter, private = `"filter":"a = 1"`, `{"Ogc":{"Access":"private"}}`
+	const (
+		filter  = `"filter":"a = 1"`
+		private = `{"Ogc":{"Access":"private"}}`
+	)
 	const unread = "services:\n  - id: city\n    layers:\n      - {id: homes, access: private}\n"
 	clean := hidingFiles{}.model(t)
 	for files, want := range map[hidingFiles]string{
@@ -83,9 +86,11 @@ func TestIneffectiveKeys(t *testing.T) {
 
 // A commit that makes a common layer private does so in every environment that includes it.
 func TestSharedAccessIsNoExposure(t *testing.T) {
-	public, private := hidingFiles{own: "-"}.model(t), hidingFiles{own: "-", common: isPrivate}.model(t)
+	public := hidingFiles{own: "-"}.model(t)
+	private := hidingFiles{own: "-", common: isPrivate}.model(t)
 	for _, pair := range [][2]*model.Model{{public, private}, {private, public}} {
-		next, other := pair[0], pair[1]
+		next := pair[0]
+		other := pair[1]
 		if len(next.Exposures(other)) != 1 || len(next.Exposures(other.WithSharedAccess(next))) != 0 {
 			t.Errorf("%v", next.Exposures(other.WithSharedAccess(next)))
 		}

@@ -89,7 +89,8 @@ func (p *parser) service(v value) {
 	parts := &serviceParts{index: len(p.model.Services)}
 	earlier := p.parts[idOf(v)]
 	if earlier != nil {
-		parts.index, parts.hidden = earlier.index, earlier.hidden
+		parts.index = earlier.index
+		parts.hidden = earlier.hidden
 	}
 	var layers value
 	for name, member := range v.fields(p.known.service) {

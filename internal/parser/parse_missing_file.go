@@ -55,7 +55,8 @@ func (p *parser) successorOf(name string) string {
 	candidates := slices.DeleteFunc(slices.Clone(p.unread), func(file string) bool {
 		return !strings.EqualFold(path.Ext(file), path.Ext(name)) || strings.HasPrefix(file, "-")
 	})
-	best, longest := "", -1
+	best := ""
+	longest := -1
 	for _, file := range candidates {
 		other := strings.ToLower(path.Base(file))
 		shared := 0
@@ -64,7 +65,8 @@ func (p *parser) successorOf(name string) string {
 		}
 		switch {
 		case shared > longest:
-			best, longest = file, shared
+			best = file
+			longest = shared
 		case shared == longest:
 			best = ""
 		}

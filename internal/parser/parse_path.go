@@ -49,7 +49,8 @@ func (p *parser) readPath(v value, s *model.DataSource) {
 	if !v.expectKind(kindString) {
 		return
 	}
-	s.Path, s.Dialect = v.text(), p.problems.dialect
+	s.Path = v.text()
+	s.Dialect = p.problems.dialect
 	if problem := p.dataPathProblem(s.Path, s.Type); problem != "" {
 		v.fail(model.CodeInvalid, "%s", problem)
 		return
@@ -164,7 +165,9 @@ func (p *parser) find(v value, name string, s *model.DataSource) (matches []mode
 	}
 	slices.SortStableFunc(matches, func(a, b model.DataFile) int { return strings.Compare(key(a.Path), key(b.Path)) })
 	for i := 1; i < len(matches); i++ {
-		if a, b := matches[i-1].Path, matches[i].Path; key(a) == key(b) {
+		a := matches[i-1].Path
+		b := matches[i].Path
+		if key(a) == key(b) {
 			v.fail(model.CodeDuplicateID, "names two files: %s and %s; rename one of them", a, b)
 			return nil, false
 		}
@@ -219,7 +222,8 @@ func (p *parser) sidecarsOf(file model.DataFile, sourceType string) []model.Data
 // summary returns one digest and one size for all files of a data source. Equal copies in the folders of two
 // environments have the same digest, unless readers see the paths.
 func (p *parser) summary(name string, s *model.DataSource) model.DataFile {
-	all, digest := model.DataFile{Path: name}, sha256.New()
+	all := model.DataFile{Path: name}
+	digest := sha256.New()
 	for _, file := range s.Files {
 		if s.Options.FileColumn == "" {
 			file.Path = p.shortName(file.Path)

@@ -191,7 +191,10 @@ func boxProblem(box []float64) (code, message string) {
 		return model.CodeInvalid, "must have 4 numbers (west, south, east, north) or 6, not " + strconv.Itoa(len(box))
 	}
 	half := len(box) / 2
-	west, south, east, north := box[0], box[1], box[half], box[half+1]
+	west := box[0]
+	south := box[1]
+	east := box[half]
+	north := box[half+1]
 	switch {
 	case math.Abs(west) > 180 || math.Abs(east) > 180:
 		return model.CodeOutOfRange, "longitudes must be from -180 to 180"

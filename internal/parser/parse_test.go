@@ -60,7 +60,9 @@ func TestParseSettingsPrecedence(t *testing.T) {
 	})
 	want := model.DefaultSettings()
 	want.Ogc = model.OgcSettings{DefaultLimit: 5, MaxLimit: 5}
-	want.Cors.Enabled, want.Cors.AllowedOrigins, want.Cors.MaxAge = true, []string{"https://a.example:8080"}, time.Minute
+	want.Cors.Enabled = true
+	want.Cors.AllowedOrigins = []string{"https://a.example:8080"}
+	want.Cors.MaxAge = time.Minute
 	want.Sources = map[string]model.Position{
 		"Ogc.MaxLimit":        {File: AppSettingsPath("production"), Line: 1, Column: 22},
 		"Cors.MaxAgeSeconds":  {File: AppSettingsPath("production"), Line: 1, Column: 52},

@@ -18,7 +18,8 @@ func timeKeys() []string { return []string{"column", "start", "end"} }
 
 // time reads the time columns of a layer. If the layer lists no columns, only its data can tell whether they exist.
 func (p *parser) time(layer value, l *model.Layer) *datasetinfo.Time {
-	v, legacy := layer.get("time"), layer.get("storage").get(TemporalColumnKey)
+	v := layer.get("time")
+	legacy := layer.get("storage").get(TemporalColumnKey)
 	if v.doc == nil {
 		return temporalColumn(legacy, l)
 	}

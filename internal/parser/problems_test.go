@@ -36,7 +36,8 @@ func checkGolden(t *testing.T, path string, dialect model.Dialect) {
 	}
 	files, want := split(archive)
 	parsed := ParseIn(dialect, "production", files)
-	m, problems := parsed.Model, parsed.Problems
+	m := parsed.Model
+	problems := parsed.Problems
 	if (m == nil) != model.HasErrors(problems) {
 		t.Errorf("model is nil: %v, has errors: %v", m == nil, model.HasErrors(problems))
 	}

@@ -10,7 +10,8 @@ func relax(content []byte) ([]byte, int) {
 	out := content
 	blank := func(from, to int) {
 		if first < 0 {
-			first, out = from, bytes.Clone(content)
+			first = from
+			out = bytes.Clone(content)
 		}
 		for i := from; i < to; i++ {
 			if out[i] != '\n' && out[i] != '\r' {
@@ -18,7 +19,9 @@ func relax(content []byte) ([]byte, int) {
 			}
 		}
 	}
-	comma, before := -1, byte('[') // the offset of the last comma if it can be a trailing one, or -1; the last sign that was read
+	// the offset of the last comma if it can be a trailing one, or -1; the last sign that was read
+	comma := -1
+	before := byte('[')
 	for i := 0; i < len(content); i++ {
 		c := content[i]
 		switch c {
@@ -26,7 +29,8 @@ func relax(content []byte) ([]byte, int) {
 			continue
 		case '"':
 			i = stringEnd(content, i)
-			comma, before = -1, c
+			comma = -1
+			before = c
 		case '/':
 			end := commentEnd(content, i)
 			if end < 0 {
@@ -44,9 +48,11 @@ func relax(content []byte) ([]byte, int) {
 			if comma >= 0 {
 				blank(comma, comma+1)
 			}
-			comma, before = -1, c
+			comma = -1
+			before = c
 		default:
-			comma, before = -1, c
+			comma = -1
+			before = c
 		}
 	}
 	return out, first

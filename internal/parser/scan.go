@@ -107,7 +107,8 @@ func (s *scanner) container(k kind, closing byte, item func() *syntaxError) *syn
 	}
 	s.pos++
 	s.depth--
-	s.nodes[self].end, s.nodes[self].next = int32(s.pos), int32(len(s.nodes))
+	s.nodes[self].end = int32(s.pos)
+	s.nodes[self].next = int32(len(s.nodes))
 	if k == kindObject {
 		s.findDuplicates(self)
 	}

@@ -36,7 +36,10 @@ func (s *scanner) string() *syntaxError {
 
 // plainEnd returns the offset of the first quote, backslash or control character from an offset on, or the length.
 func plainEnd(content []byte, i int) int {
-	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	const (
+		ones     = 0x0101010101010101
+		highBits = 0x8080808080808080
+	)
 	for ; i+8 <= len(content); i += 8 {
 		// Subtracting n from each byte sets the high bit of the first ASCII byte that is less than n.
 		word := binary.LittleEndian.Uint64(content[i:])

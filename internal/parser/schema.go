@@ -88,7 +88,9 @@ func DataSourcesSchema() Schema {
 // SettingsSchema describes the appsettings.json of an environment.
 func SettingsSchema() Schema {
 	n := namesOf(model.NewestDialect)
-	whole, flag, texts := typed("integer"), typed("boolean"), listOf(typed("string"))
+	whole := typed("integer")
+	flag := typed("boolean")
+	texts := listOf(typed("string"))
 	return object(n.settings, Schema{
 		"Ogc": object(n.ogc, Schema{
 			"DefaultLimit": whole, "MaxLimit": whole, "Access": suggested(accessValues()), "ConsistentPaging": flag,

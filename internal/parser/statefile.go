@@ -98,7 +98,8 @@ func (p *stateFileParser) file(root value) {
 
 // deployment adds a record, unless there is one with the same id already.
 func (p *stateFileParser) deployment(v value) {
-	d, unfinished := StateDeployment{}, ""
+	d := StateDeployment{}
+	unfinished := ""
 	v.require("id", "commit", "state")
 	for name, m := range v.members() {
 		switch string(name) {
@@ -112,7 +113,8 @@ func (p *stateFileParser) deployment(v value) {
 			d.Commit = deployedOf(m)
 		case "state":
 			if m.kind() == kindString && unended(m.text()) {
-				d.State, unfinished = "Failed", "it was "+m.text()+" when the file was written"
+				d.State = "Failed"
+				unfinished = "it was " + m.text() + " when the file was written"
 				continue
 			}
 			d.State = stateOf(m)

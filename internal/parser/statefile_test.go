@@ -47,7 +47,8 @@ func TestStateFileHistory(t *testing.T) {
 	record := func(id, at string) string {
 		return `{"id":"e-` + id + `","commit":"abcdef0","state":"Failed","startedAt":"` + at + `","errorMessage":null,"stateHistory":[]}`
 	}
-	first, second := record("1", "2025-10-01T00:00:00Z"), record("2", "2025-10-02T00:00:00+02:00")
+	first := record("1", "2025-10-01T00:00:00Z")
+	second := record("2", "2025-10-02T00:00:00+02:00")
 	got, problems := ParseStateFile(File{"e.json", []byte(`{"environment":"e","currentDeployment":` + second + `,"lastSuccessfulDeployment":null,"history":[` + first + `,` + second + `]}`)})
 	if len(problems) != 0 || len(got.Deployments) != 2 || got.Deployments[0].ID != "e-2" {
 		t.Fatalf("%+v, %v", got, problems)

@@ -48,7 +48,12 @@ func parseSyntax(content []byte, yaml, lenient bool) *syntax {
 
 // size estimates the memory of the syntax in a cache, in bytes.
 func (s *syntax) size() int {
-	const entryBytes, markBytes, nodeBytes, keyBytes = 320, 12, 16, 4
+	const (
+		entryBytes = 320
+		markBytes  = 12
+		nodeBytes  = 16
+		keyBytes   = 4
+	)
 	size := entryBytes + cap(s.strict) + markBytes*cap(s.marks) + nodeBytes*cap(s.nodes) + keyBytes*cap(s.duplicates)
 	if s.yamlErr != nil {
 		size += len(s.yamlErr.message)

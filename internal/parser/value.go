@@ -155,7 +155,8 @@ func (v value) integer(least, limit int) (int, bool) {
 	n, err := strconv.Atoi(string(v.raw()))
 	if f, floatErr := strconv.ParseFloat(string(v.raw()), 64); err != nil && v.lenient() && floatErr == nil && f == math.Trunc(f) && math.Abs(f) < 1<<31 {
 		v.need("an integer that is written with a decimal point") // some programs write all numbers like this
-		n, err = int(f), nil
+		n = int(f)
+		err = nil
 	}
 	if err != nil || n < least || n > limit {
 		v.fail(model.CodeOutOfRange, "must be an integer from %d to %d, not %s", least, limit, excerpt.Bytes(string(v.raw()), excerpt.MaxQuoted))

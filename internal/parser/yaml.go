@@ -183,7 +183,8 @@ func (c *converter) members(n *yaml.Node, written map[string]bool, merged bool, 
 	}
 	var merges []*yaml.Node
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		key, value := n.Content[i], n.Content[i+1]
+		key := n.Content[i]
+		value := n.Content[i+1]
 		switch {
 		case key.ShortTag() == "!!merge":
 			merges = append(merges, value)

@@ -42,7 +42,8 @@ func TestYAMLMeansTheSame(t *testing.T) {
 	if parsed.Model == nil || parsed.Dialect != model.Dialect(2) {
 		t.Fatal(parsed.Problems)
 	}
-	got, expected := withoutPlaces(t, parsed.Model), withoutPlaces(t, want)
+	got := withoutPlaces(t, parsed.Model)
+	expected := withoutPlaces(t, want)
 	expected = strings.ReplaceAll(expected, "metadata.json", "metadata.yaml")
 	if got != expected {
 		t.Errorf("it means\n%s, not\n%s", got, expected)

@@ -63,7 +63,8 @@ func Files() ([]File, error) {
 	)
 	files = append(files, File{Path: CitiesPath, Content: Cities()})
 	for _, environment := range Environments() {
-		folder, settings := "environments/"+environment+"/", "appsettings.json"
+		folder := "environments/" + environment + "/"
+		settings := "appsettings.json"
 		if environment == "development" {
 			settings = "appsettings.development.json"
 		}

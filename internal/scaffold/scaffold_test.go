@@ -121,7 +121,8 @@ func TestCities(t *testing.T) {
 	}
 	names := map[string]bool{}
 	for _, city := range collection.Features {
-		p, c := city.Properties, city.Geometry.Coordinates
+		p := city.Properties
+		c := city.Geometry.Coordinates
 		if p.Name == "" || p.Country == "" || p.Population <= 0 || names[p.Name] {
 			t.Errorf("%+v", p)
 		}

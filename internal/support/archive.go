@@ -51,7 +51,9 @@ type Archive struct {
 
 // NewArchive begins a bundle whose files are below a folder named root.
 func NewArchive(to io.Writer, root string, at time.Time, index Index) *Archive {
-	index.At, index.Files, index.Problems = at.UTC().Format(time.RFC3339), []Listed{}, []Problem{}
+	index.At = at.UTC().Format(time.RFC3339)
+	index.Files = []Listed{}
+	index.Problems = []Problem{}
 	packed := gzip.NewWriter(to)
 	return &Archive{Index: index, root: root, at: at, packed: packed, files: tar.NewWriter(packed)}
 }
@@ -64,7 +66,8 @@ var errName = errors.New("its name is not that of a file in the bundle")
 func (a *Archive) Add(f File) error {
 	name := path.Clean("/" + f.Name)[1:]
 	if name == "" || name != f.Name {
-		f.Content, f.Err = nil, errName
+		f.Content = nil
+		f.Err = errName
 	}
 	if f.Err != nil {
 		a.Index.Problems = append(a.Index.Problems, Problem{Name: f.Name, Message: f.Err.Error()})

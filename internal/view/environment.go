@@ -189,7 +189,8 @@ func NewEnvironment(e *pb.Environment) Environment {
 			Since: moment(p.GetSince()), Description: p.GetDescription(),
 		}
 	}
-	view.Operation, view.LastOutcome = newOperation(e.GetOperation()), newOutcome(e.GetLastOutcome())
+	view.Operation = newOperation(e.GetOperation())
+	view.LastOutcome = newOutcome(e.GetLastOutcome())
 	return view
 }
 

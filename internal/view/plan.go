@@ -26,7 +26,8 @@ func NewPlan(p *pb.Plan) plans.Plan {
 			File: c.GetFile(), Line: int(c.GetLine()), Column: int(c.GetColumn()), Data: dataChange(c.GetData()), Detail: c.GetDetail(),
 		}
 	}
-	plan.Added, plan.Removed = each(p.GetAdded(), item), each(p.GetRemoved(), item)
+	plan.Added = each(p.GetAdded(), item)
+	plan.Removed = each(p.GetRemoved(), item)
 	plan.Modified = each(p.GetModified(), func(c *pb.PlanChange) plans.Change {
 		change := plans.Change{Item: item(c), Fields: texts(c.GetFields()), Breaking: c.GetBreaking()}
 		for _, v := range c.GetValues() {

@@ -28,8 +28,8 @@ func TestPlanHasTheData(t *testing.T) {
 	if got := plan.Modified[0].Data.String(); got != want {
 		t.Errorf("%q, not %q", got, want)
 	}
-	if got, want := plan.Removed[0].Data.String(), "0 features after (in the box 1, 2, 3, 4); too many"; got != want {
-		t.Errorf("%q, not %q", got, want)
+	if got := plan.Removed[0].Data.String(); got != "0 features after (in the box 1, 2, 3, 4); too many" {
+		t.Errorf("the removed layer has %q", got)
 	}
 	if plan.Added[0].Data != nil || len(plan.RiskReasons) != 1 {
 		t.Errorf("%+v", plan)

@@ -297,7 +297,8 @@ func (t *tenure) models(ctx context.Context, before, after *model.Model) plans.L
 // alignLayers returns two definitions of a layer that show the same rows and columns, so that what a commit itself hides or
 // reveals raises no sign. If the captures lack the columns for that, each side keeps its own.
 func alignLayers(old, next *model.Layer, oldHeader, nextHeader *capturefile.Header) (was, is *model.Layer) {
-	was, is = new(*old), new(*next)
+	was = new(*old)
+	is = new(*next)
 	was.Properties, is.Properties = commonProperties(old, next, oldHeader, nextHeader)
 	was.Properties = orID(was.Properties, old, oldHeader)
 	is.Properties = orID(is.Properties, next, nextHeader)

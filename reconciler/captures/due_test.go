@@ -55,11 +55,14 @@ func TestNextRead(t *testing.T) {
 		ofDeployment  = func(c *dueCase) { c.waiting.DeploymentID = "d1" }
 		ofRollback    = func(c *dueCase) { c.waiting.RollbackTo = "earlier" }
 		approved      = func(c *dueCase) { c.published.Required = 1 }
-		justPublished = func(c *dueCase) { c.published.ID, c.published.PublishedAt = "c2", minute(80).UnixMilli() }
-		readInFuture  = func(c *dueCase) { c.record.ReadAt = minute(90 * 24 * 60).UnixMilli() }
-		clockAhead    = func(c *dueCase) { c.now = minute(1020) }
-		clockBehind   = func(c *dueCase) { c.table.started = minute(-50) }
-		rolledBack    = func(c *dueCase) { c.published.RollbackTo = "earlier" }
+		justPublished = func(c *dueCase) {
+			c.published.ID = "c2"
+			c.published.PublishedAt = minute(80).UnixMilli()
+		}
+		readInFuture = func(c *dueCase) { c.record.ReadAt = minute(90 * 24 * 60).UnixMilli() }
+		clockAhead   = func(c *dueCase) { c.now = minute(1020) }
+		clockBehind  = func(c *dueCase) { c.table.started = minute(-50) }
+		rolledBack   = func(c *dueCase) { c.published.RollbackTo = "earlier" }
 	)
 	onSchedule := dueAt(minute(130), dueInterval)
 	for name, test := range map[string]struct {

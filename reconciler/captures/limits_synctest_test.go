@@ -87,7 +87,9 @@ func TestCommitCannotRaiseTheLimitsOfItsOwnCapture(t *testing.T) {
 		c.db.load("a", places(130))
 		c.commit(version{serial: 2, capture: `{}`, limits: `{"added": "any"}`}, false)
 		c.settle()
-		if a, b := c.waiting("a"), c.waiting("b"); a.State != fsm.CaptureAwaitingApproval || b.State != fsm.CapturePending {
+		a := c.waiting("a")
+		b := c.waiting("b")
+		if a.State != fsm.CaptureAwaitingApproval || b.State != fsm.CapturePending {
 			t.Errorf("the table that grew is %s, and the one that only lost its filter %s", a.State, b.State)
 		}
 	})

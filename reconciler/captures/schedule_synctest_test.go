@@ -42,7 +42,8 @@ func (c *cluster) approve(name string, approvers ...string) {
 func TestUnchangedTableCostsOneReadAndNoLogEntry(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.deploy(hourly())
-		index, reads := c.store.State().Index(), c.db.readsOf("a")
+		index := c.store.State().Index()
+		reads := c.db.readsOf("a")
 		time.Sleep(5*time.Hour + time.Minute)
 		if more := c.db.readsOf("a") - reads; more != 5 || c.store.State().Index() != index {
 			t.Errorf("five hours took %d reads and %d entries", more, c.store.State().Index()-index)
@@ -291,7 +292,9 @@ func TestFirstCaptureNeedsApprovalOnlyIfItIsEmpty(t *testing.T) {
 		c.db.load("a", nil)
 		c.commit(version{serial: 1, capture: `{"approval": "always"}`}, false)
 		c.settle()
-		if a, b := c.waiting("a"), c.waiting("b"); a.State != fsm.CaptureAwaitingApproval || b.State != fsm.CapturePending {
+		a := c.waiting("a")
+		b := c.waiting("b")
+		if a.State != fsm.CaptureAwaitingApproval || b.State != fsm.CapturePending {
 			t.Fatalf("the empty table is %s, and the other %s", a.State, b.State)
 		}
 		c.approve("a", "ann", "bob")

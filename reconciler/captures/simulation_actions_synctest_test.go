@@ -282,7 +282,10 @@ func changeCompression(s *simulation, _ layerKey) {
 }
 
 func changeCaptureSettings(s *simulation, v *version) {
-	const everyHour, onRequest = `{"every": "1h"}`, `{}`
+	const (
+		everyHour = `{"every": "1h"}`
+		onRequest = `{}`
+	)
 	v.capture = seed.Pick(s.random, everyHour, everyHour, onRequest, onRequest, onRequest, alwaysApproved, notCaptured)
 }
 

@@ -102,7 +102,8 @@ func checkLayersCatchUp(s *simulation) error {
 
 func (s *simulation) wantCaughtUp(at layerKey) error {
 	c := s.in(at.env)
-	if got, want := c.served(at.id), s.db.rows(s.activeVersion(at.env).table(at.id)); !slices.Equal(got, want) {
+	got := c.served(at.id)
+	if want := s.db.rows(s.activeVersion(at.env).table(at.id)); !slices.Equal(got, want) {
 		return fmt.Errorf("%v serves %d rows, and its table has %d: %+v", at, len(got), len(want), c.table(at.id))
 	}
 	return nil

@@ -49,11 +49,14 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.holds = w.holds(state, env)
 	b.model = b.model.Restricted(state.Restrictions(env.Name)).WithLimits(planning.RetainedLimits(env))
 	b.model = capture.InEffect(b.model, state, env)
-	b.stored, b.refuses, b.compare = w.storedData(state), state.RefusesData, w.Compare
+	b.stored = w.storedData(state)
+	b.refuses = state.RefusesData
+	b.compare = w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
 	b.earlierDefaults = !state.FormatEnabled(format.SafeDefaults)
 	b.privateByDefault = planning.AccessDefaults{}.Private(state, env.Name)
-	b.dialect, b.signs = dialect, planning.SignRulesOf(state, env.Name)
+	b.dialect = dialect
+	b.signs = planning.SignRulesOf(state, env.Name)
 	b.signs.ServedCapture = func(layerID string) *model.Model { return capture.ServedModel(w.versions, state, env.Name, layerID) }
 	if state.FormatEnabled(format.NewReadings) {
 		b.oldReading = func(compare planning.Compare) *pb.OldReading {

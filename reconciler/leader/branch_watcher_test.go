@@ -19,7 +19,9 @@ func TestWatcherFollowsItsBranchesAndPollRequests(t *testing.T) {
 	settings := &fsm.Settings{Environments: []fsm.EnvironmentSettings{
 		{Name: "a", Branch: "main"}, {Name: "b", Branch: "next"}, {Name: "c", Branch: "main", Policy: &fsm.Policy{After: &fsm.Gate{Environment: "a"}}},
 	}}
-	if got, follower := Branches(settings), NewBranchWatcher(settings, "main", newBlobs(t)).environments["c"]; !slices.Equal(got, []string{"main", "next"}) || follower != (policy.Follower{Branch: "main", After: "a"}) {
+	got := Branches(settings)
+	follower := NewBranchWatcher(settings, "main", newBlobs(t)).environments["c"]
+	if !slices.Equal(got, []string{"main", "next"}) || follower != (policy.Follower{Branch: "main", After: "a"}) {
 		t.Errorf("%q, %+v", got, follower)
 	}
 	r := newRig(t)
@@ -51,8 +53,11 @@ func TestCandidateIsPlannedAgainstWhatIsActive(t *testing.T) {
 	r.push("c1", "roads")
 	r.deploy()
 	r.env().Counters.Succeeded = fsm.Histogram{SumMs: 5000}
-	r.env().Counters.Succeeded.Buckets[0], r.env().Counters.Succeeded.Buckets[1] = 1, 1
-	r.branch, r.layers["c2"], r.watcher.tag = append(r.branch, "c2"), []string{"roads", "rivers"}, "v2"
+	r.env().Counters.Succeeded.Buckets[0] = 1
+	r.env().Counters.Succeeded.Buckets[1] = 1
+	r.branch = append(r.branch, "c2")
+	r.layers["c2"] = []string{"roads", "rivers"}
+	r.watcher.tag = "v2"
 	for synced, from := range map[string]string{"": "c1", "c1 with another README": "c1 with another README"} {
 		r.env().SyncedCommit = synced
 		c := r.watcher.fork().Find(r.store.State(), r.env(), "c2", func(request gitsync.Request) (*gitsync.Reading, error) {
@@ -89,7 +94,9 @@ func TestPrivateLayersNeedSignIn(t *testing.T) {
 	r.push("c1", "roads:private")
 	r.deploy()
 	r.watcher.withoutAuth = true
-	r.branch, r.layers["c2"], r.layers["c3"] = append(r.branch, "c2", "c3"), []string{"roads:private"}, []string{"roads:private", "rivers"}
+	r.branch = append(r.branch, "c2", "c3")
+	r.layers["c2"] = []string{"roads:private"}
+	r.layers["c3"] = []string{"roads:private", "rivers"}
 	for commit, want := range map[string]string{"c2": "", "c3": "validation_failed"} { // what is active stays
 		if c := r.watcher.Find(r.store.State(), r.env(), commit, r.read).Candidate; c.ReasonCode != want {
 			t.Errorf("%s: %q, %q", commit, c.ReasonCode, c.Problems)
@@ -100,7 +107,8 @@ func TestPrivateLayersNeedSignIn(t *testing.T) {
 func TestPolicyIsComparedWithThatOfTheActiveVersion(t *testing.T) {
 	r := newReviewRig(t, nil)
 	find := func(commit, policy string) *Candidate {
-		r.branch, r.layers[commit] = append(r.branch, commit), []string{"roads"}
+		r.branch = append(r.branch, commit)
+		r.layers[commit] = []string{"roads"}
 		return r.watcher.Find(r.store.State(), r.env(), commit, func(request gitsync.Request) (*gitsync.Reading, error) {
 			reading, err := r.read(request)
 			reading.Policy = []byte("environments: {prod: {" + policy + "}}")

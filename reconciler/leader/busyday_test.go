@@ -84,7 +84,8 @@ func (b *busyDay) look() {
 // review stands in for the watcher. Each commit descends from the one before, and adds a layer.
 func (b *busyDay) review(r Review) *pb.Payload {
 	state := b.store.State()
-	env, d := state.Environment(r.environment), state.Deployment(r.object)
+	env := state.Environment(r.environment)
+	d := state.Deployment(r.object)
 	switch r.kind {
 	case reviewAncestry:
 		m := &pb.ObserveAncestry{DeploymentId: d.ID, Head: env.KnownHead(), OnBranch: true}
@@ -131,7 +132,8 @@ func (b *busyDay) read(name string) {
 // note checks each new version of production against what staging did itself.
 func (b *busyDay) note() {
 	b.t.Helper()
-	staging, prod := b.store.State().Environment("staging"), b.store.State().Environment("prod")
+	staging := b.store.State().Environment("staging")
+	prod := b.store.State().Environment("prod")
 	if a := staging.Active; a != nil && b.served[a.Commit] == 0 {
 		b.served[a.Commit] = b.in.Now
 	}
@@ -149,7 +151,8 @@ func (b *busyDay) note() {
 // stagingIs breaks the data of staging, or mends it.
 func (b *busyDay) stagingIs(good bool) {
 	b.t.Helper()
-	b.broken, b.reported = !good, 0
+	b.broken = !good
+	b.reported = 0
 	if good {
 		b.healthy = b.in.Now
 	}

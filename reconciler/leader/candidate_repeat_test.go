@@ -19,7 +19,8 @@ func TestI12UnchangedFilesArePlannedOnlyIfTheyNeedARecord(t *testing.T) {
 	r.expectRecorded("dev c2")
 
 	// In this state, as after a restore, the version no longer waits.
-	env, watcher := empty.Environment("dev"), r.pipelines.watcher
+	env := empty.Environment("dev")
+	watcher := r.pipelines.watcher
 	var decided Decisions
 	decideCandidate(Inputs{State: empty, Candidates: watcher.known}, env, &decided)
 	if len(decided.Reread) != 1 || len(decided.Proposals)+len(decided.Uploads) > 0 {

@@ -171,7 +171,9 @@ func TestRemovedDataFileIsInNoVersion(t *testing.T) {
 func TestCandidatesThatAreOutOfDate(t *testing.T) {
 	r := newRig(t)
 	c := r.candidate("c1", "one")
-	c.planJSON, c.plan.FromCommit = []byte("{}"), "c0" // which is not deployed any more
+	// which is not deployed any more
+	c.planJSON = []byte("{}")
+	c.plan.FromCommit = "c0"
 	r.in.Candidates["prod"] = c
 	r.decides("reread main", "wake 2000")
 }

@@ -108,7 +108,8 @@ func TestClocksThatJumpTogether(t *testing.T) {
 // Clocks that do not agree show no time.
 func TestClocksThatDisagree(t *testing.T) {
 	d := newDials(t)
-	d.ahead["b"], d.ahead["c"] = time.Hour, -time.Hour
+	d.ahead["b"] = time.Hour
+	d.ahead["c"] = -time.Hour
 	d.shows(d.look("a", "b", "c"), 0)
 	d.ahead["c"] = 0
 	d.shows(d.look("c"), d.right())
@@ -134,7 +135,8 @@ func TestDecideSetsTheClockBack(t *testing.T) {
 	if corrects() {
 		t.Error("the voters have not agreed for a minute")
 	}
-	r.in.steadyAt, r.in.ClockTrusted = start, false
+	r.in.steadyAt = start
+	r.in.ClockTrusted = false
 	if corrects() {
 		t.Error("the voters do not agree")
 	}

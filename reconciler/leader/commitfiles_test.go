@@ -33,7 +33,8 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 	}{{named, withData, model.NewestDialect}, {emptyCatalog, unread, model.Dialect(1)}} {
 		old := prepare("prod", "main", baseline{dialect: model.Dialect(3)}, withData(c.metadata)).Digest
 		for _, b := range []baseline{{digest: old}, {digest: "other", inUse: func(digest string) bool { return digest == old }}} {
-			b.dialect, b.unnamed = model.NewestDialect, unnamed
+			b.dialect = model.NewestDialect
+			b.unnamed = unnamed
 			if got := prepare("prod", "main", b, c.read(c.metadata)); got.Digest != old || len(got.Problems) > 0 {
 				t.Errorf("%s: the digest changes; %v", c.metadata, got.Problems)
 			}

@@ -115,7 +115,8 @@ type controlLoop struct {
 
 func (l *controlLoop) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		changed, begun := l.Store.Changed(), l.Now()
+		changed := l.Store.Changed()
+		begun := l.Now()
 		var wake time.Duration
 		l.steps.do("planning", func() { wake = l.reconcile(ctx) })
 		if !clock.Sleep(ctx, min(max(decisionInterval, 2*l.Now().Sub(begun)), decisionIntervalMax)) {
@@ -149,7 +150,9 @@ func (l *controlLoop) drain() {
 // reconcile decides, and starts the new actions. It returns the time after which the
 // decisions may change without an event.
 func (l *controlLoop) reconcile(ctx context.Context) time.Duration {
-	state, members, now := l.Store.State(), l.Group.Members(), l.Now()
+	state := l.Store.State()
+	members := l.Group.Members()
+	now := l.Now()
 	l.pollStatuses(ctx, members)
 	l.followBranches(ctx, state)
 	actions := l.decider.Look(Observation{

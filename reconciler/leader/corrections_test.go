@@ -29,7 +29,9 @@ func newCorrectionRig(t *testing.T, threshold pb.RiskValue) *reviewRig {
 // see makes a commit the head, which the leader has seen and not read yet.
 func (r *reviewRig) see(commit string, layers ...string) {
 	r.in.Now += 1000
-	r.branch, r.layers[commit], r.in.sightings["prod"] = append(r.branch, commit), layers, Sighting{Head: commit}
+	r.branch = append(r.branch, commit)
+	r.layers[commit] = layers
+	r.in.sightings["prod"] = Sighting{Head: commit}
 }
 
 // propose applies the proposals of one reconciliation whose keys have a prefix, and returns them.
@@ -50,7 +52,8 @@ func (r *reviewRig) record(commit string, layers ...string) (id string) {
 	c := r.watcher.Find(r.store.State(), r.env(), commit, r.read).Candidate
 	r.upload(c)
 	in := r.in
-	in.State, in.Candidates = r.store.State(), map[string]*Candidate{"prod": c}
+	in.State = r.store.State()
+	in.Candidates = map[string]*Candidate{"prod": c}
 	var d Decisions
 	decideCandidate(in, r.env(), &d)
 	return r.apply(d.Proposals[0].Payload).DeploymentID
@@ -137,7 +140,9 @@ func TestNarrowingNeedsNoApprovalInANewPlan(t *testing.T) {
 func TestRiskWithoutNarrowing(t *testing.T) {
 	modelOf := func(layers ...model.Layer) *model.Model {
 		for i := range layers {
-			layers[i].DataSource, layers[i].Table, layers[i].Service = "d", layers[i].ID, "s"
+			layers[i].DataSource = "d"
+			layers[i].Table = layers[i].ID
+			layers[i].Service = "s"
 		}
 		return &model.Model{
 			Services: []model.Service{{ID: "s", Layers: layers}}, DataSources: []model.DataSource{{ID: "d", Type: model.TypePostgreSQL}},
@@ -173,7 +178,8 @@ func TestI21TheNewestBegins(t *testing.T) {
 	if begins() != older {
 		t.Errorf("while the newer one awaits approval, %q begins", begins())
 	}
-	newer.State, newer.Required = fsm.Pending, 0
+	newer.State = fsm.Pending
+	newer.Required = 0
 	if begins() != newer.ID {
 		t.Errorf("of two, %q begins", begins())
 	}

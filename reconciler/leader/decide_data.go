@@ -92,7 +92,9 @@ func awaitHolders(in Inputs, c *Candidate, r *fsm.Reservation, d *Decisions) *Ca
 // refusedFor returns a copy of the candidate that has failed.
 func (c *Candidate) refusedFor(refusal *fsm.Refusal) *Candidate {
 	failed := *c
-	failed.Encoded, failed.Problems, failed.ReasonCode = nil, []string{refusal.Message}, refusal.Reason
+	failed.Encoded = nil
+	failed.Problems = []string{refusal.Message}
+	failed.ReasonCode = refusal.Reason
 	return &failed
 }
 
@@ -107,7 +109,8 @@ func references(files []model.DataFile) []versioncodec.Reference {
 // decideReservations ends the reservations for commits that will not be recorded.
 func decideReservations(in Inputs, d *Decisions) {
 	for r := range in.State.Reservations() {
-		env, c := in.State.Environment(r.Environment), in.Candidates[r.Environment]
+		env := in.State.Environment(r.Environment)
+		c := in.Candidates[r.Environment]
 		if env != nil && (env.Retired || c == nil || c.Digest != r.Digest || c.settled(in.State, env)) {
 			d.propose("reserve/"+env.Name, fsm.ReserveData(env.Name, r.Digest, r.Commit, nil)[0])
 		}

@@ -52,7 +52,8 @@ func (r *dataRig) report(text string, room bool, nodes ...string) {
 	for _, id := range nodes {
 		m := &pb.RecordData{NodeId: id, Incarnation: id + "1", Index: r.store.State().Index(), Held: []string{versioncodec.Digest([]byte(text))}}
 		if !room {
-			m.Held, m.NoRoom = nil, m.GetHeld()
+			m.NoRoom = m.GetHeld()
+			m.Held = nil
 		}
 		r.apply(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: m}})
 	}

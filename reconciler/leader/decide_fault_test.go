@@ -11,7 +11,8 @@ func TestFaultIsThatOfTheBranchIfAllItsEnvironmentsHaveIt(t *testing.T) {
 	r.follow(map[string]string{"next": "main", "prod": "main"})
 	for name, want := range map[string]string{"prod": `environment: "prod"`, "": `branch: "main"`} {
 		for env := range r.store.State().Environments() {
-			env.PollErrorCode, env.PollError = "", "it broke"
+			env.PollErrorCode = ""
+			env.PollError = "it broke"
 			if name == "" || name == env.Name {
 				env.PollErrorCode = "cut"
 			}

@@ -52,7 +52,8 @@ func TestEveryChangeOfANodesStatusIsRecorded(t *testing.T) {
 	r := newRig(t)
 	said := &pb.GetNodeStatusResponse{}
 	filled.Message(said)
-	said.NodeId, said.Incarnation = "b", "b1"
+	said.NodeId = "b"
+	said.Incarnation = "b1"
 	r.apply(observe(report(said)))
 	node := r.store.State().Node("b")
 	if !reported(node, said) {
@@ -107,7 +108,8 @@ func TestEveryChangeOfANodesStatusIsRecorded(t *testing.T) {
 func TestDecideWithHalfOfTheVoters(t *testing.T) {
 	r := newRig(t)
 	r.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "d", Incarnation: "d1", Voter: true}}})
-	r.in.Voters, r.in.Members = append(r.in.Voters, "d"), append(r.in.Members, "d")
+	r.in.Voters = append(r.in.Voters, "d")
+	r.in.Members = append(r.in.Members, "d")
 	away := func(id string, is bool) {
 		r.apply(observe(&pb.ObserveNode{NodeId: id, Incarnation: id + "1", Available: !is}))
 		r.in.Peers[id] = Peer{}
@@ -137,7 +139,8 @@ func TestDecideWithHalfOfTheVoters(t *testing.T) {
 func TestSettingsOfHalfOfTheVoters(t *testing.T) {
 	r := newRig(t)
 	r.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "d", Incarnation: "d1", Voter: true}}})
-	r.in.Voters, r.in.Members = append(r.in.Voters, "d"), append(r.in.Members, "d")
+	r.in.Voters = append(r.in.Voters, "d")
+	r.in.Members = append(r.in.Members, "d")
 	next := mustMarshal(t, &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: "prod", Branch: "main"}}})
 	for i, node := range []string{"a", "b", "c"} {
 		s := &pb.GetNodeStatusResponse{NodeId: node, Incarnation: node + "1", SettingsDigest: "file-2", Settings: next}

@@ -14,7 +14,8 @@ const settled = 24 * 60 * 60 * 1000
 // node that is away counts with the build that it had last. A node that
 // responds to Raft has to have reported its build to this leader.
 func decideFormat(in Inputs, d *Decisions) {
-	common, started := in.Format, int64(0)
+	common := in.Format
+	started := int64(0)
 	unavailable := unavailableMembers(in.Voters, in.Peers)
 	for _, id := range in.Members {
 		n := in.State.Node(id)
@@ -29,7 +30,8 @@ func decideFormat(in Inputs, d *Decisions) {
 		if s == nil || in.Peers[id].failedCalls > 0 || s.GetIncarnation() != n.Incarnation {
 			return
 		}
-		common, started = min(common, s.GetFormat()), max(started, in.Peers[id].clusterTime(s.GetStartedMs()))
+		common = min(common, s.GetFormat())
+		started = max(started, in.Peers[id].clusterTime(s.GetStartedMs()))
 	}
 	for n := range in.State.Nodes() {
 		common = min(common, n.Format) // includes nodes that are no longer members, but are still recorded

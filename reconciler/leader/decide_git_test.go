@@ -13,7 +13,8 @@ func TestPollRecordsOnlyWhatIsNew(t *testing.T) {
 	r := newRig(t)
 	r.follow(map[string]string{"next": "other", "prod": "main"})
 	r.in.Polls["main"] = Poll{Branch: "main", Head: "c1"}
-	r.env().LatestCommit, r.env().LatestDigest = "c1", "d1"
+	r.env().LatestCommit = "c1"
+	r.env().LatestDigest = "d1"
 	for _, test := range []struct {
 		c    Candidate
 		want string
@@ -24,7 +25,9 @@ func TestPollRecordsOnlyWhatIsNew(t *testing.T) {
 		{Candidate{Code: codeFormat, Err: "it waits"}, `error: "it waits" findings { environment: "prod" commit: "c1" }`}, // no fault
 		{Candidate{Code: "cut", Err: "it broke"}, `findings { environment: "prod" commit: "c1" error_code: "cut" error: "it broke" }`},
 	} {
-		test.c.Environment, test.c.Branch, test.c.Commit = "prod", "main", "c1"
+		test.c.Environment = "prod"
+		test.c.Branch = "main"
+		test.c.Commit = "c1"
 		r.in.Candidates["prod"] = &test.c
 		prototest.Equal(t, r.decide().Proposals[0].Payload, `observe_poll { branch: "main" head: "c1" %s }`, test.want)
 	}
@@ -35,7 +38,8 @@ func TestPollRecordsOnlyWhatIsNew(t *testing.T) {
 func TestOneEnvironmentThatWaitsForTheFormatIsItsOwnFinding(t *testing.T) {
 	r := newRig(t)
 	r.follow(map[string]string{"next": "main", "prod": "main"})
-	r.in.State, r.in.Polls["main"] = r.store.State(), Poll{Branch: "main", Head: "c1"}
+	r.in.State = r.store.State()
+	r.in.Polls["main"] = Poll{Branch: "main", Head: "c1"}
 	r.in.Candidates["prod"] = &Candidate{Environment: "prod", Branch: "main", Commit: "c1", Code: codeFormat, Err: "it waits"}
 	for _, retired := range []bool{false, true} {
 		r.store.State().Environment("next").Retired = retired
@@ -71,9 +75,12 @@ func TestNewDeploymentSaysWhenTheEarlierOneBeginsAndWhatItRisks(t *testing.T) {
 func TestHoldThatABuildMayHaveMadeByMistakeIsReviewed(t *testing.T) {
 	r := newRig(t)
 	c := r.candidate("c1", "one")
-	c.Problems, c.ReasonCode = []string{"wrong"}, "validation_failed"
+	c.Problems = []string{"wrong"}
+	c.ReasonCode = "validation_failed"
 	r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(r.env().Sequence, start)}})
-	if valid, invalid := settledAs(r.store.State(), r.env(), "c1", c.Digest, true), settledAs(r.store.State(), r.env(), "c1", c.Digest, false); valid || !invalid {
+	valid := settledAs(r.store.State(), r.env(), "c1", c.Digest, true)
+	invalid := settledAs(r.store.State(), r.env(), "c1", c.Digest, false)
+	if valid || !invalid {
 		t.Errorf("settled if valid: %t, if still invalid: %t", valid, invalid)
 	}
 }

@@ -77,7 +77,8 @@ func decideHeads(in Inputs, d *Decisions) {
 			commands[env.Branch] = &pb.ObserveHead{Branch: env.Branch, Head: sighting.Head}
 		}
 		if m := commands[env.Branch]; m.GetHead() == sighting.Head {
-			m.Environments, m.Untagged = append(m.Environments, env.Name), append(m.Untagged, sighting.untagged(in.State)...)
+			m.Environments = append(m.Environments, env.Name)
+			m.Untagged = append(m.Untagged, sighting.untagged(in.State)...)
 		}
 	}
 	for _, branch := range slices.Sorted(maps.Keys(commands)) {

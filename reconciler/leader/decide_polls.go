@@ -14,7 +14,9 @@ import (
 func decidePolls(in Inputs, d *Decisions) {
 	for _, branch := range slices.Sorted(maps.Keys(in.Polls)) {
 		newest := in.Polls[branch]
-		poll, envs, whole := newest, []*fsm.Environment(nil), true
+		poll := newest
+		envs := []*fsm.Environment(nil)
+		whole := true
 		if newest.Code == "" {
 			poll, envs, whole = nextPart(&in, newest)
 		}
@@ -41,7 +43,8 @@ func decidePolls(in Inputs, d *Decisions) {
 func nextPart(in *Inputs, newest Poll) (poll Poll, envs []*fsm.Environment, whole bool) {
 	pollOf := func(env *fsm.Environment) Poll { return cmp.Or(in.pinned[newest.Branch][env.Name], newest) }
 	var open []*fsm.Environment
-	watching, busy := 0, map[string]bool{}
+	watching := 0
+	busy := map[string]bool{}
 	for env := range in.State.Environments() {
 		if env.Retired || env.Branch != newest.Branch {
 			continue
@@ -66,7 +69,8 @@ func nextPart(in *Inputs, newest Poll) (poll Poll, envs []*fsm.Environment, whol
 		case env.AwaitedPoll != 0 && in.headPending(env): // recording the poll unblocks deployments after a restore, so record the head first
 			return newest, nil, false
 		case len(envs) == 0 || pollOf(env) == poll:
-			poll, envs = pollOf(env), append(envs, env)
+			poll = pollOf(env)
+			envs = append(envs, env)
 		}
 	}
 	return poll, envs, len(envs) == watching
@@ -114,7 +118,8 @@ func countWaiting(m *pb.ObservePoll, environments int) {
 	}
 	m.Error = m.GetFindings()[0].GetError()
 	for _, f := range m.GetFindings() {
-		f.ErrorCode, f.Error = "", ""
+		f.ErrorCode = ""
+		f.Error = ""
 	}
 }
 

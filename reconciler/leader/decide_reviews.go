@@ -44,7 +44,9 @@ func decideGates(in Inputs, d *Decisions) {
 			d.Reviews = append(d.Reviews, Review{Branch: env.Branch, kind: reviewManifest, environment: env.Name, object: digest})
 		}
 	}
-	due, timed, seen := in.State.Now()+gateHeartbeat, false, map[string]bool{}
+	due := in.State.Now() + gateHeartbeat
+	timed := false
+	seen := map[string]bool{}
 	for env, gate := range in.State.Gates() {
 		other := in.State.Environment(gate.Environment)
 		if other == nil || other.Retired {

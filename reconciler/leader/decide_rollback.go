@@ -66,7 +66,8 @@ func haveSameFiles(state *fsm.State, target, waiting string) bool {
 		}
 		both = append(both, unpacked)
 	}
-	a, b := both[0], both[1]
+	a := both[0]
+	b := both[1]
 	sameFile := func(x, y parser.File) bool { return x.Path == y.Path && bytes.Equal(x.Content, y.Content) }
 	obeysAccess := a.Dialect >= dialects.PrivateLayers // earlier dialects publish what the files hide
 	return obeysAccess && slices.EqualFunc(a.Files, b.Files, sameFile) && slices.Equal(a.Data, b.Data) && bytes.Equal(a.Policy, b.Policy)

@@ -74,7 +74,8 @@ func filesComplete(in Inputs) bool {
 // completeStatus returns a node's status, if it comes from the registered incarnation and has all keys of the node's
 // file.
 func completeStatus(in Inputs, id string) *pb.GetNodeStatusResponse {
-	n, status := in.State.Node(id), in.Peers[id].Status
+	n := in.State.Node(id)
+	status := in.Peers[id].Status
 	if n == nil || status.GetIncarnation() != n.Incarnation || status.GetSettingsDigest() == "" {
 		return nil
 	}
@@ -86,7 +87,8 @@ func completeStatus(in Inputs, id string) *pb.GetNodeStatusResponse {
 
 // newFileReport returns the command that records a node's file, or nil if there is nothing new.
 func newFileReport(in Inputs, id string) *pb.RecordSettingsFile {
-	status, recorded := completeStatus(in, id), recordedFile(in.State, id)
+	status := completeStatus(in, id)
+	recorded := recordedFile(in.State, id)
 	if len(status.GetSettings()) == 0 || status.GetSettingsDigest() == recorded {
 		return nil
 	}

@@ -176,11 +176,16 @@ func TestSettingsChangeOnlyWhenSomebodyChangesThem(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		r := newSettingsRig(t, defaultChoices())
 		r.restore(r.store.State()) // from now on, it is not pristine
-		archives, backups := []choices{defaultChoices()}, []*fsm.State{r.store.State()}
+		archives := []choices{defaultChoices()}
+		backups := []*fsm.State{r.store.State()}
 		for step := range 60 {
-			before, want := r.inEffect(), r.inEffect()
-			id, key := r.in.Voters[random.IntN(3)], testKeys[random.IntN(len(testKeys))]
-			value, archive, backup := random.IntN(3), archives[random.IntN(len(archives))], backups[random.IntN(len(backups))]
+			before := r.inEffect()
+			want := r.inEffect()
+			id := r.in.Voters[random.IntN(3)]
+			key := testKeys[random.IntN(len(testKeys))]
+			value := random.IntN(3)
+			archive := archives[random.IntN(len(archives))]
+			backup := backups[random.IntN(len(backups))]
 			if key == "staging" || key == "fourEyes" {
 				value %= 2
 			}
@@ -293,7 +298,8 @@ func (r *settingsRig) unapplied(key string) (nodes []string) {
 
 func TestReplacedMachinesNameTheKeysThatTheyDoNotApply(t *testing.T) {
 	const key = "GitOps.DeploymentPolicies.prod.MinimumApprovers"
-	stricter, otherKey := defaultChoices(), defaultChoices()
+	stricter := defaultChoices()
+	otherKey := defaultChoices()
 	stricter["approvers"] = 1
 	otherKey["history"] = 1
 	replaceAll := func(r *settingsRig, archive choices) {

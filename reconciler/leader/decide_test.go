@@ -182,7 +182,9 @@ func TestDecisionsForCandidates(t *testing.T) {
 	t.Run("failed checks need no upload", func(t *testing.T) {
 		r := newRig(t)
 		c := r.candidate("c1", "one")
-		c.Encoded, c.Problems, c.ReasonCode = nil, []string{"broken"}, "validation_failed"
+		c.Encoded = nil
+		c.Problems = []string{"broken"}
+		c.ReasonCode = "validation_failed"
 		r.in.Candidates["prod"] = c
 		r.decides("propose env/prod create c1 broken", "wake 2000")
 		r.carryOut()
@@ -339,7 +341,8 @@ func TestOperationsEndAtTheirDeadline(t *testing.T) {
 // A commit that was superseded before anything was active can still be deployed, if the branch comes back to it.
 func TestSettledCommits(t *testing.T) {
 	r := newRig(t)
-	one, two := r.candidate("c1", "one").Digest, r.candidate("c2", "two").Digest
+	one := r.candidate("c1", "one").Digest
+	two := r.candidate("c2", "two").Digest
 	r.create("c1", "one")
 	r.in.Now += 1000
 	r.create("c2", "two")
@@ -370,8 +373,10 @@ func TestSettingsThatAreNotFollowed(t *testing.T) {
 				r.in.Peers[id] = Peer{Status: s}
 				r.apply(observe(report(s)))
 			}
-			r.in.Voters, r.in.Members = append(r.in.Voters, "new"), append(r.in.Members, "new") // not recorded yet
-			r.in.Voters = r.in.Voters[1:]                                                       // b, c and new
+			// not recorded yet
+			r.in.Voters = append(r.in.Voters, "new")
+			r.in.Members = append(r.in.Members, "new")
+			r.in.Voters = r.in.Voters[1:] // b, c and new
 			r.decides("wake 2000")
 			r.in.Voters = []string{"a", "b", "c"}
 			r.decides("wake 2000")
@@ -432,7 +437,8 @@ func TestNoDeadlinePassesByAClockThatIsNotTrusted(t *testing.T) {
 	r.carryOut()
 	r.apply(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "r", UntilMs: start + 500}}})
 	r.decides("ask a to verify", "ask b to verify", "ask c to verify", "wake 500")
-	r.in.Now, r.in.ClockTrusted = start+3_600_000, false
+	r.in.Now = start + 3_600_000
+	r.in.ClockTrusted = false
 	r.decides("ask a to verify", "ask b to verify", "ask c to verify", "wake 1000")
 	r.in.ClockTrusted = true
 	r.decides("ask a to verify", "ask b to verify", "ask c to verify", "propose env/prod finish deadline", "propose freeze ExpirePause", "wake 2000")

@@ -134,7 +134,8 @@ func (p *Decider) Look(s Observation) Actions {
 // begin adds an action, unless the same one is running or backing off.
 func (p *Decider) begin(actions *Actions, uptime time.Duration, a Action) {
 	if rest := p.backoffUntil[a.Key] - uptime; rest > 0 {
-		actions.Wake, actions.Resting = min(actions.Wake, rest), true
+		actions.Wake = min(actions.Wake, rest)
+		actions.Resting = true
 		return
 	}
 	if !p.Begin(a.Key, uptime) {
@@ -276,7 +277,8 @@ func (p *Decider) Heard(id string, status *pb.GetNodeStatusResponse, at int64) {
 
 // Polled records a poll and its candidates. A successful poll replaces all earlier candidates of its branch.
 func (p *Decider) Polled(poll Poll, found []*Candidate) {
-	p.polls[poll.Branch], p.recorded[poll.Branch] = poll, map[string]bool{}
+	p.polls[poll.Branch] = poll
+	p.recorded[poll.Branch] = map[string]bool{}
 	delete(p.fetching, poll.Branch)
 	if poll.Code == "" {
 		p.heads[poll.Branch] = poll.Head

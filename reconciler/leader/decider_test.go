@@ -48,7 +48,8 @@ func (r *rig) look(p *Decider, uptime time.Duration, silence time.Duration) (key
 }
 
 func TestDeciderBeginsEachActionOnce(t *testing.T) {
-	r, p := newRig(t), NewDecider()
+	r := newRig(t)
+	p := NewDecider()
 	r.create("c1", "one")
 	p.Seen(map[string]Sighting{"prod": {Head: "c1"}})
 	r.apply(&pb.Payload{Command: &pb.Payload_ObserveHead{ObserveHead: &pb.ObserveHead{Branch: "main", Head: "c1", Environments: []string{"prod"}}}})
@@ -68,7 +69,8 @@ func TestDeciderBeginsEachActionOnce(t *testing.T) {
 }
 
 func TestDeciderFollowsItsCandidates(t *testing.T) {
-	r, p := newRig(t), NewDecider()
+	r := newRig(t)
+	p := NewDecider()
 	outdated := r.candidate("c1", "one")
 	outdated.BasedOn = "another version"
 	p.Polled(Poll{Branch: "main", Head: "c1"}, []*Candidate{outdated})
@@ -93,7 +95,8 @@ func TestDeciderFollowsItsCandidates(t *testing.T) {
 
 func TestI21NewLeaderStartsNothingUntilItsFirstPollIsRecorded(t *testing.T) {
 	for _, code := range []string{"", "unavailable"} {
-		r, p := newRig(t), NewDecider()
+		r := newRig(t)
+		p := NewDecider()
 		r.create("c1", "one")
 		if keys, _ := r.look(p, 0, 0); len(keys) > 0 {
 			t.Fatalf("before the poll: %q", keys)

@@ -75,7 +75,8 @@ func TestWaitingIsNoFailure(t *testing.T) {
 	r := newRig(t)
 	old := newRigIn(t, format.Initial)
 	c := find(t, old.newWatcher(), old, commitOf("c1", hiding), 1)
-	r.in.Polls["main"], r.in.Candidates["prod"] = Poll{Branch: "main", Head: "c1"}, c
+	r.in.Polls["main"] = Poll{Branch: "main", Head: "c1"}
+	r.in.Candidates["prod"] = c
 	before := r.env().Counters.Success
 	r.carryOut()
 	e := r.env()

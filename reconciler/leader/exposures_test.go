@@ -15,7 +15,8 @@ func TestPlanWarnsOfDataThatAnotherEnvironmentPublishes(t *testing.T) {
 		r := newReviewRig(t, nil)
 		r.push("c1", test.active)
 		r.deploy()
-		r.branch, r.layers["c2"] = append(r.branch, "c2"), []string{test.next}
+		r.branch = append(r.branch, "c2")
+		r.layers["c2"] = []string{test.next}
 		warnings := r.watcher.Find(r.store.State(), r.env(), "c2", r.read).Candidate.plan.Warnings
 		if all := strings.Join(warnings, "\n"); strings.Contains(all, "stage") != test.warns || len(warnings) > 1 {
 			t.Errorf("%+v: %q", test, warnings)

@@ -217,7 +217,8 @@ func TestI12CommitThatCannotBeReadAnyMore(t *testing.T) {
 		before := f.timesRead()
 		f.push("c1", emptyCatalog, nil)
 		synctest.Sleep(10 * time.Minute)
-		state, env := f.rig.store.State(), f.rig.env()
+		state := f.rig.store.State()
+		env := f.rig.env()
 		if d := state.Deployment(first); d.ReasonCode != "rejected_tree" || d.State != fsm.Completed || state.Hold("prod", "commit:c1") == nil {
 			t.Errorf("%+v", d)
 		}

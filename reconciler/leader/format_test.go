@@ -64,7 +64,8 @@ func TestDecideWaitsForAllRegisteredNodes(t *testing.T) {
 // nodes have run for a day.
 func TestDecideAllowsADayForADowngrade(t *testing.T) {
 	r := newRigIn(t, format.Floor)
-	r.in.Format, r.in.ClockTrusted = format.Floor+1, true
+	r.in.Format = format.Floor + 1
+	r.in.ClockTrusted = true
 	const last = 5000
 	for i, id := range []string{"a", "b", "c"} {
 		r.says(id, format.Floor+1)

@@ -219,7 +219,8 @@ func TestLeaderStaysIfNobodyHasGit(t *testing.T) {
 		time.Sleep(20 * time.Minute)
 		asked := g.ways["b"].tried()
 		for i := 2; i < len(asked); i++ {
-			pause, before := asked[i].Sub(asked[i-1]), asked[i-1].Sub(asked[i-2])
+			pause := asked[i].Sub(asked[i-1])
+			before := asked[i-1].Sub(asked[i-2])
 			if pause < min(2*before, gitsync.MaxBackoff) {
 				t.Errorf("after a pause of %s, a voter was asked again within %s", before, pause)
 			}

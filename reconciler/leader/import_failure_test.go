@@ -49,7 +49,9 @@ func TestLiftingAHoldEvaluatesChecksAgain(t *testing.T) {
 		t.Fatalf("with a check that fails: %+v", r.env())
 	}
 	r.alter = nil
-	if plain, lifted := sync(false), sync(true); plain != fsm.Failed || lifted != fsm.AwaitingApproval {
+	plain := sync(false)
+	lifted := sync(true)
+	if plain != fsm.Failed || lifted != fsm.AwaitingApproval {
 		t.Errorf("%v after a sync, and %v after lifting the hold", plain, lifted)
 	}
 	r.expectLog("import roads", "import roads", "import roads")

@@ -46,7 +46,8 @@ func TestLeaderWithoutRoomHandsOverOnceForEachCommit(t *testing.T) {
 			head string
 			err  error
 		}{{"c1", gitsync.ErrUnavailable}, {"c2", gitsync.ErrStorage}, {"c2", gitsync.ErrStorage}, {"c3", gitsync.ErrStorage}} {
-			f.head, f.fails = step.head, map[string]error{"prod": step.err}
+			f.head = step.head
+			f.fails = map[string]error{"prod": step.err}
 			leadOneTerm(t, l)
 		}
 		if got := strings.Join(asked, " "); got != "c2>c c3>c c3>c" {

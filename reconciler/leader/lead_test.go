@@ -142,7 +142,9 @@ func (f *fakes) Close() {}
 func (f *fakes) push(head, text string, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.head, f.text, f.err = head, text, err
+	f.head = head
+	f.text = text
+	f.err = err
 }
 
 func (f *fakes) asked() []time.Time {
@@ -277,7 +279,8 @@ func TestPollsOfAFailingRepositoryBackOff(t *testing.T) {
 		synctest.Sleep(8 * time.Minute)
 		asked := f.asked()
 		for i := 2; i < len(asked); i++ {
-			pause, before := asked[i].Sub(asked[i-1]), asked[i-1].Sub(asked[i-2])
+			pause := asked[i].Sub(asked[i-1])
+			before := asked[i-1].Sub(asked[i-2])
 			if pause < before-time.Second || pause > gitsync.MaxBackoff+time.Second {
 				t.Fatalf("pauses of %s and then %s", before, pause)
 			}

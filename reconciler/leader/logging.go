@@ -116,7 +116,8 @@ func (l *controlLoop) logSkippedNodes(ctx context.Context, payload *pb.Payload) 
 	if node := payload.GetObserveNode(); node != nil && !node.GetAvailable() {
 		l.Logger.WarnContext(ctx, msgNodeSkipped, "node", node.GetNodeId(), "reason", "it is unavailable")
 	}
-	staging, verification := payload.GetRecordStaging(), payload.GetFinishDeployment()
+	staging := payload.GetRecordStaging()
+	verification := payload.GetFinishDeployment()
 	for _, id := range staging.GetLagging() {
 		l.Logger.WarnContext(ctx, msgNodeSkipped, "node", id, "reason", "it has not staged the version", "environment", staging.GetEnvironment())
 	}

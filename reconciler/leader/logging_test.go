@@ -15,14 +15,16 @@ import (
 func loggingPoller(r *rig) (*poller, *bytes.Buffer) {
 	var log bytes.Buffer
 	p := &poller{controlLoop: &controlLoop{}, watcher: r.newWatcher()}
-	p.Store, p.Logger = r.store, slog.New(slog.NewTextHandler(&log, nil))
+	p.Store = r.store
+	p.Logger = slog.New(slog.NewTextHandler(&log, nil))
 	return p, &log
 }
 
 func TestNewLeaderLogsChangesFromTheRecordedHead(t *testing.T) {
 	r := newRig(t)
 	r.follow(map[string]string{"next": "other", "prod": "main"})
-	r.store.State().Environment("next").LatestCommit, r.env().LatestCommit = "c0", "c1"
+	r.store.State().Environment("next").LatestCommit = "c0"
+	r.env().LatestCommit = "c1"
 	p, log := loggingPoller(r)
 	for _, head := range []string{"c2", "c2", "c3"} {
 		p.logHead(t.Context(), head)

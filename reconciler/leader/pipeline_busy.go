@@ -41,7 +41,8 @@ func (p *Pipelines) overtakenBy(head string, now, clusterTime time.Time) (busy [
 
 // hasSmallWork reports whether a deployment of an environment will be created or begin in a moment.
 func (p *Pipelines) hasSmallWork(state *fsm.State, line *pipeline, now time.Time) bool {
-	env, c := state.Environment(line.name), p.watcher.known[line.name]
+	env := state.Environment(line.name)
+	c := p.watcher.known[line.name]
 	switch {
 	case aboutToBegin(Inputs{State: state, Now: now.UnixMilli(), ClockTrusted: true}, env):
 		return true
@@ -118,7 +119,8 @@ func (p *Pipelines) anyDropped(ctx context.Context, poll Poll) bool {
 func (p *Pipelines) rereadOutdated(ctx context.Context, lines []*pipeline) {
 	state := p.executor.State()
 	p.read(ctx, slices.DeleteFunc(slices.Clone(lines), func(line *pipeline) bool {
-		env, c := state.Environment(line.name), p.watcher.known[line.name]
+		env := state.Environment(line.name)
+		c := p.watcher.known[line.name]
 		return c == nil || c.inProgress() || (c.Current(env) && !c.unplanned) || !c.isUnsettled(state, env)
 	}))
 }
@@ -134,7 +136,8 @@ func (p *poller) finishSmallWork(ctx context.Context, poll Poll, busy []*pipelin
 	defer progress.Stop()
 	for {
 		changed := p.Store.Changed()
-		state, now := p.State(), p.ClusterTime()
+		state := p.State()
+		now := p.ClusterTime()
 		busy = slices.DeleteFunc(busy, func(line *pipeline) bool {
 			return !p.pipelines.hasSmallWork(state, line, now) && !aboutToActivate(state.Environment(line.name), now)
 		})

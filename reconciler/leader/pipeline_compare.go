@@ -32,7 +32,8 @@ type comparison struct {
 // enqueueComparison starts the comparison of a candidate, after the one that is in progress. That may still be importing
 // files which both need.
 func (p *Pipelines) enqueueComparison(ctx context.Context, line *pipeline, c *Candidate) {
-	c.meters, c.comparison.candidate = []*meter{&line.meter}, c
+	c.meters = []*meter{&line.meter}
+	c.comparison.candidate = c
 	line.next = c.comparison
 	p.startComparison(ctx, line)
 }
@@ -42,12 +43,14 @@ func (p *Pipelines) startComparison(ctx context.Context, line *pipeline) {
 		return
 	}
 	job := line.next
-	line.running, line.next = job, nil
+	line.running = job
+	line.next = nil
 	line.meter.report(scheduler.Progress{Step: scheduler.StepCompare})
 	work, cancel := context.WithCancel(line.meter.attach(ctx, line.name))
 	job.cancel = cancel
 	planned := *job.candidate
-	planned.comparison, planned.meters = nil, nil
+	planned.comparison = nil
+	planned.meters = nil
 	p.executor.Go(func() func() {
 		defer cancel()
 		var failure error

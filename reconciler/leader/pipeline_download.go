@@ -40,7 +40,8 @@ func (p *Pipelines) startDownloads(ctx context.Context, steps []step) {
 		var missing []string
 		waits[i], missing = p.joinDownloads(s, alone)
 		if alone && len(missing) > 0 {
-			waits[i], missing = []*download{p.startDownload(ctx, s, missing)}, nil
+			waits[i] = []*download{p.startDownload(ctx, s, missing)}
+			missing = nil
 		}
 		for _, id := range missing {
 			if neededBy[id] == nil {
@@ -85,7 +86,9 @@ func (p *Pipelines) joinDownloads(s step, alone bool) (joined []*download, missi
 
 func (p *Pipelines) startDownload(ctx context.Context, s step, ids []string) *download {
 	d := &download{request: s.pending.Request, ids: ids, begun: time.Now()}
-	d.request.Defer, d.request.Fetch, d.request.Progress = true, strings.Join(ids, " "), &d.meter
+	d.request.Defer = true
+	d.request.Fetch = strings.Join(ids, " ")
+	d.request.Progress = &d.meter
 	d.lease = p.watcher.blobs.Lease()
 	d.request.Store = d.lease
 	d.meter.report(scheduler.Progress{Step: scheduler.StepFetch})
@@ -96,7 +99,9 @@ func (p *Pipelines) startDownload(ctx context.Context, s step, ids []string) *do
 		defer cancel()
 		reading, err := p.executor.Download(work, d.request)
 		return func() {
-			d.done, d.reading, d.err = true, reading, err
+			d.done = true
+			d.reading = reading
+			d.err = err
 			p.continueAfter(ctx, d)
 		}
 	})

@@ -132,7 +132,8 @@ func (p *Pipelines) moveTo(line *pipeline, poll Poll) {
 		delete(p.watcher.known, line.name)
 	}
 	if poll.Head != line.poll.Head || poll.Generation != line.poll.Generation {
-		line.failures, line.skip = 0, 0
+		line.failures = 0
+		line.skip = 0
 	}
 	line.poll = poll
 }
@@ -251,7 +252,8 @@ func (p *Pipelines) accept(ctx context.Context, s step, finding Finding) *Candid
 // countReplaced counts a cancellation if a complete candidate is replaced by another version before it is recorded. Its
 // transfer or upload is lost then.
 func (p *Pipelines) countReplaced(s step, successor *Candidate) {
-	c, state := s.earlier, p.executor.State()
+	c := s.earlier
+	state := p.executor.State()
 	if c == nil || c.Commit == s.poll.Head || c.Code != "" || c.Absent || c.inProgress() {
 		return
 	}
@@ -279,7 +281,8 @@ func shared(candidates []*Candidate) (code, text string) {
 		if !c.unreadable() || c.Code != candidates[0].Code {
 			return "", ""
 		}
-		code, text = c.Code, candidates[0].Err
+		code = c.Code
+		text = candidates[0].Err
 	}
 	return code, text
 }

@@ -49,7 +49,8 @@ func newPipelineRig(t *testing.T, environments ...*pb.EnvironmentValue) *pipelin
 		Reason: "test", Settings: &pb.SettingsValue{PollIntervalMs: 30_000, Environments: environments},
 	}}})
 	r.pipelines = NewPipelines(r.newWatcher(), r)
-	r.pipelines.compare, r.pipelines.planned = r.compare, func(context.Context, *Candidate) {}
+	r.pipelines.compare = r.compare
+	r.pipelines.planned = func(context.Context, *Candidate) {}
 	r.pipelines.watcher.Compare = func(_, _ *model.Model, _ func(string) io.WriterTo) []plans.LayerData { return nil }
 	return r
 }
@@ -141,7 +142,8 @@ func (r *pipelineRig) read(request gitsync.Request) *gitsync.Reading {
 
 // push adds a commit, given as "environment: file file", and polls.
 func (r *pipelineRig) push(commit string, contents ...string) {
-	r.commits[commit], r.branch = map[string][]string{}, append(r.branch, commit)
+	r.commits[commit] = map[string][]string{}
+	r.branch = append(r.branch, commit)
 	for _, content := range contents {
 		name, files, _ := strings.Cut(content, ":")
 		r.commits[commit][name] = strings.Fields(files)

@@ -51,7 +51,9 @@ func TestI22FailingEnvironmentBacksOffAlone(t *testing.T) {
 	}, func(t *testing.T, f *fakes) {
 		synctest.Sleep(time.Hour)
 		// The interval of 30 s doubles up to five minutes.
-		if polls, reads := len(f.asked()), f.timesRead(); polls < 110 || reads < 10 || reads > 20 {
+		polls := len(f.asked())
+		reads := f.timesRead()
+		if polls < 110 || reads < 10 || reads > 20 {
 			t.Errorf("%d polls and %d reads in an hour", polls, reads)
 		}
 		before := f.timesRead()

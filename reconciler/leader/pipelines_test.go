@@ -13,7 +13,8 @@ func TestI22PollIsRecordedForEachEnvironmentOnItsOwn(t *testing.T) {
 	r := newPipelineRig(t, environment("dev"), environment("prod"))
 	r.push("c1", "dev: large1")
 	r.expectRecorded("prod c1")
-	dev, prod := r.State().Environment("dev"), r.State().Environment("prod")
+	dev := r.State().Environment("dev")
+	prod := r.State().Environment("prod")
 	if dev.PollDone != 0 || prod.PollDone != 1 || prod.Planning != nil {
 		t.Errorf("dev is %+v, and prod %+v", dev, prod)
 	}
@@ -28,7 +29,8 @@ func TestI22PollIsRecordedForEachEnvironmentOnItsOwn(t *testing.T) {
 	r.run(1)
 	r.expectLog("download large1", "import large1")
 	r.expectRecorded("dev c1", "prod c1")
-	dev, prod = r.State().Environment("dev"), r.State().Environment("prod")
+	dev = r.State().Environment("dev")
+	prod = r.State().Environment("prod")
 	if dev.PollDone != 1 || dev.Planning != nil || len(dev.Waiting) != 1 || prod.LastPoll != polled {
 		t.Errorf("in the end dev is %+v, and prod %+v", dev, prod)
 	}

@@ -81,8 +81,10 @@ func (l *controlLoop) newPoller(ctx context.Context, settings *fsm.Settings, bra
 	}
 	p.reviewer = &reviewer{template: p.watcher.fork(), reads: make(chan func(context.Context, Repository)), stopped: ctx.Done()}
 	p.pipelines = NewPipelines(p.watcher, p)
-	p.pipelines.compare, p.pipelines.lookUpTags = l.compare, p.lookUpTags
-	p.pipelines.evaluated, p.pipelines.planned = p.evaluated, p.logPlan
+	p.pipelines.compare = l.compare
+	p.pipelines.lookUpTags = p.lookUpTags
+	p.pipelines.evaluated = p.evaluated
+	p.pipelines.planned = p.logPlan
 	p.pipelines.afterRead = p.queueGraphs
 	return p
 }
@@ -108,7 +110,8 @@ func (p *poller) run(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			poll.Code, poll.Err = gitsync.Code(err), errorText(err)
+			poll.Code = gitsync.Code(err)
+			poll.Err = errorText(err)
 			p.Logger.WarnContext(ctx, msgPollFailed, "branch", poll.Branch, "code", poll.Code, "error", err)
 		}
 		p.recordPollResult(ctx, poll, err)
@@ -196,7 +199,8 @@ func (p *poller) poll(ctx context.Context, poll *Poll, expected bool) ([]*Candid
 	if err := p.reportHead(ctx, head); err != nil {
 		return nil, err
 	}
-	poll.Head, poll.Tag = head, tag
+	poll.Head = head
+	poll.Tag = tag
 	p.logHead(ctx, head)
 	p.finishSmallWork(ctx, *poll, busy)
 	p.early = &candidateQueue{poller: p}

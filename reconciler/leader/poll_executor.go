@@ -80,7 +80,10 @@ type commitReader interface {
 }
 
 func readOne(ctx context.Context, from commitReader, request gitsync.Request) (reading *gitsync.Reading, err error) {
-	from.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Reading, failure error) { reading, err = found, failure })
+	from.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Reading, failure error) {
+		reading = found
+		err = failure
+	})
 	return reading, err
 }
 
@@ -101,8 +104,10 @@ func (h *candidateQueue) add(ctx context.Context, c *Candidate) {
 			return
 		}
 	}
-	part, taken := h.found, make(chan struct{})
-	h.found, h.taken = nil, taken
+	part := h.found
+	taken := make(chan struct{})
+	h.found = nil
+	h.taken = taken
 	h.workers.Go(func() {
 		defer close(taken)
 		h.notify(ctx, func() { h.decider.Found(part) })

@@ -53,9 +53,11 @@ func (c *Candidate) progress() scheduler.Progress {
 
 // workInProgress returns what the leader is doing for each environment that is not idle.
 func (p *Decider) workInProgress(in *Inputs) map[string]fsm.Planning {
-	work, busy := map[string]fsm.Planning{}, map[string]bool{}
+	work := map[string]fsm.Planning{}
+	busy := map[string]bool{}
 	for env := range in.State.Environments() {
-		c, head := in.Candidates[env.Name], p.fetching[env.Branch]
+		c := in.Candidates[env.Name]
+		head := p.fetching[env.Branch]
 		if c != nil && c.isBusy(in, env) {
 			busy[env.Name] = true
 		}

@@ -33,7 +33,10 @@ const newestReleasedDialect = 12
 type pinnedSource struct{ format, keys, folder, files string }
 
 func pinnedSources() []pinnedSource {
-	const own, common = "environments/prod/", "environments/common/data/"
+	const (
+		own    = "environments/prod/"
+		common = "environments/common/data/"
+	)
 	return []pinnedSource{
 		{"GeoJSON", `"connectionString": "a.geojson"`, common, "unnamed.geojson"},
 		{"GeoJSON", `"path": "data/a.geojson"`, common, "a.geojson b.geojson"},

@@ -36,7 +36,8 @@ func TestRejectedTreeIsReadAgainByTheNextLeader(t *testing.T) {
 		if err := f.newLeader(t, func(*Config) {}).Lead(ctx, 1); err != nil {
 			t.Fatal(err)
 		}
-		active, hold := f.rig.env().Active, f.rig.store.State().Hold("prod", "commit:c1")
+		active := f.rig.env().Active
+		hold := f.rig.store.State().Hold("prod", "commit:c1")
 		if active == nil || active.Commit != "c1" || hold != nil {
 			t.Errorf("active is %+v, with the hold %+v", active, hold)
 		}

@@ -53,7 +53,8 @@ type readFunc = func(gitsync.Request) (*gitsync.Reading, error)
 
 // Review evaluates a review, and returns the resulting commands in order. There are none if the review is obsolete.
 func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Request) (*gitsync.Reading, error)) ([]*pb.Payload, error) {
-	env, d := state.Environment(r.environment), state.Deployment(r.object)
+	env := state.Environment(r.environment)
+	d := state.Deployment(r.object)
 	switch {
 	case r.kind == reviewManifest:
 		return manifestCommands(w.versions, state, r.environment, r.object)
@@ -127,7 +128,8 @@ func (w *BranchWatcher) descends(environment, head, commit string, read readFunc
 // fork returns a watcher with the same configuration for another goroutine.
 func (w *BranchWatcher) fork() *BranchWatcher {
 	forked := *w
-	forked.models, forked.known = map[string]*baseline{}, map[string]*Candidate{}
+	forked.models = map[string]*baseline{}
+	forked.known = map[string]*Candidate{}
 	forked.graphSteps = nil
 	return &forked
 }

@@ -27,7 +27,8 @@ func newReviewRig(t *testing.T, gate *pb.GateValue) *reviewRig {
 	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: &pb.SettingsValue{Environments: []*pb.EnvironmentValue{
 		{Name: "prod", Branch: "main", Policy: &pb.PolicyValue{After: gate}}, {Name: "stage", Branch: "main", Policy: &pb.PolicyValue{}},
 	}}}}})
-	r.watcher, r.in.heads = r.newWatcher(), map[string]string{}
+	r.watcher = r.newWatcher()
+	r.in.heads = map[string]string{}
 	return r
 }
 
@@ -58,7 +59,9 @@ func (r *reviewRig) read(request gitsync.Request) (*gitsync.Reading, error) {
 // and its access, such as "wells:private".
 func (r *reviewRig) push(commit string, layers ...string) (id string) {
 	r.in.Now += 1000
-	r.branch, r.layers[commit], r.in.heads["main"] = append(r.branch, commit), layers, commit
+	r.branch = append(r.branch, commit)
+	r.layers[commit] = layers
+	r.in.heads["main"] = commit
 	poll := &pb.ObservePoll{Branch: "main", Head: commit}
 	for _, name := range []string{"stage", "prod"} {
 		env := r.store.State().Environment(name)
@@ -81,7 +84,8 @@ func (r *reviewRig) step() (busy bool) {
 		}
 	}
 	for _, q := range d.Questions {
-		r.in.Answers[q], busy = Answer{Incarnation: q.Node + "1", Accepted: true}, true
+		r.in.Answers[q] = Answer{Incarnation: q.Node + "1", Accepted: true}
+		busy = true
 	}
 	return busy
 }

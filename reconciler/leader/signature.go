@@ -23,7 +23,9 @@ func unsigned(environment, branch string, b baseline, reading *gitsync.Reading) 
 	b.earlier = nil // the commit is recorded even if its version is active
 	c := prepare(environment, branch, b, reading)
 	c.Code = "" // it is refused, so it need not wait for a format
-	c.Unsigned, c.Encoded, c.ReasonCode = true, nil, "signature_"+string(reading.Signature.Status)
+	c.Unsigned = true
+	c.Encoded = nil
+	c.ReasonCode = "signature_" + string(reading.Signature.Status)
 	c.Problems = append([]string{signatureProblem(reading.Signature)}, c.Problems...)
 	return c
 }

@@ -73,11 +73,14 @@ func (l *controlLoop) decisionOf(p *pb.Payload) (name, environment, commit strin
 		}
 		return "begin staging", d.Environment, d.Commit, true
 	case *pb.Payload_RecordStaging:
-		name, environment = "record staging", c.RecordStaging.GetEnvironment()
+		name = "record staging"
+		environment = c.RecordStaging.GetEnvironment()
 	case *pb.Payload_Activate:
-		name, environment = "decide to activate", c.Activate.GetEnvironment()
+		name = "decide to activate"
+		environment = c.Activate.GetEnvironment()
 	case *pb.Payload_FinishDeployment:
-		name, environment = "finish", c.FinishDeployment.GetEnvironment()
+		name = "finish"
+		environment = c.FinishDeployment.GetEnvironment()
 	default:
 		return "", "", "", false
 	}

@@ -31,8 +31,11 @@ func TestMissingDataAreReadFromGitAgain(t *testing.T) {
 		"the log has it":         {inLog: true},
 		"the log has part of it": {file: fsm.DataFile{Size: 5, Received: 2}, again: true},
 	} {
-		*record, c.Code = test.file, test.code
-		if again, stored := r.watcher.needsGit(r.store.State(), r.env()), r.watcher.storedData(r.store.State())(c.Data[0].SHA256); again != test.again || (stored != nil) != test.inLog {
+		*record = test.file
+		c.Code = test.code
+		again := r.watcher.needsGit(r.store.State(), r.env())
+		stored := r.watcher.storedData(r.store.State())(c.Data[0].SHA256)
+		if again != test.again || (stored != nil) != test.inLog {
 			t.Errorf("%s: read again: %t, stored: %v", name, again, stored)
 		}
 	}

@@ -12,7 +12,8 @@ func TestWindowPredictsADeploymentsStart(t *testing.T) {
 	const wednesday = start + (3600+46*60+40)*1000 // the next midnight
 	r := newRig(t, policyOf(t, func(p *policy.Policy) { p.Window.Days = []time.Weekday{time.Wednesday} }))
 	r.create("c1", "one")
-	d, cache := r.store.State().Deployment(r.env().CurrentID), windows{}
+	d := r.store.State().Deployment(r.env().CurrentID)
+	cache := windows{}
 	for _, test := range []struct {
 		pause *fsm.Pause
 		want  int64

@@ -53,7 +53,8 @@ func severalActivated(t *testing.T, count int) (*lab, *counting) {
 	for i := range count {
 		names = append(names, fmt.Sprintf("env-%03d", i))
 	}
-	l, disk := newLabOf(t, names...), &counting{}
+	l := newLabOf(t, names...)
+	disk := &counting{}
 	l.disk = disk
 	for _, name := range names {
 		l.focus = name
@@ -164,7 +165,8 @@ func (d *fullDisk) CreateTemp(directory, pattern string) (string, durable.File, 
 
 // A node that cannot store what it has to activate must stop, and not continue with the next environment.
 func TestActivationOnAFullDisk(t *testing.T) {
-	l, disk := newLab(t), &fullDisk{}
+	l := newLab(t)
+	disk := &fullDisk{}
 	l.disk = disk
 	n := l.open()
 	defer func() { _ = n.Close() }()

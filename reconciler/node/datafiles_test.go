@@ -66,15 +66,20 @@ type indexing struct {
 }
 
 func (r *indexing) Prepare(context.Context, *model.Model, func(_, _ int64)) (err error) {
-	err, r.errs = r.errs[0], r.errs[1:]
+	err = r.errs[0]
+	r.errs = r.errs[1:]
 	return err
 }
 
 func (*indexing) Prune([]*model.Model, func(string) bool) error { return syscall.EIO }
 
 func TestImportFailuresAreClassified(t *testing.T) {
-	l, imports := newDataLab(t), &indexing{}
-	l.alter = func(c *Config) { imports.Registry, c.Registry = c.Registry, imports }
+	l := newDataLab(t)
+	imports := &indexing{}
+	l.alter = func(c *Config) {
+		imports.Registry = c.Registry
+		c.Registry = imports
+	}
 	n := l.open()
 	defer n.Close()
 	l.beginWithFile("roads")
@@ -96,7 +101,9 @@ func TestImportFailuresAreClassified(t *testing.T) {
 	}
 	imports.errs = []error{nil}
 	l.catchUp(n)
-	if room, invalid := load(dataset.ErrNoRoom), load(dataset.ErrInvalid); room == nil || invalid != nil {
+	room := load(dataset.ErrNoRoom)
+	invalid := load(dataset.ErrInvalid)
+	if room == nil || invalid != nil {
 		t.Errorf("a node that serves something waits for room only: %v, %v", room, invalid)
 	}
 	if err := errors.Join(os.WriteFile(n.Data().Blobs().Path(hash), []byte("toads"), 0o600), load(dataset.ErrInvalid, nil)); err != nil || len(imports.errs) > 0 {
@@ -130,8 +137,12 @@ func TestServedPathsNameTheActiveFiles(t *testing.T) {
 }
 
 func TestInspectionRepairsADataFile(t *testing.T) {
-	l, room := newDataLab(t), int64(0)
-	l.alter = func(c *Config) { c.Cluster, c.Room = holder{}, func() int64 { return room } }
+	l := newDataLab(t)
+	room := int64(0)
+	l.alter = func(c *Config) {
+		c.Cluster = holder{}
+		c.Room = func() int64 { return room }
+	}
 	n := l.open()
 	defer n.Close()
 	l.beginWithFile("roads")

@@ -87,7 +87,8 @@ func hashFile(ctx context.Context, root *os.Root, name string) string {
 		return ""
 	}
 	defer func() { _ = file.Close() }() // it was only read
-	sum, part := sha256.New(), make([]byte, 1<<20)
+	sum := sha256.New()
+	part := make([]byte, 1<<20)
 	for ctx.Err() == nil {
 		count, err := file.Read(part)
 		_, _ = sum.Write(part[:count]) // a hash takes everything

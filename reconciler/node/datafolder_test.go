@@ -16,7 +16,8 @@ func TestHashOfAFileFollowsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	path, at := filepath.Join(dir, "a.geojson"), time.Unix(1_700_000_000, 0)
+	path := filepath.Join(dir, "a.geojson")
+	at := time.Unix(1_700_000_000, 0)
 	write := func(path, content string, at time.Time) {
 		t.Helper()
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {

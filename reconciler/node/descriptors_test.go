@@ -46,7 +46,8 @@ func (d *scarceDisk) CreateTemp(directory, pattern string) (string, durable.File
 
 // I2, I23
 func TestRunningNodeWaitsForDescriptors(t *testing.T) {
-	l, disk := newLab(t), &scarceDisk{}
+	l := newLab(t)
+	disk := &scarceDisk{}
 	l.disk = disk
 	l.caughtUp.Store(true)
 	for _, layer := range []string{"roads", "rivers"} {

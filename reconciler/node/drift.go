@@ -149,7 +149,8 @@ func (n *Node) InspectDrift(ctx context.Context, request *pb.InspectDriftRequest
 		if err != nil {
 			return nil, status.FromContextError(err).Err()
 		}
-		response.Digest, response.DataFiles = found.digest, n.layerFiles(ctx, s.Environment)
+		response.Digest = found.digest
+		response.DataFiles = n.layerFiles(ctx, s.Environment)
 		for _, d := range found.drift {
 			if d.Kind == driftData {
 				continue // the caller compares DataFiles, which are newer than what the nodes told each other

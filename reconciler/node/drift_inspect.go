@@ -208,7 +208,9 @@ func (n *Node) rebuild(ctx context.Context, s Serving, model *model.Model, finge
 	}
 	(&activation{built: built, captures: known.captures}).setTimes(n.config.Versions, known.times)
 	entry := known.Entry
-	entry.Phase, entry.Recovered, entry.Time = Resumed, false, n.timestamp()
+	entry.Phase = Resumed
+	entry.Recovered = false
+	entry.Time = n.timestamp()
 	if err := n.journal.Append(entry); err != nil {
 		built.Release()
 		return false, err

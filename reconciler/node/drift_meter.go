@@ -35,7 +35,8 @@ func newDriftMeter() *driftMeter {
 func (m *driftMeter) record(environment string, found inspection) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	before, now := m.open[environment], map[openKey]bool{}
+	before := m.open[environment]
+	now := map[openKey]bool{}
 	for _, kind := range []string{driftVersion, DriftCatalog, driftFile, DriftSource, driftData} {
 		m.count(environment, kind).Open = 0
 	}

@@ -22,7 +22,8 @@ func TestDriftIsFoundOnTheInterval(t *testing.T) {
 		if n.Serves()[0].Drift != "" {
 			t.Errorf("drift %q although everything works", n.Serves()[0].Drift)
 		}
-		file, state := filepath.Join(l.dir, "data", "points.geojson"), filepath.Join(l.dir, "state", labEnvironment+".json")
+		file := filepath.Join(l.dir, "data", "points.geojson")
+		state := filepath.Join(l.dir, "state", labEnvironment+".json")
 		if err := os.Rename(file, file+".away"); err != nil {
 			t.Fatal(err)
 		}

@@ -260,7 +260,8 @@ func TestDriftOfAnEarlierActivationIsDropped(t *testing.T) {
 
 func TestDriftMessageIsBounded(t *testing.T) {
 	many := slices.Repeat([]Drift{{Kind: DriftSource, Object: "a", Message: "gone"}}, 10)
-	if got, want := driftMessage(many), strings.Repeat("layer a: gone; ", 8)+"and 2 more"; got != want {
+	want := strings.Repeat("layer a: gone; ", 8) + "and 2 more"
+	if got := driftMessage(many); got != want {
 		t.Errorf("%q, not %q", got, want)
 	}
 }
@@ -314,7 +315,8 @@ func TestCatalogIsRebuiltOnlyForTheActivationThatWasInspected(t *testing.T) {
 	s := n.Serves()[0]
 	model, _, _ := n.modelFromDisk(labEnvironment, s.Digest)
 	fingerprint, _ := model.Fingerprint()
-	otherEpoch, otherIndex := s, s
+	otherEpoch := s
+	otherIndex := s
 	otherEpoch.Epoch++
 	otherIndex.ActivationIndex++
 	for name, test := range map[string]struct {

@@ -254,7 +254,8 @@ func TestOrderOfActivationsAcrossEpochs(t *testing.T) {
 
 // I2: however long a node runs, its journal is bounded, and has the last activation of a quiet environment.
 func TestJournalIsCompacted(t *testing.T) {
-	files, path := durable.Files{FS: durable.Disk{}}, filepath.Join(t.TempDir(), "journal.jsonl")
+	files := durable.Files{FS: durable.Disk{}}
+	path := filepath.Join(t.TempDir(), "journal.jsonl")
 	journal, _, err := openJournal(files, path)
 	if err != nil {
 		t.Fatal(err)

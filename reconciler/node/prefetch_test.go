@@ -64,11 +64,13 @@ func TestNodeThatLacksAFileServesWhatItHas(t *testing.T) {
 			t.Fatalf("behind %t, %+v, %v", behind, s, err)
 		}
 	}
-	old, oldFile := l.beginWithFile("old"), put("old")
+	old := l.beginWithFile("old")
+	oldFile := put("old")
 	l.activate()
 	l.finish()
 	catchUp(false, old)
-	text, newest := "", ""
+	text := ""
+	newest := ""
 	for l.store.State().Version(old) != nil {
 		text += "+"
 		newest = l.beginWithFile(text)
@@ -125,7 +127,8 @@ func TestPrefetchBeginsAgainForAnotherActivation(t *testing.T) {
 	p := newPrefetcher(n)
 	for _, active := range []fsm.Active{{Epoch: 1, Index: 1}, {Epoch: 1, Index: 2}, {Epoch: 2, Index: 2}} {
 		env := *l.environment()
-		active.Digest, env.Active = env.Active.Digest, &active
+		active.Digest = env.Active.Digest
+		env.Active = &active
 		if p.ready(t.Context(), l.store.State(), &env) {
 			t.Fatalf("%+v is ready by the work for another activation", active)
 		}

@@ -72,7 +72,8 @@ func (n *Node) reconcile(ctx context.Context) error {
 	defer data.stop()
 	polled := n.config.Store.State().Meta().PollGeneration
 	for {
-		changed, begun := n.config.Store.Changed(), n.config.Now()
+		changed := n.config.Store.Changed()
+		begun := n.config.Now()
 		if requested := n.config.Store.State().Meta().PollGeneration; requested != polled && n.config.ExpectCommit != nil {
 			polled = requested
 			n.config.ExpectCommit()

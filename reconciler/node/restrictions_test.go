@@ -56,7 +56,8 @@ func TestLateNodeKeepsRestrictions(t *testing.T) {
 	stop := l.run(n)
 	l.deploy(n)
 	stop()
-	n, old := l.open(), l.environment().Active.Digest
+	n = l.open()
+	old := l.environment().Active.Digest
 	restricted := func(digest string) bool {
 		entries, known := n.Restrictions(l.focus, digest)
 		return known && slices.Contains(entries, "layer cities s")
@@ -84,7 +85,8 @@ func TestLateNodeKeepsRestrictions(t *testing.T) {
 func TestDeletedRestrictionsAreNoticed(t *testing.T) {
 	for access, want := range map[string]bool{"public": true, "private": false} {
 		l := newLab(t)
-		n, replicated := l.open(), l.store
+		n := l.open()
+		replicated := l.store
 		l.beginWith(model.NewestDialect, `"access":"`+access+`"`)
 		l.activate()
 		if err := errors.Join(n.saveRestrictions(), n.Close(), os.RemoveAll(n.restrictionsPath())); err != nil {

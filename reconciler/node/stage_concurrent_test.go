@@ -56,7 +56,8 @@ func TestConcurrentStageRequestsShareOneResult(t *testing.T) {
 	wait.Receive(t, held.begun)
 	second := l.ask(t.Context(), n)
 	close(held.goOn)
-	one, two := wait.Receive(t, first), wait.Receive(t, second)
+	one := wait.Receive(t, first)
+	two := wait.Receive(t, second)
 	if one.err != nil || !one.response.GetAccepted() || two.response != one.response || two.err != nil {
 		t.Errorf("the first is told %v, %v, the second %v, %v", one.response, one.err, two.response, two.err)
 	}

@@ -27,7 +27,8 @@ import (
 
 // The reason for a refusal is the first error, whatever warnings come before it.
 func TestReasonsOfRefusals(t *testing.T) {
-	warning, wrong := model.Problem{Severity: model.Warning, Message: "odd"}, model.Problem{Severity: model.Error, Message: "wrong"}
+	warning := model.Problem{Severity: model.Warning, Message: "odd"}
+	wrong := model.Problem{Severity: model.Error, Message: "wrong"}
 	if err := problemError([]model.Problem{warning, wrong}); err == nil || !strings.Contains(err.Error(), "wrong") {
 		t.Error(err)
 	}
@@ -80,7 +81,8 @@ func (d *crowdedDisk) CreateTemp(directory, pattern string) (string, durable.Fil
 }
 
 func TestDescriptorShortageNeitherRejectsNorStopsTheNode(t *testing.T) {
-	l, disk := newLab(t), &crowdedDisk{}
+	l := newLab(t)
+	disk := &crowdedDisk{}
 	l.disk = disk
 	n := l.open()
 	defer func() { _ = n.Close() }()
@@ -125,7 +127,8 @@ func TestStagingEndsWithItsOperationOrItsNode(t *testing.T) {
 		"the node":          (*stages).close,
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			running, late := newStages(), newStages()
+			running := newStages()
+			late := newStages()
 			st, _ := running.begin("production", 1, "d1")
 			running.start(t.Context(), st, func(ctx context.Context) { <-ctx.Done() })
 			end(running)
@@ -177,7 +180,8 @@ func TestWrongClockDoesNotChangeTheTimeForChecks(t *testing.T) {
 	for _, wrong := range []time.Duration{2 * time.Minute, 24 * time.Hour, -24 * time.Hour} {
 		l := newLab(t)
 		l.begin("points.geojson", "cities")
-		op, begun := l.environment().Operation, time.UnixMilli(l.store.State().Now())
+		op := l.environment().Operation
+		begun := time.UnixMilli(l.store.State().Now())
 		l.alter = func(c *Config) { c.Now = func() time.Time { return begun.Add(wrong) } }
 		n := l.open()
 		full := time.UnixMilli(op.Deadline).Sub(begun)

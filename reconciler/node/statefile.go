@@ -166,10 +166,12 @@ func renderApproval(d *fsm.Deployment) ([]byte, error) {
 	}
 	for _, a := range d.Approvals {
 		file.Approvals = append(file.Approvals, approvalDecision{Approver: a.Approver, At: fileTime(a.At), Comment: a.Comment})
-		file.Responder, file.RespondedAt = fileText(a.Approver), fileTime(a.At)
+		file.Responder = fileText(a.Approver)
+		file.RespondedAt = fileTime(a.At)
 	}
 	if d.State == fsm.Failed {
-		file.Reason, file.RespondedAt = fileText(d.Error), fileTime(d.Updated)
+		file.Reason = fileText(d.Error)
+		file.RespondedAt = fileTime(d.Updated)
 	}
 	content, err := json.MarshalIndent(file, "", "  ")
 	if err != nil {

@@ -115,7 +115,9 @@ func TestStateFileOfAnEnvironment(t *testing.T) {
 	l.activate()
 	l.finish()
 	env := l.environment()
-	env.LatestCommit, env.HealthMessage, env.LastPoll = "c2", "slow", 1000
+	env.LatestCommit = "c2"
+	env.HealthMessage = "slow"
+	env.LastPoll = 1000
 	content, err := renderState(l.store.State(), env)
 	var got struct {
 		LatestCommit, HealthMessage, SyncStatus, LastUpdated string

@@ -45,11 +45,15 @@ func TestVerificationFailsOnlyForNewlyBrokenLayers(t *testing.T) {
 func TestStatusHasAllThatTheNodeKnows(t *testing.T) {
 	l := newLab(t)
 	l.alter = func(c *Config) {
-		c.Version, c.Addresses, c.Now = "v1", Addresses{"raft", "grpc", "http", "gossip"}, func() time.Time { return time.UnixMilli(5) }
+		c.Version = "v1"
+		c.Addresses = Addresses{"raft", "grpc", "http", "gossip"}
+		c.Now = func() time.Time { return time.UnixMilli(5) }
 		c.Settings = func() (string, []byte) { return "digest", []byte("file") }
 		c.OwnSettings = func() map[string]string { return map[string]string{"key": "value"} }
 		c.Backup = func() *pb.BackupStatus { return &pb.BackupStatus{} }
-		c.Warnings, c.RemovedData, c.FreeBytes = func() []string { return []string{"warning"} }, func() []string { return []string{"the log"} }, func() int64 { return 7 }
+		c.Warnings = func() []string { return []string{"warning"} }
+		c.RemovedData = func() []string { return []string{"the log"} }
+		c.FreeBytes = func() int64 { return 7 }
 	}
 	n := l.open()
 	defer n.Close()

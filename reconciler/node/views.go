@@ -137,11 +137,13 @@ func (v *views) due(state *fsm.State) (due []*fsm.Environment, later bool) {
 		clear(v.behind)
 		return due, false
 	}
-	now, changed := v.node.config.Now(), len(due)
+	now := v.node.config.Now()
+	changed := len(due)
 	due = slices.DeleteFunc(due, func(env *fsm.Environment) bool {
 		since, known := v.behind[env.Name]
 		if !known {
-			v.behind[env.Name], since = now, now
+			v.behind[env.Name] = now
+			since = now
 		}
 		return inProgress(state, env) && now.Sub(since).Abs() < viewInterval
 	})
@@ -159,7 +161,8 @@ func inProgress(state *fsm.State, env *fsm.Environment) bool {
 
 func (v *views) spend() bool {
 	if now := v.node.config.Now(); now.Sub(v.begun).Abs() >= viewBatchInterval {
-		v.begun, v.spent = now, 0
+		v.begun = now
+		v.spent = 0
 	}
 	v.spent++
 	return v.spent <= viewBatch
@@ -263,7 +266,8 @@ func (v *views) inspect(ctx context.Context, environment string) []Drift {
 		if err != nil {
 			err = unwritten(path, err)
 			v.node.config.Logger.ErrorContext(ctx, msgFileFailed, "file", path, "error", err)
-			drift.Message, drift.Corrected = "the file cannot be written: "+err.Error(), false
+			drift.Message = "the file cannot be written: " + err.Error()
+			drift.Corrected = false
 		}
 		v.note(path, err)
 		found = append(found, drift)

@@ -37,7 +37,8 @@ const window = time.Minute
 // the message that this leader has claimed and not sent yet, or nil. For any other claim it is unknown whether the
 // message arrived.
 func Decide(state *fsm.State, target string, now int64, claimed *fsm.Claim) Step {
-	to, delivery := state.Settings().Notification(target), state.Delivery(target)
+	to := state.Settings().Notification(target)
+	delivery := state.Delivery(target)
 	if to == nil || delivery == nil {
 		return Step{}
 	}

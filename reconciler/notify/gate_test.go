@@ -26,7 +26,9 @@ func TestApprovalSaysWhatWasNotTried(t *testing.T) {
 		id := r.approval()
 		state := r.Store().State()
 		d := state.Deployment(id) // only this test has the record
-		d.Base, d.Evidence, d.Policy = &fsm.Base{}, test.evidence, &fsm.Policy{After: &fsm.Gate{Environment: "staging"}}
+		d.Base = &fsm.Base{}
+		d.Evidence = test.evidence
+		d.Policy = &fsm.Policy{After: &fsm.Gate{Environment: "staging"}}
 		for age, waits := range map[time.Duration]bool{time.Second: test.waits, maxEvidenceWait: false, -time.Hour: false} {
 			if step := Decide(state, "hook", r.undelivered("hook")[0].At+age.Milliseconds(), nil); (step.Action == Rest) != waits || (step.Wait > 0) != waits {
 				t.Errorf("%s, after %v: %+v", name, age, step)

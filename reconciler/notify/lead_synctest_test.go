@@ -60,7 +60,8 @@ func (r *receiver) got() (ids, bodies []string) {
 func (r *rig) lead(transport http.RoundTripper, proposer Proposer) (stop func()) {
 	r.t.Helper()
 	config := r.config
-	config.Transport, config.Proposer = transport, proposer
+	config.Transport = transport
+	config.Proposer = proposer
 	n, err := New(config)
 	if err != nil {
 		r.t.Fatal(err)
@@ -78,7 +79,8 @@ func (r *rig) lead(transport http.RoundTripper, proposer Proposer) (stop func())
 func TestATargetThatIsDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, &pb.NotificationValue{Name: "down", Type: "webhook", Url: "${DOWN}"}, &pb.NotificationValue{Name: "up", Type: "webhook", Url: "${UP}"})
-		down, up := &receiver{}, &receiver{}
+		down := &receiver{}
+		up := &receiver{}
 		away := true
 		down.answer = func(*http.Request) (*http.Response, error) {
 			if away {
@@ -104,7 +106,8 @@ func TestATargetThatIsDown(t *testing.T) {
 			t.Errorf("%d tries in an hour, problem %q", len(tries), d.Problem)
 		}
 		down.mu.Lock()
-		away, down.ids = false, nil
+		away = false
+		down.ids = nil
 		down.mu.Unlock()
 		r.Call(&pb.Payload{Command: &pb.Payload_ChangeDelivery{ChangeDelivery: &pb.ChangeDelivery{Target: "down"}}})
 		time.Sleep(time.Second)
@@ -120,7 +123,8 @@ func TestRefusalsAndPauses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, &pb.NotificationValue{Name: "hook", Type: "webhook", Url: "${HOOK}"})
 		got := &receiver{}
-		first, busy := "", false
+		first := ""
+		busy := false
 		got.answer = func(q *http.Request) (*http.Response, error) {
 			id := q.Header.Get("webhook-id")
 			switch {
@@ -242,7 +246,9 @@ func TestLeadersDieBetweenMessageAndRecord(t *testing.T) {
 			&pb.NotificationValue{Name: "hook", Type: "webhook", Url: "${HOOK}"},
 			&pb.NotificationValue{Name: "once", Type: "teams", Url: "${ONCE}", OnUnknown: "skip"},
 			&pb.NotificationValue{Name: "status", Type: "commit-status", Provider: "github", Url: "${STATUS}", Token: "${TOKEN}"})
-		hook, once, git := &receiver{}, &receiver{}, &hub{statuses: map[string][]string{}}
+		hook := &receiver{}
+		once := &receiver{}
+		git := &hub{statuses: map[string][]string{}}
 		route := transport(func(q *http.Request) (*http.Response, error) {
 			if strings.HasPrefix(q.URL.Host, "HOOK") {
 				return hook.RoundTrip(q)
@@ -266,7 +272,8 @@ func TestLeadersDieBetweenMessageAndRecord(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			d.end = cancel
 			config := r.config
-			config.Transport, config.Proposer = route, d
+			config.Transport = route
+			config.Proposer = d
 			n, err := New(config)
 			if err != nil {
 				t.Fatal(err)

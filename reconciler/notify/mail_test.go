@@ -73,7 +73,8 @@ func (p *postOffice) open(t *testing.T) (address string, authorities *x509.CertP
 	authorities.AddCert(pki.Certificate())
 	server := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return p, nil }))
 	server.ErrorLog = log.New(io.Discard, "", 0)
-	server.Domain, server.TLSConfig = "example.org", &tls.Config{Certificates: pki.TLS.Certificates, MinVersion: tls.VersionTLS12}
+	server.Domain = "example.org"
+	server.TLSConfig = &tls.Config{Certificates: pki.TLS.Certificates, MinVersion: tls.VersionTLS12}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -126,7 +127,8 @@ func TestMail(t *testing.T) {
 	if f := r.fails("mail"); f.final || f.problem != "the certificate of its server is not trusted" {
 		t.Errorf("a server that is not trusted: %+v", f)
 	}
-	r.config.Authorities, r.config.Expand = authorities, func(string) (string, error) { return "wrong-password", nil }
+	r.config.Authorities = authorities
+	r.config.Expand = func(string) (string, error) { return "wrong-password", nil }
 	if f := r.fails("mail"); !f.final || strings.Contains(f.problem, "wrong-password") {
 		t.Errorf("a wrong password: %+v", f)
 	}

@@ -282,7 +282,8 @@ func summary(console string, events []*fsm.Event) message {
 		id: events[0].ID + "." + fmt.Sprint(len(events)), event: "summary", at: time.UnixMilli(last.At).UTC(),
 		why: "They came within a short time, so they are one message.", link: console, command: "honua status",
 	}
-	places, kinds := map[string]bool{}, map[string]int{}
+	places := map[string]bool{}
+	kinds := map[string]int{}
 	for _, e := range events {
 		places[environmentTitle(e)] = true
 		kinds[e.Kind.String()]++
@@ -359,7 +360,8 @@ func line(text string) string {
 // clip cuts a text to a number of UTF-16 units, in which an emoji counts as two. Services count characters in different
 // ways, and none gets a higher number.
 func clip(text string, limit int) string {
-	size, cut := 0, 0
+	size := 0
+	cut := 0
 	for i, r := range text {
 		if size < limit {
 			cut = i

@@ -17,7 +17,12 @@ func occasions() []*fsm.Event {
 	at := time.Date(2024, 5, 1, 9, 0, 0, 0, time.UTC).UnixMilli()
 	day := int64(24 * 60 * 60 * 1000)
 	about := func(e fsm.Event) *fsm.Event {
-		e.Environment, e.DeploymentID, e.Commit, e.Author, e.Summary, e.Risk = "production", "production-20240501-090000", "c1156d3b9a6aac436cb279bce926ce133d56dfaf", "Ada", "Add the roads layer", fsm.Low
+		e.Environment = "production"
+		e.DeploymentID = "production-20240501-090000"
+		e.Commit = "c1156d3b9a6aac436cb279bce926ce133d56dfaf"
+		e.Author = "Ada"
+		e.Summary = "Add the roads layer"
+		e.Risk = fsm.Low
 		return &e
 	}
 	events := []*fsm.Event{
@@ -50,7 +55,8 @@ func occasions() []*fsm.Event {
 		{Kind: fsm.EventGitBack, Actor: fsm.Watcher},
 	}
 	for i, e := range events {
-		e.At, e.ID = at+int64(i)*1000, fmt.Sprint("id-", i)
+		e.At = at + int64(i)*1000
+		e.ID = fmt.Sprint("id-", i)
 	}
 	return events
 }

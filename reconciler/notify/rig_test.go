@@ -42,7 +42,8 @@ func (l *journal) String() string {
 
 func newRig(t *testing.T, targets ...*pb.NotificationValue) *rig {
 	t.Helper()
-	r, began := &rig{t: t, Node: admintest.New(t)}, time.Now()
+	r := &rig{t: t, Node: admintest.New(t)}
+	began := time.Now()
 	r.Notify(targets...)
 	r.config = Config{
 		Store: r.Store(), Proposer: r, Console: "https://honua.example.org/ui/", Random: func() float64 { return 0 },

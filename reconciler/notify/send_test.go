@@ -114,7 +114,9 @@ func TestWebhook(t *testing.T) {
 		payload.Data.Until == nil || payload.Data.Command != "honua deployment approve "+id || payload.Data.URL != r.config.Console+"deployments/"+id {
 		t.Errorf("%+v", payload)
 	}
-	if first, again := (*all)[0], (*all)[1]; first.body != again.body || first.header.Get("webhook-id") != event.ID || again.header.Get("webhook-id") != event.ID || len(first.body) > 20_000 {
+	first := (*all)[0]
+	again := (*all)[1]
+	if first.body != again.body || first.header.Get("webhook-id") != event.ID || again.header.Get("webhook-id") != event.ID || len(first.body) > 20_000 {
 		t.Errorf("sent as %+v, and then as %+v", first, again)
 	}
 }
@@ -242,7 +244,8 @@ func TestCommitStatus(t *testing.T) {
 			if len(*all) != 3 {
 				t.Fatalf("%d calls: a status is written only if it differs", len(*all))
 			}
-			list, create := (*all)[0], (*all)[1]
+			list := (*all)[0]
+			create := (*all)[1]
 			in := func(path string) string { return "/secret-path" + strings.ReplaceAll(path, "/C", "/"+commit) }
 			if list.path != in(test.list) || create.path != in(test.create) || list.header.Get("Authorization") != test.header {
 				t.Errorf("it asked %s and wrote %s as %q", list.path, create.path, list.header.Get("Authorization"))
@@ -260,7 +263,8 @@ func TestStatusAtGitLab(t *testing.T) {
 	r := newRig(t, &pb.NotificationValue{Name: "status", Type: "commit-status", Provider: "gitlab", Url: "${URL}", Token: "${TOKEN}"})
 	r.config.Console = ""
 	r.approval()
-	code, answer := http.StatusBadRequest, `{"message":"Cannot transition status via :enqueue from :pending"}`
+	code := http.StatusBadRequest
+	answer := `{"message":"Cannot transition status via :enqueue from :pending"}`
 	all := r.server(func(q taken) (int, string) {
 		if q.method == http.MethodGet {
 			return http.StatusOK, "[]"
@@ -271,11 +275,13 @@ func TestStatusAtGitLab(t *testing.T) {
 	if body := (*all)[1].body; strings.Contains(body, "target_url") {
 		t.Errorf("it wrote %s", body)
 	}
-	code, answer = http.StatusConflict, `{"message":"409 Conflict: Resource lock"}`
+	code = http.StatusConflict
+	answer = `{"message":"409 Conflict: Resource lock"}`
 	if f := r.fails("status"); f.final {
 		t.Errorf("a commit that is locked for a moment: %+v", f)
 	}
-	code, answer = http.StatusForbidden, `{"message":"403 Forbidden"}`
+	code = http.StatusForbidden
+	answer = `{"message":"403 Forbidden"}`
 	if f := r.fails("status"); !f.final {
 		t.Errorf("a token that may not: %+v", f)
 	}
@@ -292,7 +298,8 @@ func TestStatusAtGitHubHasNoEmoji(t *testing.T) {
 		return http.StatusOK, "{}"
 	})
 	e := *r.undelivered("status")[1]
-	e.Kind, e.Reason = fsm.EventRolledBack, "🔥 wrong data, Straße 🙂 5 €"
+	e.Kind = fsm.EventRolledBack
+	e.Reason = "🔥 wrong data, Straße 🙂 5 €"
 	if _, err := newSender(r.config).send(t.Context(), r.Store().State(), "status", []*fsm.Event{&e}); err != nil {
 		t.Fatal(err)
 	}

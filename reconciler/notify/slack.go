@@ -113,7 +113,9 @@ func (s *sender) postSlack(ctx context.Context, to *fsm.Notification, m *message
 	formatted.Channel = to.Channel
 	method := "/chat.postMessage"
 	if channel, ts, known := strings.Cut(reference, ":"); known {
-		formatted.Channel, formatted.TS, method = channel, ts, "/chat.update"
+		formatted.Channel = channel
+		formatted.TS = ts
+		method = "/chat.update"
 	}
 	var answer struct {
 		OK      bool   `json:"ok"`

@@ -58,7 +58,8 @@ type teamsMessage struct {
 // teamsLine returns a paragraph of runs, with a space between two.
 func teamsLine(runs ...teamsElement) teamsElement {
 	for i := range runs {
-		runs[i].Type, runs[i].Text = "TextRun", clip(line(runs[i].Text), teamsText)
+		runs[i].Type = "TextRun"
+		runs[i].Text = clip(line(runs[i].Text), teamsText)
 		if i > 0 {
 			runs[i].Text = " " + runs[i].Text
 		}

@@ -66,14 +66,25 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 	data := webhookData{ID: m.id, Title: m.title, Why: m.why, URL: m.link, Command: m.command}
 	if len(events) > 0 {
 		e := events[0]
-		data.Environment, data.DeploymentID, data.Commit, data.Author, data.Message = e.Environment, e.DeploymentID, e.Commit, e.Author, e.Summary
-		data.Risk, data.Actor, data.Reason, data.RequiredApprovers, data.Dropped = e.Risk.String(), e.Actor, e.Reason, e.Required, e.Count
-		data.RollbackTo, data.planSummary = e.RollbackTo, m.plan
+		data.Environment = e.Environment
+		data.DeploymentID = e.DeploymentID
+		data.Commit = e.Commit
+		data.Author = e.Author
+		data.Message = e.Summary
+		data.Risk = e.Risk.String()
+		data.Actor = e.Actor
+		data.Reason = e.Reason
+		data.RequiredApprovers = e.Required
+		data.Dropped = e.Count
+		data.RollbackTo = e.RollbackTo
+		data.planSummary = m.plan
 		data.CaptureID = e.CaptureID
 		if e.Kind == fsm.EventCompleted && e.CaptureID == "" {
-			data.Reason, data.ApprovedBy = "", e.Reason
+			data.Reason = ""
+			data.ApprovedBy = e.Reason
 		}
-		data.Until, data.AskedAgain = known(e.Until), e.AskedAgain
+		data.Until = known(e.Until)
+		data.AskedAgain = e.AskedAgain
 		data.NodeID = e.NodeID
 		data.Layers = strings.Fields(e.Layers)
 		if e.EarlierID != "" {

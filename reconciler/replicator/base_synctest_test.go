@@ -95,7 +95,8 @@ func (l *lab) withFiles(cluster Cluster, contents ...string) *Replicator {
 
 func TestNewVersionIsRebuiltFromTheOldOne(t *testing.T) {
 	inLab(t, func(l *lab) {
-		old, next := exportWith("old"), exportWith("new")
+		old := exportWith("old")
+		next := exportWith("new")
 		l.reserveVersions(old, next)
 		link := &wire{lab: l}
 		node := l.withFiles(link)
@@ -119,7 +120,8 @@ func TestNewVersionIsRebuiltFromTheOldOne(t *testing.T) {
 
 // I20 and I30: one call of Ensure gets the file in spite of the trouble, and leaves no temporary file.
 func TestTroubleWithADeltaDoesNotFailTheTransfer(t *testing.T) {
-	old, next := exportWith("old"), exportWith("new")
+	old := exportWith("old")
+	next := exportWith("new")
 	basePath := func(r *Replicator) string { return r.Blobs().Path(hashOf(old)) }
 	damage := func(r *Replicator) error { return os.WriteFile(basePath(r), []byte(strings.ToUpper(old)), 0o600) }
 	type scene struct {
@@ -170,7 +172,8 @@ func TestTroubleWithADeltaDoesNotFailTheTransfer(t *testing.T) {
 }
 
 func TestInterruptedDeltaResumes(t *testing.T) {
-	old, next := exportWith("old"), exportWith("new")
+	old := exportWith("old")
+	next := exportWith("new")
 	for cause, want := range map[error]string{errConnectionLost: "delta resumed", errStalled: "plain resumed"} {
 		inLab(t, func(l *lab) {
 			l.reserveVersions(old, next)
@@ -186,7 +189,8 @@ func TestInterruptedDeltaResumes(t *testing.T) {
 }
 
 func TestHolderWithoutTheBaseSendsTheFileAtOnce(t *testing.T) {
-	old, next := exportWith("old"), exportWith("new")
+	old := exportWith("old")
+	next := exportWith("new")
 	for _, earlierRelease := range []bool{true, false} {
 		inLab(t, func(l *lab) {
 			l.reserveVersions(old, next)
@@ -203,7 +207,9 @@ func TestHolderWithoutTheBaseSendsTheFileAtOnce(t *testing.T) {
 // I22: a transfer holds nothing for which another one, such as that of a rollback, would wait.
 func TestBlockedDeltaDelaysNoOtherTransfer(t *testing.T) {
 	inLab(t, func(l *lab) {
-		old, slow, urgent := exportWith("old"), exportWith("slow"), exportWith("urgent")
+		old := exportWith("old")
+		slow := exportWith("slow")
+		urgent := exportWith("urgent")
 		l.reserveVersions(old, slow, urgent)
 		link := &wire{lab: l}
 		node := l.withFiles(link, old)
@@ -223,12 +229,16 @@ func TestBlockedDeltaDelaysNoOtherTransfer(t *testing.T) {
 
 func TestBaseIsTheServedOrElseTheNearestVersion(t *testing.T) {
 	inLab(t, func(l *lab) {
-		first, second, third, fourth := exportWith("1"), exportWith("2"), exportWith("3"), exportWith("4")
+		first := exportWith("1")
+		second := exportWith("2")
+		third := exportWith("3")
+		fourth := exportWith("4")
 		l.reserveVersions(first, second, third, fourth)
 		state := l.store.State()
 		node := l.withFiles(l, first, second)
 		wanted := *state.DataFile(hashOf(fourth))
-		moved, small := wanted, wanted
+		moved := wanted
+		small := wanted
 		moved.Path = "moved.csv"
 		small.Size = minDeltaBytes - 1
 		for name, test := range map[string]struct {

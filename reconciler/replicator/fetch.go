@@ -203,7 +203,8 @@ func (r *Replicator) Copy(ctx context.Context, w io.Writer, f *fsm.DataFile) err
 	if err == nil {
 		return r.noteDamage(r.blobs.Copy(meter{w, func(int) error { return ctx.Err() }}, f.SHA256, 0))
 	}
-	sum, have := sha256.New(), int64(0)
+	sum := sha256.New()
+	have := int64(0)
 	counted := meter{io.MultiWriter(w, sum), func(n int) error {
 		have += int64(n)
 		return nil

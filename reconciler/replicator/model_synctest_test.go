@@ -285,8 +285,10 @@ func (m *model) step() {
 		m.tasks.Step()
 		return
 	}
-	n, text := seed.Pick(m.random, m.nodes...), seed.Pick(m.random, m.texts...)
-	p, ctx := n.process, m.t.Context()
+	n := seed.Pick(m.random, m.nodes...)
+	text := seed.Pick(m.random, m.texts...)
+	p := n.process
+	ctx := m.t.Context()
 	dice := m.random.IntN(100)
 	switch {
 	case dice < 30:
@@ -362,7 +364,8 @@ func (m *model) scrub(p *process) error {
 }
 
 func (m *model) ensure(n *modelNode, text string) error {
-	p, hash := n.process, m.hash(text)
+	p := n.process
+	hash := m.hash(text)
 	lease := p.Blobs().Lease()
 	defer lease.Release()
 	lease.Add(hash)
@@ -488,7 +491,8 @@ func (m *model) checkBacklog() {
 func (m *model) checkConvergence() {
 	m.faulty = false
 	m.require(m.tasks.Finish(maxSteps), "steps end")
-	ctx, state := m.t.Context(), m.log.store.State()
+	ctx := m.t.Context()
+	state := m.log.store.State()
 	var want []string
 	for f := range state.DataFiles() {
 		if f.Complete() && slices.ContainsFunc(m.nodes, func(n *modelNode) bool { return n.has(m.names[f.SHA256]) }) {

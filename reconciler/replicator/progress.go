@@ -63,7 +63,8 @@ func (t *Task) KeepAlive(step string) {
 	t.of.mu.Lock()
 	defer t.of.mu.Unlock()
 	if t.step != step {
-		t.step, t.done = step, 0
+		t.step = step
+		t.done = 0
 	}
 	t.of.advanced.Store(true)
 }
@@ -76,7 +77,9 @@ func (t *Task) show(step string, done, total int64) bool {
 	t.of.mu.Lock()
 	defer t.of.mu.Unlock()
 	news := step != t.step || done != t.done
-	t.step, t.done, t.total = step, done, total
+	t.step = step
+	t.done = done
+	t.total = total
 	return news
 }
 

@@ -18,7 +18,8 @@ func (r *Replicator) Prune() error { return r.prune(reservationGrace) }
 func (r *Replicator) PruneNow() error { return r.prune(0) }
 
 func (r *Replicator) prune(grace time.Duration) error {
-	recent, served := r.recentlyReserved(grace), sync.OnceValue(r.config.Served)
+	recent := r.recentlyReserved(grace)
+	served := sync.OnceValue(r.config.Served)
 	return r.blobs.PruneAmong(r.pendingWork().stray, func(hash string) bool {
 		state := r.config.Store.State() // the newest, since this node may have just called itself a holder
 		f := state.DataFile(hash)
@@ -31,7 +32,8 @@ func (r *Replicator) prune(grace time.Duration) error {
 // recentlyReserved returns the files that had a reservation within some time, and no version since. It also forgets
 // failures that no longer matter.
 func (r *Replicator) recentlyReserved(within time.Duration) map[string]time.Time {
-	state, now := r.config.Store.State(), r.config.Now()
+	state := r.config.Store.State()
+	now := r.config.Now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for reservation := range state.Reservations() {
@@ -42,7 +44,8 @@ func (r *Replicator) recentlyReserved(within time.Duration) map[string]time.Time
 	for hash, at := range r.releasedAt {
 		f := state.DataFile(hash)
 		if f == nil && at.IsZero() {
-			at, r.releasedAt[hash] = now, now
+			at = now
+			r.releasedAt[hash] = now
 		}
 		expired := f == nil && now.Sub(at) >= within
 		unreserved := f != nil && f.Reservations == 0

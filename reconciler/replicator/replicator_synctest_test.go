@@ -180,7 +180,8 @@ func TestNodeWithoutRoomSaysSoAndStillBacksUp(t *testing.T) {
 		l.full.Store(true)
 		l.commit(parcels)
 		l.heldBy(parcels, "a")
-		b, state := l.nodes["b"], l.store.State()
+		b := l.nodes["b"]
+		state := l.store.State()
 		file := state.DataFile(hashOf(parcels))
 		if said := b.Warnings(); len(said) != 1 || !strings.Contains(said[0], "no room on the disk") || !slices.Equal(state.WithoutRoom(file), []string{"b"}) {
 			l.t.Errorf("it says %q, and the state %v", said, file.Copies)
@@ -280,7 +281,9 @@ func TestConfigNeedsItsParts(t *testing.T) {
 func (l *lab) third(alter func(*Config)) *Replicator {
 	l.apply(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: "c", Incarnation: "c"}}})
 	config := l.nodes["a"].config
-	config.NodeID, config.Incarnation, config.Directory = "c", "c", filepath.Join(l.t.TempDir(), "data")
+	config.NodeID = "c"
+	config.Incarnation = "c"
+	config.Directory = filepath.Join(l.t.TempDir(), "data")
 	alter(&config)
 	r, err := Open(config)
 	l.must(err)
@@ -338,7 +341,10 @@ func TestAnotherHolderContinuesABrokenTransfer(t *testing.T) {
 				l.heldBy(parcels, "a", "b")
 				l.apply(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: "a", Incarnation: "a"}}})
 				cluster := &flaky{Cluster: l, lies: lies}
-				c := l.third(func(c *Config) { c.Cluster, c.Room = cluster, func() int64 { return room } })
+				c := l.third(func(c *Config) {
+					c.Cluster = cluster
+					c.Room = func() int64 { return room }
+				})
 				var got strings.Builder
 				err := c.Copy(l.t.Context(), &got, l.store.State().DataFile(hashOf(parcels)))
 				if lies != errors.Is(err, blobstore.ErrDamaged) || (!lies && (got.String() != parcels || !slices.Equal(cluster.asked, []string{"b0", "a4"}))) {

@@ -67,7 +67,8 @@ func (r *Replicator) Warnings() []string {
 	if len(r.failures) == 0 {
 		return nil
 	}
-	err, remedy := r.failures[slices.Min(slices.Collect(maps.Keys(r.failures)))], "it keeps trying"
+	err := r.failures[slices.Min(slices.Collect(maps.Keys(r.failures)))]
+	remedy := "it keeps trying"
 	if errors.Is(err, blobstore.ErrNoRoom) {
 		remedy = "free space on its disk, or lower GitOps.Limits.MaxDataBytes"
 	}

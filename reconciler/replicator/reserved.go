@@ -92,7 +92,8 @@ func (r *Replicator) repeatTransfer(ctx context.Context, transfer BulkTransfer) 
 func (r *Replicator) missingOf(reservation *fsm.Reservation) (hashes []string, size int64) {
 	for _, f := range reservation.Files {
 		if !r.blobs.Has(f.SHA256) {
-			hashes, size = append(hashes, f.SHA256), size+f.Size
+			hashes = append(hashes, f.SHA256)
+			size = size + f.Size
 		}
 	}
 	return hashes, size

@@ -21,7 +21,8 @@ import (
 
 // download asks a server for a file over gRPC, as the releases up to 0.11 do.
 func (l *lab) download(from pb.BlobServiceServer, hash string, offset int64) (string, error) {
-	listener, server := bufconn.Listen(1<<16), grpc.NewServer()
+	listener := bufconn.Listen(1 << 16)
+	server := grpc.NewServer()
 	pb.RegisterBlobServiceServer(server, from)
 	go func() { _ = server.Serve(listener) }()
 	defer server.Stop()
@@ -67,7 +68,10 @@ func (s slowNode) FetchBlob(_ *pb.FetchBlobRequest, out grpc.ServerStreamingServ
 }
 
 func TestOnlyADownloadWithoutProgressEnds(t *testing.T) {
-	const slow, stalled = stallTimeout - time.Second, stallTimeout + time.Second
+	const (
+		slow    = stallTimeout - time.Second
+		stalled = stallTimeout + time.Second
+	)
 	inLab(t, func(l *lab) {
 		for want, pauses := range map[string][]time.Duration{"xxx": {slow, slow, slow}, "x": {slow, stalled}, "": {stalled}} {
 			if got, err := l.download(slowNode{pauses: pauses}, "hash", 0); got != want || errors.Is(err, errStalled) != (want != "xxx") {

@@ -119,7 +119,8 @@ func TestOldFailureHoldsNoChangeOfTheConnection(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, _ := newLeader(t, &database{rows: 4, byConnection: map[string]*database{"Host=a;Database=gis": {rows: test.rowsBefore}}})
-			active, next := modelOf(layer), modelOf(layer)
+			active := modelOf(layer)
+			next := modelOf(layer)
 			active.DataSources[0].ConnectionString = "Host=a;Database=gis"
 			next.DataSources[0].ConnectionString = test.connection
 			served, _ := w.config.Registry.Build(t.Context(), registry.BuildInput{Environment: "production", Model: active})

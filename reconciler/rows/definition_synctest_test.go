@@ -43,7 +43,8 @@ func (c *cluster) elect() {
 
 // deploy activates a changed model. The watcher does not see it before the next run.
 func (c *cluster) deploy(change func(*model.Layer, *model.DataSource)) {
-	layer, source := c.model.Services[0].Layers[0], c.model.DataSources[0]
+	layer := c.model.Services[0].Layers[0]
+	source := c.model.DataSources[0]
 	change(&layer, &source)
 	c.model = modelOf(layer)
 	c.model.Services[0].Layers[0].DataSource = source.ID

@@ -224,7 +224,8 @@ func (w *Watcher) takeBaseline(ctx context.Context, layer *registry.Layer, l *wa
 	w.mu.Lock()
 	seen := w.early[known.Environment][known.Layer]
 	delete(w.early[known.Environment], known.Layer)
-	l.previous, l.latest = nil, nil
+	l.previous = nil
+	l.latest = nil
 	w.mu.Unlock()
 	if seen == nil || seen.definition != l.definition {
 		seen, _ = w.observe(ctx, layer, l, forBaseline)

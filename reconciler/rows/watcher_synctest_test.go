@@ -169,7 +169,10 @@ func TestExpensiveLayerAndRequestsStayWithinTheBudget(t *testing.T) {
 				}
 				w.repay(5 * time.Minute)
 			}
-			const twoPercent, lastOverdraft = runs * 6 * time.Second, 40 * time.Second
+			const (
+				twoPercent    = runs * 6 * time.Second
+				lastOverdraft = 40 * time.Second
+			)
 			if d.busy > twoPercent+lastOverdraft || d.queries["t1"] != 2*runs || d.queries["t0"] < runs/10 {
 				t.Errorf("%d layers: busy for %v, with %d cheap and %d expensive queries", count, d.busy, d.queries["t1"], d.queries["t0"])
 			}

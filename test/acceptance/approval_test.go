@@ -69,7 +69,8 @@ func approveAndReject(t *testing.T, c *harness.Cluster) {
 	for _, title := range []string{"One", "Two", "Three", "Four"} {
 		d := await(t, c, production, c.Repo.SetTitle(production, title), awaiting)
 		var decisions sync.WaitGroup
-		begin, errs := make(chan struct{}), make([]error, 2)
+		begin := make(chan struct{})
+		errs := make([]error, 2)
 		for i, decide := range []func(pb.DeploymentServiceClient) error{
 			func(s pb.DeploymentServiceClient) error {
 				_, err := s.ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{Id: d.GetId(), Approver: "grace"})

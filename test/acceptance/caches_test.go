@@ -52,7 +52,10 @@ type randomAuthor struct {
 // authoredLayer has the paths of a layer's YAML file and of one data file, and the path that its data source states.
 type authoredLayer struct{ id, file, data, source string }
 
-const ownFolder, commonFolder = "environments/development/", "environments/common/"
+const (
+	ownFolder    = "environments/development/"
+	commonFolder = "environments/common/"
+)
 
 func (a *randomAuthor) name() string {
 	a.step++

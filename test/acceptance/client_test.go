@@ -20,7 +20,8 @@ import (
 // buildProgramOfTheManual builds the Go program of docs/reference/api.md in a module of its own.
 func buildProgramOfTheManual(t *testing.T) string {
 	const module = "github.com/honua-io/honua-gitops"
-	root, dir := pages.Root(t), t.TempDir()
+	root := pages.Root(t)
+	dir := t.TempDir()
 	read := func(name string) string {
 		content, err := os.ReadFile(filepath.Join(root, name))
 		if err != nil {
@@ -51,11 +52,13 @@ func TestTheProgramOfTheManualApprovesOnceWhileTheLeaderIsKilled(t *testing.T) {
 	program := buildProgramOfTheManual(t)
 	c := harness.Start(t, harness.Options{Environments: []string{production}, Unready: true})
 	await(t, c, production, c.Repo.Commits()[0], awaiting)
-	leader, commit := c.Leader(), c.Repo.AddLayer(production, "roads")
+	leader := c.Leader()
+	commit := c.Repo.AddLayer(production, "roads")
 	ctx, cancel := context.WithTimeout(t.Context(), 2*harness.DeployWithin)
 	defer cancel()
 	command := exec.CommandContext(ctx, program, production, commit)
-	command.Env, command.Stderr = []string{"HONUA_ADDRESS=" + leader.GRPC + "," + strings.Join(c.Addresses(), ",")}, t.Output()
+	command.Env = []string{"HONUA_ADDRESS=" + leader.GRPC + "," + strings.Join(c.Addresses(), ",")}
+	command.Stderr = t.Output()
 	output, err := command.StdoutPipe()
 	if err := errors.Join(err, command.Start()); err != nil {
 		t.Fatal(err)

@@ -263,7 +263,8 @@ func TestWaitForCommitAgreesWithReaders(t *testing.T) {
 	requests := func() int {
 		return h.server.Requests(gitserver.Advertise) + h.server.Requests(gitserver.List) + h.server.Requests(gitserver.Fetch)
 	}
-	before, term := requests(), h.term()
+	before := requests()
+	term := h.term()
 	for _, n := range h.Nodes {
 		h.check(n)
 	}

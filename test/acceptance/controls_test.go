@@ -105,7 +105,8 @@ func TestWaitingDeploymentsExplainThemselves(t *testing.T) {
 func TestRetiredEnvironmentIsListedUntilItIsRemoved(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{development, "staging"}})
-	node, backup := c.Nodes[0], filepath.Join(t.TempDir(), "backup.snap")
+	node := c.Nodes[0]
+	backup := filepath.Join(t.TempDir(), "backup.snap")
 	c.AwaitServed("staging", c.Repo.Commits()[0])
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	served := func(want bool) error {
@@ -144,7 +145,8 @@ func TestRetiredEnvironmentIsListedUntilItIsRemoved(t *testing.T) {
 func TestI21RestoreDoesNotStartADroppedCommit(t *testing.T) {
 	t.Parallel()
 	c := startWithApprovals(t, production)
-	good, backup := c.Repo.Commits()[0], filepath.Join(t.TempDir(), "backup.snap")
+	good := c.Repo.Commits()[0]
+	backup := filepath.Join(t.TempDir(), "backup.snap")
 	c.CLI("environment", "pause", "--all", "--reason", "test").Expect(t, 0)
 	dropped := c.Repo.SetTitle(production, "Withdrawn")
 	id := approveCommit(t, c, dropped, "ada")
@@ -165,7 +167,8 @@ func TestI21RestoreDoesNotStartADroppedCommit(t *testing.T) {
 func TestNewClusterTakesTheSettingsOfItsBackup(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1, Environments: []string{development}})
-	node, backup := c.Nodes[0], filepath.Join(t.TempDir(), "backup.snap")
+	node := c.Nodes[0]
+	backup := filepath.Join(t.TempDir(), "backup.snap")
 	c.CLI("settings", "apply", settingsFile(t, c, development, "staging")).Expect(t, 0)
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	node.Stop()

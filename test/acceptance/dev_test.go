@@ -124,7 +124,8 @@ func (d *dev) checkWhole() (o overview) {
 		}
 		o = overview{}
 		r.Decode(d.t, &o)
-		leaders, healthy := 0, 0
+		leaders := 0
+		healthy := 0
 		for _, s := range o.Cluster.Servers {
 			if s.Leader && s.ID == o.Cluster.LeaderID {
 				leaders++

@@ -56,9 +56,11 @@ func stopsCSV(lost int) string {
 	var csv strings.Builder
 	csv.WriteString("stop_id,name,lon,lat\n")
 	for i := range stops {
-		lon, lat := 4.3+float64(i%20)/100, 51.85+float64(i/20)/100
+		lon := 4.3 + float64(i%20)/100
+		lat := 51.85 + float64(i/20)/100
 		if i >= stops-lost {
-			lon, lat = 0, 0
+			lon = 0
+			lat = 0
 		}
 		fmt.Fprintf(&csv, "RT%d,Stop %d,%.2f,%.2f\n", 7*i, i, lon, lat)
 	}

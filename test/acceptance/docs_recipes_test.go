@@ -23,7 +23,10 @@ func TestDocumentedRecipes(t *testing.T) {
 	const layerFile = "environments/common/layers/stops.yaml"
 	w := publishedStops(t)
 	blocks := pages.Marked(t, "recipes")
-	rename, hide, undo, arcGIS := blocks[0], blocks[1], blocks[2], blocks[3]
+	rename := blocks[0]
+	hide := blocks[1]
+	undo := blocks[2]
+	arcGIS := blocks[3]
 
 	w.write("data/stops.csv", strings.Replace(stopsCSV(0), ",name,", ",stop_name,", 1))
 	w.follow(rename)

@@ -17,7 +17,8 @@ import (
 // The guide leads from a new installation to a layer that staging serves privately, while production waits at its gate.
 func TestDocumentedStaging(t *testing.T) {
 	t.Parallel()
-	origin, clone := t.TempDir(), t.TempDir()
+	origin := t.TempDir()
+	clone := t.TempDir()
 	c := harness.Start(t, harness.Options{
 		Nodes: 1, Environments: []string{production}, Secure: true, Idle: true,
 		RepositoryOf: func(string) string { return "file://" + origin },

@@ -33,7 +33,8 @@ func TestGitHubAppTokenIsRenewed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keyFile, tokenFile := filepath.Join(t.TempDir(), "app.pem"), filepath.Join(t.TempDir(), "token")
+	keyFile := filepath.Join(t.TempDir(), "app.pem")
+	tokenFile := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(keyFile, pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(key)}), 0o600); err != nil {
 		t.Fatal(err)
 	}

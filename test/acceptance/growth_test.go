@@ -65,7 +65,8 @@ func TestNodeDoesNotGrowWithCommits(t *testing.T) {
 
 // diskUse returns the number and the size of the files below each entry of a directory, ignoring those that vanish.
 func diskUse(directory string) (files map[string]int, sizes map[string]int64) {
-	files, sizes = map[string]int{}, map[string]int64{}
+	files = map[string]int{}
+	sizes = map[string]int64{}
 	_ = fs.WalkDir(os.DirFS(directory), ".", func(path string, _ fs.DirEntry, _ error) error {
 		if info, err := os.Stat(filepath.Join(directory, path)); err == nil && !info.IsDir() {
 			top, _, _ := strings.Cut(path, "/")

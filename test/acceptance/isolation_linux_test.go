@@ -284,7 +284,8 @@ func TestFastBranchStillDeploys(t *testing.T) {
 
 			commit, hold := export("Export 0")
 			for cancelled := 1; cancelled <= 3; cancelled++ {
-				replaced, child := hold, hold.Await()
+				replaced := hold
+				child := hold.Await()
 				commit, hold = export(fmt.Sprint("Export ", cancelled))
 				awaitExit(t, child)
 				replaced.Release()

@@ -125,7 +125,8 @@ func (s *storm) check(served []string) {
 	s.t.Helper()
 	s.CheckJournals(development)
 	records := s.CheckDeployments(development)
-	byCommit, byState := map[string]string{}, map[string]int{}
+	byCommit := map[string]string{}
+	byState := map[string]int{}
 	for _, d := range records {
 		if byCommit[d.GetCommit()] != "" {
 			s.t.Errorf("I12: %s and %s are both for commit %s", d.GetId(), byCommit[d.GetCommit()], d.GetCommit())

@@ -72,7 +72,8 @@ func (w workstation) age() {
 	store := connection.NewStore(func(name string) string { return map[string]string{"HOME": w.home}[name] })
 	if err := store.Update(func(all *connection.Contexts) error {
 		for _, c := range all.ByName {
-			c.Login.Token, c.Login.Expires = "expired", time.Now().Add(-time.Hour)
+			c.Login.Token = "expired"
+			c.Login.Expires = time.Now().Add(-time.Hour)
 		}
 		return nil
 	}); err != nil {
@@ -83,7 +84,8 @@ func (w workstation) age() {
 func TestPeopleAndJobsSignInToTwoClusters(t *testing.T) {
 	t.Parallel()
 	type section = harness.Section
-	keycloak, dex := authtest.New(t, authtest.Products()["Keycloak"], time.Now), authtest.New(t, authtest.Products()["Dex"], time.Now)
+	keycloak := authtest.New(t, authtest.Products()["Keycloak"], time.Now)
+	dex := authtest.New(t, authtest.Products()["Dex"], time.Now)
 	dex.Withhold(section{"sub": "1234", "email": authtest.Olga, "groups": "gis"}, "email", "groups")
 	platform := authtest.New(t, authtest.Products()["Dex"], time.Now)
 	listener := testports.Listen(t) // the first login finds its callback port in use
@@ -99,7 +101,8 @@ func TestPeopleAndJobsSignInToTwoClusters(t *testing.T) {
 			}
 		}})
 	}
-	north, south := start(keycloak, "approver"), start(dex, "viewer")
+	north := start(keycloak, "approver")
+	south := start(dex, "viewer")
 	at := func(c *harness.Cluster) string { return " " + c.Nodes[0].GRPC + " --ca " + c.CAFile() }
 	w := workstation{t, t.TempDir()}
 

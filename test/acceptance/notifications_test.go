@@ -124,7 +124,9 @@ func TestTargetsHoldUpNobody(t *testing.T) {
 	close(h.open)
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		c.CLI("notification", "retry", "slow")
-		if slow, fine := slices.Compact(h.got("/slow")), h.got("/fine"); !slices.Equal(slow, fine) {
+		slow := slices.Compact(h.got("/slow"))
+		fine := h.got("/fine")
+		if !slices.Equal(slow, fine) {
 			return fmt.Errorf("the slow target has %q, the other %q", slow, fine)
 		}
 		return nil

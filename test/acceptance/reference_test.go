@@ -24,7 +24,8 @@ func riskTable() string {
 	changes := map[plans.Kind]map[model.Risk][]string{}
 	for _, r := range plans.Rules() {
 		if changes[r.Kind] == nil {
-			kinds, changes[r.Kind] = append(kinds, r.Kind), map[model.Risk][]string{}
+			kinds = append(kinds, r.Kind)
+			changes[r.Kind] = map[model.Risk][]string{}
 		}
 		change := r.Change
 		if r.Breaking {

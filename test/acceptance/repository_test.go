@@ -77,7 +77,8 @@ func TestTagsOfASubFolder(t *testing.T) {
 		RepositoryOf: func(dir string) string { return gitserver.New(t, filepath.Dir(dir)).URL + "/" + filepath.Base(dir) },
 		Adjust: func(_ *harness.Node, settings harness.Section) {
 			g := settings["GitOps"].(harness.Section)
-			g["Directory"], g["Environments"] = "gis", harness.Section{development: harness.Section{"Tag": ">=1.0.0 <2.0.0"}}
+			g["Directory"] = "gis"
+			g["Environments"] = harness.Section{development: harness.Section{"Tag": ">=1.0.0 <2.0.0"}}
 		},
 	})
 	release := func(tag, file, content string) string {

@@ -107,7 +107,8 @@ func failVerification(t *testing.T, c *harness.Cluster, commit string) *pb.Deplo
 	d := await(t, c, production, commit, awaiting)
 	leader := c.Leader()
 	others := c.Others(leader)
-	broken, stopped := others[0], others[1]
+	broken := others[0]
+	stopped := others[1]
 	// A call to the frozen node would have to time out, and by then the deployment would no longer wait for that node.
 	direct, err := client.New(client.Config{Addresses: []string{leader.GRPC}})
 	if err != nil {

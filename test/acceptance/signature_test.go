@@ -58,7 +58,8 @@ func (s commitSigner) commit(r *harness.Repo, message string) string {
 	}
 	armored := strings.ReplaceAll(strings.TrimSpace(string(sshsig.Armor(signature))), "\n", "\n ")
 	store := exec.Command("git", "hash-object", "-t", "commit", "-w", "--stdin")
-	store.Dir, store.Stdin = r.Dir, bytes.NewReader([]byte(head+"gpgsig "+armored+"\n\n"+message+"\n"))
+	store.Dir = r.Dir
+	store.Stdin = bytes.NewReader([]byte(head + "gpgsig " + armored + "\n\n" + message + "\n"))
 	out, err := store.Output()
 	if err != nil {
 		s.t.Fatal(err)
@@ -74,7 +75,8 @@ func (s commitSigner) commit(r *harness.Repo, message string) string {
 func TestSignedCommits(t *testing.T) {
 	t.Parallel()
 	keys := filepath.Join(t.TempDir(), "allowed_signers")
-	grace, hugo := newSigner(t), newSigner(t)
+	grace := newSigner(t)
+	hugo := newSigner(t)
 	allow(t, keys, map[string]commitSigner{"grace@example.com": grace})
 	c := harness.Start(t, harness.Options{Unready: true, Adjust: func(_ *harness.Node, settings harness.Section) {
 		settings["GitOps"].(harness.Section)["Verification"] = harness.Section{"Mode": "required", "Commits": "all", "SshAllowedSignersFile": keys}

@@ -138,7 +138,9 @@ func TestTracesAcrossNodes(t *testing.T) {
 // completeTrace checks that a trace has the wanted spans, and that the parent of each span is in the
 // same trace.
 func completeTrace(spans []receivedSpan, want map[string]int, root [8]byte) error {
-	ids, found, calls := map[string]bool{}, map[string]map[string]bool{}, 0
+	ids := map[string]bool{}
+	found := map[string]map[string]bool{}
+	calls := 0
 	for _, s := range spans {
 		ids[string(s.GetSpanId())] = true
 		if found[s.GetName()] == nil {

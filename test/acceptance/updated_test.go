@@ -92,7 +92,8 @@ func TestUpdatedFollowsWhatReadersGet(t *testing.T) {
 		n.Start()
 	}
 	await(head)
-	first, gauges := changed("wells", layerVersion{updated: began}), agreed("gauges")
+	first := changed("wells", layerVersion{updated: began})
+	gauges := agreed("gauges")
 	if cities := agreed("cities"); !cities.updated.IsZero() {
 		t.Errorf("a file outside the repository was updated at %s", cities.updated)
 	}

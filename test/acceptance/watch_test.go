@@ -23,7 +23,8 @@ func TestWatchersLoseNoEventWithTheLeader(t *testing.T) {
 	c.CLI("deployment", "approve", first.GetId(), "--approver", "grace").Expect(t, 0)
 	leader := c.Leader()
 	watchers := [][]string{append([]string{leader.GRPC}, c.Addresses()...), {c.Others(leader)[0].GRPC}}
-	seen, errs := make([][]string, len(watchers)), make([]error, len(watchers))
+	seen := make([][]string, len(watchers))
+	errs := make([]error, len(watchers))
 	begun := make(chan struct{}, len(watchers))
 	var watching sync.WaitGroup
 	for i, addresses := range watchers {

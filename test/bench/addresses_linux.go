@@ -34,7 +34,8 @@ func streetName(number int) string { return fmt.Sprintf("Street %04d", number) }
 
 // addressFile returns points with random values as CSV.
 func addressFile(rows int) []byte {
-	r, text := rand.New(rand.NewPCG(1, 2)), []byte("id,lon,lat,name,district,value,status,kind\n")
+	r := rand.New(rand.NewPCG(1, 2))
+	text := []byte("id,lon,lat,name,district,value,status,kind\n")
 	for id := range rows {
 		status := []string{"open", "open", "open", "closed", "planned"}[r.IntN(5)]
 		text = fmt.Appendf(text, "%d,%.6f,%.6f,%s no. %d,%s,%d,%s,%d\n", id+1, 5+10*r.Float64(), 45+10*r.Float64(),

@@ -56,7 +56,8 @@ func attributeQueries() []attributeQuery {
 		{name: "sorted", dense: true, parameters: func(r *rand.Rand, _ int) string { return "sortby=" + []string{"name", "value", "-value"}[r.IntN(3)] }},
 		{name: "filter-and-sort", parameters: func(r *rand.Rand, rows int) string { return equality(r, rows) + "&sortby=name" }},
 		{name: "filter-and-box", parameters: func(r *rand.Rand, rows int) string {
-			x, y := 5+5*r.Float64(), 45+5*r.Float64()
+			x := 5 + 5*r.Float64()
+			y := 45 + 5*r.Float64()
 			return equality(r, rows) + fmt.Sprintf("&bbox=%.3f,%.3f,%.3f,%.3f", x, y, x+5, y+5)
 		}},
 		{name: "layer-filter", layer: "-open", dense: true, parameters: func(*rand.Rand, int) string { return "offset=0" }},
@@ -202,7 +203,8 @@ func (b *bench) firstAttributeQueries(ctx context.Context, repo *parcelRepositor
 			if err := errors.Join(oldErr, err, awaitColumns(ctx, n)); err != nil {
 				return err
 			}
-			ratios, builds = append(ratios, now/before), append(builds, milliseconds(time.Since(begun)))
+			ratios = append(ratios, now/before)
+			builds = append(builds, milliseconds(time.Since(begun)))
 			if q.dense && q.layer != "" {
 				break // the node remembers the count, so only the first request is a first one
 			}
@@ -227,8 +229,10 @@ func (b *bench) attributePages(ctx context.Context, n *harness.Node) error {
 				if err := errors.Join(warmErr, err); err != nil {
 					return err
 				}
-				times, besidePlain = append(times, took["file"]), append(besidePlain, took["file"]/took["plain"])
-				besideTable, besideTenth = append(besideTable, took["file"]/took["table"]), append(besideTenth, took["file"]/took["tenth"])
+				times = append(times, took["file"])
+				besidePlain = append(besidePlain, took["file"]/took["plain"])
+				besideTable = append(besideTable, took["file"]/took["table"])
+				besideTenth = append(besideTenth, took["file"]/took["tenth"])
 			}
 			name := fmt.Sprintf("attributes/%s/page-%d", q.name, limit)
 			b.add(name, "ms", goal{}, times...)
@@ -274,8 +278,12 @@ func (b *bench) medianTimes(ctx context.Context, n *harness.Node, q attributeQue
 		return nil, err
 	}
 	defer connection.close()
-	const turns, requestsInATurn = 20, 10
-	took, random := map[string][]float64{}, rand.New(rand.NewPCG(uint64(limit), seed))
+	const (
+		turns           = 20
+		requestsInATurn = 10
+	)
+	took := map[string][]float64{}
+	random := rand.New(rand.NewPCG(uint64(limit), seed))
 	for range turns {
 		for _, layer := range []string{"file", "table", "tenth", "plain"} {
 			for range requestsInATurn {
@@ -310,7 +318,8 @@ func (b *bench) attributeCrowd(ctx context.Context, cluster *running, leader *ha
 		return err
 	}
 	var clients sync.WaitGroup
-	until, visitors := time.Now().Add(crowdFor), make([]visitor, 50)
+	until := time.Now().Add(crowdFor)
+	visitors := make([]visitor, 50)
 	for i := range visitors {
 		clients.Go(func() { visitors[i].search(ctx, until, "http://"+leader.HTTP, b.rows, i) })
 	}
@@ -327,7 +336,9 @@ func (b *bench) attributeCrowd(ctx context.Context, cluster *running, leader *ha
 	b.add("attributes/crowd/terms", "terms", atMost(1), float64(after.GetTerm()-before.GetTerm()+1))
 	var whole, refused float64
 	for _, v := range visitors {
-		whole, refused, err = whole+v.whole, refused+v.refused, errors.Join(err, v.err)
+		whole = whole + v.whole
+		refused = refused + v.refused
+		err = errors.Join(err, v.err)
 	}
 	b.add("attributes/crowd/whole-answers", "answers", goal{}, whole)
 	b.add("attributes/crowd/answers-503", "answers", goal{}, refused)
@@ -336,7 +347,8 @@ func (b *bench) attributeCrowd(ctx context.Context, cluster *running, leader *ha
 
 // search sends random queries from a loopback address of its own. Some of its filters cannot use an index.
 func (v *visitor) search(ctx context.Context, until time.Time, base string, rows, number int) {
-	r, queries := rand.New(rand.NewPCG(4, uint64(number))), attributeQueries()
+	r := rand.New(rand.NewPCG(4, uint64(number)))
+	queries := attributeQueries()
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(number+1))}}
 	client := &http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}}
 	defer client.CloseIdleConnections()
@@ -365,7 +377,8 @@ func (v *visitor) search(ctx context.Context, until time.Time, base string, rows
 // filteredDownloads compares CSV downloads with ogr2ogr, which reads a GeoPackage of the same rows, and each format with a
 // download from a tenth of the rows.
 func (b *bench) filteredDownloads(ctx context.Context, repo *parcelRepository, n *harness.Node) error {
-	source, target := filepath.Join(b.scratch, "addresses.gpkg"), filepath.Join(b.scratch, "selected.csv")
+	source := filepath.Join(b.scratch, "addresses.gpkg")
+	target := filepath.Join(b.scratch, "selected.csv")
 	err := convertWithGDAL(ctx, source, repo.path("data/file.csv"), "-oo", "X_POSSIBLE_NAMES=lon", "-oo", "Y_POSSIBLE_NAMES=lat", "-oo", "KEEP_GEOM_COLUMNS=NO",
 		"-oo", "AUTODETECT_TYPE=YES", "-lco", "SPATIAL_INDEX=NO")
 	if err != nil {

@@ -35,7 +35,9 @@ func layerChecks(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
-		imports, checks, ratios = append(imports, imported), append(checks, checked), append(ratios, checked/imported)
+		imports = append(imports, imported)
+		checks = append(checks, checked)
+		ratios = append(ratios, checked/imported)
 	}
 	b.add("checks/import", "s", goal{}, imports...)
 	b.add("checks/five", "s", goal{}, checks...)
@@ -56,7 +58,8 @@ func importAndCheck(ctx context.Context, b *bench, m *model.Model) (imported, ch
 	if err := indexes.Import(ctx, dataset.SpecOf(m.DataSources[0], &m.Services[0].Layers[0]), nil); err != nil {
 		return 0, 0, err
 	}
-	imported, begun = time.Since(begun).Seconds(), time.Now()
+	imported = time.Since(begun).Seconds()
+	begun = time.Now()
 	if problems := (&compare.Comparer{Indexes: indexes}).Check(ctx, m, func(string) io.WriterTo { return nil }); len(problems) > 0 {
 		return 0, 0, fmt.Errorf("the checks fail: %v", problems)
 	}

@@ -64,7 +64,8 @@ func compareExports(ctx context.Context, b *bench, e treeExport) error {
 		if err != nil {
 			return err
 		}
-		source, layer := model.DataSource{ID: "trees", Type: model.TypeGeoJSON, Data: file}, model.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point"}
+		source := model.DataSource{ID: "trees", Type: model.TypeGeoJSON, Data: file}
+		layer := model.Layer{ID: "trees", DataSource: "trees", GeometryType: "Point"}
 		begun := time.Now()
 		if err := indexes.Import(ctx, dataset.SpecOf(source, &layer), nil); err != nil {
 			return err
@@ -97,18 +98,24 @@ func (e treeExport) write(path string) (model.DataFile, error) {
 	}
 	sum := sha256.New()
 	out := bufio.NewWriter(io.MultiWriter(file, sum))
-	order, digits, run := uint64(1), 9, 1
+	order := uint64(1)
+	digits := 9
+	run := 1
 	if e.later {
 		order = 2
 	}
 	if e.later && e.noisy {
-		digits, run = 6, 2
+		digits = 6
+		run = 2
 	}
 	separator := `{"type":"FeatureCollection","features":[`
 	for _, n := range rand.New(rand.NewPCG(order, 0)).Perm(comparedTrees) {
-		x, y, height := 7.000000123, 47.000000456, n%30
+		x := 7.000000123
+		y := 47.000000456
+		height := n % 30
 		if !e.onePoint {
-			x, y = x+float64(n%1000)*0.00037, y+float64(n/1000)*0.00023
+			x = x + float64(n%1000)*0.00037
+			y = y + float64(n/1000)*0.00023
 		}
 		if e.later && e.shifted {
 			y += 0.0021

@@ -45,10 +45,14 @@ const (
 // putLayer writes the two files of a layer, whose format is CSV or GeoJSON. No two layers have the same data.
 func (r *repository) putLayer(environment, id, format string, rows int) {
 	row := "%d,%s,7.%03d,47.5"
-	start, separator, end := "id,name,lon,lat\n", "\n", "\n"
+	start := "id,name,lon,lat\n"
+	separator := "\n"
+	end := "\n"
 	if format == "GeoJSON" {
 		row = `{"type":"Feature","properties":{"id":%d,"name":%q},"geometry":{"type":"Point","coordinates":[7.%03d,47.5]}}`
-		start, separator, end = `{"type":"FeatureCollection","features":[`, ",\n", "]}\n"
+		start = `{"type":"FeatureCollection","features":[`
+		separator = ",\n"
+		end = "]}\n"
 	}
 	lines := make([]string, rows)
 	for i := range lines {

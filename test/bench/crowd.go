@@ -41,7 +41,10 @@ func crowdPaths() []string {
 
 // writeBorders adds a layer of 40 polygons with 18,000 vertices each: 15 MB.
 func (r *repository) writeBorders() {
-	const count, vertices = 40, 18_000
+	const (
+		count    = 40
+		vertices = 18_000
+	)
 	features := make([]string, count)
 	for id := range features {
 		ring := make([]string, vertices+1)
@@ -104,7 +107,9 @@ func crowd(ctx context.Context, b *bench) error {
 	}
 	var whole, refused float64
 	for _, v := range visitors {
-		whole, refused, err = whole+v.whole, refused+v.refused, errors.Join(err, v.err)
+		whole = whole + v.whole
+		refused = refused + v.refused
+		err = errors.Join(err, v.err)
 	}
 	b.add("crowd/peak-memory", "MB", atMost(500), peakRSS(leader.PID()))
 	b.add("crowd/terms", "terms", atMost(1), float64(after.GetTerm()-before.GetTerm()+1))
@@ -121,7 +126,9 @@ type visitor struct {
 
 // browse asks for random paths from a loopback address of its own, until busy ends.
 func (v *visitor) browse(ctx, busy context.Context, base string, number int) {
-	random, paths, slow := rand.New(rand.NewPCG(uint64(number), 0)), crowdPaths(), number%4 == 0
+	random := rand.New(rand.NewPCG(uint64(number), 0))
+	paths := crowdPaths()
+	slow := number%4 == 0
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 1, byte(number+1))}}
 	client := &http.Client{Timeout: 5 * time.Minute, Transport: &http.Transport{DialContext: dialer.DialContext, DisableCompression: number%2 == 0}}
 	defer client.CloseIdleConnections()

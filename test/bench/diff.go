@@ -17,7 +17,8 @@ import (
 // fileDiffs measures `honua diff` with its most expensive output, in turns with the last release, and with ogr2ogr, which converts both
 // files to GeoPackages.
 func fileDiffs(ctx context.Context, b *bench) error {
-	small, large := filepath.Join(b.scratch, "small"), filepath.Join(b.scratch, "large")
+	small := filepath.Join(b.scratch, "small")
+	large := filepath.Join(b.scratch, "large")
 	defer os.RemoveAll(b.scratch)
 	if err := errors.Join(writeVersions(ctx, small, b.rows/10), writeVersions(ctx, large, b.rows)); err != nil {
 		return err
@@ -29,7 +30,8 @@ func fileDiffs(ctx context.Context, b *bench) error {
 }
 
 func diffBesideRelease(ctx context.Context, b *bench, dir, extension string) error {
-	old, next := filepath.Join(dir, "old."+extension), filepath.Join(dir, "new."+extension)
+	old := filepath.Join(dir, "old."+extension)
+	next := filepath.Join(dir, "new."+extension)
 	return cpuBesideRelease(ctx, b, "diff/"+extension, "diff", old, next, "-o", "html")
 }
 

@@ -113,7 +113,9 @@ func writePair(dir, extension string, content func(isNew bool) string) ([]string
 func points(template string, count int, isNew bool) string {
 	var items []string
 	for i := range count {
-		name, lon, lat := fmt.Sprint("Stop ", i), 7+float64(i%997)/1000, 51+float64(i)/1e6
+		name := fmt.Sprint("Stop ", i)
+		lon := 7 + float64(i%997)/1000
+		lat := 51 + float64(i)/1e6
 		switch {
 		case isNew && i%100 == 1:
 			name += " West"
@@ -165,7 +167,8 @@ func staircase(_ context.Context, dir string, vertices int) ([]string, error) {
 	names, err := writePair(dir, ".geojson", func(isNew bool) string {
 		var ring strings.Builder
 		for step := range vertices / 2 {
-			x, y := 7+float64(step)/1e5, 51+float64(step)/1e5
+			x := 7 + float64(step)/1e5
+			y := 51 + float64(step)/1e5
 			if isNew && step > vertices/4 {
 				y += 0.0003
 			}

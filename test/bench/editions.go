@@ -56,7 +56,9 @@ func editions(ctx context.Context, b *bench) error {
 // each round also converts the GeoJSON file `source` to a GeoPackage with ogr2ogr.
 func (b *bench) firstFiles(ctx context.Context, c *running, source string) error {
 	n := c.Nodes[0]
-	times, ratios, peaks := map[string][]float64{}, map[string][]float64{}, map[string][]float64{}
+	times := map[string][]float64{}
+	ratios := map[string][]float64{}
+	peaks := map[string][]float64{}
 	formats := []string{"gpkg", "parquet"}
 	for range b.rounds {
 		converted := filepath.Join(b.scratch, "converted.gpkg")
@@ -150,7 +152,8 @@ http {
 
 // downloadRate returns how many times per second one client can download the target URL.
 func downloadRate(ctx context.Context, target string) (float64, error) {
-	count, begun := 0, time.Now()
+	count := 0
+	begun := time.Now()
 	for ; time.Since(begun) < repeatFor; count++ {
 		if err := download(ctx, target, io.Discard); err != nil {
 			return 0, err

@@ -134,7 +134,8 @@ func (c *running) awaitAll(ctx context.Context, after uint64) (newest uint64, er
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	var waiting sync.WaitGroup
-	found, errs := make([]uint64, len(c.Nodes)), make([]error, len(c.Nodes))
+	found := make([]uint64, len(c.Nodes))
+	errs := make([]error, len(c.Nodes))
 	for i, n := range c.Nodes {
 		waiting.Go(func() { found[i], errs[i] = awaitNewer(ctx, n, len(c.Environments), after) })
 	}

@@ -95,7 +95,9 @@ func (b *bench) writesBeside(ctx context.Context, cluster *running, peer *etcdCl
 			if err != nil {
 				return err
 			}
-			own, others, share = append(own, rates[0]), append(others, rate), append(share, rates[0]/rate)
+			own = append(own, rates[0])
+			others = append(others, rate)
+			share = append(share, rates[0]/rate)
 		}
 		name := fmt.Sprintf("etcd/writes-of-%d/", clients)
 		b.add(name+"honua", "per-s", goal{}, own...)

@@ -18,8 +18,9 @@ import (
 const (
 	// settleLeast and settleMost limit the time for which a healthy cluster is left alone before its leader is killed. The
 	// time is random, so that the kill can happen at any point between two heartbeats.
-	settleLeast, settleMost = 300 * time.Millisecond, 600 * time.Millisecond
-	writeWithin             = 20 * time.Second
+	settleLeast = 300 * time.Millisecond
+	settleMost  = 600 * time.Millisecond
+	writeWithin = 20 * time.Second
 	// silentLeaderRatio is the goal for replacing a frozen or partitioned leader, as a multiple of etcd's time.
 	silentLeaderRatio = 1.15
 )
@@ -134,7 +135,8 @@ func elections(ctx context.Context, nodes []*harness.Node) (fast, term float64, 
 		if err := errors.Join(fastErr, termErr); err != nil {
 			return 0, 0, err
 		}
-		fast, term = fast+ownFast, max(term, ownTerm)
+		fast = fast + ownFast
+		term = max(term, ownTerm)
 	}
 	return fast, term, nil
 }

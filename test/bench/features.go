@@ -79,7 +79,8 @@ type area struct {
 // randomPage returns the paths of random pages with at most limit features.
 func randomPage(items string, in area, limit int) func() string {
 	return func() string {
-		west, south := rand.Float64()*(360-in.width)-180, rand.Float64()*(180-in.height)-90
+		west := rand.Float64()*(360-in.width) - 180
+		south := rand.Float64()*(180-in.height) - 90
 		return fmt.Sprintf("%s?limit=%d&offset=%d&bbox=%.3f,%.3f,%.3f,%.3f",
 			items, limit, rand.IntN(in.offsets), west, south, west+in.width, south+in.height)
 	}
@@ -149,7 +150,8 @@ func spent(processes map[string]int) map[string]time.Duration {
 
 func requestsUntil(ctx context.Context, until time.Time, host string, path func() string) ([]float64, error) {
 	var all sync.WaitGroup
-	took, errs := make([][]float64, connections), make([]error, connections)
+	took := make([][]float64, connections)
+	errs := make([]error, connections)
 	for i := range connections {
 		all.Go(func() { took[i], errs[i] = ask(ctx, until, host, path) })
 	}

@@ -78,7 +78,8 @@ func TestWorstRatiosAreRankedByTheirLimits(t *testing.T) {
 	for line := range strings.Lines(worst) {
 		names = append(names, strings.Fields(line)[0])
 	}
-	if got, want := strings.Join(names[1:], " "), "peer rate growth"+strings.Repeat(" harmless", 7); got != want {
+	want := "peer rate growth" + strings.Repeat(" harmless", 7)
+	if got := strings.Join(names[1:], " "); got != want {
 		t.Errorf("the worst ratios are %s, want %s", got, want)
 	}
 }

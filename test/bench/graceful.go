@@ -44,7 +44,8 @@ func stopLeader(ctx context.Context, cluster *running, round int) (during, befor
 	}
 	defer all.Close()
 	writing, stop := context.WithCancel(ctx)
-	times, failed := make(chan []time.Time, 1), make(chan error, 1)
+	times := make(chan []time.Time, 1)
+	failed := make(chan error, 1)
 	go func() {
 		var accepted []time.Time
 		for n := 0; writing.Err() == nil; n++ {
@@ -67,7 +68,8 @@ func stopLeader(ctx context.Context, cluster *running, round int) (during, befor
 		return 0, 0, problem
 	default:
 	}
-	before, during = longestGap(accepted, func(at time.Time) bool { return at.Before(begun) }), longestGap(accepted, begun.Before)
+	before = longestGap(accepted, func(at time.Time) bool { return at.Before(begun) })
+	during = longestGap(accepted, begun.Before)
 	leader.Start()
 	return during, before, errors.Join(err, awaitReady(ctx, leader), cluster.awaitHealthy(ctx))
 }

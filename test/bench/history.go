@@ -56,7 +56,8 @@ func (b *bench) lived(ctx context.Context, environments int) error {
 	}
 	var memory, peak []float64
 	for _, n := range cluster.Nodes {
-		memory, peak = append(memory, rssOf(n.PID())), append(peak, peakRSS(n.PID()))
+		memory = append(memory, rssOf(n.PID()))
+		peak = append(peak, peakRSS(n.PID()))
 	}
 	b.add(name+"/restart/stop-to-ready", "ms", timeOfRelease(), whole...)
 	b.add(name+"/restart/start-to-healthy", "ms", goal{}, healthy...)
@@ -89,8 +90,12 @@ func snapshots(ctx context.Context, b *bench, name, path string) error {
 		if err := json.Unmarshal(out, &t); err != nil {
 			return err
 		}
-		read, write, peak, size = append(read, t.ReadMs), append(write, t.WriteMs), append(peak, t.PeakMB), append(size, t.SizeMB)
-		readCPU, writeCPU = append(readCPU, t.ReadCPUMs), append(writeCPU, t.WriteCPUMs)
+		read = append(read, t.ReadMs)
+		write = append(write, t.WriteMs)
+		peak = append(peak, t.PeakMB)
+		size = append(size, t.SizeMB)
+		readCPU = append(readCPU, t.ReadCPUMs)
+		writeCPU = append(writeCPU, t.WriteCPUMs)
 	}
 	b.add(name+"/snapshot/write", "ms", goal{}, write...)
 	b.add(name+"/snapshot/read", "ms", goal{}, read...)

@@ -58,13 +58,16 @@ func (f importFormat) measure(ctx context.Context, b *bench) error {
 	for range b.rounds {
 		short, _, shortErr := importOnce(ctx, b, tenth, count/10)
 		took, peak, err := importOnce(ctx, b, whole, count)
-		begun, target := time.Now(), filepath.Join(b.scratch, "converted.gpkg")
+		begun := time.Now()
+		target := filepath.Join(b.scratch, "converted.gpkg")
 		convertErr := convertWithGDAL(ctx, target, whole.Files[0].Path)
 		ratios = append(ratios, took/milliseconds(time.Since(begun)))
 		if err := errors.Join(shortErr, err, convertErr, os.Remove(target)); err != nil {
 			return err
 		}
-		times, growths, peaks = append(times, took), append(growths, took/short), append(peaks, peak)
+		times = append(times, took)
+		growths = append(growths, took/short)
+		peaks = append(peaks, peak)
 	}
 	name := "import/" + strings.ToLower(f.sourceType)
 	b.add(name, "ms", goal{}, times...)
@@ -104,10 +107,12 @@ func importOnce(ctx context.Context, b *bench, spec dataset.Spec, count int) (to
 	defer os.RemoveAll(folder)
 	cache := dataset.NewCache(dataset.Config{Directory: folder, Executable: b.program, Locate: func(f model.DataFile) string { return f.Path }})
 	defer cache.Close()
-	begun, looked := time.Now(), time.Time{}
+	begun := time.Now()
+	looked := time.Time{}
 	err = cache.Import(ctx, spec, func(int64) {
 		if time.Since(looked) > 20*time.Millisecond {
-			peak, looked = max(peak, peakOfChildren()), time.Now()
+			peak = max(peak, peakOfChildren())
+			looked = time.Now()
 		}
 	})
 	took = milliseconds(time.Since(begun))
@@ -133,7 +138,8 @@ func areasGeoJSON(count int) []byte {
 		text = fmt.Appendf(text, "\n"+`{"type":"Feature","id":%d,"properties":{"parcel":"P-%07[1]d","street":"Street %d","value":%d,"area":%.2f,"zone":"R%d"},`,
 			i+1, random.IntN(900), random.IntN(1e6), random.Float64()*1e4, i%7)
 		text = append(text, `"geometry":{"type":"Polygon","coordinates":[[`...)
-		x, y := 7+random.Float64(), 51+random.Float64()
+		x := 7 + random.Float64()
+		y := 51 + random.Float64()
 		for corner := range 13 {
 			sin, cos := math.Sincos(float64(corner%12) * math.Pi / 6)
 			text = fmt.Appendf(text, "[%.7f,%.7f],", x+cos/5000, y+sin/5000)

@@ -19,7 +19,8 @@ import (
 
 const (
 	// bulkEnvironment deploys the large file, and urgentEnvironment the small changes.
-	bulkEnvironment, urgentEnvironment = "development", "production"
+	bulkEnvironment   = "development"
+	urgentEnvironment = "production"
 	// idleSamples is how many commits and rollbacks are timed before each version of the large file.
 	idleSamples = 10
 	// rollbackDistance is how many commits a rollback goes back, so that no node still has its target open.
@@ -165,7 +166,8 @@ func (r *isolationRun) commit() {
 		}
 		return text + fmt.Sprintf("%d,Bridge %[1]d,8.5,50.5\n", marker)
 	}
-	bulk, urgent := "environments/"+bulkEnvironment, "environments/"+urgentEnvironment
+	bulk := "environments/" + bulkEnvironment
+	urgent := "environments/" + urgentEnvironment
 	files := gitserver.Texts(map[string]string{
 		urgent + "/metadata.json":     fmt.Sprintf(metadata, closures),
 		urgent + "/datasources.json":  `{"datasources": [` + closureSource + `]}`,

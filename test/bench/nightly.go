@@ -117,7 +117,9 @@ func (e nightlyExport) commit(blob string) {
 
 // writeHistory stores the versions as Git's garbage collection leaves them: one whole, and the others as deltas.
 func (e nightlyExport) writeHistory(t testing.TB, versions int) error {
-	pack, first, same := gitserver.NewPack(), e.version(0), len(e.unchanged)
+	pack := gitserver.NewPack()
+	first := e.version(0)
+	same := len(e.unchanged)
 	base := pack.Next()
 	pack.Whole("blob", first)
 	shared := sha1.New()

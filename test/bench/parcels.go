@@ -103,7 +103,9 @@ func writeParcels(path string, bytes int, seed uint64, version int) error {
 	if err != nil {
 		return err
 	}
-	w, random, count := bufio.NewWriter(out), rand.New(rand.NewPCG(1, seed)), bytes/parcelBytes/10*10
+	w := bufio.NewWriter(out)
+	random := rand.New(rand.NewPCG(1, seed))
+	count := bytes / parcelBytes / 10 * 10
 	separator := `{"type":"FeatureCollection","features":[`
 	for i := range count {
 		value := random.IntN(1e6)
@@ -112,7 +114,8 @@ func writeParcels(path string, bytes int, seed uint64, version int) error {
 		}
 		fmt.Fprintf(w, "%s\n"+`{"type":"Feature","id":%d,"properties":{"parcel":"P-%07[2]d","street":"Street %d","value":%d,"area":%.2f,"zone":"R%d"},`,
 			separator, i+1, random.IntN(900), value, random.Float64()*1e4, i%7)
-		x, y := 7+random.Float64(), 51+random.Float64()
+		x := 7 + random.Float64()
+		y := 51 + random.Float64()
 		separator = `"geometry":{"type":"Polygon","coordinates":[[`
 		for corner := range 13 {
 			sin, cos := math.Sincos(float64(corner%12) * math.Pi / 6)
@@ -194,11 +197,13 @@ func parcelsOn(ctx context.Context, b *bench, nodes, rounds int, speed goal) err
 			return err
 		}
 		memory = append(memory, c.largestMemory())
-		begun, converted := time.Now(), filepath.Join(b.scratch, "parcels.gpkg")
+		begun := time.Now()
+		converted := filepath.Join(b.scratch, "parcels.gpkg")
 		if err := errors.Join(convertWithGDAL(ctx, converted, r.path("data/0.geojson")), os.Remove(converted)); err != nil {
 			return err
 		}
-		times, ratios = append(times, milliseconds(took)), append(ratios, took.Seconds()/time.Since(begun).Seconds())
+		times = append(times, milliseconds(took))
+		ratios = append(ratios, took.Seconds()/time.Since(begun).Seconds())
 	}
 	c.stop()
 	grown, err := logBytes(filepath.Join(clusterDirectory(c.Nodes[0]), "raft.db"), first.GetAppliedIndex())
@@ -221,7 +226,8 @@ func manyParcels(ctx context.Context, b *bench) error {
 		return err
 	}
 	defer c.stop()
-	ten, backup := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}, filepath.Join(b.scratch, "backup.snap")
+	ten := []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9}
+	backup := filepath.Join(b.scratch, "backup.snap")
 	if err := b.withMemory(ctx, "parcels10/three-commits", c, func() (err error) {
 		for _, files := range [][]int{ten, ten, ten[:2]} {
 			if err == nil {

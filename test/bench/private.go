@@ -66,7 +66,8 @@ func privateLayers(ctx context.Context, b *bench) error {
 				return err
 			}
 			shares = append(shares, 100*private.rates[0]/public.rates[0])
-			publicCPU, privateCPU = append(publicCPU, public.cpu["node"]...), append(privateCPU, private.cpu["node"]...)
+			publicCPU = append(publicCPU, public.cpu["node"]...)
+			privateCPU = append(privateCPU, private.cpu["node"]...)
 		}
 		b.add(load.name+"/of-public-rate", "percent", atLeast(90), shares...)
 		if len(publicCPU) > 0 {

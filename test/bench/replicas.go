@@ -21,7 +21,8 @@ import (
 
 const (
 	// churnedReplicas come and go in groups of replicasAtOnce.
-	churnedReplicas, replicasAtOnce = 100, 5
+	churnedReplicas = 100
+	replicasAtOnce  = 5
 	// gossipSettles is how long memberlist keeps sending to nodes that left.
 	gossipSettles = 35 * time.Second
 	// switchedBytes is the size of the file that voters and replicas switch to.
@@ -35,12 +36,16 @@ func (b *bench) startReplicas(ctx context.Context, c *running, count int) (repli
 	// The harness would reuse the ports of earlier replicas, which would hide any cost that the leader has for each host:port.
 	ports := testports.ForTest(b.t)
 	for slot := range count {
-		grpc, raft, gossip := ports.Address(3*slot), ports.Address(3*slot+1), ports.Address(3*slot+2)
+		grpc := ports.Address(3 * slot)
+		raft := ports.Address(3*slot + 1)
+		gossip := ports.Address(3*slot + 2)
 		n := c.NewReplica(slot, c.spec.adjust, func(settings section) {
 			settings["Api"].(section)["GrpcAddress"] = grpc
 			maps.Copy(settings["Cluster"].(section), section{"RaftAddress": raft, "GossipAddress": gossip})
 		})
-		n.GRPC, n.Raft, n.Gossip = grpc, raft, gossip
+		n.GRPC = grpc
+		n.Raft = raft
+		n.Gossip = gossip
 		n.Start()
 		replicas = append(replicas, n)
 	}

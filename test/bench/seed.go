@@ -51,7 +51,8 @@ func (s *seed) plant(b *bench) (*running, error) {
 	cluster := b.newCluster(clusterSpec{
 		repository: "file://" + s.missing, environments: names, pollSeconds: neverSeconds, historyLimit: s.deployments,
 	})
-	s.nodes, s.state = cluster.Nodes, fsm.New()
+	s.nodes = cluster.Nodes
+	s.state = fsm.New()
 	s.now = time.Now().Add(-24 * time.Hour).UnixMilli()
 	if err := s.found(names); err != nil {
 		return nil, err

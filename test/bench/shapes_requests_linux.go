@@ -96,7 +96,8 @@ func textColumn(columns []string, i int) string {
 
 // timeRequests sends each request to each layer, in turns with PostGIS.
 func (r *shapeRun) timeRequests(ctx context.Context) error {
-	columns, srid := []string{"name", "text"}, 4326
+	columns := []string{"name", "text"}
+	srid := 4326
 	if r.hasPeers() {
 		var err error
 		columns, err = r.columnNames(ctx)

@@ -85,7 +85,9 @@ func (b *bench) slowBeside(ctx context.Context, sites []*site, peer *etcdCluster
 		}
 	}
 	name := fmt.Sprint("slowdisks/", fsync)
-	sides, own, old := [2]string{thisBuild, lastRelease}, times[0], times[1]
+	sides := [2]string{thisBuild, lastRelease}
+	own := times[0]
+	old := times[1]
 	b.addRatio(name+"/write", "ms", sides, [2][]float64{own.write, old.write}, goal{})
 	b.add(name+"/write/etcd", "ms", goal{}, others.write...)
 	b.addRatio(name+"/deployment", "ms", sides, [2][]float64{own.deployment, old.deployment}, atMost(noWorse))

@@ -43,7 +43,8 @@ func slowLeader(ctx context.Context, b *bench) error {
 		{etcdProgram, withEtcdLeader, goal{}},
 	}
 	for _, fsync := range []time.Duration{300 * time.Millisecond, time.Second, 2500 * time.Millisecond} {
-		good, slow := map[string][]float64{}, map[string][]float64{}
+		good := map[string][]float64{}
+		slow := map[string][]float64{}
 		for range b.rounds {
 			for _, side := range sides {
 				measure := func(pid int, write func(context.Context) error) error {

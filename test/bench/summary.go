@@ -30,7 +30,8 @@ func summarise(values []float64) summary {
 func quantile(sorted []float64, q float64) float64 {
 	at := q * float64(len(sorted)-1)
 	low := math.Floor(at)
-	left, right := sorted[int(low)], sorted[int(math.Ceil(at))]
+	left := sorted[int(low)]
+	right := sorted[int(math.Ceil(at))]
 	return left + (right-left)*(at-low)
 }
 

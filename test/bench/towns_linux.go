@@ -217,7 +217,11 @@ func (r *townRun) fairness(ctx context.Context, name, suffix string) error {
 
 // delayBeside returns the mean time of a light tile while three browsers behind one proxy request heavy ones.
 func (r *townRun) delayBeside(ctx context.Context, suffix string, heavy ...string) (float64, error) {
-	const browserConnections, samples, zoom = 18, 60, 11
+	const (
+		browserConnections = 18
+		samples            = 60
+		zoom               = 11
+	)
 	var done atomic.Bool
 	var browsers errgroup.Group
 	for i := range browserConnections {

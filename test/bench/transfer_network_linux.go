@@ -56,7 +56,10 @@ func (h host) traffic() (float64, error) {
 	if err != nil {
 		return 0, err
 	}
-	const receivedColumn, sentColumn = 0, 8
+	const (
+		receivedColumn = 0
+		sentColumn     = 8
+	)
 	for line := range strings.Lines(string(devices)) {
 		counters, found := strings.CutPrefix(strings.TrimSpace(line), h.name()+":")
 		if !found {

@@ -27,7 +27,8 @@ type wire struct {
 func dialWire(ctx context.Context, host string) (*wire, error) {
 	headers := "Host: " + host
 	if token, address, found := strings.Cut(host, "@"); found {
-		host, headers = address, "Host: "+address+"\r\nAuthorization: Bearer "+token
+		host = address
+		headers = "Host: " + address + "\r\nAuthorization: Bearer " + token
 	}
 	connection, err := (&net.Dialer{}).DialContext(ctx, "tcp", host)
 	if err != nil {

@@ -141,7 +141,8 @@ func hammer(ctx context.Context, c *running, rounds, clients int, first func(int
 // volley repeats an operation in many goroutines until a time, and returns how long each took, in milliseconds.
 func volley(ctx context.Context, workers int, until time.Time, do func(ctx context.Context, worker, n int) error) ([]float64, error) {
 	var all sync.WaitGroup
-	took, errs := make([][]float64, workers), make([]error, workers)
+	took := make([][]float64, workers)
+	errs := make([]error, workers)
 	for w := range workers {
 		all.Go(func() {
 			for n := 0; time.Now().Before(until) && ctx.Err() == nil; n++ {

@@ -147,7 +147,10 @@ func TestLayerCardsShowMapSizeHealthAndLastChange(t *testing.T) {
 
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/layers")
-	const first, last = ".card[data-key=district0]", ".card[data-key=district209]"
+	const (
+		first = ".card[data-key=district0]"
+		last  = ".card[data-key=district209]"
+	)
 	drawn := func(card string, features int) {
 		t.Helper()
 		p.await("the map of "+card, fmt.Sprintf("document.querySelector('%s canvas').dataset.features === '%d'", card, features))

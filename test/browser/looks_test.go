@@ -40,8 +40,13 @@ func TestColoursAndAnotherLayer(t *testing.T) {
 			return found;
 		})()`
 	}
-	const blue, grey, point = "[36, 133, 188]", "[143, 145, 154]", 30
-	blues, greys := evaluate[int](p, near(blue)), evaluate[int](p, near(grey))
+	const (
+		blue  = "[36, 133, 188]"
+		grey  = "[143, 145, 154]"
+		point = 30
+	)
+	blues := evaluate[int](p, near(blue))
+	greys := evaluate[int](p, near(grey))
 	p.choose("Colour by", "name")
 	p.await("the legend", "['deep', 'dry'].every(text => document.querySelector('.legend').innerText.includes(text))")
 	p.await("a well in its colour", fmt.Sprintf("%s > %d", near(blue), blues+point))

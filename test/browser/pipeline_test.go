@@ -81,7 +81,11 @@ func TestDurationsAreRoundedToTheNearestUnit(t *testing.T) {
 	p := openBrowser(t)
 	p.open(address(c.Nodes[0]) + "/ui/")
 	p.await("the module", "import('/ui/static/text.js').then((module) => { window.text = module; }) && window.text")
-	const minute, hour, day = 60, 3600, 86400
+	const (
+		minute = 60
+		hour   = 3600
+		day    = 86400
+	)
 	for seconds, want := range map[int]string{
 		-20: "just now", 40: "in less than a minute", 80: "in 1 minute", 100: "in 2 minutes", 59*minute + 45: "in 1 hour",
 		hour + 25*minute: "in 1 hour", hour + 58*minute: "in 2 hours", -hour - 58*minute: "2 hours ago",

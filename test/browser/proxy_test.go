@@ -23,7 +23,8 @@ func newProxied(t *testing.T) *proxied {
 	ports := harness.TakePorts(t)
 	issuer := authtest.New(t, authtest.Products()["Keycloak"], time.Now)
 	p := &proxied{t: t, dir: t.TempDir()}
-	p.documented, p.ingress = fmt.Sprintf("https://localhost:%d/geo", ports.Base()), fmt.Sprintf("https://localhost:%d/geo", ports.Base()+1)
+	p.documented = fmt.Sprintf("https://localhost:%d/geo", ports.Base())
+	p.ingress = fmt.Sprintf("https://localhost:%d/geo", ports.Base()+1)
 	start := func(sections harness.Section) string {
 		c := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
 			pages.Merge(settings, harness.Section{"Auth": harness.Section{"AdminToken": proxyToken, "Oidc": harness.Section{
@@ -41,7 +42,8 @@ func newProxied(t *testing.T) *proxied {
 	}
 	settled := pages.Settings(t, pages.One(t, "json proxy"))
 	pages.Translate(settled, documentedURL, p.documented)
-	first, second := start(settled), start(harness.Section{"Api": harness.Section{"TrustedProxies": []string{"127.0.0.1"}}})
+	first := start(settled)
+	second := start(harness.Section{"Api": harness.Section{"TrustedProxies": []string{"127.0.0.1"}}})
 	key := filepath.Join(p.dir, "gis.key")
 	p.run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-keyout", key, "-out", p.certificate(),
 		"-days", "2", "-subj", "/CN=localhost", "-addext", "subjectAltName=DNS:localhost")

@@ -100,7 +100,10 @@ func TestReviewShowsPublishedColumnsAndRevealedRows(t *testing.T) {
 	}
 	rows += "Last well,<b>Key</b>: 044 555 01 00,open,47.5,7\nPrivate well,owner@example.org,closed,47.2,7.1\n"
 	files := map[string]string{"wells": rows}
-	const name, remarks = `,"properties":[{"name":"name","type":"string"}`, `,{"name":"remarks","type":"string"}`
+	const (
+		name    = `,"properties":[{"name":"name","type":"string"}`
+		remarks = `,{"name":"remarks","type":"string"}`
+	)
 	const open = `,"filter":"status = 'open'"`
 	approveWaiting(t, c, commitLayers(c, files, map[string]string{"wells": name + "]" + open}))
 

@@ -68,7 +68,8 @@ func newIssuer(t testing.TB) *issuer {
 		answer(w, http.StatusOK, map[string]any{"keys": []any{i.key.Public()}})
 	})
 	mux.HandleFunc("/authorize", func(w http.ResponseWriter, r *http.Request) {
-		asked, code := r.URL.Query(), rand.Text()
+		asked := r.URL.Query()
+		code := rand.Text()
 		i.mu.Lock()
 		i.begun[code] = asked
 		i.mu.Unlock()

@@ -134,7 +134,8 @@ func TestHighRiskTakesAConfirmation(t *testing.T) {
 // The plan's sentence stops at a hundred columns. The page lists all of them, with values.
 func TestNewLayerListsEveryColumn(t *testing.T) {
 	c := startApproved(t, 1)
-	header, row := "flow,lat,lon", "1,47,7"
+	header := "flow,lat,lon"
+	row := "1,47,7"
 	for i := range 120 {
 		header += fmt.Sprintf(",column_%03d", i)
 		row += fmt.Sprintf(",value %d", i)

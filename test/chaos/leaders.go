@@ -50,7 +50,8 @@ func (l *leaders) note(term uint64, node string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if term > l.term {
-		l.term, l.node = term, node
+		l.term = term
+		l.node = node
 		l.seen = append(l.seen, history.Leader{At: time.Since(l.begun), Node: node, Term: term})
 	}
 }

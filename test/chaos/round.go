@@ -189,7 +189,8 @@ func (r *round) policy(e history.Environment) harness.Section {
 		p["StagingTimeout"] = "00:00:04"
 	}
 	if e.Approvers > 0 {
-		p["MinimumApprovers"], p["ForbidAuthorApproval"] = e.Approvers, true
+		p["MinimumApprovers"] = e.Approvers
+		p["ForbidAuthorApproval"] = true
 	}
 	return p
 }

@@ -75,7 +75,8 @@ func (r *round) approve(ctx context.Context) error {
 					RequestId: call.RequestID, Id: d.GetId(), Approver: who,
 				})
 				// A refusal only means that the deployment has moved on. The next check shows it.
-				call.Returned, call.Outcome = time.Since(r.begun), clients.OutcomeOf(err)
+				call.Returned = time.Since(r.begun)
+				call.Outcome = clients.OutcomeOf(err)
 				r.calls.Write(call)
 			}
 		}

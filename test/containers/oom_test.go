@@ -135,7 +135,8 @@ func oomKills(t *testing.T, container string) int {
 	}
 	counters := map[string]string{"memory": "memory.oom_control", "": "memory.events"}
 	for _, cgroup := range regexp.MustCompile(`(?m)^\d+:(memory|):(.*)$`).FindAllStringSubmatch(string(cgroups), -1) {
-		controller, path := cgroup[1], cgroup[2]
+		controller := cgroup[1]
+		path := cgroup[2]
 		content, _ := os.ReadFile(filepath.Join("/sys/fs/cgroup", controller, path, counters[controller])) // only one of them exists
 		if match := regexp.MustCompile(`oom_kill (\d+)`).FindSubmatch(content); match != nil {
 			kills, _ := strconv.Atoi(string(match[1])) // these are digits

@@ -38,7 +38,8 @@ var elsewhere = strings.Repeat("a", 40) + " refs/heads/elsewhere"
 const flooded = "transfer_too_large|fetch_timeout"
 
 func advertiseCases() []Case {
-	first, list := gitserver.Advertise, gitserver.List
+	first := gitserver.Advertise
+	list := gitserver.List
 	nothing := strings.Repeat("0", 40) + " capabilities^{}\x00side-band-64k"
 	return []Case{
 		answer(Refuses, first, "status 500", gitserver.Status(500), "repository_unavailable"),

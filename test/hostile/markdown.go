@@ -10,7 +10,8 @@ import (
 // has none. The reasons follow, and then every case with the code that it leads to.
 func Markdown() string {
 	var out strings.Builder
-	cells, explained := ByCell(), Explained()
+	cells := ByCell()
+	explained := Explained()
 	out.WriteString("| |")
 	for _, phase := range Phases() {
 		fmt.Fprintf(&out, " %s |", phase)

@@ -8,7 +8,8 @@ import (
 )
 
 func readCases() []Case {
-	huge, big := newBigBlob(1024), newBigBlob(128)
+	huge := newBigBlob(1024)
+	big := newBigBlob(128)
 	text := gitserver.File{Content: strings.Repeat("x", 900)}
 	small := `{"small": true}` + "\n"
 	smallName := func() string { return gitserver.Name("blob", int64(len(small)), strings.NewReader(small)) }
@@ -75,7 +76,8 @@ func aliases() string {
 	var out strings.Builder
 	out.WriteString("a0: &a0 [x, x, x, x, x, x, x, x, x, x]\n")
 	for i := 1; i < 10; i++ {
-		n, before := string(rune('0'+i)), string(rune('0'+i-1))
+		n := string(rune('0' + i))
+		before := string(rune('0' + i - 1))
 		out.WriteString("a" + n + ": &a" + n + " [" + strings.TrimSuffix(strings.Repeat("*a"+before+", ", 10), ", ") + "]\n")
 	}
 	return out.String()

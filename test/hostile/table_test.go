@@ -9,11 +9,13 @@ import (
 
 // Every cell of the table has cases or is explained, and none is both.
 func TestEveryCellIsFilledOrExplained(t *testing.T) {
-	cells, explained := ByCell(), Explained()
+	cells := ByCell()
+	explained := Explained()
 	for _, class := range Classes() {
 		for _, phase := range Phases() {
 			cell := Cell{class, phase}
-			filled, why := len(cells[cell]), explained[cell]
+			filled := len(cells[cell])
+			why := explained[cell]
 			if (filled > 0) == (why != "") {
 				t.Errorf("%s in %s: %d cases, explained by %q", class, phase, filled, why)
 			}

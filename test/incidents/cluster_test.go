@@ -20,12 +20,14 @@ import (
 )
 
 const (
-	production, staging = "production", "staging"
-	development         = "development"
-	branch              = "main"
-	node                = "node1"
+	production  = "production"
+	staging     = "staging"
+	development = "development"
+	branch      = "main"
+	node        = "node1"
 	// onCall is the admin who handles the incident, and job a pipeline.
-	onCall, job = "admin", "job"
+	onCall = "admin"
+	job    = "job"
 )
 
 // setup is one kind of policy and settings.

@@ -78,7 +78,8 @@ func (m *machine) apply(event model.Event, h fsm.Header, payload *pb.Payload) fs
 	}
 	m.index++
 	e := fsm.Entry{Index: m.index, Term: m.term, Data: data}
-	before, hash := m.state, m.state.Hash()
+	before := m.state
+	hash := m.state.Hash()
 	next, result, err := fsm.Apply(before, e)
 	if err != nil {
 		m.t.Fatalf("the state machine halted: %v", err)
@@ -95,7 +96,8 @@ func (m *machine) apply(event model.Event, h fsm.Header, payload *pb.Payload) fs
 	if err := model.Check(before, next, event); err != nil {
 		m.t.Fatal(err)
 	}
-	m.state, m.log = next, append(m.log, e)
+	m.state = next
+	m.log = append(m.log, e)
 	return result
 }
 
@@ -141,9 +143,12 @@ func (m *machine) create() {
 	}
 	switch rapid.IntRange(0, 11).Draw(m.t, "broken") {
 	case 0, 1:
-		c.Problems, c.ReasonCode = []string{"broken"}, "validation_failed"
+		c.Problems = []string{"broken"}
+		c.ReasonCode = "validation_failed"
 	case 2:
-		c.Problems, c.ReasonCode, c.Digest = []string{"larger than the limit"}, "rejected_tree", ""
+		c.Problems = []string{"larger than the limit"}
+		c.ReasonCode = "rejected_tree"
+		c.Digest = ""
 	}
 	if rapid.IntRange(0, 3).Draw(m.t, "policy") == 0 {
 		c.NextPolicy = policy(m.t)

@@ -22,7 +22,8 @@ func changedSince(ctx context.Context, base string) (lines, error) {
 }
 
 func parseDiff(diff string) lines {
-	touched, file := lines{}, ""
+	touched := lines{}
+	file := ""
 	for line := range strings.Lines(diff) {
 		if name, ok := strings.CutPrefix(line, "+++ "); ok {
 			file = strings.TrimSpace(name)

@@ -84,7 +84,8 @@ func find(p pkg) ([]check, map[string][]byte, error) {
 			return nil, nil, err
 		}
 		if !ast.IsGenerated(file) {
-			files[path], f.sources[path] = file, source
+			files[path] = file
+			f.sources[path] = source
 		}
 	}
 	for changed := true; changed; {
@@ -99,7 +100,9 @@ func find(p pkg) ([]check, map[string][]byte, error) {
 		if files[path] == nil {
 			continue
 		}
-		f.path, f.edits, f.imports = p.relative(name), nil, importedNames(files[path])
+		f.path = p.relative(name)
+		f.edits = nil
+		f.imports = importedNames(files[path])
 		for _, d := range files[path].Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok && fn.Body != nil {
 				f.function = fn.Name.Name
@@ -123,7 +126,8 @@ func (f *finder) learn(file *ast.File) bool {
 		}
 		ast.Inspect(fn.Body, func(n ast.Node) bool {
 			if r, ok := n.(*ast.ReturnStmt); ok && len(r.Results) > 0 && f.makesError(r.Results[len(r.Results)-1]) {
-				found, f.refusing[fn.Name.Name] = true, true
+				found = true
+				f.refusing[fn.Name.Name] = true
 			}
 			return !f.refusing[fn.Name.Name]
 		})
@@ -346,7 +350,8 @@ func (f *finder) insert(at token.Pos, text string, ends bool) {
 }
 
 func (f *finder) text(n ast.Node) string {
-	from, to := f.fset.Position(n.Pos()), f.fset.Position(n.End())
+	from := f.fset.Position(n.Pos())
+	to := f.fset.Position(n.End())
 	return string(f.sources[from.Filename][from.Offset:to.Offset])
 }
 

@@ -145,7 +145,8 @@ func (t *program) run(ctx context.Context, tests []string, limit time.Duration, 
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	c := exec.CommandContext(ctx, t.path, append(t.quiet, "-test.failfast", "-test.run", "^("+strings.Join(tests, "|")+")$")...)
-	c.Dir, c.Env = t.dir, append(os.Environ(), environment...)
+	c.Dir = t.dir
+	c.Env = append(os.Environ(), environment...)
 	c.WaitDelay = time.Second
 	begun := time.Now()
 	out, err := c.CombinedOutput()

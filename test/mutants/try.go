@@ -29,7 +29,8 @@ func (t *trial) baseline(ctx context.Context, only string, report func(problem s
 	if err != nil {
 		return err
 	}
-	t.took, t.reaching = map[string]time.Duration{}, map[int][]string{}
+	t.took = map[string]time.Duration{}
+	t.reaching = map[int][]string{}
 	var mu sync.Mutex
 	t.each(len(tests), func(i int) {
 		record := filepath.Join(t.scratch, "reached-"+strconv.Itoa(i))

@@ -15,7 +15,9 @@ func TestNodesComeBackWithOtherAddresses(t *testing.T) {
 		t.Run(fmt.Sprintf("secure=%v", secure), func(t *testing.T) {
 			t.Parallel()
 			c := harness.Start(t, harness.Options{Secure: secure, PollSeconds: 3600})
-			a, b, other := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+			a := c.Nodes[0]
+			b := c.Nodes[1]
+			other := c.Nodes[2]
 			var decisions []string
 			decide := func(reason string) {
 				c.CLI("environment", "pause", "development", "--reason", reason).Expect(t, 0)

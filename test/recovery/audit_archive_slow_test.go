@@ -17,7 +17,11 @@ import (
 func TestAuditExportHasAnApprovalThatTheStateHasDropped(t *testing.T) {
 	t.Parallel()
 	c, _ := approved(t, 1)
-	const callers, pauses = 32, 660 // more than the 20,000 records that are retained
+	// more than the 20,000 records that are retained
+	const (
+		callers = 32
+		pauses  = 660
+	)
 	conn, err := c.Nodes[0].Conn()
 	if err != nil {
 		t.Fatal(err)

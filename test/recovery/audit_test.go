@@ -41,7 +41,9 @@ func TestAuditArchiveAcrossRestores(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1})
 	dir := t.TempDir()
-	archive, early, backup := filepath.Join(dir, "audit.jsonl"), filepath.Join(dir, "early.jsonl"), filepath.Join(dir, "backup.snap")
+	archive := filepath.Join(dir, "audit.jsonl")
+	early := filepath.Join(dir, "early.jsonl")
+	backup := filepath.Join(dir, "backup.snap")
 	decide := func(c *harness.Cluster, reason string) {
 		c.CLI("environment", "pause", "--all", "--reason", reason).Expect(t, 0)
 		c.CLI("environment", "resume", "--all").Expect(t, 0)

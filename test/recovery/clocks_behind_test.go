@@ -41,7 +41,8 @@ func TestClockThatIsBehindDecidesNothing(t *testing.T) {
 	clocks.Set(-oneDay, slow)
 
 	t.Run("token", func(t *testing.T) {
-		valid, expiring := slow.ReaderToken(time.Hour), slow.ReaderToken(5*time.Second)
+		valid := slow.ReaderToken(time.Hour)
+		expiring := slow.ReaderToken(5 * time.Second)
 		last := slow.ReaderToken(time.Hour) // a node that knows this one knows the others
 		awaitTokenAnswer(t, last, http.StatusOK, c.Nodes...)
 		awaitTokenAnswer(t, expiring, http.StatusUnauthorized, c.Nodes...)

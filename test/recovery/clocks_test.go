@@ -108,7 +108,8 @@ func TestClocksInMixedCluster(t *testing.T) {
 			settings["Backup"] = harness.Section{"Directory": filepath.Join(backups, n.ID), "Interval": "2s"}
 		},
 	})
-	current, old := c.Nodes[0], c.Nodes[1]
+	current := c.Nodes[0]
+	old := c.Nodes[1]
 	current.Use(harness.Binary(t))
 	for _, n := range c.Nodes {
 		n.Start()
@@ -117,7 +118,8 @@ func TestClocksInMixedCluster(t *testing.T) {
 	for _, leader := range []*harness.Node{old, current} {
 		c.TransferLeader(leader)
 		c.AwaitServed("development", c.Repo.SetTitle("development", "Led by "+leader.ID))
-		expiring, valid := current.ReaderToken(5*time.Second), current.ReaderToken(time.Hour)
+		expiring := current.ReaderToken(5 * time.Second)
+		valid := current.ReaderToken(time.Hour)
 		awaitTokenAnswer(t, valid, http.StatusOK, c.Nodes...)
 		awaitTokenAnswer(t, expiring, http.StatusUnauthorized, c.Nodes...)
 		for _, n := range c.Nodes {

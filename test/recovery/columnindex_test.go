@@ -14,7 +14,8 @@ import (
 func TestRemovedDataFileLeavesNoColumnIndex(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1})
-	n, features := c.Nodes[0], make([]string, 1000)
+	n := c.Nodes[0]
+	features := make([]string, 1000)
 	deployCity(c, "Aosta")
 	for i := range features {
 		features[i] = fmt.Sprintf(`{"type":"Feature","id":%d,"properties":{"name":"Town %[1]d","population":%[1]d},"geometry":{"type":"Point","coordinates":[1,2]}}`, i)

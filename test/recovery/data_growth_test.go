@@ -22,7 +22,10 @@ import (
 // restored, and the newest version is served from it.
 func TestManyVersionsOfTheLargestData(t *testing.T) {
 	t.Parallel()
-	const file, all = 1 << 20, 3 << 20
+	const (
+		file = 1 << 20
+		all  = 3 << 20
+	)
 	c := harness.Start(t, harness.Options{Nodes: 1, Adjust: func(_ *harness.Node, settings harness.Section) {
 		settings["GitOps"].(harness.Section)["Limits"] = harness.Section{"MaxFileBytes": file, "MaxDataBytes": all}
 	}})
@@ -79,7 +82,11 @@ func sizeOf(t *testing.T, path string) (size int64) {
 // Data files do not go through the log, neither with their own commit nor with later ones.
 func TestTitlesBesideDataAddLittleToTheLog(t *testing.T) {
 	t.Parallel()
-	const files, size, titles = 4, 300_000, 20
+	const (
+		files  = 4
+		size   = 300_000
+		titles = 20
+	)
 	c := harness.Start(t, harness.Options{Nodes: 1})
 	random := rand.New(rand.NewPCG(1, 0))
 	var sources []string

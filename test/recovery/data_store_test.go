@@ -81,7 +81,8 @@ func TestI20VersionsSurviveTheReplacementOfAllNodes(t *testing.T) {
 func TestLastHolderOfAFile(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{})
-	old, head := deployCity(c, "Aosta"), deployCity(c, "Bari")
+	old := deployCity(c, "Aosta")
+	head := deployCity(c, "Bari")
 	head.awaitHolders(t, c, 3)
 	last := c.Others(c.Leader())[0]
 	last.Stop()
@@ -105,7 +106,8 @@ func TestLastHolderOfAFile(t *testing.T) {
 func TestRestoreOfARemovedFile(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1})
-	good, secret := deployCity(c, "Aosta"), deployCity(c, "Secretville")
+	good := deployCity(c, "Aosta")
+	secret := deployCity(c, "Secretville")
 	backup := filepath.Join(c.Dir, "backup.snap")
 	c.CLI("cluster", "snapshot", "save", backup).Expect(t, 0)
 	deployCity(c, "Como")

@@ -86,7 +86,8 @@ func TestDataFilesReachEveryNode(t *testing.T) {
 			cluster["Voter"] = false
 		}
 	}})
-	away, emptied := c.Nodes[1], c.Nodes[2]
+	away := c.Nodes[1]
+	emptied := c.Nodes[2]
 	away.Stop()
 	_, hash := commitCity(c.Repo, "Aosta")
 	for _, n := range c.Others(away) {

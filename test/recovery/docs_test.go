@@ -94,7 +94,8 @@ func TestSkipAnEntryThatHaltsEveryNode(t *testing.T) {
 	for _, n := range c.Nodes {
 		n.Kill()
 		shell, _ := machine(t, c, n)
-		shell.Env, shell.Input = append(shell.Env, "ENTRY="+entry), "yes\n"
+		shell.Env = append(shell.Env, "ENTRY="+entry)
+		shell.Input = "yes\n"
 		if out := typeAll(t, shell, "skip"); !strings.Contains(out, n.ID+" skips entry "+entry) {
 			t.Errorf("%s says %q", n.ID, out)
 		}

@@ -59,10 +59,13 @@ func TestKilledLeaderIsReplacedByTheFastPath(t *testing.T) {
 						}
 					}
 					c.AwaitEqualStates()
-					term, before := termAt(t, leader), fastFailovers(t, survivors)
+					term := termAt(t, leader)
+					before := fastFailovers(t, survivors)
 					leader.Kill()
 					pause(t, c, development)
-					if next, fast := termAt(t, c.Leader()), fastFailovers(t, survivors)-before; next != term+1 || fast != 1 {
+					next := termAt(t, c.Leader())
+					fast := fastFailovers(t, survivors) - before
+					if next != term+1 || fast != 1 {
 						t.Fatalf("term %d follows %d, after %v elections by the fast path", next, term, fast)
 					}
 				}

@@ -19,7 +19,8 @@ func TestOldDiskIsRefused(t *testing.T) {
 	c := harness.Start(t, harness.Options{PollSeconds: 3600})
 	c.AwaitServed("development", c.Repo.Commits()[0])
 	n := c.Others(c.Leader())[0]
-	disk, saved := filepath.Join(n.Dir, "cluster"), filepath.Join(c.Dir, "copy")
+	disk := filepath.Join(n.Dir, "cluster")
+	saved := filepath.Join(c.Dir, "copy")
 	n.Stop()
 	replaceDirectory(t, disk, saved)
 	n.Start()
@@ -94,8 +95,10 @@ func TestLostRollbackIsReported(t *testing.T) {
 	c.AwaitServed(environment, wrong)
 	c.AwaitSettled(environment)
 	witness := c.Leader()
-	reverted, away := c.Others(witness)[0], c.Others(witness)[1]
-	disk, saved := filepath.Join(reverted.Dir, "cluster"), filepath.Join(c.Dir, "copy")
+	reverted := c.Others(witness)[0]
+	away := c.Others(witness)[1]
+	disk := filepath.Join(reverted.Dir, "cluster")
+	saved := filepath.Join(c.Dir, "copy")
 	away.Stop()
 	reverted.Stop()
 	replaceDirectory(t, disk, saved)

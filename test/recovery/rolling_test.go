@@ -36,7 +36,8 @@ func TestRollingRestartUnderLoad(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{PollSeconds: 3600})
 	c.AwaitServed("development", c.Repo.Commits()[0])
-	l, begun := startLoad(t, c), time.Now()
+	l := startLoad(t, c)
+	begun := time.Now()
 	for range *rounds {
 		c.RollingRestart(l.restart)
 	}

@@ -50,7 +50,8 @@ exec bash -ec "$command"`,
 // newSite installs three nodes with a binary, and waits until they serve. Afterwards the workstation has this build.
 func newSite(t *testing.T, binary string) *site {
 	t.Helper()
-	dir, programs := t.TempDir(), harness.Programs(t)
+	dir := t.TempDir()
+	programs := harness.Programs(t)
 	s := &site{t: t, port: harness.TakePorts(t).Base(), services: map[string]*harness.Process{}}
 	supervisor := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := s.systemctl(r.FormValue("verb"), r.FormValue("root")); err != nil {

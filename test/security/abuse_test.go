@@ -137,7 +137,8 @@ func leadership(t *testing.T, c *harness.Cluster) (string, uint64) {
 	var term uint64
 	harness.Eventually(t, harness.StartWithin, func() error {
 		status, err := c.Leader().Status(t.Context())
-		id, term = status.GetLeaderId(), status.GetTerm()
+		id = status.GetLeaderId()
+		term = status.GetTerm()
 		return err
 	})
 	return id, term

@@ -164,7 +164,10 @@ func privateKey(t *testing.T, file string) string {
 		t.Fatalf("%s is no PEM", file)
 	}
 	// In PKCS #8, a P-256 key ends with its public half. The secret number stands at a fixed place before that.
-	const begin, length = 36, 32
+	const (
+		begin  = 36
+		length = 32
+	)
 	return string(block.Bytes[begin : begin+length])
 }
 

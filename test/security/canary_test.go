@@ -63,8 +63,11 @@ func (a *aviary) showCredentials(root harness.Credentials) {
 	made := struct{ ID, Token string }{}
 	result := a.As(root, "token", "create", "--identity", "ci", "--role", "viewer", "-o", "json").Expect(a.t, 0)
 	result.Decode(a.t, &made)
-	good, expired := a.issuer.token("olga@example.org", time.Hour), a.issuer.token("olga@example.org", -time.Minute)
-	a.secrets["token"], a.secrets["good JWT"], a.secrets["expired JWT"] = made.Token, good, expired
+	good := a.issuer.token("olga@example.org", time.Hour)
+	expired := a.issuer.token("olga@example.org", -time.Minute)
+	a.secrets["token"] = made.Token
+	a.secrets["good JWT"] = good
+	a.secrets["expired JWT"] = expired
 	for token, code := range map[string]int{
 		made.Token: 0, adminToken: 0, good: 0, expired: 4, badBearer: 4, "honua_" + badBearer: 4, good[:len(good)-3] + "AAA": 4, badBearer + "." + badBearer + "." + badBearer: 4,
 	} {
@@ -155,7 +158,9 @@ func (a *aviary) failToFetch(root harness.Credentials) {
 // makes.
 func (a *aviary) gather(s *scanner, root harness.Credentials, deployment string) {
 	a.t.Helper()
-	backup, bundle, offline := filepath.Join(a.dir, "backup.snap"), filepath.Join(a.dir, "bundle.tar.gz"), filepath.Join(a.dir, "offline.tar.gz")
+	backup := filepath.Join(a.dir, "backup.snap")
+	bundle := filepath.Join(a.dir, "bundle.tar.gz")
+	offline := filepath.Join(a.dir, "offline.tar.gz")
 	a.run(root, 0, "cluster", "snapshot", "save", backup)
 	a.run(root, 0, "debug", "bundle", bundle, "--duration", "2s", "--interval", "1s", "--cpu-profile", "100ms")
 	literalNode := a.Node("node3")

@@ -127,7 +127,8 @@ func (g *guide) typeOne(shell *pages.Shell, block pages.Block, command string, n
 // signIn returns a shell with the variables that the installation exports.
 func (g *guide) signIn() *pages.Shell {
 	g.t.Helper()
-	shell, block := g.shell(), pages.One(g.t, operator)
+	shell := g.shell()
+	block := pages.One(g.t, operator)
 	for _, command := range block.Commands() {
 		if strings.HasPrefix(command, "export ") {
 			g.typeOne(shell, block, command, 1)

@@ -27,7 +27,8 @@ func TestAllCertificatesExpire(t *testing.T) {
 	}
 	c.AwaitServed(development, c.Repo.Commits()[0])
 
-	stolen, role := stolenAuthority(t, c), "server."+harness.ClusterName+".honua"
+	stolen := stolenAuthority(t, c)
+	role := "server." + harness.ClusterName + ".honua"
 	expiring := func(from, to time.Duration) {
 		for _, n := range c.Nodes {
 			replace(t, c, c.NodeFiles(n), stolen.forge(t, role, time.Now().Add(from), time.Now().Add(to)))

@@ -16,7 +16,11 @@ import (
 )
 
 // The hidden column has a value in hiddenValues of its rows, of which hiddenDistinct differ.
-const hiddenRows, hiddenValues, hiddenDistinct = 1500, 1379, 863
+const (
+	hiddenRows     = 1500
+	hiddenValues   = 1379
+	hiddenDistinct = 863
+)
 
 // hiddenFacts matches a value of that column, and its counts unless they are part of a time, an address or a hash.
 var hiddenFacts = regexp.MustCompile(`holder\d+@|(?:[\s(\[]|":"?)(?:1,?379|863)[\s,;)\]}"]`)

@@ -47,7 +47,10 @@ func httpRoutes() map[string][]string {
 
 // ogcRoutes returns paths for each route of package ogc.
 func ogcRoutes() map[string][]string {
-	const layer, tiles = "/collections/{layer}", "/collections/{layer}/tiles/WebMercatorQuad"
+	const (
+		layer = "/collections/{layer}"
+		tiles = "/collections/{layer}/tiles/WebMercatorQuad"
+	)
 	return map[string][]string{
 		"unknown": {layer + "/nothing", layer + "/nothing?f=html"}, "landing": {"", "?f=html"}, "conformance": {"/conformance"}, "api": {"/api", "/api?f=html"},
 		"collections": {"/collections", "/collections?f=html", "/collections?limit=1&offset=1", "/collections?q=e&f=html"},

@@ -176,9 +176,14 @@ func startMarked(t *testing.T) *markedCluster {
 
 // plant commits the files of both environments. Their data are in the common folder, so that each could show the other's.
 func (m *markedCluster) plant(draft bool) string {
-	title, value, filter, database := "Wells", "well", "status = 'open'", ""
+	title := "Wells"
+	value := "well"
+	filter := "status = 'open'"
+	database := ""
 	if draft {
-		title, value, filter = "mark_ENV_drafttitle", "mark_ENV_draftvalue", "status <> 'closed'"
+		title = "mark_ENV_drafttitle"
+		value = "mark_ENV_draftvalue"
+		filter = "status <> 'closed'"
 		database = fmt.Sprintf(`,{"id":"db","type":"PostgreSQL","connectionString":"Host=127.0.0.1;Port=%d;Username=u;PSW=\"a;b mark_ENV_password\""}`, harness.TakePorts(m.t).Base())
 	}
 	points := func(properties ...string) string {

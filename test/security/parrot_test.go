@@ -37,14 +37,16 @@ func newParrot(t *testing.T) *parrot {
 		t.Fatal(err)
 	}
 	post := smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &conversation{parrot: p}, nil }))
-	post.AllowInsecureAuth, post.ErrorLog = true, log.New(io.Discard, "", 0)
+	post.AllowInsecureAuth = true
+	post.ErrorLog = log.New(io.Discard, "", 0)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = post.Serve(listener) })
 	t.Cleanup(func() {
 		_ = post.Close()
 		wait.Done(t, serving.Wait)
 	})
-	p.web, p.post = web.URL, listener.Addr().String()
+	p.web = web.URL
+	p.post = listener.Addr().String()
 	return p
 }
 

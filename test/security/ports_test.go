@@ -190,12 +190,18 @@ func TestCertificatesThatAreRefused(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1, Secure: true})
 	node := c.Nodes[0]
-	now, role := time.Now(), "server."+harness.ClusterName+".honua"
-	stolen, other := stolenAuthority(t, c), otherAuthority(t)
+	now := time.Now()
+	role := "server." + harness.ClusterName + ".honua"
+	stolen := stolenAuthority(t, c)
+	other := otherAuthority(t)
 	long := 24 * time.Hour
 	admin := load(t, c.IssueClient("alice", "--role", "admin"))
 	own := load(t, c.NodeFiles(node))
-	const noRole, denied, unnamed = "does not have the role", "this needs the role", "only nodes of the cluster"
+	const (
+		noRole  = "does not have the role"
+		denied  = "this needs the role"
+		unnamed = "only nodes of the cluster"
+	)
 	tests := []struct {
 		name string
 		cert *tls.Certificate
@@ -242,7 +248,8 @@ func TestCertificatesThatAreRefused(t *testing.T) {
 		t.Errorf("HTTP: %v", err)
 	}
 	old := c.TLS(harness.Credentials{})
-	old.MinVersion, old.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
+	old.MinVersion = tls.VersionTLS12
+	old.MaxVersion = tls.VersionTLS12
 	for _, address := range []string{node.GRPC, node.Raft} {
 		if err := dial(t.Context(), address, old); err == nil || !strings.Contains(err.Error(), "protocol version") {
 			t.Errorf("TLS 1.2 at %s: %v", address, err)
@@ -275,8 +282,11 @@ func explains(log string, messages, reasons []string) bool {
 func TestNodesThatDoNotStart(t *testing.T) {
 	t.Parallel()
 	c := harness.Start(t, harness.Options{Nodes: 1, Secure: true, Idle: true})
-	node, now, role := c.Nodes[0], time.Now(), "server."+harness.ClusterName+".honua"
-	stolen, other := stolenAuthority(t, c), otherAuthority(t)
+	node := c.Nodes[0]
+	now := time.Now()
+	role := "server." + harness.ClusterName + ".honua"
+	stolen := stolenAuthority(t, c)
+	other := otherAuthority(t)
 	files := c.NodeFiles(node)
 	for _, test := range []struct {
 		name string

@@ -52,7 +52,8 @@ func forms(secret string) [][]byte {
 	for offset := range 3 {
 		for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
 			encoded := encoding.EncodeToString(append(make([]byte, offset), secret...))
-			begin, end := (offset*8+5)/6, (offset+len(secret))*8/6
+			begin := (offset*8 + 5) / 6
+			end := (offset + len(secret)) * 8 / 6
 			all = append(all, []byte(encoded[begin:end]))
 		}
 	}

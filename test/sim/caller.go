@@ -67,7 +67,8 @@ func (c *caller) ask(payload *pb.Payload, then func()) {
 	w := c.w
 	r := &request{caller: c, id: w.id("request"), issued: w.now + w.between(-2000, 2000), payload: payload}
 	if c.last != nil && w.harm(0.02, "request id reused") {
-		r.id, r.issued = c.last.id, c.last.issued
+		r.id = c.last.id
+		r.issued = c.last.issued
 	}
 	c.last = r
 	w.book.requests = append(w.book.requests, r)

@@ -22,7 +22,9 @@ func newChances(seed uint64) chances {
 
 // begin starts the random sequence of an event.
 func (c *chances) begin(key uint64) {
-	c.key, c.children, c.harms = key, 0, 0
+	c.key = key
+	c.children = 0
+	c.harms = 0
 	c.source.Seed(c.seed, key)
 }
 

@@ -129,7 +129,9 @@ func approve(d *fsm.Deployment, override bool) *pb.Payload {
 		m.Reason = "it has to be"
 	}
 	if d.Commit != "" {
-		m.ExpectedCommit, m.ExpectedDigest, m.ExpectedPolicyDigest = d.Commit, d.Digest, d.Policy.Digest()
+		m.ExpectedCommit = d.Commit
+		m.ExpectedDigest = d.Digest
+		m.ExpectedPolicyDigest = d.Policy.Digest()
 	}
 	return &pb.Payload{Command: &pb.Payload_Approve{Approve: m}}
 }

@@ -92,7 +92,8 @@ func (n *node) replicate() {
 		n.reservations = &replicator.ReservationFetcher{Replicator: n.half.Data(), BulkBytes: dataBytes, Background: n.startTransfer}
 	}
 	n.run(func() {
-		w, data := n.w, n.half.Data()
+		w := n.w
+		data := n.half.Data()
 		for n.replicateAgain {
 			n.replicateAgain = false
 			if errors.Join(n.reservations.Step(w.ctx), data.FetchRetained(w.ctx), data.Report(w.ctx)) != nil {
@@ -122,7 +123,8 @@ type dataLink struct{ n *node }
 
 // Download sends a file in pieces, between which the connection may break or either side may die.
 func (l dataLink) Download(_ context.Context, id string, request *pb.FetchBlobRequest, receive func(*pb.FetchBlobResponse) error) error {
-	w, from := l.n.w, l.n.w.node(id)
+	w := l.n.w
+	from := l.n.w.node(id)
 	if from.half == nil || !w.calls(l.n, from) {
 		return errNotExecuted
 	}
@@ -152,8 +154,13 @@ func (l dataLink) Download(_ context.Context, id string, request *pb.FetchBlobRe
 
 // Propose waits for the answer, and for the node's state to have it.
 func (l dataLink) Propose(_ context.Context, payload *pb.Payload) error {
-	n, failed, index := l.n, errUnknown, uint64(math.MaxUint64)
-	n.w.propose(n, fsm.Header{IssuedAt: n.clock()}, payload, nil, func(r fsm.Result, err error) { failed, index = errors.Join(err, r.Err()), r.Index })
+	n := l.n
+	failed := errUnknown
+	index := uint64(math.MaxUint64)
+	n.w.propose(n, fsm.Header{IssuedAt: n.clock()}, payload, nil, func(r fsm.Result, err error) {
+		failed = errors.Join(err, r.Err())
+		index = r.Index
+	})
 	for pause := int64(30); n.applied < index && pause < 10_000; pause *= 3 {
 		n.w.sleep(pause)
 	}
@@ -193,7 +200,8 @@ func (w *world) disturbFiles() {
 		return
 	}
 	w.after(w.between(500, 4000), w.disturbFiles)
-	n, files := pick(w, w.nodes), slices.Collect(w.latest().DataFiles())
+	n := pick(w, w.nodes)
+	files := slices.Collect(w.latest().DataFiles())
 	if w.harm(0.2, "disks full") {
 		n.fullUntil = w.now + w.between(1000, 10_000)
 	}
@@ -216,7 +224,8 @@ func (w *world) disturbFiles() {
 // filesOnMajority checks on the disks that a majority has the files of a new deployment (I20), and that the limit holds. A
 // copy that the simulation itself has destroyed counts.
 func (t *transition) filesOnMajority() {
-	w, m := t.b.w, t.payload.GetCreateDeployment()
+	w := t.b.w
+	m := t.payload.GetCreateDeployment()
 	b := t.prev.Version(m.GetDigest())
 	if b == nil || len(m.GetProblems()) > 0 {
 		return
@@ -224,7 +233,8 @@ func (t *transition) filesOnMajority() {
 	for _, hash := range b.Data {
 		w.count("data files deployed")
 		have := slices.DeleteFunc(slices.Clone(m.GetVoters()), func(id string) bool {
-			n, record := w.node(id), t.prev.Node(id)
+			n := w.node(id)
+			record := t.prev.Node(id)
 			wiped := record != nil && record.Incarnation != n.incarnation
 			return !wiped && !n.disk.holdsBlob(hash) && !slices.Contains(n.disk.damaged, hash)
 		})

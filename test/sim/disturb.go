@@ -118,7 +118,8 @@ func (w *world) tryWipe(n *node) {
 
 // expendable reports whether the cluster can do without a node.
 func (w *world) expendable(gone *node) bool {
-	voters, whole := 0, 0
+	voters := 0
+	whole := 0
 	for _, n := range w.nodes {
 		if n == gone || !n.member || !n.voter {
 			continue
@@ -148,7 +149,9 @@ func (w *world) tryMembership(n *node) {
 	}
 	w.say("an operator removes %s", n.id)
 	w.count("removals")
-	n.member, n.voter, n.wantsIn = false, false, false
+	n.member = false
+	n.voter = false
+	n.wantsIn = false
 	w.contacts()
 }
 
@@ -199,12 +202,16 @@ func (w *world) push() {
 	case 13, 14:
 		b.fault = pick(w, []error{gitsync.ErrUnavailable, gitsync.ErrGarbage, gitsync.ErrEmptyRepository, gitsync.ErrTimeout})
 	default:
-		b.fault, b.deleted = nil, false
+		b.fault = nil
+		b.deleted = false
 	}
 	if b.deleted || b.fault != nil {
 		w.count("git faults")
 		w.say("the branch %s: deleted %t, %v", b.name, b.deleted, b.fault)
-		w.after(w.between(500, 12_000), func() { b.fault, b.deleted = nil, false })
+		w.after(w.between(500, 12_000), func() {
+			b.fault = nil
+			b.deleted = false
+		})
 	}
 }
 

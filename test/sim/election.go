@@ -17,8 +17,10 @@ func (w *world) depose(why string) {
 	w.say("%s loses the leadership of term %d: %s", leader.id, r.term, why)
 	w.count("leadership lost")
 	r.leader = nil
-	r.orphans, r.tail = r.tail, nil
-	r.lost, r.lostLife = leader, leader.lives
+	r.orphans = r.tail
+	r.tail = nil
+	r.lost = leader
+	r.lostLife = leader.lives
 	for _, p := range r.orphans {
 		w.after(w.between(0, 500), func() { p.settle(fsm.Result{}, errUnknown) })
 	}

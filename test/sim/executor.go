@@ -27,7 +27,8 @@ func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each 
 		}
 		reading, err := w.read(p.branch, request)
 		if id := p.contentID(request); err == nil && p.isLarge(id) {
-			reading.Files, reading.Deferred = nil, []string{id}
+			reading.Files = nil
+			reading.Deferred = []string{id}
 		}
 		each(i, reading, err)
 	}

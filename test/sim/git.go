@@ -108,9 +108,11 @@ func (g *git) read(branchName, environment, sha, deployed string) (*gitsync.Read
 	if v == nil {
 		r.NoEnvironment = true
 	} else {
-		r.Files, r.Policy = v.files, v.policy
+		r.Files = v.files
+		r.Policy = v.policy
 	}
-	r.ChangedFiles, r.RelevantFiles = 1, 1
+	r.ChangedFiles = 1
+	r.RelevantFiles = 1
 	r.Contributors = g.contributors(n, deployed)
 	r.Contributions = g.contributions(n, deployed, environment)
 	if old, ok := g.bySHA[deployed]; ok && r.Relation == gitsync.Rewritten {

@@ -55,7 +55,8 @@ var environmentNames = [...]string{"production", "staging"}
 func NewLibrary() (*Library, error) {
 	l := &Library{variants: map[string][]*variant{}, broken: map[string][]*variant{}, packedVersions: map[string][]byte{}, layers: map[string]map[string]string{}}
 	l.policyIn = map[string]string{}
-	l.withData, l.blobs = map[string][]*variant{}, map[string][]byte{}
+	l.withData = map[string][]*variant{}
+	l.blobs = map[string][]byte{}
 	scratch, err := os.MkdirTemp("", "sim")
 	if err != nil {
 		return nil, err
@@ -167,9 +168,11 @@ func settingsPolicy(i int) policy.Policy {
 	p := policy.Default("staging")
 	p.RequiresApproval = i%3 == 1
 	p.AutoRollback = i&2 == 0
-	p.ForcePush, p.AfterRollback = policy.Allow, policy.Auto
+	p.ForcePush = policy.Allow
+	p.AfterRollback = policy.Auto
 	if i&4 != 0 {
-		p.ForcePush, p.AfterRollback = policy.Approve, policy.Approve
+		p.ForcePush = policy.Approve
+		p.AfterRollback = policy.Approve
 		p.ForbidAuthorApproval = true
 	}
 	if i&8 != 0 {

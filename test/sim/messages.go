@@ -109,7 +109,8 @@ func (t *tenure) deliveredAs(c *deliveryWorker, m *pb.RecordDelivery, claimed *f
 			t.after(100, func() { t.deliveredAs(c, m, claimed) })
 			return
 		}
-		c.busy, c.claimed = false, claimed
+		c.busy = false
+		c.claimed = claimed
 		if r.Refusal != nil {
 			c.claimed = nil
 		}
@@ -136,14 +137,16 @@ func (w *world) arrive(target string, events []*fsm.Event) {
 	case e.Number <= w.inbox.newest:
 		w.broken("messages", "event %s arrives after a later one", e.ID)
 	default:
-		w.inbox.hook[e.ID], w.inbox.newest = true, e.Number
+		w.inbox.hook[e.ID] = true
+		w.inbox.newest = e.Number
 	}
 }
 
 // told notes the new events that the hook has to be told of. It checks that no id is given out
 // twice, and that a restore forgets no event.
 func (t *transition) told() {
-	box, waiting := &t.b.w.inbox, map[string]bool{}
+	box := &t.b.w.inbox
+	waiting := map[string]bool{}
 	if t.next.Delivery(hook) == nil && t.prev.Delivery(hook) != nil { // the new settings do not have this target
 		maps.DeleteFunc(box.expected, func(id string, _ bool) bool { return !box.hook[id] })
 	}

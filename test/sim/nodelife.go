@@ -10,7 +10,8 @@ func (n *node) crash(power bool, why string) {
 	w := n.w
 	w.say("%s dies (power %t): %s", n.id, power, why)
 	w.count("crashes")
-	n.up, n.starting = false, false
+	n.up = false
+	n.starting = false
 	n.lives++
 	n.endTasks()
 	if power {
@@ -20,9 +21,15 @@ func (n *node) crash(power bool, why string) {
 	if n.tenure != nil {
 		n.tenure.end()
 	}
-	n.state, n.applied, n.shown, n.half = nil, 0, 0, nil
-	n.pulling, n.acting, n.again = false, false, false
-	n.waiters, n.replicating = nil, false
+	n.state = nil
+	n.applied = 0
+	n.shown = 0
+	n.half = nil
+	n.pulling = false
+	n.acting = false
+	n.again = false
+	n.waiters = nil
+	n.replicating = false
 	n.reservations = nil
 	if w.raft.leader == n {
 		w.depose("its process died")
@@ -60,7 +67,8 @@ func (n *node) start() {
 // participate lets a process that serves take part in the cluster.
 func (n *node) participate() {
 	w := n.w
-	n.starting, n.up = false, true
+	n.starting = false
+	n.up = true
 	w.contacts()
 	if w.raft.leader == nil {
 		w.elect()
@@ -78,10 +86,12 @@ func (n *node) participate() {
 func (n *node) wipe() {
 	w := n.w
 	n.crash(true, "its disk is lost")
-	n.disk, n.disturbed = newDisk(n), false
+	n.disk = newDisk(n)
+	n.disturbed = false
 	n.incarnation = w.id(n.id)
 	if n.member {
-		n.voter, n.member = false, false
+		n.voter = false
+		n.member = false
 	}
 	n.wantsIn = true
 }
@@ -109,7 +119,8 @@ func (n *node) join() {
 		}
 		w.say("%s is admitted as a learner, %s", n.id, n.incarnation)
 		w.count("joins")
-		n.member, n.voter = true, false
+		n.member = true
+		n.voter = false
 		leader.tenure.register(n)
 		n.pull()
 		n.after(w.between(1000, 10000), n.promote)

@@ -63,7 +63,9 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 	t.rollbackExpired()
 	t.outlastsTrial()
 	for _, name := range environmentNames {
-		if was, is := prev.Environment(name), next.Environment(name); was != is && is != nil {
+		was := prev.Environment(name)
+		is := next.Environment(name)
+		if was != is && is != nil {
 			if was == nil {
 				was = &fsm.Environment{Name: name}
 			}
@@ -134,7 +136,9 @@ func fenceOf(p *pb.Payload) (environment string, sequence uint64, fenced bool) {
 func (t *transition) unchanged() {
 	for _, name := range environmentNames {
 		// Any entry moves the clock, and may so restart the time at a gate.
-		if was, is := t.prev.Environment(name), t.next.Environment(name); was != is && (!t.unobserved() || was.Changed != is.Changed) {
+		was := t.prev.Environment(name)
+		is := t.next.Environment(name)
+		if was != is && (!t.unobserved() || was.Changed != is.Changed) {
 			t.broken("I3", "it was refused or repeated, and environment %s changed", name)
 		}
 	}
@@ -238,7 +242,8 @@ var transitions = map[fsm.DeploymentState][]fsm.DeploymentState{
 
 // deployment checks how one deployment changed.
 func (t *transition) deployment(id string) {
-	was, is := t.prev.Deployment(id), t.next.Deployment(id)
+	was := t.prev.Deployment(id)
+	is := t.next.Deployment(id)
 	if is == nil || was == is {
 		return
 	}
@@ -274,7 +279,8 @@ func supersededAfterReturning(d *fsm.Deployment) bool {
 	if d.State != fsm.Superseded || len(d.History) < 2 {
 		return false
 	}
-	returned, last := d.History[len(d.History)-2], d.History[len(d.History)-1]
+	returned := d.History[len(d.History)-2]
+	last := d.History[len(d.History)-1]
 	return returned.From == fsm.Applying && returned.To == fsm.Pending && last.From == fsm.Pending
 }
 

@@ -153,7 +153,8 @@ func (t *transition) involved(d *fsm.Deployment, who string) bool {
 // activation checks a new activation, which counts for all nodes (I1, I4, I5, I7,
 // I13, I17).
 func (t *transition) activation(was, is *fsm.Environment) {
-	op, a := was.Operation, is.Active
+	op := was.Operation
+	a := is.Active
 	if is.LastActivation != was.LastActivation+1 || a == nil || a.Index != is.LastActivation || t.payload.GetActivate() == nil {
 		t.broken("I4", "%s went from activation %d to %d", is.Name, was.LastActivation, is.LastActivation)
 	}
@@ -187,7 +188,8 @@ func (t *transition) activation(was, is *fsm.Environment) {
 
 // activated notes an activation.
 func (t *transition) activated(env *fsm.Environment) {
-	a, last := env.Active, t.b.newest(env.Name)
+	a := env.Active
+	last := t.b.newest(env.Name)
 	noted := activation{epoch: a.Epoch, index: a.Index, deployment: a.DeploymentID, digest: a.Digest, commit: a.Commit, replaced: last.digest}
 	if a.Kind == fsm.Rollback {
 		noted.rollsForward = t.rollsForward(t.prev.Environment(env.Name))
@@ -199,7 +201,8 @@ func (t *transition) activated(env *fsm.Environment) {
 
 // rollsForward reports whether an environment's rollback reverses the previous rollback.
 func (t *transition) rollsForward(env *fsm.Environment) bool {
-	op, last := env.Operation, t.b.newest(env.Name)
+	op := env.Operation
+	last := t.b.newest(env.Name)
 	return !op.Automatic && last.condemns && last.replaced == op.Digest
 }
 

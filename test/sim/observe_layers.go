@@ -50,7 +50,8 @@ func (b *book) service(v layerVersion, now int64) (first, current, longest int64
 		case title != v.title:
 			current = 0
 		case first == 0:
-			first, current = a.since, a.since
+			first = a.since
+			current = a.since
 		default:
 			current = a.since
 		}
@@ -85,7 +86,8 @@ func (t *transition) waitingWithUndoneLayers(was, is *fsm.Environment) (ids []st
 
 // noteLayers notes what staging activates, rolls back and refuses, and forgets the approvals that a rollback ends.
 func (t *transition) noteLayers(was, is *fsm.Environment) {
-	op, log := was.Operation, &t.b.layers
+	op := was.Operation
+	log := &t.b.layers
 	if op == nil {
 		return
 	}
@@ -134,7 +136,8 @@ func (t *transition) planIsTrue(env *fsm.Environment, d *fsm.Deployment) {
 	}
 	removes := false
 	for _, v := range t.b.w.library.changedLayers(digestOf(env.Active), d.Digest) {
-		happens, removes = append(happens, v.name), removes || v.title == ""
+		happens = append(happens, v.name)
+		removes = removes || v.title == ""
 	}
 	slices.Sort(said)
 	if err != nil || !slices.Equal(said, happens) || (removes && d.Risk < fsm.High) {
@@ -144,7 +147,8 @@ func (t *transition) planIsTrue(env *fsm.Environment, d *fsm.Deployment) {
 
 // passesByLayers checks each layer of a deployment that begins at a gate. It reports whether staging has served them all.
 func (t *transition) passesByLayers(env *fsm.Environment, d *fsm.Deployment, gate *fsm.Gate) (tried bool) {
-	w, now := t.b.w, t.next.Now()
+	w := t.b.w
+	now := t.next.Now()
 	if w.offBranch(env, d) {
 		t.broken("gates", "deployment %s begins, and its commit has left the branch", d.ID)
 	}
@@ -218,11 +222,13 @@ func (t *transition) keptAtGate(was, is *fsm.Deployment) {
 			t.broken("gates", "deployment %s is approved, and %s replaces it, which is not", is.ID, by.ID)
 		}
 	}
-	e, other := is.Evidence, t.next.Environment("staging")
+	e := is.Evidence
+	other := t.next.Environment("staging")
 	if !is.State.Waiting() || e == nil || t.b.w.misled || other.TrialIndex != other.LastActivation {
 		return
 	}
-	changed, newest := t.b.w.library.changedLayers(digestOf(t.next.Environment(is.Environment).Active), is.Digest), int64(0)
+	changed := t.b.w.library.changedLayers(digestOf(t.next.Environment(is.Environment).Active), is.Digest)
+	newest := int64(0)
 	for _, v := range changed {
 		_, current, _ := t.b.service(v, t.next.Now())
 		if current == 0 {

@@ -81,7 +81,8 @@ func (t *transition) weakens(environment, current, target string) bool {
 
 // activatePolicy updates the model for an activation.
 func (t *transition) activatePolicy(environment string, op *fsm.Operation) {
-	w, before := t.b.w, t.b.policies[environment]
+	w := t.b.w
+	before := t.b.policies[environment]
 	next := policyModel{current: w.library.policyIn[op.Digest]}
 	switch {
 	case op.Kind == fsm.Deploy:
@@ -101,7 +102,8 @@ func (t *transition) activatePolicy(environment string, op *fsm.Operation) {
 // stricterPolicy checks the policy after a manual rollback, and returns it. It must demand exactly what the current policy
 // or the target's demands. Only a gate that could never open is left out, and that must be reported (I24).
 func (t *transition) stricterPolicy(environment, current, target string) string {
-	env, result := t.next.Environment(environment), ""
+	env := t.next.Environment(environment)
+	result := ""
 	if env.Active.Policy != nil {
 		result = string(env.Active.Policy.Canonical)
 	}
@@ -144,7 +146,8 @@ func (t *transition) policiesMatch() {
 		if settings == nil {
 			continue
 		}
-		got, want := fsm.PolicyInForce(t.next, name), t.b.policies[name].current
+		got := fsm.PolicyInForce(t.next, name)
+		want := t.b.policies[name].current
 		if (want == "" && got != settings.Policy) || (want != "" && string(got.Canonical) != want) {
 			t.broken("I24", "the policy of %s is %s, want %s", name, got.Canonical, cmp.Or(want, "that of the settings"))
 		}
@@ -168,7 +171,8 @@ func (t *transition) countRetained(env *fsm.Environment, policy *fsm.Policy) {
 
 // policyChangeIsCritical checks that a deployment was planned against the policy in effect (I24).
 func (t *transition) policyChangeIsCritical(d *fsm.Deployment) {
-	current, next := t.b.policies[d.Environment].current, t.b.w.library.policyIn[d.Digest]
+	current := t.b.policies[d.Environment].current
+	next := t.b.w.library.policyIn[d.Digest]
 	differs := current != "" && next != "" && current != next
 	if differs && d.Risk != fsm.Critical {
 		t.broken("I24", "deployment %s replaces the policy in effect, and has the risk %s", d.ID, d.Risk)

@@ -8,7 +8,8 @@ func (t *transition) corrected() {
 		t.broken("time", "the clock was to be set back, and went from %d to %d", t.prev.Now(), t.next.Now())
 	}
 	for _, name := range environmentNames {
-		was, is := t.prev.Environment(name), t.next.Environment(name)
+		was := t.prev.Environment(name)
+		is := t.next.Environment(name)
 		if was == nil {
 			continue
 		}
@@ -50,7 +51,8 @@ func (t *transition) expired() {
 func (t *transition) rollbackExpired() {
 	w := t.b.w
 	for _, name := range environmentNames {
-		was, is := waitingRollback(t.prev, name), waitingRollback(t.next, name)
+		was := waitingRollback(t.prev, name)
+		is := waitingRollback(t.next, name)
 		if is != nil && (was == nil || was.ID != is.ID) {
 			requested := max(min(w.now, is.Begun), w.now-standstill)
 			t.b.rollbackExpires[name] = requested + fsm.PolicyInForce(t.next, name).ApprovalTimeout

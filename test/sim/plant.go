@@ -118,7 +118,8 @@ func (w *world) plantAcknowledge(r *request) bool {
 	if !w.planted(DropAcknowledged) || !w.chance(0.05) {
 		return false
 	}
-	r.result, r.done = &fsm.Result{}, true
+	r.result = &fsm.Result{}
+	r.done = true
 	return true
 }
 
@@ -213,7 +214,8 @@ func (w *world) copyRecord(state *fsm.State, id string) {
 	}
 	for other := range state.Deployments(d.Environment) {
 		if other.ID != d.ID {
-			d.Commit, d.Digest = other.Commit, other.Digest
+			d.Commit = other.Commit
+			d.Digest = other.Digest
 			return
 		}
 	}

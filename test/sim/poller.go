@@ -49,7 +49,8 @@ func (t *tenure) follow() {
 			interval: time.Duration(settings.PollInterval) * time.Millisecond,
 		}
 		p.ctx, p.cancel = context.WithCancel(t.n.w.ctx)
-		p.pipelines, p.large = leader.NewPipelines(p.watcher, p), map[string]bool{}
+		p.pipelines = leader.NewPipelines(p.watcher, p)
+		p.large = map[string]bool{}
 		t.pollers[branch] = p
 		t.plantPoll(branch)
 		p.after(t.n.w.firstPollDelay(), p.begin)
@@ -96,7 +97,8 @@ func (p *poller) exclusively(call func()) {
 
 // begin starts a poll by asking for the head of the branch.
 func (p *poller) begin() {
-	p.waiting, p.kicked = false, false
+	p.waiting = false
+	p.kicked = false
 	p.wakes++
 	p.exclusively(p.poll)
 }
@@ -105,7 +107,8 @@ func (p *poller) poll() {
 	poll := p.watcher.Begin(p.State())
 	head, err := p.askHead()
 	if err != nil {
-		poll.Code, poll.Err = gitsync.Code(err), err.Error()
+		poll.Code = gitsync.Code(err)
+		poll.Err = err.Error()
 		p.finish(poll, nil)
 		return
 	}

@@ -45,7 +45,8 @@ func (w *world) populate() {
 	}
 	for i := range count {
 		n := w.addNode(fmt.Sprintf("node%d", i+1), file)
-		n.member, n.voter = true, true
+		n.member = true
+		n.voter = true
 		w.after(w.between(0, 400), n.start)
 	}
 	w.nodes[w.random.IntN(count)].strict = w.chance(0.6)
@@ -102,7 +103,9 @@ func (w *world) populateGit() {
 // newVariants returns a version with other variants for some environments, or
 // for all if there is no old one.
 func (w *world) newVariants(old map[string]*variant) map[string]*variant {
-	next, same := map[string]*variant{}, w.random.IntN(8) // the others have a policy without a gate
+	// the others have a policy without a gate
+	next := map[string]*variant{}
+	same := w.random.IntN(8)
 	for _, name := range environmentNames {
 		next[name] = old[name]
 		if w.alwaysGated && (old == nil || w.chance(0.75)) {

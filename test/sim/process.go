@@ -114,7 +114,8 @@ func (s *server) ProbeLayers(_ context.Context, environment string, scope real.P
 	digest, ok := s.n.registry[environment]
 	result := real.ProbeResult{Layer: faultyLayer, OK: true, PassedAtStaging: true}
 	if s.n.w.natures[digest].fails == s.n.id {
-		result.OK, result.Reason = false, "it answers no more"
+		result.OK = false
+		result.Reason = "it answers no more"
 	}
 	if s.n.w.outage == environment {
 		result.Damaged = damage
@@ -130,7 +131,8 @@ func (n *node) follow() {
 		n.again = true
 		return
 	}
-	n.acting, n.again = true, false
+	n.acting = true
+	n.again = false
 	n.after(n.w.between(0, 10), n.catchUp)
 }
 

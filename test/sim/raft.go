@@ -142,7 +142,8 @@ func (w *world) append(term uint64, p *proposal) {
 func (w *world) replicate(leader *node) {
 	index := w.raft.commitIndex()
 	leader.disk.stored = index
-	have, need := 1, w.majority()
+	have := 1
+	need := w.majority()
 	for _, n := range w.nodes {
 		if n == leader || !n.member || !w.connected(leader, n) {
 			continue

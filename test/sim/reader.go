@@ -46,7 +46,8 @@ func (n *node) linearize(then func()) {
 	if len(leaders) == 0 {
 		return
 	}
-	l, life := pick(w, leaders), n.lives
+	l := pick(w, leaders)
+	life := n.lives
 	l.after(w.between(1, 20), func() {
 		l.confirm(func(index uint64) {
 			w.after(w.between(1, 20), func() {
@@ -66,7 +67,8 @@ func (n *node) confirm(then func(index uint64)) {
 	if n.tenure == nil {
 		return
 	}
-	term, index := n.tenure.term, n.disk.stored
+	term := n.tenure.term
+	index := n.disk.stored
 	n.after(w.between(1, 60), func() {
 		if n.plantVerified() || (w.raft.leader == n && w.raft.term == term && w.quorum(n)) {
 			then(index)

@@ -8,7 +8,8 @@ import (
 
 // removed checks the removal of a retired environment, and lets the book forget its version.
 func (t *transition) removed(name string) {
-	was, is := t.prev.Environment(name), t.next.Environment(name)
+	was := t.prev.Environment(name)
+	is := t.next.Environment(name)
 	switch {
 	case was != nil && !was.Retired && was.Active != nil:
 		t.broken("I17", "%s is removed, and was not retired", name)

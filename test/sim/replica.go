@@ -35,7 +35,8 @@ func (n *node) receive() {
 	if leader := w.raft.leader; n.applied+4 < index && leader.applied > n.applied && !w.mutates() && w.chance(0.15) {
 		w.count("snapshot installed")
 		data := w.snapshot(leader.state)
-		n.disk.snapshot, n.disk.snapshotIndex = data, leader.applied
+		n.disk.snapshot = data
+		n.disk.snapshotIndex = leader.applied
 		if !n.restore() {
 			return
 		}
@@ -129,14 +130,16 @@ func (n *node) saveSnapshot() {
 		return
 	}
 	n.w.say("%s snapshots %d", n.id, n.applied)
-	n.disk.snapshot, n.disk.snapshotIndex = n.w.snapshot(n.state), n.applied
+	n.disk.snapshot = n.w.snapshot(n.state)
+	n.disk.snapshotIndex = n.applied
 }
 
 // restore loads the stored snapshot as the state. It returns false if the
 // node's build is too old for it, which ends the process.
 func (n *node) restore() bool {
 	if n.disk.snapshot == nil {
-		n.state, n.applied = n.w.book.states[0], 0
+		n.state = n.w.book.states[0]
+		n.applied = 0
 		return true
 	}
 	state, err := fsm.ReadSnapshot(bytes.NewReader(n.disk.snapshot))
@@ -147,7 +150,8 @@ func (n *node) restore() bool {
 		n.tooOld()
 		return false
 	}
-	n.state, n.applied = state, n.disk.snapshotIndex
+	n.state = state
+	n.applied = n.disk.snapshotIndex
 	n.w.book.compare(n)
 	if check := fsm.VerifyAudit(state); !check.Intact {
 		n.w.broken("I16", "after a snapshot the audit chain of %s is broken at %d", n.id, check.BrokenAt)

@@ -94,7 +94,8 @@ func (w *world) backUp() {
 // restored checks the state after a restore, and takes the book back to the
 // time of the backup, because the promises hold within each epoch.
 func (t *transition) restored() {
-	b, digest := t.b, t.payload.GetRestoreBackup().GetDigest()
+	b := t.b
+	digest := t.payload.GetRestoreBackup().GetDigest()
 	b.w.disturbed = b.w.disturbed || b.w.withData() // nodes reject a version whose files the backup does not bring
 	var saved *backup
 	for _, kept := range b.w.backups {
@@ -158,7 +159,9 @@ func (t *transition) completedByRestore(name string, saved *backup) {
 // broughtBack checks that an environment serves what the backup served, under
 // an activation index that was never given out before.
 func (t *transition) broughtBack(name string, saved *backup) {
-	was, is, then := t.prev.Environment(name), t.next.Environment(name), saved.state.Environment(name)
+	was := t.prev.Environment(name)
+	is := t.next.Environment(name)
+	then := saved.state.Environment(name)
 	switch {
 	case is == nil:
 		return

@@ -47,19 +47,23 @@ func (w *world) chaos() {
 // result.
 func (w *world) settle() {
 	w.say("everything heals")
-	w.calm, w.calmIndex = true, w.raft.commitIndex()
+	w.calm = true
+	w.calmIndex = w.raft.commitIndex()
 	for _, b := range w.git.branches {
-		b.fault, b.deleted = nil, false
+		b.fault = nil
+		b.deleted = false
 	}
 	w.upgraded()
 	for _, n := range w.nodes {
-		n.skew, n.slow = 0, false
+		n.skew = 0
+		n.slow = false
 		n.news++
 		n.start()
 	}
 	w.unite()
 	w.openGates()
-	until, last := w.now+settleMs, w.steps+settleSteps
+	until := w.now + settleMs
+	last := w.steps + settleSteps
 	for {
 		for range w.between(quietEvery/2, 2*quietEvery) {
 			if !w.step() {

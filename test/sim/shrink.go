@@ -25,7 +25,9 @@ type shrinker struct {
 // can be left out, that is the run itself.
 func Shrink(ctx context.Context, library *Library, failed Report, config Config) Report {
 	s := &shrinker{ctx: ctx, library: library, config: config, promise: failed.Violation.Promise}
-	s.config.recorded, s.config.Traced, s.config.without = true, false, map[uint64]bool{}
+	s.config.recorded = true
+	s.config.Traced = false
+	s.config.without = map[uint64]bool{}
 	best, ok := s.play(nil, 0)
 	if !ok {
 		return failed // it does not fail again: there is only the trace of the first time
@@ -73,11 +75,13 @@ func (s *shrinker) play(out []harm, steps int) (Report, bool) {
 // shorten looks for the smallest number of steps after which everything can
 // heal and the promise still breaks.
 func (s *shrinker) shorten(best Report) Report {
-	low, high := 1, best.Steps
+	low := 1
+	high := best.Steps
 	for low < high && s.runs < shrinkRuns/4 {
 		middle := (low + high) / 2
 		if r, ok := s.play(nil, middle); ok {
-			best, high = r, middle
+			best = r
+			high = middle
 		} else {
 			low = middle + 1
 		}
@@ -91,7 +95,8 @@ func (s *shrinker) without(best Report, part int) (Report, bool) {
 	for begin := 0; begin < len(best.harms) && s.runs < shrinkRuns; {
 		end := min(begin+part, len(best.harms))
 		if r, ok := s.play(best.harms[begin:end], 0); ok {
-			best, found = r, true
+			best = r
+			found = true
 			continue // the next part has moved to this place
 		}
 		begin = end

@@ -92,7 +92,8 @@ func TestSameSeedSameTrace(t *testing.T) {
 	seed.LogCommand(t)
 	library := newLibrary(t)
 	for seed := uint64(1); seed <= 8; seed++ {
-		first, again := Run(t.Context(), library, Config{Seed: seed, Traced: true}), Run(t.Context(), newLibrary(t), Config{Seed: seed, Traced: true})
+		first := Run(t.Context(), library, Config{Seed: seed, Traced: true})
+		again := Run(t.Context(), newLibrary(t), Config{Seed: seed, Traced: true})
 		if first.TraceHash != again.TraceHash {
 			for i := range first.Trace {
 				if i >= len(again.Trace) || first.Trace[i] != again.Trace[i] {

@@ -41,7 +41,8 @@ func (t trials) clone() trials {
 
 // tried notes what an entry of the log says about the tests in each environment.
 func (t *transition) tried() {
-	b, now := t.b, t.b.w.now
+	b := t.b
+	now := t.b.w.now
 	for _, name := range environmentNames {
 		is := t.next.Environment(name)
 		if is == nil || is.Active == nil {
@@ -126,7 +127,8 @@ func (t *transition) passes(env *fsm.Environment, d *fsm.Deployment, gate *fsm.G
 	})
 	changesFaulty := slices.ContainsFunc(w.library.changedLayers(digestOf(env.Active), d.Digest), func(v layerVersion) bool { return v.name == faultyLayer })
 	if !changesFaulty { // I25
-		trials.ails, trials.healthy = 0, 0
+		trials.ails = 0
+		trials.healthy = 0
 	}
 	tried := t.passesByLayers(env, d, gate) && len(d.Evidence.Tried) > 0
 	switch {
@@ -149,7 +151,8 @@ func (t *transition) passes(env *fsm.Environment, d *fsm.Deployment, gate *fsm.G
 // deployment's own environment has no deployment of its own, and stands for this one.
 func (w *world) atGate(d *fsm.Deployment, gate *fsm.Gate) (tested []*variant) {
 	for _, commit := range w.git.commits[w.git.bySHA[d.Commit]:] {
-		own, other := commit.variants[d.Environment], commit.variants[gate.Environment]
+		own := commit.variants[d.Environment]
+		other := commit.variants[gate.Environment]
 		if own != nil && own.digest == d.Digest && other != nil {
 			tested = append(tested, other)
 		}
@@ -160,7 +163,8 @@ func (w *world) atGate(d *fsm.Deployment, gate *fsm.Gate) (tested []*variant) {
 // opensLater reports whether a deployment waits for a gate that opens by itself, or has just opened, so that the leader
 // begins the deployment next.
 func opensLater(state *fsm.State, d *fsm.Deployment) bool {
-	env, passage := state.Environment(d.Environment), state.Passage(d, state.Now())
+	env := state.Environment(d.Environment)
+	passage := state.Passage(d, state.Now())
 	if d.State != fsm.Pending || d.Gate() == nil || d.Overridden || env.Pause != nil || state.Meta().Freeze != nil || env.Operation != nil {
 		return false
 	}
@@ -173,7 +177,8 @@ func opensLater(state *fsm.State, d *fsm.Deployment) bool {
 // waitsAtGate checks that a deployment which waits at a gate has a reason, and that status names it.
 func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	name := d.Gate().Environment
-	other, tested := state.Environment(name), w.git.commits[w.git.bySHA[d.Commit]].variants[name]
+	other := state.Environment(name)
+	tested := w.git.commits[w.git.bySHA[d.Commit]].variants[name]
 	for _, later := range w.atGate(d, d.Gate()) {
 		if d.Crossing != nil && w.library.identifies(d.Crossing.Digest, later) {
 			tested = later
@@ -273,7 +278,8 @@ func (n *node) inspect() {
 		n.after(inspectEvery/100, n.inspect)
 		return
 	}
-	n.acting, n.again = true, false
+	n.acting = true
+	n.again = false
 	n.run(func() {
 		n.half.LookForDrift(n.w.ctx)
 		n.w.task.survive()

@@ -42,9 +42,11 @@ func (n *node) run(work func()) {
 func (t *task) resume() {
 	w := t.n.w
 	outer := w.task
-	w.task, t.running = t, true
+	w.task = t
+	t.running = true
 	ms, waits := t.next()
-	w.task, t.running = outer, false
+	w.task = outer
+	t.running = false
 	if !waits {
 		t.over = true
 		t.n.tasks = slices.DeleteFunc(t.n.tasks, func(o *task) bool { return o == t })

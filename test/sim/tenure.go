@@ -53,7 +53,8 @@ func (w *world) lead(n *node, term uint64) {
 	}
 	t := &tenure{n: n, term: term, begun: w.now, decider: leader.NewDecider(), heard: map[string]hearsay{}, pollers: map[string]*poller{}, deliveryWorkers: map[string]*deliveryWorker{}}
 	n.tenure = t
-	t.time, t.timed = n.state.Now(), w.now
+	t.time = n.state.Now()
+	t.timed = w.now
 	if t.time == 0 {
 		t.time = n.clock()
 		w.misled = w.misled || n.skew != 0 // a cluster begins with the clock of its first leader
@@ -120,7 +121,8 @@ func (t *tenure) uptime() time.Duration { return time.Duration(t.n.w.now-t.begun
 // look gathers what is known, lets the decider decide, and carries out its
 // actions. It reports whether something rests or is under way.
 func (t *tenure) look() (busy bool) {
-	w, n := t.n.w, t.n
+	w := t.n.w
+	n := t.n
 	w.count("looks")
 	if !t.founded() {
 		return true
@@ -135,7 +137,8 @@ func (t *tenure) look() (busy bool) {
 		State: n.state, Format: n.format, Now: n.clock(), Uptime: t.uptime(), Voters: w.voters(), Members: members, Silence: t.silence,
 	})
 	if actions.Time > 0 {
-		t.time, t.timed = actions.Time, w.now
+		t.time = actions.Time
+		t.timed = w.now
 	}
 	for _, action := range actions.Begin {
 		t.carryOut(action)
@@ -159,7 +162,8 @@ func (t *tenure) look() (busy bool) {
 // founded lets a new cluster begin with the newest format that all its nodes know and with all settings, before any
 // node is admitted, as the product does. It reports whether that is done.
 func (t *tenure) founded() bool {
-	w, state := t.n.w, t.n.state
+	w := t.n.w
+	state := t.n.state
 	file := t.n.settingsFile
 	if state.Settings() == nil {
 		return true // the first entry is under way
@@ -196,7 +200,8 @@ func (t *tenure) silence(id string) time.Duration {
 // see whether every node can still be reached. That is not needed here: losing
 // contact to a node wakes the leader half.
 func (t *tenure) deadline() int64 {
-	next, now := int64(0), t.n.clock()
+	next := int64(0)
+	now := t.n.clock()
 	take := func(at int64) {
 		if at > now && (next == 0 || at < next) {
 			next = at
@@ -362,7 +367,8 @@ func (t *tenure) ask(q leader.Question, done finish) {
 }
 
 func (t *tenure) deliver(n *node, question leader.Ask, q leader.Question, done finish) {
-	w, incarnation := t.n.w, n.incarnation
+	w := t.n.w
+	incarnation := n.incarnation
 	n.after(w.between(1, 5), func() {
 		if n.incarnation != incarnation || (question.Stage != nil && n.stillImports(question.Stage)) {
 			return

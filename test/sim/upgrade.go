@@ -43,7 +43,8 @@ func (n *node) install(format uint32) {
 	n.w.say("%s gets the build of format %d", n.id, format)
 	n.w.count("builds installed")
 	n.crash(false, "it gets another build")
-	n.format, n.takenBack = format, false
+	n.format = format
+	n.takenBack = false
 	n.news++
 }
 

@@ -139,7 +139,8 @@ func (x *exposureStory) dataMoves(t town, name string) map[string]move {
 		d.Rows[x.random.IntN(len(d.Rows))].Edits = x.unique()
 		d.Rows = append(d.Rows, x.newRow(name, "open", pick(x.story, []string{"north", "south"}), file))
 	}}
-	moves["the nightly update"], moves["another nightly update"] = nightly, nightly
+	moves["the nightly update"] = nightly
+	moves["another nightly update"] = nightly
 	if d.Kind == inFile {
 		moves["the spelling of a value"] = move{apply: func() { d.Respelled = !d.Respelled }}
 	}

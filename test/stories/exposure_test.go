@@ -81,7 +81,9 @@ func newExposureStory(t *testing.T, seed uint64, options harness.Options) *expos
 	}
 	x.http = &http.Client{Transport: &http.Transport{TLSClientConfig: x.TLS(harness.Credentials{})}, Timeout: harness.DeployWithin}
 	t.Cleanup(x.http.CloseIdleConnections)
-	x.inspect, x.approvers = x.check, []string{""} // the name in the credentials
+	// the name in the credentials
+	x.inspect = x.check
+	x.approvers = []string{""}
 	x.approved = func(d *pb.Deployment, plan *pb.Plan) {
 		x.approvals[d.GetId()] = append(x.approvals[d.GetId()], approval{plan, x.head})
 	}
@@ -114,7 +116,8 @@ func (x *exposureStory) begin(t town) {
 func (x *exposureStory) commit(t town, message string, flags ...string) {
 	x.write(t, false)
 	x.commitFiles(message, flags...)
-	x.towns[x.head], x.branch = t, append(x.branch, x.head)
+	x.towns[x.head] = t
+	x.branch = append(x.branch, x.head)
 }
 
 func (x *exposureStory) push() {
@@ -148,8 +151,10 @@ func (x *exposureStory) forcePush() {
 
 // correct publishes a new layer by mistake, approves that, and then commits a correction.
 func (x *exposureStory) correct() {
-	t, id := x.towns[x.head].clone(), fmt.Sprint("shelters", x.unique())
-	t.Datasets[id], t.Layers[id] = x.newDataset(id, inFile), &exposedLayer{Dataset: id, Service: "city"}
+	t := x.towns[x.head].clone()
+	id := fmt.Sprint("shelters", x.unique())
+	t.Datasets[id] = x.newDataset(id, inFile)
+	t.Layers[id] = &exposedLayer{Dataset: id, Service: "city"}
 	x.commit(t, "the mistake "+id)
 	x.poll()
 	x.approve()
@@ -165,7 +170,8 @@ func (x *exposureStory) correct() {
 // overrideCarelessly overrides a common layer without what hides its data. That must fail, and is reverted.
 func (x *exposureStory) overrideCarelessly() {
 	before := x.towns[x.head]
-	t, id := before.clone(), fmt.Sprint("layer", x.unique())
+	t := before.clone()
+	id := fmt.Sprint("layer", x.unique())
 	t.Layers[id] = &exposedLayer{Dataset: "homes", Service: "city", Private: true}
 	if x.chance(2) {
 		t.Layers[id] = &exposedLayer{Dataset: "homes", Service: "city", Filter: "zone = 'north'"}
@@ -173,7 +179,8 @@ func (x *exposureStory) overrideCarelessly() {
 	t.Overrides = map[string]*exposedLayer{id: {Dataset: "homes", Service: "city"}}
 	x.write(t, true)
 	x.commitFiles("a careless override")
-	x.towns[x.head], x.branch = t, append(x.branch, x.head)
+	x.towns[x.head] = t
+	x.branch = append(x.branch, x.head)
 	x.poll()
 	if d := x.await(production, false).GetCurrentDeployment(); d.GetCommit() != x.head || !strings.Contains(d.GetErrorMessage(), "overrides layer "+id) {
 		x.t.Fatalf("the override was accepted: %v", d)
@@ -259,7 +266,8 @@ func (x *exposureStory) checkRollback(next version) {
 
 func (x *exposureStory) checkDeployment(a *pb.Activation, next version) {
 	x.t.Helper()
-	gains, approvals := x.gains(x.served, next), x.approvals[a.GetDeploymentId()]
+	gains := x.gains(x.served, next)
+	approvals := x.approvals[a.GetDeploymentId()]
 	x.t.Logf("deployment of %.7s with %d approvals: %s", a.GetCommit(), len(approvals), summarize(gains))
 	if why := x.covers(x.plan(&pb.PlanDeploymentRequest{Id: a.GetDeploymentId()}).GetPlan(), gains); why != "" {
 		x.t.Fatal(why)
@@ -285,7 +293,8 @@ func (x *exposureStory) checkDeployment(a *pb.Activation, next version) {
 
 // withholds reports whether the layers of a commit keep a gained cell from its audience. Data updates do not count.
 func (x *exposureStory) withholds(commit string, g gain) bool {
-	t, name := x.towns[commit].clone(), x.rows[g.serial].dataset
+	t := x.towns[commit].clone()
+	name := x.rows[g.serial].dataset
 	if d := t.Datasets[name]; d != nil {
 		d.Respelled = true // the most that its filters can let through
 	}

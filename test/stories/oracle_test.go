@@ -266,7 +266,8 @@ func uncovered(plan *pb.Plan, g gain, rowWasShown bool) string {
 	if at < 0 {
 		return "it does not name the layer"
 	}
-	text, isNew := lines[at].String(), at < len(plan.GetAdded())
+	text := lines[at].String()
+	isNew := at < len(plan.GetAdded())
 	namesColumn := g.column == "geometry" || strings.Contains(text, g.column) || strings.Contains(text, "every column")
 	if (isNew || rowWasShown) && !namesColumn {
 		return "it does not name the column"

@@ -129,7 +129,8 @@ func promised(plan *pb.Plan) changes {
 		}
 	}
 	for _, line := range plan.GetModified() {
-		id, data := line.GetId(), line.GetData()
+		id := line.GetId()
+		data := line.GetData()
 		if line.GetKind() == "Policy" {
 			found["policy"] = true
 		}

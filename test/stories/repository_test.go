@@ -70,18 +70,21 @@ func (s *story) edit(before config) (config, string) {
 	id := pick(s, slices.Sorted(maps.Keys(c.Layers)))
 	l := c.Layers[id]
 	edits := map[string]func(){
-		"title":       func() { l.Title = fmt.Sprint("Title ", s.unique()) },
-		"value":       func() { l.Rows[s.random.IntN(len(l.Rows))].Edits = s.unique() },
-		"place":       func() { l.Rows[0].Moves++ },
-		"more rows":   func() { l.Rows = slices.Concat(l.Rows, s.newLayer().Rows, s.newLayer().Rows) },
-		"fewer rows":  func() { l.Rows = l.Rows[:max(3, s.random.IntN(len(l.Rows)))] },
-		"new column":  func() { l.Columns = append(l.Columns, fmt.Sprint("column", s.unique())) },
-		"lost column": func() { l.Columns, l.Listed = l.Columns[min(1, len(l.Columns)):], nil },
-		"list":        func() { l.Listed = append([]string{}, l.Columns[:s.random.IntN(len(l.Columns)+1)]...) },
-		"no list":     func() { l.Listed = nil },
-		"new layer":   func() { c.Layers[fmt.Sprint("layer", s.unique())] = s.newLayer() },
-		"lost layer":  func() { delete(c.Layers, id) },
-		"policy":      func() { c.Policy = s.newPolicy() },
+		"title":      func() { l.Title = fmt.Sprint("Title ", s.unique()) },
+		"value":      func() { l.Rows[s.random.IntN(len(l.Rows))].Edits = s.unique() },
+		"place":      func() { l.Rows[0].Moves++ },
+		"more rows":  func() { l.Rows = slices.Concat(l.Rows, s.newLayer().Rows, s.newLayer().Rows) },
+		"fewer rows": func() { l.Rows = l.Rows[:max(3, s.random.IntN(len(l.Rows)))] },
+		"new column": func() { l.Columns = append(l.Columns, fmt.Sprint("column", s.unique())) },
+		"lost column": func() {
+			l.Columns = l.Columns[min(1, len(l.Columns)):]
+			l.Listed = nil
+		},
+		"list":       func() { l.Listed = append([]string{}, l.Columns[:s.random.IntN(len(l.Columns)+1)]...) },
+		"no list":    func() { l.Listed = nil },
+		"new layer":  func() { c.Layers[fmt.Sprint("layer", s.unique())] = s.newLayer() },
+		"lost layer": func() { delete(c.Layers, id) },
+		"policy":     func() { c.Policy = s.newPolicy() },
 	}
 	what := pick(s, slices.Sorted(maps.Keys(edits)))
 	edits[what]()

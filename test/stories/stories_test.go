@@ -120,8 +120,11 @@ func newStory(t *testing.T, seed uint64, options harness.Options) *story {
 		t: t, random: rand.New(rand.NewPCG(seed, 0)), configs: map[string]config{}, views: map[string]view{},
 		checked: map[string]*pb.Activation{}, bases: map[string][]string{}, seen: map[string]map[string]changes{}, healthyFor: "00:00:01",
 	}
-	s.inspect, s.approvers = s.check, []string{"ana", "bob"}
-	options.Idle, options.Environments, options.PollSeconds = true, []string{staging, production}, 3600
+	s.inspect = s.check
+	s.approvers = []string{"ana", "bob"}
+	options.Idle = true
+	options.Environments = []string{staging, production}
+	options.PollSeconds = 3600
 	s.Cluster = harness.Start(t, options)
 	return s
 }
@@ -175,7 +178,8 @@ func (s *story) push() {
 
 // revert commits an earlier configuration, sometimes with a new change: an old export.
 func (s *story) revert() {
-	c, what := pick(s, s.history), "nothing else"
+	c := pick(s, s.history)
+	what := "nothing else"
 	if s.random.IntN(2) == 0 {
 		c, what = s.edit(c)
 	}
@@ -336,7 +340,8 @@ func (s *story) check(e *pb.Environment) {
 		if a.GetKind() == "deploy" {
 			plan = s.plan(&pb.PlanDeploymentRequest{Id: a.GetDeploymentId()}).GetPlan()
 		}
-		got, said := slices.Sorted(maps.Keys(happened)), slices.Sorted(maps.Keys(promised(plan)))
+		got := slices.Sorted(maps.Keys(happened))
+		said := slices.Sorted(maps.Keys(promised(plan)))
 		s.t.Logf("%s of %.7s in %s: %q", a.GetKind(), a.GetCommit(), name, got)
 		if !slices.Equal(got, said) {
 			s.t.Fatalf("readers got %q, and the plan said %q: %v", got, said, plan)
@@ -388,7 +393,8 @@ func dropLaterNarrowing(happened, earlier changes) {
 func (s *story) checkApprovals(a *pb.Activation, happened changes) {
 	s.t.Helper()
 	maps.DeleteFunc(happened, func(_ string, risky bool) bool { return !risky })
-	risky, informed := slices.Sorted(maps.Keys(happened)), 0
+	risky := slices.Sorted(maps.Keys(happened))
+	informed := 0
 	for _, saw := range s.seen[a.GetDeploymentId()] {
 		if !slices.ContainsFunc(risky, func(change string) bool { return !saw[change] }) {
 			informed++

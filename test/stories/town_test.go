@@ -135,10 +135,13 @@ func (x *exposureStory) source(t town, l *exposedLayer, definition object) objec
 	case inFolder:
 		return object{"type": "GeoJSON", "path": "/trails/internal/" + l.Dataset + ".geojson"}
 	case onNodes:
-		definition["geometryType"], definition["srid"] = "Point", 4326
+		definition["geometryType"] = "Point"
+		definition["srid"] = 4326
 		return object{"type": "GeoJSON", "connectionString": spelled("", "./", "File=", "Data Source=") + l.Dataset + ".geojson"}
 	case inDatabase:
-		definition["geometryType"], definition["srid"], definition["geometryColumn"] = "Point", 4326, "geom"
+		definition["geometryType"] = "Point"
+		definition["srid"] = 4326
+		definition["geometryColumn"] = "geom"
 		definition["table"] = fmt.Sprintf(spelled("gis.%s", "%s", `"gis"."%s"`), l.Dataset)
 		return object{"type": "PostgreSQL", "connectionString": x.connection + spelled("", ";Search Path=gis", ";Timeout=20")}
 	}
@@ -198,7 +201,8 @@ func (x *exposureStory) write(t town, careless bool) {
 	for id, l := range t.Overrides {
 		definition, source := x.define(t, id, "own-"+id, l)
 		if !careless {
-			definition["access"], definition["filter"] = cmp.Or(definition["access"], any("public")), cmp.Or(definition["filter"], any("TRUE"))
+			definition["access"] = cmp.Or(definition["access"], any("public"))
+			definition["filter"] = cmp.Or(definition["filter"], any("TRUE"))
 		}
 		x.Repo.Write("environments/production/layers/own-"+id+".json", file(l, definition, source))
 	}

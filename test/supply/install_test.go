@@ -18,7 +18,8 @@ func TestGoFetchesTheModule(t *testing.T) {
 	run := func(env []string, name string, args ...string) []byte {
 		t.Helper()
 		command := exec.CommandContext(t.Context(), name, args...)
-		command.Dir, command.Env = root, append(os.Environ(), env...)
+		command.Dir = root
+		command.Env = append(os.Environ(), env...)
 		out, err := command.Output()
 		if err != nil {
 			t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, out)

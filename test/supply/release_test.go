@@ -86,7 +86,8 @@ func TestOnlyACleanCheckoutOfATagGetsAVersion(t *testing.T) {
 
 // The commands of the release procedure give each version's tag to the commit that the changelog names.
 func TestDocumentedTags(t *testing.T) {
-	origin, clone := t.TempDir(), t.TempDir()
+	origin := t.TempDir()
+	clone := t.TempDir()
 	gitserver.Git(t, root, "clone", "-q", "--shared", "--bare", "--no-tags", ".", origin)
 	gitserver.Git(t, root, "clone", "-q", "--shared", "--no-checkout", origin, clone)
 	shell := pages.Shell{Dir: clone, Env: []string{"GIT_CONFIG_GLOBAL=/dev/null", "GIT_COMMITTER_NAME=Ada", "GIT_COMMITTER_EMAIL=ada@example.com"}}

@@ -53,7 +53,8 @@ func build(t *testing.T, dir string) string {
 // The same sources give the same bytes in two different folders. The licences of everything that is linked allow its
 // use.
 func TestBuildsAndLicences(t *testing.T) {
-	here, there := t.TempDir(), filepath.Join(t.TempDir(), "another", "place")
+	here := t.TempDir()
+	there := filepath.Join(t.TempDir(), "another", "place")
 	var programs [2]string
 	for i, dir := range []string{here, there} {
 		copyTree(t, dir)

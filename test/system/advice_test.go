@@ -147,7 +147,8 @@ func TestAdviceLeadsToAServedLayer(t *testing.T) {
 // configuration, and then moves the layer into the repository.
 func followAdvice(t *testing.T, one adviceCase, repository string) {
 	t.Helper()
-	dir, add := t.TempDir(), "honua layer add --id "+one.id
+	dir := t.TempDir()
+	add := "honua layer add --id " + one.id
 	must(t, os.MkdirAll(filepath.Join(dir, "environments/development"), 0o700))
 	must(t, os.WriteFile(filepath.Join(dir, "environments/development/metadata.json"), []byte(`{"services": []}`), 0o600))
 	must(t, os.WriteFile(filepath.Join(dir, "town.geojson"), []byte(town), 0o600))

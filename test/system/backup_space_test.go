@@ -47,7 +47,8 @@ func TestBackupsLeaveRoomOnTheNodesDisk(t *testing.T) {
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		var space syscall.Statfs_t
 		must(t, syscall.Statfs(backups, &space))
-		free, reserve := int64(space.Bavail)*space.Bsize, int64(space.Blocks)*space.Bsize/10
+		free := int64(space.Bavail) * space.Bsize
+		reserve := int64(space.Blocks) * space.Bsize / 10
 		if free < reserve+3*fileBytes {
 			return fmt.Errorf("only %d MiB are free", free>>20)
 		}

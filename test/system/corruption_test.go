@@ -220,7 +220,8 @@ func (r *rot) victim(k kept) (n *harness.Node, path string) {
 		}
 		for _, i := range r.random.Perm(len(expendable)) {
 			if files := k.files(expendable[i]); len(files) > 0 {
-				n, path = expendable[i], files[r.random.IntN(len(files))]
+				n = expendable[i]
+				path = files[r.random.IntN(len(files))]
 				return nil
 			}
 		}

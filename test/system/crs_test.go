@@ -156,7 +156,8 @@ func isTrueCause(sample crsSample, point samplePoint, refusal string) bool {
 // importPoint returns the position that is served, or else why there is none.
 func importPoint(t *testing.T, dir, sourceType string, point samplePoint) (position [2]float64, refusal string) {
 	t.Helper()
-	source, layer := model.DataSource{Type: sourceType, Dialect: model.NewestDialect}, &model.Layer{GeometryType: "Point"}
+	source := model.DataSource{Type: sourceType, Dialect: model.NewestDialect}
+	layer := &model.Layer{GeometryType: "Point"}
 	if sourceType == model.TypeGeoPackage {
 		layer.Table = point.Table
 	}

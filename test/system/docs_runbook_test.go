@@ -17,7 +17,8 @@ import (
 // MapServer draws and lists a node's features with the recipe of the runbook. Its exit code says nothing.
 func TestDocumentedMapServer(t *testing.T) {
 	t.Parallel()
-	c, dir := harness.Start(t, harness.Options{Nodes: 1}), t.TempDir()
+	c := harness.Start(t, harness.Options{Nodes: 1})
+	dir := t.TempDir()
 	shell := pages.Shell{Dir: dir, Places: []string{"/etc/mapserver", dir, "127.0.0.1:5000", c.Nodes[0].HTTP}}
 	must(t, os.WriteFile(filepath.Join(dir, "honua.map"), []byte(shell.Here(pages.One(t, "text mapfile").Text)), 0o600))
 	var last string
@@ -38,7 +39,10 @@ func TestDocumentedMapServer(t *testing.T) {
 		r, g, _, _ := picture.At(int(2*(180+longitude)), int(2*(90-latitude))).RGBA()
 		return r > 2*g
 	}
-	if tokyo, lima, ocean := red(139.7, 35.7), red(-77, -12), red(-130, -40); !tokyo || !lima || ocean {
+	tokyo := red(139.7, 35.7)
+	lima := red(-77, -12)
+	ocean := red(-130, -40)
+	if !tokyo || !lima || ocean {
 		t.Errorf("WMS marks Tokyo: %t, Lima: %t, the open Pacific: %t", tokyo, lima, ocean)
 	}
 }

@@ -22,7 +22,8 @@ func TestDocumentedFirstMinute(t *testing.T) {
 
 // The three commands of the README publish a file of the reader's repository, and hold back a broken export.
 func TestDocumentedOwnFile(t *testing.T) {
-	h, block := newHost(t, t.TempDir()), pages.One(t, "console own")
+	h := newHost(t, t.TempDir())
+	block := pages.One(t, "console own")
 	h.run(`git init -q /srv/maps && printf 'name,lon,lat\nHarbour,8.5,47.5\n' > /srv/maps/stations.csv`)
 	shell := h.shell()
 	shell.Env = append(shell.Env, "PATH="+harness.Programs(t)+":"+os.Getenv("PATH"))
@@ -45,7 +46,8 @@ func TestDocumentedOwnFile(t *testing.T) {
 // A reader of the tutorial uses two terminals. The first one runs the servers.
 func TestTutorial(t *testing.T) {
 	h := newHost(t, t.TempDir())
-	shell, terminal := h.shell(), h.shell()
+	shell := h.shell()
+	terminal := h.shell()
 	for _, block := range pages.Marked(t, "tutorial") {
 		for _, line := range block.Commands() {
 			h.typed(block, shell, line)
@@ -102,7 +104,8 @@ func TestDocumentedOperations(t *testing.T) {
 func newSite(t *testing.T) *site {
 	t.Helper()
 	s := &site{t: t}
-	shared, home := t.TempDir(), t.TempDir()
+	shared := t.TempDir()
+	home := t.TempDir()
 	for range 3 {
 		s.hosts = append(s.hosts, newHost(t, shared))
 	}
@@ -161,7 +164,8 @@ cp gitsync/internal/signature/testdata/pgp.asc /etc/honua/keys.asc`, i+1))
 // configure writes the settings of the runbook to each host, with those that other pages add.
 func (s *site) configure() {
 	s.t.Helper()
-	signers, secret := pages.Marked(s.t, "signatures")[0], pages.Marked(s.t, "webhook")[0]
+	signers := pages.Marked(s.t, "signatures")[0]
+	secret := pages.Marked(s.t, "webhook")[0]
 	s.hosts[0].run("systemd-sysusers - <deploy/systemd/honua.sysusers")
 	s.typeOn(s.hosts[0], secret)
 	s.hosts[0].run("cp /etc/honua/webhook-secret /srv/webhook-secret")

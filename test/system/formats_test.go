@@ -37,7 +37,8 @@ func TestFormatsGiveTheSameFeatures(t *testing.T) {
 	seed.LogCommand(t)
 	for seed := range *formatSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			dir, want := t.TempDir(), randomFeatures(seed)
+			dir := t.TempDir()
+			want := randomFeatures(seed)
 			original := filepath.Join(dir, "original.geojson")
 			text, err := json.Marshal(jsonObject{"type": "FeatureCollection", "features": want})
 			must(t, errors.Join(err, os.WriteFile(original, text, 0o600)))
@@ -102,7 +103,8 @@ func importedFeatures(t *testing.T, dir, kind string, names []string, srid int) 
 // randomFeatures returns points, lines or areas in Massachusetts, as encoding/json would decode them. Odd seeds have heights.
 func randomFeatures(seed uint64) (features []jsonObject) {
 	random := rand.New(rand.NewPCG(seed, 1))
-	kind, height := seed/2%3, 7.0
+	kind := seed / 2 % 3
+	height := 7.0
 	ring := func(x, y, radius, direction float64) (positions []any) {
 		corners := 5 + random.IntN(9)
 		for i := range corners {
@@ -115,7 +117,8 @@ func randomFeatures(seed uint64) (features []jsonObject) {
 		return append(positions, positions[0])
 	}
 	for i := range 40 {
-		x, y := -72+random.Float64(), 42+random.Float64()/2
+		x := -72 + random.Float64()
+		y := 42 + random.Float64()/2
 		count := 1 + random.IntN(3)
 		if kind == 0 { // a Shapefile cannot mix points and multipoints
 			count = 1 + int(seed%2)

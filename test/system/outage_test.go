@@ -68,7 +68,8 @@ func (g *blockingView) close() *pgx.Conn {
 // closeBehind waits for the lock behind the reads that already wait. So the view blocks again after those.
 func (g *blockingView) closeBehind() *pgx.Conn {
 	g.t.Helper()
-	conn, ended := g.connect(), make(chan struct{})
+	conn := g.connect()
+	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		_, _ = conn.Exec(g.t.Context(), "SELECT pg_advisory_lock(42)") // fails when the test ends

@@ -77,7 +77,8 @@ ogr2ogr -oo X_POSSIBLE_NAMES=lon -oo Y_POSSIBLE_NAMES=lat -s_srs EPSG:4326 -t_sr
 
 func TestDocumentedTableBecomesALayer(t *testing.T) {
 	t.Parallel()
-	server, dir := postgres.ForTest(t), t.TempDir()
+	server := postgres.ForTest(t)
+	dir := t.TempDir()
 	sql := func(text string) { must(t, server.Run(t.Context(), "postgres", text)) }
 	sql(`CREATE EXTENSION postgis;
 CREATE TABLE roads (code text NOT NULL UNIQUE, geom geometry(LineString, 25832), lanes integer, note text, secret text);

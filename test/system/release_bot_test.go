@@ -128,7 +128,8 @@ func TestReleaseBot(t *testing.T) {
 	bad := c.Repo.SetTitle("production", "Wrong")
 	bot("release", "production", bad).awaitOutput(t, "serving")
 	incident := c.AwaitServed("production", bad).GetActiveDeploymentId()
-	first, second := bot("undo", "production", incident), bot("undo", "production", incident)
+	first := bot("undo", "production", incident)
+	second := bot("undo", "production", incident)
 	killLeader()
 	if first.exitCode(t)+second.exitCode(t) != 1 {
 		t.Errorf("exactly one bot has to succeed:\n%s\n%s", read(t, first.log), read(t, second.log))

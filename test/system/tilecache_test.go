@@ -71,7 +71,8 @@ func TestCachedTilesEqualUncachedOnes(t *testing.T) {
 	for step, i := range random.Perm(len(actions)) {
 		before := s.active
 		next := before.layers
-		anyLayer, file := random.IntN(3), 1+random.IntN(2)
+		anyLayer := random.IntN(3)
+		file := 1 + random.IntN(2)
 		t.Logf("%s after %+v", actions[i], next)
 		switch actions[i] {
 		case "rows":

@@ -66,7 +66,8 @@ func settings() *pb.SettingsValue {
 func (n *Node) Notify(targets ...*pb.NotificationValue) {
 	n.t.Helper()
 	changed := settings()
-	changed.Notifications, changed.RepositoryUrl = targets, "https://github.com/example/config.git"
+	changed.Notifications = targets
+	changed.RepositoryUrl = "https://github.com/example/config.git"
 	n.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: changed}}})
 }
 
@@ -121,7 +122,8 @@ func (n *Node) Apply(h fsm.Header, payload *pb.Payload) fsm.Result {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.index++
-	h.Proposer, h.ProposedAt = "n1", n.now.UnixMilli()
+	h.Proposer = "n1"
+	h.ProposedAt = n.now.UnixMilli()
 	data, err := fsm.Encode(h, payload)
 	if err != nil {
 		n.t.Fatal(err)

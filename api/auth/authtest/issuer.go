@@ -223,7 +223,8 @@ func (i *Issuer) token(w http.ResponseWriter, r *http.Request) {
 		i.answer(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
 		return
 	}
-	nonce, offline := "", true
+	nonce := ""
+	offline := true
 	switch r.PostFormValue("grant_type") {
 	case "authorization_code":
 		asked, known := i.codes[r.PostFormValue("code")]
@@ -233,7 +234,8 @@ func (i *Issuer) token(w http.ResponseWriter, r *http.Request) {
 			i.answer(w, http.StatusBadRequest, map[string]any{"error": "invalid_grant"})
 			return
 		}
-		nonce, offline = asked.Get("nonce"), !i.Offline || slices.Contains(strings.Fields(asked.Get("scope")), "offline_access")
+		nonce = asked.Get("nonce")
+		offline = !i.Offline || slices.Contains(strings.Fields(asked.Get("scope")), "offline_access")
 	case "urn:ietf:params:oauth:grant-type:device_code":
 		if i.codes[r.PostFormValue("device_code")] == nil {
 			i.answer(w, http.StatusBadRequest, map[string]any{"error": "authorization_pending"})
@@ -253,7 +255,8 @@ func (i *Issuer) token(w http.ResponseWriter, r *http.Request) {
 	answer := map[string]any{"access_token": i.access, "token_type": "Bearer", "expires_in": 300, "id_token": i.idToken(id, nonce)}
 	if offline {
 		next := (rand.Text() + strings.Repeat("x", i.Long))[:i.Long]
-		i.refresh[next], answer["refresh_token"] = true, next
+		i.refresh[next] = true
+		answer["refresh_token"] = next
 	}
 	status := http.StatusOK
 	if i.alter != nil {

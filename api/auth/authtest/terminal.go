@@ -13,7 +13,8 @@ const CLIClientID = "honua-cli"
 func (i *Issuer) Withhold(info map[string]any, claims ...string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.info, i.withheld = info, claims
+	i.info = info
+	i.withheld = claims
 }
 
 func (i *Issuer) userInfo(w http.ResponseWriter, r *http.Request) {

@@ -61,7 +61,8 @@ var _ raft.BatchingFSM = (*Applier)(nil)
 // configuration, it records only the index.
 func (a *Applier) ApplyBatch(logs []*raft.Log) []any {
 	before := a.store.State()
-	state, responses := before, make([]any, len(logs))
+	state := before
+	responses := make([]any, len(logs))
 	for i, log := range logs {
 		switch log.Type {
 		case raft.LogCommand:

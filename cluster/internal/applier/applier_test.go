@@ -30,9 +30,13 @@ func initialised(t *testing.T) *Applier {
 
 func TestHaltedNodeAppliesNothing(t *testing.T) {
 	for name, damage := range map[string]func(*raft.Log){
-		"a flipped bit":      func(l *raft.Log) { l.Data = append([]byte{l.Data[0] ^ 1}, l.Data[1:]...) },
-		"no checksum":        func(l *raft.Log) { l.Extensions = nil },
-		"not a command":      func(l *raft.Log) { *l = storage.Seal([]byte("?")); l.Index, l.Term = 2, 1 },
+		"a flipped bit": func(l *raft.Log) { l.Data = append([]byte{l.Data[0] ^ 1}, l.Data[1:]...) },
+		"no checksum":   func(l *raft.Log) { l.Extensions = nil },
+		"not a command": func(l *raft.Log) {
+			*l = storage.Seal([]byte("?"))
+			l.Index = 2
+			l.Term = 1
+		},
 		"of an unknown kind": func(l *raft.Log) { *l = *clustertest.Entry(t, 2, &pb.Payload{}) },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -29,7 +29,8 @@ func TestSkip(t *testing.T) {
 	directory := t.TempDir()
 	a := initialised(t)
 	bad := storage.Seal([]byte("?"))
-	bad.Index, bad.Term = 2, 1
+	bad.Index = 2
+	bad.Term = 1
 	got := a.Apply(&bad).(Outcome)
 	if got.Err == nil || !strings.Contains(got.Err.Error(), "2:"+entryDigest(bad.Data)) {
 		t.Fatalf("the node that halts does not name the entry: %v", got.Err)
@@ -56,7 +57,8 @@ func TestSkip(t *testing.T) {
 		t.Fatalf("what follows is not applied: %v", got.Err)
 	}
 	other := storage.Seal([]byte("!"))
-	other.Index, other.Term = 7, 1
+	other.Index = 7
+	other.Term = 1
 	if got := a.Apply(&other).(Outcome); got.Err == nil {
 		t.Fatal("another entry at that index was passed over")
 	}

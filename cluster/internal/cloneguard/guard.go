@@ -62,10 +62,12 @@ const contestTimeout = 5 * time.Second
 // each be accepted by some peers. The one that sorts first then wins. Until that is decided, a starting process gets an
 // empty result.
 func (g *Guard) CheckSelf(replies map[string]*pb.GetPeerStateResponse) (map[string]*pb.GetPeerStateResponse, error) {
-	own, accepting := g.cfg.Self(), map[string]*pb.GetPeerStateResponse{}
+	own := g.cfg.Self()
+	accepting := map[string]*pb.GetPeerStateResponse{}
 	var duplicate peerconn.Identity
 	var witness string
-	vouched, unsettled := false, false
+	vouched := false
+	unsettled := false
 	for id, reply := range replies {
 		if reply.GetUnsettled() {
 			unsettled = true
@@ -77,7 +79,8 @@ func (g *Guard) CheckSelf(replies map[string]*pb.GetPeerStateResponse) (map[stri
 			continue
 		}
 		if other := peerconn.IdentityOf(reply.GetRival()); witness == "" || other.Before(duplicate) {
-			duplicate, witness = other, id
+			duplicate = other
+			witness = id
 		}
 	}
 	if witness == "" {

@@ -36,9 +36,12 @@ func (a *CA) issue(c, parent *x509.Certificate, signer *ecdsa.PrivateKey) (*ecds
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	c.SerialNumber, c.NotBefore, c.NotAfter = big.NewInt(time.Now().UnixNano()), time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+	c.SerialNumber = big.NewInt(time.Now().UnixNano())
+	c.NotBefore = time.Now().Add(-time.Hour)
+	c.NotAfter = time.Now().Add(time.Hour)
 	if parent == nil {
-		parent, signer = c, key
+		parent = c
+		signer = key
 	}
 	der, err := x509.CreateCertificate(rand.Reader, c, parent, &key.PublicKey, signer)
 	if err != nil {

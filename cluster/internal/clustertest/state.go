@@ -29,7 +29,8 @@ func Entry(t *testing.T, index uint64, payload *pb.Payload) *raft.Log {
 		t.Fatal(err)
 	}
 	log := storage.Seal(data)
-	log.Index, log.Term = index, 1
+	log.Index = index
+	log.Term = 1
 	return &log
 }
 

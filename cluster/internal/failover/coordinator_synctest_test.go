@@ -141,7 +141,8 @@ func (p fakePort) Campaign(_ context.Context, unchanged func() bool) bool {
 }
 
 func TestBestConfirmedCandidateCampaigns(t *testing.T) {
-	two, four := []string{"a", "b"}, []string{"a", "b", "c", "d"}
+	two := []string{"a", "b"}
+	four := []string{"a", "b", "c", "d"}
 	for name, test := range map[string]struct {
 		followers, disconnected []string
 		prepare                 func(nodes map[string]*fakeNode)
@@ -176,10 +177,12 @@ func TestBestConfirmedCandidateCampaigns(t *testing.T) {
 			nodes["b"].leader.Term++
 		}},
 		"a voter has endorsed another candidate": {followers: two, disconnected: two, prepare: func(nodes map[string]*fakeNode) {
-			nodes["b"].endorsed, nodes["b"].endorsedTerm = "b", testLeader().Term
+			nodes["b"].endorsed = "b"
+			nodes["b"].endorsedTerm = testLeader().Term
 		}},
 		"the candidate has endorsed another one": {followers: two, disconnected: two, prepare: func(nodes map[string]*fakeNode) {
-			nodes["a"].endorsed, nodes["a"].endorsedTerm = "b", testLeader().Term
+			nodes["a"].endorsed = "b"
+			nodes["a"].endorsedTerm = testLeader().Term
 		}},
 		"the term changes before delivery": {followers: two, disconnected: two, prepare: func(nodes map[string]*fakeNode) {
 			nodes["a"].beforeCampaign = func() {
@@ -232,7 +235,8 @@ func TestReconnectRevokesTheVerdict(t *testing.T) {
 
 func TestEndorse(t *testing.T) {
 	inGroup(t, []string{"a", "b", "c", "d"}, func(t *testing.T, g *fakeGroup) {
-		d, leader := g.nodes["d"], testLeader()
+		d := g.nodes["d"]
+		leader := testLeader()
 		own := d.log
 		if d.Endorse(Loss{Leader: leader}, Candidate{ID: "a", Log: own}) {
 			t.Error("endorsed while the leader is connected")

@@ -33,7 +33,8 @@ func TestSecondFailoverChoosesItsOwnCandidate(t *testing.T) {
 		next := Leader{Term: testLeader().Term + 1, ID: "leader", Process: "leader/2/x"}
 		g.mu.Lock()
 		for _, n := range g.nodes {
-			n.leader, n.disconnect = next, n.Connected(next.Process)
+			n.leader = next
+			n.disconnect = n.Connected(next.Process)
 		}
 		g.nodes["b"].log.Index++
 		g.mu.Unlock()

@@ -47,7 +47,8 @@ func TestOwnPauseIsNoSilence(t *testing.T) {
 
 func TestMessageAtTheLastStepRevokesSilenceAndEndorsements(t *testing.T) {
 	inGroup(t, []string{"a", "b"}, func(t *testing.T, g *fakeGroup) {
-		a, b := g.nodes["a"], g.nodes["b"]
+		a := g.nodes["a"]
+		b := g.nodes["b"]
 		a.beforeCampaign = func() {
 			a.Heard(testLeader().Term)
 			b.Heard(testLeader().Term)

@@ -131,7 +131,10 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	// Without this, memberlist first resolves each name as a fully qualified one, and Kubernetes forwards such queries to
 	// external DNS servers.
 	c.DNSConfigPath = os.DevNull
-	c.Delegate, c.Events, c.Alive, c.Conflict = delegate{g}, delegate{g}, delegate{g}, delegate{g}
+	c.Delegate = delegate{g}
+	c.Events = delegate{g}
+	c.Alive = delegate{g}
+	c.Conflict = delegate{g}
 	var err error
 	c.BindAddr, c.BindPort, err = splitAddress(g.cfg.Bind)
 	if err != nil {
@@ -281,7 +284,8 @@ const clusterTag = 8
 // of this cluster. It returns true for all ids while that is not known.
 func (g *Members) BelongTo(cluster string, ours func(id string) bool) {
 	g.mu.Lock()
-	g.self.Cluster, g.ours = cluster[:min(len(cluster), clusterTag)], ours
+	g.self.Cluster = cluster[:min(len(cluster), clusterTag)]
+	g.ours = ours
 	if data, err := encodeMeta(g.self); err == nil {
 		g.meta = data
 	}
@@ -298,7 +302,8 @@ func (g *Members) BelongTo(cluster string, ours func(id string) bool) {
 // hide the one that belongs here.
 func (g *Members) hasNameConflict(m Member) bool {
 	g.mu.Lock()
-	own, ours := g.self.Cluster, g.ours
+	own := g.self.Cluster
+	ours := g.ours
 	g.mu.Unlock()
 	if own == "" || m.Cluster == "" || m.Cluster == own || !ours(m.ID) {
 		return false

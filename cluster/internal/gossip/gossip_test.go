@@ -40,7 +40,9 @@ func newMembers(t *testing.T, alter func(*Config)) *Members {
 func TestNodesOfOtherClusters(t *testing.T) {
 	g := newMembers(t, func(*Config) {})
 	alive := func(m meta) error {
-		m.Incarnation, m.Raft, m.GRPC = "b1", "b:1", "b:2"
+		m.Incarnation = "b1"
+		m.Raft = "b:1"
+		m.GRPC = "b:2"
 		data, err := encodeMeta(m)
 		if err != nil {
 			t.Fatal(err)
@@ -87,7 +89,10 @@ func TestJoinsNobody(t *testing.T) {
 }
 
 func TestRejoinSkipsLiveSeedsOnlyInACluster(t *testing.T) {
-	const live, absent = "127.0.34.2:3", "127.0.34.3:3"
+	const (
+		live   = "127.0.34.2:3"
+		absent = "127.0.34.3:3"
+	)
 	g := newMembers(t, func(c *Config) { c.Join = []string{c.Self.Gossip, live, absent} })
 	g.put(Member{ID: "b", Status: MemberAlive, Gossip: live})
 	if got := g.rejoinTargets(); !slices.Equal(got, []string{live, absent}) {
@@ -103,7 +108,10 @@ func TestRejoinSkipsLiveSeedsOnlyInACluster(t *testing.T) {
 func TestContactWithSeeds(t *testing.T) {
 	own := testports.Address(t)
 	const free = "127.0.0.1:0" // nothing can listen there
-	g := newMembers(t, func(c *Config) { c.Bind, c.Self.Gossip = own, own })
+	g := newMembers(t, func(c *Config) {
+		c.Bind = own
+		c.Self.Gossip = own
+	})
 	if err := g.Contact(own); !errors.Is(err, errNotStarted) {
 		t.Errorf("before it has started: %v", err)
 	}
@@ -122,7 +130,10 @@ func TestContactWithSeeds(t *testing.T) {
 // A seed that is stopping or starting accepts connections but never replies. That must not delay this node's shutdown.
 func TestStopDoesNotWaitForASilentSeed(t *testing.T) {
 	own := testports.Address(t)
-	g := newMembers(t, func(c *Config) { c.Bind, c.Self.Gossip = own, own })
+	g := newMembers(t, func(c *Config) {
+		c.Bind = own
+		c.Self.Gossip = own
+	})
 	if err := g.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -80,7 +80,8 @@ func openKeyring(directory string, configured []byte, log *slog.Logger) (*keyrin
 	k := &keyring{path: filepath.Join(directory, keyringFile)}
 	keys, err := k.read()
 	if errors.Is(err, fs.ErrNotExist) {
-		keys, err = [][]byte{configured}, nil
+		keys = [][]byte{configured}
+		err = nil
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", failure.ErrDataDirectory, k.path, err)

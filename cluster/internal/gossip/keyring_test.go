@@ -27,7 +27,9 @@ func openRing(t *testing.T, dir string, configured []byte, log io.Writer) *keyri
 
 // Each step of a rotation survives a restart, and other users cannot read the file.
 func TestKeyringRotates(t *testing.T) {
-	dir, old, fresh := t.TempDir(), testKey(1), testKey(2)
+	dir := t.TempDir()
+	old := testKey(1)
+	fresh := testKey(2)
 	k := openRing(t, dir, old, io.Discard)
 	step := func(operation KeyOperation, key []byte) (Keys, error) {
 		return k.change(KeyChange{Operation: operation, Key: key})

@@ -16,7 +16,8 @@ type lineWriter struct{ to *slog.Logger }
 
 // Write receives one line, such as "[WARN] memberlist: …".
 func (w lineWriter) Write(line []byte) (int, error) {
-	level, text := slog.LevelDebug, bytes.TrimSpace(line)
+	level := slog.LevelDebug
+	text := bytes.TrimSpace(line)
 	for _, prefix := range []struct {
 		text  string
 		level slog.Level
@@ -25,7 +26,8 @@ func (w lineWriter) Write(line []byte) (int, error) {
 		{"[INFO] ", slog.LevelDebug}, {"[DEBUG] ", slog.LevelDebug},
 	} {
 		if rest, ok := bytes.CutPrefix(text, []byte(prefix.text)); ok {
-			level, text = prefix.level, bytes.TrimPrefix(rest, []byte("memberlist: "))
+			level = prefix.level
+			text = bytes.TrimPrefix(rest, []byte("memberlist: "))
 			break
 		}
 	}

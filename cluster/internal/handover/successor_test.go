@@ -24,7 +24,8 @@ func currentVoter(write time.Duration) voterReport {
 }
 
 func TestSlowLeaderChoosesAMuchFasterVoter(t *testing.T) {
-	fast, slow := currentVoter(milli), currentVoter(600*milli)
+	fast := currentVoter(milli)
+	slow := currentVoter(600 * milli)
 	lagging := voterReport{write: milli, measured: true}
 	unmeasured := voterReport{upToDate: true}
 	heldDown := voterReport{write: milli, measured: true, upToDate: true, heldDown: true}
@@ -81,13 +82,23 @@ func TestEachTriggerAcceptsItsSuccessors(t *testing.T) {
 		"equally slow": {func(_ *Request, v *voterReport) { v.write = 600 * milli }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
 		"impaired":     {func(_ *Request, v *voterReport) { v.impaired = true }, []Trigger{Planned, Impaired, Stalled, StuckTask}},
 		"held down":    {func(_ *Request, v *voterReport) { v.heldDown = true }, []Trigger{Planned, Stalled, StuckTask}},
-		"stuck":        {func(_ *Request, v *voterReport) { v.heldDown, v.impaired = true, true }, []Trigger{Planned, Stalled}},
+		"stuck": {func(_ *Request, v *voterReport) {
+			v.heldDown = true
+			v.impaired = true
+		}, []Trigger{Planned, Stalled}},
 		"held down, during a rollback": {
-			func(r *Request, v *voterReport) { r.rollbackWaits, v.heldDown = true, true },
+			func(r *Request, v *voterReport) {
+				r.rollbackWaits = true
+				v.heldDown = true
+			},
 			[]Trigger{Planned, Impaired, SlowDisk, Stalled, StuckTask},
 		},
 		"stuck, during a rollback": {
-			func(r *Request, v *voterReport) { r.rollbackWaits, v.heldDown, v.impaired = true, true, true },
+			func(r *Request, v *voterReport) {
+				r.rollbackWaits = true
+				v.heldDown = true
+				v.impaired = true
+			},
 			[]Trigger{Planned, Stalled},
 		},
 		"lagging": {func(_ *Request, v *voterReport) { v.upToDate = false }, nil},

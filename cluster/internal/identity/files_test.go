@@ -122,7 +122,8 @@ func TestReplaceIsACompareAndSwap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	first, second := Start{Incarnation: "b1", Start: 1, StartID: "1"}, Start{Incarnation: "b1", Start: 2, StartID: "2"}
+	first := Start{Incarnation: "b1", Start: 1, StartID: "1"}
+	second := Start{Incarnation: "b1", Start: 2, StartID: "2"}
 	if done, err := starts.Replace("b", Start{}, Start{}); !done || err != nil {
 		t.Errorf("%t, %v", done, err)
 	}

@@ -32,7 +32,10 @@ func TestIdentity(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			dir := t.TempDir()
 			first := open(t, dir, false)
-			err := first.Update(func(c *Directory) { c.Started, c.ClusterID = test.started, "cluster" })
+			err := first.Update(func(c *Directory) {
+				c.Started = test.started
+				c.ClusterID = "cluster"
+			})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -58,7 +61,9 @@ func TestIdentity(t *testing.T) {
 		dir := t.TempDir()
 		i := open(t, dir, false)
 		if err := i.Update(func(c *Directory) {
-			c.Started, c.ClusterID, c.Founders = true, "cluster", map[string]string{"a": "a1"}
+			c.Started = true
+			c.ClusterID = "cluster"
+			c.Founders = map[string]string{"a": "a1"}
 		}); err != nil {
 			t.Fatal(err)
 		}

@@ -81,5 +81,9 @@ func (i *Identity) BeginTimeline() error {
 
 // Begin stores the number and id of a new process, before another node hears of it.
 func (i *Identity) Begin(nodeID string) error {
-	return i.UpdateLineage(func(l *Lineage) { l.NodeID, l.Start, l.StartID = nodeID, l.Start+1, uuid.New().String() })
+	return i.UpdateLineage(func(l *Lineage) {
+		l.NodeID = nodeID
+		l.Start = l.Start + 1
+		l.StartID = uuid.New().String()
+	})
 }

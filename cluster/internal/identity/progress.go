@@ -94,9 +94,11 @@ func (p *Progress) Note(id, incarnation string, s Position) {
 		known = peer{Incarnation: incarnation}
 	}
 	next := known
-	next.Term, next.Index = max(known.Term, s.Term), max(known.Index, s.Index)
+	next.Term = max(known.Term, s.Term)
+	next.Index = max(known.Index, s.Index)
 	if next != p.peers[id] {
-		p.peers[id], p.changed = next, true
+		p.peers[id] = next
+		p.changed = true
 	}
 }
 
@@ -136,7 +138,8 @@ func (p *Progress) Covers(index uint64) bool {
 // Save writes what changed since it was last written.
 func (p *Progress) Save() error {
 	p.mu.Lock()
-	changed, known := p.changed, maps.Clone(p.peers)
+	changed := p.changed
+	known := maps.Clone(p.peers)
 	p.changed = false
 	p.mu.Unlock()
 	if !changed {

@@ -112,7 +112,8 @@ func (s *Starts) Forget(node string) error {
 		if _, known := c.Nodes[node]; !known && c.Replaced[node] == nil {
 			return false
 		}
-		c.Nodes, c.Replaced = maps.Clone(c.Nodes), maps.Clone(c.Replaced)
+		c.Nodes = maps.Clone(c.Nodes)
+		c.Replaced = maps.Clone(c.Replaced)
 		delete(c.Nodes, node)
 		delete(c.Replaced, node)
 		return true

@@ -59,7 +59,10 @@ func TestLearnerGetsItsVoteOnlyWhileItKeepsUp(t *testing.T) {
 			}
 			m.cfg.Group.Contacts().JoinRequested(raft.ServerID(id))
 			if heard {
-				m.cfg.Group.Contacts().Update(raft.ServerID(id), func(c *transport.Contact) { c.At, c.LastLog = time.Now(), lead.Raft.LastIndex() })
+				m.cfg.Group.Contacts().Update(raft.ServerID(id), func(c *transport.Contact) {
+					c.At = time.Now()
+					c.LastLog = lead.Raft.LastIndex()
+				})
 			}
 			since := learners{raft.ServerID(id): {at: time.Now().Add(-time.Hour)}}
 			if err := m.reconcileNonvoter(t.Context(), lead, raft.Server{ID: raft.ServerID(id), Address: "10.0.0.9:7701"}, since); err != nil || len(m.cfg.Group.Voters()) != 3 || len(since) > 0 {
@@ -77,14 +80,17 @@ func TestLearnerGetsItsVoteOnlyWithTheLogOfItsAdmission(t *testing.T) {
 			t.Fatal(err)
 		}
 		learner, _ := m.cfg.Group.Server("d")
-		admission, since := lead.Raft.LastIndex(), learners{}
+		admission := lead.Raft.LastIndex()
+		since := learners{}
 		for _, step := range []struct {
 			matched uint64
 			voters  int
 		}{{admission - 1, 3}, {admission - 1, 3}, {admission, 4}} {
 			time.Sleep(m.cfg.PromotionDelay)
 			m.cfg.Group.Contacts().Update("d", func(c *transport.Contact) {
-				c.At, c.Matched.Term, c.Matched.PrevLogEntry = time.Now(), lead.Number, step.matched
+				c.At = time.Now()
+				c.Matched.Term = lead.Number
+				c.Matched.PrevLogEntry = step.matched
 			})
 			if err := m.reconcileNonvoter(t.Context(), lead, learner, since); err != nil || len(m.cfg.Group.Voters()) != step.voters {
 				t.Fatalf("with entry %d of %d, the voters are %q: %v", step.matched, admission, m.cfg.Group.Voters(), err)

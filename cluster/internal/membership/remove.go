@@ -104,7 +104,8 @@ func checkRemovable(gone raft.Server, servers []raft.Server, inContact func(id s
 	if gone.Suffrage != raft.Voter {
 		return nil
 	}
-	voters, alive := 0, 0
+	voters := 0
+	alive := 0
 	for _, s := range servers {
 		if s.Suffrage != raft.Voter || s.ID == gone.ID {
 			continue

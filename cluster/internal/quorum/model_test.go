@@ -25,9 +25,11 @@ func TestTrackerAgainstModel(t *testing.T) {
 	seed.Run(t, 100, func(t *testing.T, random *rand.Rand) {
 		var tracker Tracker
 		var sent, answered []request
-		voters, reads := fiveVoters()[:1+random.IntN(5)], map[int]Round{}
+		voters := fiveVoters()[:1+random.IntN(5)]
+		reads := map[int]Round{}
 		for step := range 80 {
-			follower, dice := seed.Pick(random, fiveVoters()[1:]...), random.IntN(20)
+			follower := seed.Pick(random, fiveVoters()[1:]...)
+			dice := random.IntN(20)
 			switch {
 			case dice < 2:
 				reads[step] = tracker.Begin()

@@ -20,7 +20,8 @@ func (g *Group) AbstainUntil(admission failover.Position, config *raft.Config) {
 	if g.hasReached(admission) {
 		return
 	}
-	config.HeartbeatTimeout, config.ElectionTimeout = abstentionTimeout, abstentionTimeout
+	config.HeartbeatTimeout = abstentionTimeout
+	config.ElectionTimeout = abstentionTimeout
 	g.admission.Store(&admission)
 }
 
@@ -34,7 +35,8 @@ func (g *Group) Abstains() bool {
 		return true
 	}
 	err := g.Reload(func(c *raft.ReloadableConfig) {
-		c.HeartbeatTimeout, c.ElectionTimeout = g.cfg.Timeouts.Heartbeat(), g.ElectionTimeout()
+		c.HeartbeatTimeout = g.cfg.Timeouts.Heartbeat()
+		c.ElectionTimeout = g.ElectionTimeout()
 	})
 	if err != nil {
 		g.cfg.Logger.Warn("the election timeout cannot be changed", "error", err)

@@ -128,7 +128,8 @@ func (c *commandScan) last(log raft.LogStore, applied, commit uint64) (uint64, e
 		}
 	}
 	if commit >= c.upTo {
-		c.upTo, c.found = commit, found
+		c.upTo = commit
+		c.found = found
 	}
 	return found, nil
 }

@@ -109,7 +109,8 @@ func TestLateReadWaitsForTheNextBatch(t *testing.T) {
 		defer tasks.Close()
 		var shared batcher
 		var committed atomic.Uint64
-		called, response := make(chan struct{}), make(chan struct{})
+		called := make(chan struct{})
+		response := make(chan struct{})
 		read := func() <-chan uint64 {
 			found := make(chan uint64, 1)
 			go func() {
@@ -131,7 +132,8 @@ func TestLateReadWaitsForTheNextBatch(t *testing.T) {
 		first := read()
 		wait.Receive(t, called)
 		committed.Store(7)
-		second, third := read(), read()
+		second := read()
+		third := read()
 		synctest.Wait() // both have joined
 		close(response)
 		if index := <-first; index != 0 {

@@ -128,7 +128,8 @@ func readMeta(file io.ReaderAt, offset int64) (boltMeta, error) {
 	if _, err := file.ReadAt(raw, offset); err != nil {
 		return boltMeta{}, err
 	}
-	order, meta := binary.NativeEndian, raw[pageHeader:]
+	order := binary.NativeEndian
+	meta := raw[pageHeader:]
 	sum := fnv.New64a()
 	_, _ = sum.Write(meta[:metaSize-8]) // never fails
 	if order.Uint32(meta) != metaMagic || order.Uint32(meta[4:]) != metaVersion || order.Uint64(meta[metaSize-8:]) != sum.Sum64() {
@@ -273,7 +274,8 @@ func (w *boltWalk) leaf(raw []byte, within keyRange, visit func(flags uint32, ke
 	order := binary.NativeEndian
 	var keys [][]byte
 	for _, e := range each {
-		at, length := uint64(order.Uint32(e[leafPosition:])), uint64(order.Uint32(e[8:]))
+		at := uint64(order.Uint32(e[leafPosition:]))
+		length := uint64(order.Uint32(e[8:]))
 		key, err := part(e, at, length)
 		if err != nil {
 			return err

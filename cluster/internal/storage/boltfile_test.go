@@ -117,7 +117,11 @@ func TestFlippedBitInAKeyIsFound(t *testing.T) {
 // inside the file, where they overlap other pages.
 func TestFlippedBitInAPageHeaderIsFound(t *testing.T) {
 	flipEach(t, func(sound []byte) (bits []int) {
-		const kind, elements, overflow = 8, 10, 12
+		const (
+			kind     = 8
+			elements = 10
+			overflow = 12
+		)
 		for page := 0; page < len(sound); page += os.Getpagesize() {
 			for _, field := range []int{kind, elements, overflow} {
 				lowest := (page + field) * 8
@@ -137,7 +141,8 @@ func TestSoundLogIsNeverRefused(t *testing.T) {
 	}
 	defer store.Close()
 	random := rand.New(rand.NewPCG(1, 2))
-	first, next := uint64(1), uint64(1)
+	first := uint64(1)
+	next := uint64(1)
 	for step := range 1000 {
 		cut := first + random.Uint64N(next-first+1)
 		switch random.IntN(12) {

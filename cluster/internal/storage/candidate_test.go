@@ -22,7 +22,8 @@ func voter(t *testing.T, dir string, votes func(*Disk) raft.StableStore) (ask fu
 	config := raft.DefaultConfig()
 	config.LocalID = "voter"
 	config.Logger = hclog.NewNullLogger()
-	config.HeartbeatTimeout, config.ElectionTimeout = time.Hour, time.Hour
+	config.HeartbeatTimeout = time.Hour
+	config.ElectionTimeout = time.Hour
 	address, transport := raft.NewInmemTransportWithTimeout("", time.Minute)
 	transport.Connect(address, transport)
 	r, err := raft.NewRaft(config, &raft.MockFSM{}, d.Log, votes(d), d.Snapshots, transport)

@@ -55,7 +55,8 @@ type smallLog struct {
 }
 
 func (s *smallLog) bytes() []byte {
-	order, file := binary.NativeEndian, make([]byte, 4*s.pageSize)
+	order := binary.NativeEndian
+	file := make([]byte, 4*s.pageSize)
 	for i, pageSize := range []int{s.pageSize, s.second} {
 		meta := file[i*s.pageSize+pageHeader:]
 		order.PutUint32(meta, s.magic)
@@ -86,12 +87,18 @@ func TestDamagedPages(t *testing.T) {
 		spoil func(*smallLog)
 		want  string
 	}{
-		"sound":               {func(*smallLog) {}, ""},
-		"another file":        {func(s *smallLog) { s.magic++ }, "does not match its checksum"},
-		"another version":     {func(s *smallLog) { s.version++ }, "does not match its checksum"},
-		"another checksum":    {func(s *smallLog) { s.sum++ }, "does not match its checksum"},
-		"small pages":         {func(s *smallLog) { s.pageSize, s.second = minPage/2, minPage/2 }, "page size"},
-		"large pages":         {func(s *smallLog) { s.pageSize, s.second = 2*maxPage, 2*maxPage }, "page size"},
+		"sound":            {func(*smallLog) {}, ""},
+		"another file":     {func(s *smallLog) { s.magic++ }, "does not match its checksum"},
+		"another version":  {func(s *smallLog) { s.version++ }, "does not match its checksum"},
+		"another checksum": {func(s *smallLog) { s.sum++ }, "does not match its checksum"},
+		"small pages": {func(s *smallLog) {
+			s.pageSize = minPage / 2
+			s.second = minPage / 2
+		}, "page size"},
+		"large pages": {func(s *smallLog) {
+			s.pageSize = 2 * maxPage
+			s.second = 2 * maxPage
+		}, "page size"},
 		"two sizes of pages":  {func(s *smallLog) { s.second *= 2 }, "page size"},
 		"half a page":         {func(s *smallLog) { s.size = minPage*2 - 1 }, "page size"},
 		"a lost page":         {func(s *smallLog) { s.size = 3 * minPage }, "is truncated"},

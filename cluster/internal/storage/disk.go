@@ -106,7 +106,8 @@ func (d *Disk) openSnapshots(directory string, logStart uint64, log *slog.Logger
 		FileSnapshotStore: files, directory: directory, failStop: d.checked.failStop,
 		turn: make(chan struct{}, 1), afterNewer: d.supersedeLog,
 	}
-	d.Snapshots, d.snapshots = snapshots, snapshots
+	d.Snapshots = snapshots
+	d.snapshots = snapshots
 	d.Log = cache
 	if err := os.Chmod(filepath.Join(directory, SnapshotFolder), 0o700); err != nil {
 		return fmt.Errorf("%w: %w", failure.ErrDataDirectory, err)

@@ -52,7 +52,9 @@ func TestHasState(t *testing.T) {
 
 func command(index uint64, data string) *raft.Log {
 	log := Seal([]byte(data))
-	log.Index, log.Term, log.Type = index, 1, raft.LogCommand
+	log.Index = index
+	log.Term = 1
+	log.Type = raft.LogCommand
 	return &log
 }
 

@@ -37,7 +37,8 @@ func (s *sizes) remove(first, last uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	first = max(first, 1) // Raft passes 0 if it found the log empty
-	from, to := s.after(first-1), s.after(last)
+	from := s.after(first - 1)
+	to := s.after(last)
 	if from == 0 {
 		s.before = s.sum(to)
 	}

@@ -13,9 +13,12 @@ import (
 func TestSizesAgainstModel(t *testing.T) {
 	seed.Run(t, 50, func(t *testing.T, random *rand.Rand) {
 		var s sizes
-		first, model := uint64(1), []int64(nil) // the sizes of the entries from first on
+		// the sizes of the entries from first on
+		first := uint64(1)
+		model := []int64(nil)
 		for range 60 {
-			next, count := first+uint64(len(model)), 1+random.IntN(max(1, len(model)))
+			next := first + uint64(len(model))
+			count := 1 + random.IntN(max(1, len(model)))
 			dice := random.IntN(8)
 			switch {
 			case dice > 1 || len(model) == 0:
@@ -25,12 +28,15 @@ func TestSizesAgainstModel(t *testing.T) {
 			case dice == 0:
 				from := first * random.Uint64N(2) // 0 if Raft found the log empty, just before it grew
 				s.remove(from, first+uint64(count)-1)
-				first, model = first+uint64(count), model[count:]
+				first = first + uint64(count)
+				model = model[count:]
 			default:
 				s.remove(next-uint64(count), next-1)
 				model = model[:len(model)-count]
 			}
-			after, last, limit := random.Uint64N(next+1), random.Uint64N(next+1), random.Int64N(12)
+			after := random.Uint64N(next + 1)
+			last := random.Uint64N(next + 1)
+			limit := random.Int64N(12)
 			var between, fromEnd int64
 			var newest uint64
 			for i := len(model) - 1; i >= 0; i-- {

@@ -50,8 +50,11 @@ func newFollower(t *testing.T) *follower {
 		f.group.Servers = append(f.group.Servers, raft.Server{ID: raft.ServerID(id), Address: raft.ServerAddress(id)})
 	}
 	c := raft.DefaultConfig()
-	c.LocalID, c.Logger = "follower", raftlog.New(slog.New(slog.DiscardHandler))
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = time.Hour, time.Hour, time.Hour
+	c.LocalID = "follower"
+	c.Logger = raftlog.New(slog.New(slog.DiscardHandler))
+	c.HeartbeatTimeout = time.Hour
+	c.ElectionTimeout = time.Hour
+	c.LeaderLeaseTimeout = time.Hour
 	r, err := raft.NewRaft(c, discarded{}, f.disk.Log, f.disk.Votes, f.disk.Snapshots, own)
 	if err != nil {
 		t.Fatal(err)

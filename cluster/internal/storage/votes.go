@@ -66,9 +66,11 @@ func (v *checkedVotes) GetUint64(key []byte) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	value, sum := content, []byte(nil)
+	value := content
+	sum := []byte(nil)
 	if len(content) > numberSize {
-		value, sum = content[:numberSize], content[numberSize:]
+		value = content[:numberSize]
+		sum = content[numberSize:]
 	}
 	if len(value) != numberSize || (len(sum) > 0 && !bytes.Equal(sum, valueChecksum(key, value))) {
 		return 0, v.corruptValueError(key)

@@ -76,7 +76,8 @@ func TestReplicationStandsStillForAMove(t *testing.T) {
 func TestMoveOfASilentServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tr := &Transport{}
-		begun, failed := time.Now(), errors.New("not the leader any more")
+		begun := time.Now()
+		failed := errors.New("not the leader any more")
 		if err := tr.Readdress(t.Context(), raft.Server{ID: "b", Address: "new"}, func() error { return failed }); !errors.Is(err, failed) {
 			t.Errorf("%v", err)
 		}

@@ -18,7 +18,8 @@ func TestDocumentedSecrets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	programs, checkout := t.TempDir(), t.TempDir()
+	programs := t.TempDir()
+	checkout := t.TempDir()
 	t.Chdir("../../..") // the manual belongs to the module there
 	block := pages.Marked(t, "kubernetes secrets")[0]
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", programs, "./cmd/honua").CombinedOutput(); err != nil {

@@ -78,7 +78,8 @@ func (h *HTTPRemote) clientFor(login Login) (*http.Client, error) {
 			return nil, fmt.Errorf("%w: GitOps.Credentials.CaFile: %s holds no PEM certificate", failure.ErrConfig, login.CAFile)
 		}
 		h.client.CloseIdleConnections()
-		h.client, h.rootCAs = newClient(pool), content
+		h.client = newClient(pool)
+		h.rootCAs = content
 	}
 	return h.client, nil
 }
@@ -177,7 +178,9 @@ func (h *HTTPRemote) discover(ctx context.Context, login Login, scan *refScan) (
 		return advertisement{}, nil, fmt.Errorf("%w: it does not lead to a repository", failure.ErrRedirect)
 	}
 	base := *response.Request.URL
-	base.Path, base.RawPath, base.RawQuery = path, "", ""
+	base.Path = path
+	base.RawPath = ""
+	base.RawQuery = ""
 	ad, err := readAdvertisement(h.bounded(response.Body), scan)
 	return ad, &base, err
 }

@@ -102,7 +102,8 @@ func parseSCP(text string) (Remote, error) {
 	}
 	user, host, ok := strings.Cut(authority, "@")
 	if !ok {
-		user, host = "", authority
+		user = ""
+		host = authority
 	}
 	return sshRemote(user, host, "", path)
 }
@@ -137,7 +138,8 @@ func (r Remote) WithLogin(l Login) Login {
 		}
 	}
 	if l.Username == "" && l.Password != "" && r.base != nil {
-		l.Username, l.guessed = tokenUser(r.base.Hostname()), true
+		l.Username = tokenUser(r.base.Hostname())
+		l.guessed = true
 	}
 	return l
 }

@@ -50,7 +50,8 @@ func newSSHAuth(r Remote, login Login) (*sshAuth, error) {
 		Auth:              []ssh.AuthMethod{ssh.PublicKeys(signers...)},
 		HostKeyAlgorithms: hostKeyAlgorithms(known.HostKeyAlgorithms(r.address)),
 		HostKeyCallback: func(host string, address net.Addr, key ssh.PublicKey) error {
-			a.checked, a.shown = true, key.Type()+" "+ssh.FingerprintSHA256(key)
+			a.checked = true
+			a.shown = key.Type() + " " + ssh.FingerprintSHA256(key)
 			a.host = check(host, address, key)
 			return a.host
 		},

@@ -75,7 +75,8 @@ func (d *delta) apply(to io.Writer, check func() error) error {
 		case op == 0:
 			return fmt.Errorf("%w: a reserved instruction", errDelta)
 		case op < 0x80:
-			part, length = d.script, int64(op)
+			part = d.script
+			length = int64(op)
 		default:
 			var offset int64
 			offset, length, err = d.copyRange(op)

@@ -108,7 +108,8 @@ func (p *storedPack) open() error {
 	if err != nil {
 		return err
 	}
-	p.file, p.scanner = file, packfile.NewScanner(file)
+	p.file = file
+	p.scanner = packfile.NewScanner(file)
 	return nil
 }
 

@@ -122,7 +122,8 @@ func (x *packIndex) close() { _ = x.file.Close() } // nothing was written
 
 // find returns where an object is in the pack; ok is false if it is not there.
 func (x *packIndex) find(name plumbing.Hash) (offset int64, ok bool, err error) {
-	from, to := uint32(0), x.fanout[name[0]]
+	from := uint32(0)
+	to := x.fanout[name[0]]
 	if name[0] > 0 {
 		from = x.fanout[name[0]-1]
 	}

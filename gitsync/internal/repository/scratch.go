@@ -88,5 +88,7 @@ func (k *scratchFile) release() {
 	} else {
 		k.scratch.memory -= k.size
 	}
-	k.scratch, k.data, k.at = nil, nil, nil
+	k.scratch = nil
+	k.data = nil
+	k.at = nil
 }

@@ -84,7 +84,8 @@ func (w *watchedReader) Read(p []byte) (int, error) {
 	n, err := w.from.Read(p)
 	w.left -= int64(n)
 	if w.left < 0 {
-		n, err = 0, ErrFull
+		n = 0
+		err = ErrFull
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		w.err = err

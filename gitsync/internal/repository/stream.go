@@ -55,7 +55,8 @@ func (v *verifier) Read(p []byte) (int, error) {
 	v.progress.add(n)
 	v.left -= int64(n)
 	if err == nil && v.left == 0 {
-		v.err, err = io.EOF, v.end()
+		v.err = io.EOF
+		err = v.end()
 	}
 	if errors.Is(err, io.EOF) {
 		err = errors.New("it is smaller than it says")

@@ -46,7 +46,8 @@ func TestRealSignatures(t *testing.T) {
 // inArmor reports whether a byte is in the header with the signature. Some bytes there, such as dashes and the
 // checksum, can change without harm.
 func inArmor(raw []byte, at int) bool {
-	begin, end := strings.Index(string(raw), "gpgsig "), strings.Index(string(raw), "\n\n")
+	begin := strings.Index(string(raw), "gpgsig ")
+	end := strings.Index(string(raw), "\n\n")
 	return at >= begin && at <= end
 }
 

@@ -16,19 +16,23 @@ var (
 func splitSignature(raw []byte) (signed []byte, signature string, err error) {
 	header, message, found := bytes.Cut(raw, []byte("\n\n"))
 	if bytes.HasPrefix(raw, []byte("\n")) { // the header ends at the first empty line, even if that is the first line
-		header, message, found = nil, raw[1:], true
+		header = nil
+		message = raw[1:]
+		found = true
 	}
 	if !found {
 		header = bytes.TrimSuffix(raw, []byte("\n"))
 	}
 	var kept bytes.Buffer
 	var text strings.Builder
-	in, count := "", 0
+	in := ""
+	count := 0
 	for line := range bytes.SplitSeq(header, []byte("\n")) {
 		rest, continued := bytes.CutPrefix(line, []byte(" "))
 		if !continued {
 			key, value, _ := bytes.Cut(line, []byte(" "))
-			in, rest = string(key), value
+			in = string(key)
+			rest = value
 			if in == "gpgsig" {
 				count++
 			}

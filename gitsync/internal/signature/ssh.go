@@ -61,7 +61,8 @@ func parseAllowedSigner(line string) (s allowedSigner, err error) {
 	if _, certificate := key.(*ssh.Certificate); certificate {
 		return s, errors.New("certificates are not supported; name the key itself")
 	}
-	s.principals, s.key = untrusted.Clean(principals, maxNameRunes), key
+	s.principals = untrusted.Clean(principals, maxNameRunes)
+	s.key = key
 	for _, option := range options {
 		if err := s.option(option); err != nil {
 			return s, err
@@ -152,27 +153,33 @@ func (k *Keyring) checkSSH(signed []byte, signature string) Verdict {
 	}
 	result := Verdict{Key: ssh.FingerprintSHA256(found.PublicKey)}
 	if format := found.Signature.Format; format == ssh.KeyAlgoRSA || format == "ssh-dss" {
-		result.Status, result.Detail = Bad, "the SSH signature is made with SHA-1"
+		result.Status = Bad
+		result.Detail = "the SSH signature is made with SHA-1"
 		return result
 	}
 	if err := sshsig.Verify(bytes.NewReader(signed), found, found.PublicKey, found.HashAlgorithm, sshNamespace); err != nil {
-		result.Status, result.Detail = Bad, "the SSH signature does not fit the commit: "+untrusted.Clean(err.Error(), maxNameRunes)
+		result.Status = Bad
+		result.Detail = "the SSH signature does not fit the commit: " + untrusted.Clean(err.Error(), maxNameRunes)
 		return result
 	}
-	result.Status, result.Detail = SignerUnknown, "its SSH key is not among the allowed signers for namespace git"
+	result.Status = SignerUnknown
+	result.Detail = "its SSH key is not among the allowed signers for namespace git"
 	for _, signer := range k.ssh {
 		if !bytes.Equal(signer.key.Marshal(), found.PublicKey.Marshal()) || !signer.forGit() {
 			continue
 		}
 		result.describeSSH(signer)
 		if signer.valid(k.now) {
-			result.Status, result.Detail = Good, ""
+			result.Status = Good
+			result.Detail = ""
 			break
 		}
-		result.Status, result.Detail = SignerExpired, "its SSH key is not valid at this time"
+		result.Status = SignerExpired
+		result.Detail = "its SSH key is not valid at this time"
 	}
 	if k.revoked[result.Key] {
-		result.Status, result.Detail = SignerRevoked, "its SSH key was revoked"
+		result.Status = SignerRevoked
+		result.Detail = "its SSH key was revoked"
 	}
 	return result
 }
@@ -186,7 +193,8 @@ func (s allowedSigner) valid(at time.Time) bool {
 }
 
 func (s *Verdict) describeSSH(signer allowedSigner) {
-	s.Signer, s.People = signer.principals, nil
+	s.Signer = signer.principals
+	s.People = nil
 	for principal := range strings.SplitSeq(signer.principals, ",") {
 		principal = strings.TrimSpace(principal)
 		if principal != "" && !strings.HasPrefix(principal, "!") && len(s.People) < maxIdentities {

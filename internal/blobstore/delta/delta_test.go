@@ -109,7 +109,8 @@ func paged(rows [][]byte) (file []byte) {
 	const pageBytes = 4096
 	for len(rows) > 0 {
 		page := make([]byte, pageBytes)
-		for listed, free := 0, pageBytes; len(rows) > 0 && listed+2+len(rows[0]) <= free; listed += 2 {
+		free := pageBytes
+		for listed := 0; len(rows) > 0 && listed+2+len(rows[0]) <= free; listed += 2 {
 			free -= len(rows[0])
 			copy(page[free:], rows[0])
 			binary.BigEndian.PutUint16(page[listed:], uint16(free))

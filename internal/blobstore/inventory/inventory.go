@@ -51,7 +51,8 @@ func (t *Tracker) Update(state *fsm.State) (changed []string) {
 		changed = append(changed, dropped.SHA256)
 	}
 	clear(t.files)
-	t.files, t.spare = current, t.files
+	t.spare = t.files
+	t.files = current
 	return changed
 }
 

@@ -45,7 +45,9 @@ func TestChecks(t *testing.T) {
 		files := store{}
 		model := files.csvModel(stops)
 		layer := &model.Services[0].Layers[0]
-		layer.Checks, layer.Filter, layer.Properties = checking(test.check).Checks, "name = 'Dam'", listing("name").Properties
+		layer.Checks = checking(test.check).Checks
+		layer.Filter = "name = 'Dam'"
+		layer.Properties = listing("name").Properties
 		_, problems := planOf(t, new(Comparer), files, between(nil, model))
 		switch {
 		case test.want == "" && len(problems) == 0:
@@ -81,8 +83,10 @@ func TestChecksInEveryFormat(t *testing.T) {
 
 func TestChecksAcrossSeveralFiles(t *testing.T) {
 	files := store{}
-	m, other := files.csvModel("ref,lat,lon\na,47,7\nb,47,8\n"), files.csvModel("ref,lat,lon\nc,47,7\nd,47,7\nb,47,8\n")
-	source, second := &m.DataSources[0], other.DataSources[0].Data
+	m := files.csvModel("ref,lat,lon\na,47,7\nb,47,8\n")
+	other := files.csvModel("ref,lat,lon\nc,47,7\nd,47,7\nb,47,8\n")
+	source := &m.DataSources[0]
+	second := other.DataSources[0].Data
 	second.Path = "data/more.csv"
 	source.Files = []model.DataFile{source.Data, second}
 	m.Services[0].Layers[0].Checks = []model.Check{{Unique: []string{"ref"}}}
@@ -92,9 +96,11 @@ func TestChecksAcrossSeveralFiles(t *testing.T) {
 }
 
 func TestChecksInPlans(t *testing.T) {
-	failing, warning := atLeast(21), atLeast(21)
+	failing := atLeast(21)
+	warning := atLeast(21)
 	warning.Severity = model.Warning
-	twenty, edited := homes(20, nil), homes(20, named("house"))
+	twenty := homes(20, nil)
+	edited := homes(20, named("house"))
 	for name, test := range map[string]struct {
 		comparer      *Comparer
 		old, next     model.Layer
@@ -126,7 +132,8 @@ func TestChecksInPlans(t *testing.T) {
 
 // Trouble of this machine does not let data pass unchecked.
 func TestCheckOfAFileThatCannotBeRead(t *testing.T) {
-	check, files := atLeast(1), store{}
+	check := atLeast(1)
+	files := store{}
 	check.Severity = model.Warning
 	model := files.model(checking(check), homes(1, nil))
 	clear(files)

@@ -45,11 +45,14 @@ func (s store) model(layer model.Layer, content string) *model.Model {
 	source := model.DataSource{ID: "files", Type: model.TypeGeoJSON, ConnectionString: "trees.geojson"}
 	if content != "" {
 		sum := sha256.Sum256([]byte(content))
-		source.ConnectionString, source.Data = "", model.DataFile{Path: "data/trees.geojson", SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content))}
+		source.ConnectionString = ""
+		source.Data = model.DataFile{Path: "data/trees.geojson", SHA256: hex.EncodeToString(sum[:]), Size: int64(len(content))}
 		source.Dialect = model.NewestDialect
 		s[source.Data.SHA256] = []byte(content)
 	}
-	layer.ID, layer.DataSource, layer.GeometryType = "trees", source.ID, cmp.Or(layer.GeometryType, "Geometry")
+	layer.ID = "trees"
+	layer.DataSource = source.ID
+	layer.GeometryType = cmp.Or(layer.GeometryType, "Geometry")
 	return &model.Model{Services: []model.Service{{ID: "gis", Layers: []model.Layer{layer}}}, DataSources: []model.DataSource{source}}
 }
 
@@ -73,7 +76,8 @@ func ballast() string { return `"notes":"` + strings.Repeat("x", inlineBytes) + 
 
 // One Comparer gets all cases, so a result that it remembers must not stand in for another filter, id or list of columns.
 func TestModels(t *testing.T) {
-	limes, oaks := `"kind":"lime","ref":`, `"kind":"oak","ref":`
+	limes := `"kind":"lime","ref":`
+	oaks := `"kind":"oak","ref":`
 	before := collection(tree(1, 7, limes+`"a"`), tree(2, 8, limes+`"b",`+ballast()), tree(3, 9, limes+`"c"`), tree(4, 10, limes+`"d"`))
 	after := collection(tree(5, 6, limes+`"e"`), tree(4, 11, oaks+`"d"`), tree(3, 9, oaks+`"c"`), tree(2, 8, limes+`"b",`+ballast()))
 	var all model.Layer
@@ -103,7 +107,8 @@ func TestModels(t *testing.T) {
 		{"a file that was broken", all, all, "{", after, "4 features after; the earlier data cannot be read"},
 	} {
 		for _, c := range comparers {
-			files, got := store{}, ""
+			files := store{}
+			got := ""
 			for _, found := range c.Models(t.Context(), files.model(test.old, test.before), files.model(test.next, test.after), files.open) {
 				got, _, _ = strings.Cut(found.Change.String(), ": data/trees.geojson")
 				if model.HasErrors(found.Problems) != (test.after == "{") {
@@ -136,7 +141,8 @@ func TestNewAndRemovedLayers(t *testing.T) {
 	files := store{}
 	model := files.model(model.Layer{}, collection(`{"type":"Feature"}`, `{"type":"Feature"}`))
 	var c Comparer
-	added, removed := c.Models(t.Context(), nil, model, files.open), c.Models(t.Context(), model, nil, files.open)
+	added := c.Models(t.Context(), nil, model, files.open)
+	removed := c.Models(t.Context(), model, nil, files.open)
 	if len(added) != 1 || added[0].Change.String() != "2 added" || len(removed) != 1 || removed[0].Change.String() != "2 removed, of 2" {
 		t.Errorf("%v, %v", added, removed)
 	}
@@ -154,7 +160,8 @@ func smallWorker(t *testing.T) string {
 
 // Past a limit, the answer has what is known, and the reason. Each case has only one limit in its way.
 func TestLimits(t *testing.T) {
-	files, indexes := store{}, onDisk(t)
+	files := store{}
+	indexes := onDisk(t)
 	before := files.model(model.Layer{}, collection(tree(1, 7, ballast()), tree(2, 7, "")))
 	three := collection(tree(1, 7, ballast()), tree(2, 7, ""), tree(3, 7, `"new":1`))
 	after := files.model(model.Layer{}, three)
@@ -209,7 +216,9 @@ func TestOneLayerThatFails(t *testing.T) {
 	files := store{}
 	one := files.model(model.Layer{}, collection(tree(1, 7, "")))
 	two := files.model(model.Layer{}, collection(tree(1, 7, ""), tree(2, 7, "")))
-	two.Services[0].Layers[0].ID, two.Services[0].Layers[0].DataSource, two.DataSources[0].ID = "shrubs", "shrubs", "shrubs"
+	two.Services[0].Layers[0].ID = "shrubs"
+	two.Services[0].Layers[0].DataSource = "shrubs"
+	two.DataSources[0].ID = "shrubs"
 	both := &model.Model{Services: []model.Service{one.Services[0], two.Services[0]}, DataSources: append(one.DataSources, two.DataSources...)}
 	delete(files, one.DataSources[0].Data.SHA256)
 	found := new(Comparer).Models(t.Context(), nil, both, files.open)

@@ -155,9 +155,11 @@ func checkDamage(t *testing.T, e exporter, r *rand.Rand) {
 	for i := range v {
 		v[i] = newAsset(r, e.geometryType, i+1)
 	}
-	files, c := store{}, &Comparer{Indexes: dataset.NewCache(dataset.Config{})}
+	files := store{}
+	c := &Comparer{Indexes: dataset.NewCache(dataset.Config{})}
 	defer c.Indexes.Close()
-	before, changes := e.model(t, files, v), exportChanges()
+	before := e.model(t, files, v)
+	changes := exportChanges()
 	for _, name := range slices.Sorted(maps.Keys(changes)) {
 		want := changes[name].sign
 		plan, problems := planOf(t, c, files, between(before, e.model(t, files, changes[name].apply(r, v.clone(), e.geometryType))))

@@ -45,11 +45,20 @@ func listing(names ...string) (layer model.Layer) {
 
 // I19: the plan says what an export does for readers, has the risk of that, and never has a value of a feature.
 func TestPlansOfExports(t *testing.T) {
-	const low, medium, high = model.RiskLow, model.RiskMedium, model.RiskHigh
-	const position, polygon = `\[([\d.]+),([\d.]+)\]`, `"Polygon","coordinates":`
+	const (
+		low    = model.RiskLow
+		medium = model.RiskMedium
+		high   = model.RiskHigh
+	)
+	const (
+		position = `\[([\d.]+),([\d.]+)\]`
+		polygon  = `"Polygon","coordinates":`
+	)
 	const newIDs = " feature ids change, so links to these features break"
-	six, many := wells(1, 6, 1), wells(1, 20, 1)
-	noIDs, phones := edit(six, `"id":\d,`, ""), edit(six, `"depth"`, `"owner_phone":"ext. 555","depth"`)
+	six := wells(1, 6, 1)
+	many := wells(1, 20, 1)
+	noIDs := edit(six, `"id":\d,`, "")
+	phones := edit(six, `"depth"`, `"owner_phone":"ext. 555","depth"`)
 	rowNumbers := func(text string) string {
 		return edit(text, `"id":(\d),"properties":\{[^}]*`, `"id":$1,"properties":{"row":$1`)
 	}
@@ -150,7 +159,8 @@ func TestBrokenExportThatIsTooLargeToCompare(t *testing.T) {
 		edit(six, `\{"type":"Point[^}]*\}`, "null"):   model.RiskHigh,
 		edit(six, `\[([\d.]+),([\d.]+)\]`, "[$2,$1]"): model.RiskHigh,
 	} {
-		files, plan := store{}, plans.Plan{Risk: model.RiskLow}
+		files := store{}
+		plan := plans.Plan{Risk: model.RiskLow}
 		layer := expecting(model.Layer{}, "not-compared")
 		plan.AddData((&Comparer{MaxFeatures: 5}).Models(t.Context(), files.model(layer, six), files.model(layer, after), files.open))
 		if line := plan.Modified[0]; plan.Risk != want || line.Data.Compared {

@@ -167,7 +167,8 @@ func (c *comparison) find(ctx context.Context, o Options) (Differences, error) {
 	s := selection{flagged: c.flagged, accepts: o.selects}
 	s.candidates = func(yield func(pairing.Difference) bool) {
 		for _, rows := range c.changed {
-			before, after := int(rows[0]), int(rows[1])
+			before := int(rows[0])
+			after := int(rows[1])
 			if isInBox(before, after) && !yield(c.differenceAt(before, after)) {
 				return
 			}

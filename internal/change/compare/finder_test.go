@@ -19,7 +19,8 @@ func orchards(t *testing.T) (old, next *registry.Layer) {
 	t.Helper()
 	var before, after []string
 	for id := 1; id <= 60; id++ {
-		lon, kind := 7+float64(id)/10, `"kind":"lime"`
+		lon := 7 + float64(id)/10
+		kind := `"kind":"lime"`
 		name := fmt.Sprintf(`,"name":"tree %d"`, id)
 		if id%7 != 0 {
 			before = append(before, tree(id, lon, kind+name))
@@ -55,7 +56,8 @@ func TestFinderPairsTwoVersionsOnce(t *testing.T) {
 	for _, o := range []Options{
 		{}, {Box: &geo.BBox{MinX: 8, MaxX: 9, MaxY: 90}}, {Column: "kind"}, {Sign: model.SignOutliers}, {Edited: true}, {},
 	} {
-		got, want := find(t, &f, old, next, o), find(t, new(Finder), old, next, o)
+		got := find(t, &f, old, next, o)
+		want := find(t, new(Finder), old, next, o)
 		if diff := cmp.Diff(want, got); diff != "" || got.Total() == 0 {
 			t.Errorf("%+v: %d features\n%s", o, got.Total(), diff)
 		}

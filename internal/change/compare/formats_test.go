@@ -12,7 +12,8 @@ import (
 
 func (s store) csvModel(content string) *model.Model {
 	m := s.model(model.Layer{}, content)
-	m.DataSources[0].Type, m.DataSources[0].Data.Path = model.TypeCSV, "data/trees.csv"
+	m.DataSources[0].Type = model.TypeCSV
+	m.DataSources[0].Data.Path = "data/trees.csv"
 	return m
 }
 
@@ -24,7 +25,9 @@ func TestKnownEditsSurviveAnotherFormat(t *testing.T) {
 		var features, rows []string
 		var want counts
 		for id := range 100 + r.IntN(100) {
-			x, y, depth := 7+r.Float64(), 47+r.Float64(), r.IntN(20)
+			x := 7 + r.Float64()
+			y := 47 + r.Float64()
+			depth := r.IntN(20)
 			features = append(features, fmt.Sprintf(`{"type":"Feature","id":%d,"properties":{"ref":"W, %[1]d","zip":"0%d","depth":%d},"geometry":{"type":"Point","coordinates":[%v,%v]}}`,
 				id, 1060+id%5, depth, x, y))
 			place := fmt.Sprintf("%.6f,%.6f", y, x)
@@ -39,7 +42,9 @@ func TestKnownEditsSurviveAnotherFormat(t *testing.T) {
 				want.Moved++
 				place = fmt.Sprintf("%.6f,%.6f", y, x+0.001)
 			case 3:
-				want.Moved, want.Lost, place = want.Moved+1, want.Lost+1, ","
+				want.Moved = want.Moved + 1
+				want.Lost = want.Lost + 1
+				place = ","
 			case 4:
 				want.Changed++
 				depth += 100
@@ -48,7 +53,8 @@ func TestKnownEditsSurviveAnotherFormat(t *testing.T) {
 		}
 		r.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
 		s := store{}
-		before, after := s.model(model.Layer{}, collection(features...)), s.csvModel("lat,lon,depth,ref,zip\r\n"+strings.Join(rows, "\r\n"))
+		before := s.model(model.Layer{}, collection(features...))
+		after := s.csvModel("lat,lon,depth,ref,zip\r\n" + strings.Join(rows, "\r\n"))
 		c := new(Comparer).Models(t.Context(), before, after, s.open)[0].Change
 		if got := (counts{c.Added, c.Removed, c.Moved, c.LostGeometry, c.Changed}); got != want || c.Columns.Changed["depth"] != want.Changed ||
 			len(c.Columns.Removed)+len(c.Columns.Retyped) > 0 {

@@ -28,7 +28,8 @@ type asset struct {
 type inventory []asset
 
 func newAsset(r *rand.Rand, geometryType string, serial int) asset {
-	x, y := 8.4+0.2*r.Float64(), 47.3+0.1*r.Float64()
+	x := 8.4 + 0.2*r.Float64()
+	y := 47.3 + 0.1*r.Float64()
 	const size = 0.0004
 	positions := map[string][][2]float64{
 		"Point":      {{x, y}},
@@ -86,7 +87,8 @@ func (e exporter) model(t *testing.T, s store, v inventory) *model.Model {
 	write := map[string]func(*testing.T, inventory) [][2]string{
 		model.TypeGeoJSON: e.geoJSON, model.TypeCSV: e.csv, model.TypeShapefile: e.shapefile, model.TypeGeoPackage: e.geoPackage,
 	}[e.sourceType]
-	source, all := model.DataSource{ID: "files", Type: e.sourceType, Dialect: model.NewestDialect}, sha256.New()
+	source := model.DataSource{ID: "files", Type: e.sourceType, Dialect: model.NewestDialect}
+	all := sha256.New()
 	for _, file := range write(t, v) {
 		sum := sha256.Sum256([]byte(file[1]))
 		all.Write(sum[:])
@@ -153,7 +155,10 @@ func littleEndian(values ...any) (out []byte) {
 }
 
 func (e exporter) shapefile(_ *testing.T, v inventory) [][2]string {
-	const headerBytes, nameBytes = 100, 80
+	const (
+		headerBytes = 100
+		nameBytes   = 80
+	)
 	words := func(out []byte, size int) []byte { return binary.BigEndian.AppendUint32(out, uint32(size/2)) }
 	shapeType := map[string]int{"Point": 1, "LineString": 3, "Polygon": 5}[e.geometryType]
 	dbf := littleEndian(3, len(v), uint16(32+3*32+1), uint16(1+8+nameBytes+4), [20]byte{},

@@ -26,7 +26,8 @@ func (v *view) hiddenCount() int { return v.index.Len() - v.count() }
 // hidden returns the rows that the layer's filter hides, with all columns of the file.
 func (v *view) hidden() pairing.Side {
 	side := v.side
-	side.Rows, side.Columns = make([]int32, 0, v.hiddenCount()), v.index.Columns()
+	side.Rows = make([]int32, 0, v.hiddenCount())
+	side.Columns = v.index.Columns()
 	visible := v.side.Rows
 	for row := range int32(v.index.Len()) {
 		if len(visible) > 0 && visible[0] == row {

@@ -213,7 +213,8 @@ func (w describer) describe(ctx context.Context, one pairing.Difference) Differe
 	d := Difference{Change: kindOf(one), Feature: w.is.feature(one.After), Before: w.was.feature(one.Before), Columns: one.Columns}
 	switch d.Change {
 	case Removed:
-		d.Feature, d.Before = d.Before, nil
+		d.Feature = d.Before
+		d.Before = nil
 	case Moved:
 		d.Movement = w.result.MovementOf(ctx, one)
 		d.Geometry = w.result.GeometryChangeOf(ctx, one)
@@ -241,7 +242,8 @@ type featureWriter struct {
 
 // newFeatureWriters returns the writers of both sides. The old one leaves out what a layer that stays ceases to show.
 func newFeatureWriters(old, next pairing.Side, columns *datachange.ColumnChanges) (was, is featureWriter) {
-	was, is = featureWriter{old.Table, map[string][]byte{}}, featureWriter{next.Table, map[string][]byte{}}
+	was = featureWriter{old.Table, map[string][]byte{}}
+	is = featureWriter{next.Table, map[string][]byte{}}
 	for _, p := range next.Columns {
 		is.names[p.Name] = rawjson.Quote(p.Name)
 	}

@@ -22,7 +22,8 @@ import (
 // served returns a layer that reads a file.
 func served(t *testing.T, layer model.Layer, content string) *registry.Layer {
 	t.Helper()
-	folder, quiet := t.TempDir(), slog.New(slog.DiscardHandler)
+	folder := t.TempDir()
+	quiet := slog.New(slog.DiscardHandler)
 	if err := os.WriteFile(filepath.Join(folder, "trees.geojson"), []byte(content), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +75,8 @@ func TestLayers(t *testing.T) {
 			[]string{"added 2", "added 3", "added 4", "added 5", "added 7"}, true},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			old, next := served(t, test.old, before), served(t, test.next, after)
+			old := served(t, test.old, before)
+			next := served(t, test.next, after)
 			found, err := new(Finder).Find(t.Context(), old, next, Options{Box: test.box, Limit: InIndex})
 			if err != nil {
 				t.Fatal(err)
@@ -116,7 +118,8 @@ func TestLayersOnOneSide(t *testing.T) {
 func TestFindSelectsDifferences(t *testing.T) {
 	before := edit(wells(1, 20, 1), `"id":\d+,`, "")
 	after := edit(before, `"zip":"0`, `"zip":"x`, `"depth":13`, `"depth":99`, `11\.55`, "11.551", `"ref"`, `"REF"`)
-	old, next := served(t, model.Layer{}, before), served(t, model.Layer{}, after)
+	old := served(t, model.Layer{}, before)
+	next := served(t, model.Layer{}, after)
 	for options, want := range map[Options]int{{}: 20, {Edited: true}: 2, {Edited: true, Column: "zip"}: 20, {Column: "depth"}: 1} {
 		options.Limit = InIndex
 		found, err := new(Finder).Find(t.Context(), old, next, options)
@@ -131,7 +134,8 @@ func TestFindSelectsDifferences(t *testing.T) {
 
 // Each side has its own limit, and a smaller box helps.
 func TestLayersWithTooManyFeatures(t *testing.T) {
-	few, many := served(t, model.Layer{}, collection(tree(1, 7, ""))), served(t, model.Layer{}, collection(tree(1, 7, ""), tree(2, 8, "")))
+	few := served(t, model.Layer{}, collection(tree(1, 7, "")))
+	many := served(t, model.Layer{}, collection(tree(1, 7, ""), tree(2, 8, "")))
 	for _, sides := range [][2]*registry.Layer{{few, many}, {many, few}} {
 		if _, err := new(Finder).Find(t.Context(), sides[0], sides[1], Options{Limit: 1}); !errors.Is(err, ErrMany) {
 			t.Error(err)
@@ -154,7 +158,8 @@ func TestLayersWithManyDifferences(t *testing.T) {
 			after = append(after, tree(id, place, `"age":2`))
 		}
 	}
-	one, next := served(t, model.Layer{}, collection(before...)), served(t, model.Layer{}, collection(after...))
+	one := served(t, model.Layer{}, collection(before...))
+	next := served(t, model.Layer{}, collection(after...))
 	found, err := new(Finder).Find(t.Context(), one, next, Options{Limit: InIndex})
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +167,8 @@ func TestLayersWithManyDifferences(t *testing.T) {
 	if diff := cmp.Diff(map[string]int{Removed: 3, Moved: 0, Changed: all - 3, Added: 0}, found.Numbers); diff != "" {
 		t.Errorf("the numbers (-want +got)\n%s", diff)
 	}
-	removed, tenths := 0, map[int]bool{}
+	removed := 0
+	tenths := map[int]bool{}
 	for _, d := range found.Features {
 		if d.Change == Removed {
 			removed++

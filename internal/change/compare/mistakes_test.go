@@ -59,7 +59,8 @@ func TestMistakesInFewRows(t *testing.T) {
 	const emptied = "cells-emptied: 20 values become empty or a marker such as NA, in name"
 	const shifted = "columns-shifted: values move between columns: from phone to name"
 	const line2 = "line 2 of sites.csv"
-	clean, wide := sites(60), sites(60, islandSite)
+	clean := sites(60)
+	wide := sites(60, islandSite)
 	for name, test := range map[string]struct{ before, after, reason, rows string }{
 		"a latitude of -122": {clean, sites(60, unreadableSite), "new-defects: 1 position cannot be read", line2},
 		"half a position":    {clean, sites(60, "sn,N,,2.5,,"), "new-defects: 1 position cannot be read", line2},
@@ -141,7 +142,10 @@ func TestDefectsCountInChildAndWithoutPairs(t *testing.T) {
 }
 
 func TestPlanSeparatesNewWarnings(t *testing.T) {
-	const repeated, otherShort = "s07,N,,2.5,47.6,", "sn,N,,2.5,47.8"
+	const (
+		repeated   = "s07,N,,2.5,47.6,"
+		otherShort = "sn,N,,2.5,47.8"
+	)
 	for name, test := range map[string]struct {
 		before, after   []string
 		added, existing int

@@ -127,7 +127,10 @@ func (r *Review) compare(ctx context.Context) (err error) {
 // withCountSigns adds the signs that follow from the counts of a change.
 func withCountSigns(change datachange.Summary) datachange.Summary {
 	// The extent of a few features is so small that every correction would be a long way for it.
-	const fewFeatures, correctionMetres = 5, 1000
+	const (
+		fewFeatures      = 5
+		correctionMetres = 1000
+	)
 	judged := change
 	if *change.Before < fewFeatures && change.Distance < correctionMetres {
 		judged.Displaced = 0

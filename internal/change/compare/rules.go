@@ -20,7 +20,8 @@ func (c *Comparer) addNewRules(ctx context.Context, from *files, before, after *
 	if before == nil || after == nil {
 		return found
 	}
-	earlier, sources := model.LayersByID(before), model.SourcesByID(before)
+	earlier := model.LayersByID(before)
+	sources := model.SourcesByID(before)
 	for layer := range after.Layers() {
 		old := earlier[model.Fold(layer.ID)]
 		if old == nil || !differsOnlyInRules(old, layer) {

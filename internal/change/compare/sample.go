@@ -52,7 +52,13 @@ func bySize(a, b *sampled) int {
 // sizeOf returns a number by which changes are ordered. Moves and reshapes of a metre or more come first, by their
 // distance. Lost geometries, removed and added features and other values follow, and rounding is last.
 func sizeOf(ctx context.Context, result *pairing.Result, d pairing.Difference) float64 {
-	const lost, removed, added, edited, slight = 0.9, 0.8, 0.7, 0.6, 0.1
+	const (
+		lost    = 0.9
+		removed = 0.8
+		added   = 0.7
+		edited  = 0.6
+		slight  = 0.1
+	)
 	switch {
 	case d.After < 0:
 		return removed
@@ -166,10 +172,12 @@ func spotOfDifference(ctx context.Context, result *pairing.Result, d pairing.Dif
 func spotOf(table pairing.Table, row int) mvt.Small {
 	hash := fnv.New32a()
 	_, _ = hash.Write(strconv.AppendInt(nil, int64(row), 10)) // never fails
-	x, y := int64(hash.Sum32()), int64(0)
+	x := int64(hash.Sum32())
+	y := int64(0)
 	if lon, lat, has := firstPosition(table.Geometry(row)); has {
 		const around = 1 << 30
-		x, y = int64((lon/360+0.5)*around), int64((lat/180+0.5)*around)
+		x = int64((lon/360 + 0.5) * around)
+		y = int64((lat/180 + 0.5) * around)
 	}
 	return mvt.Small{Hash: hash.Sum32(), Place: mvt.MortonCode(x, y)}
 }

@@ -51,26 +51,38 @@ func named(name string) func(int, *row) {
 
 func north(metres float64) func(*row) { return func(r *row) { r.y += metres / 111_320 } }
 
-func toOrigin(r *row) { r.x, r.y = 0, 0 }
+func toOrigin(r *row) {
+	r.x = 0
+	r.y = 0
+}
 
 // repeating makes the homes from the one with the number original on copies of the first ones.
 func repeating(original int, properties string) func(int, *row) {
 	return func(n int, r *row) {
-		r.x, r.properties = 7+0.001*float64(n%original), fmt.Sprintf(properties, n%original, n)
+		r.x = 7 + 0.001*float64(n%original)
+		r.properties = fmt.Sprintf(properties, n%original, n)
 	}
 }
 
 // Each sign begins at its threshold, and not before.
 func TestThresholdsOfSigns(t *testing.T) {
-	const name, numbered = `"name":"home %[1]d"`, `"name":"home %d","row":%d`
+	const (
+		name     = `"name":"home %[1]d"`
+		numbered = `"name":"home %d","row":%d`
+	)
 	twenty := homes(20, nil)
-	world := func(n int, r *row) { r.x, r.y = float64(17*n-170), float64(5*n-42) }
+	world := func(n int, r *row) {
+		r.x = float64(17*n - 170)
+		r.y = float64(5*n - 42)
+	}
 	column := func(format string, value func(n int) int) func(int, *row) {
 		return func(n int, r *row) { r.properties += fmt.Sprintf(format, value(n)) }
 	}
-	same, reversed := func(n int) int { return n }, func(n int) int { return 19 - n }
+	same := func(n int) int { return n }
+	reversed := func(n int) int { return 19 - n }
 	backwards := func(n int, r *row) {
-		r.x, r.properties = 7+0.001*float64(19-n), fmt.Sprintf(`"name":"home %d","fid":"homes.%d"`, 19-n, n)
+		r.x = 7 + 0.001*float64(19-n)
+		r.properties = fmt.Sprintf(`"name":"home %d","fid":"homes.%d"`, 19-n, n)
 	}
 	for title, test := range map[string]struct{ before, after, want string }{
 		"one at 0,0":               {twenty, homes(20, first(1, toOrigin)), "outliers: 1 of 20 features is at 0,0, 5,300 km outside the layer"},
@@ -163,8 +175,16 @@ func TestHiddenRowsAppear(t *testing.T) {
 			r.properties += `,"status":` + value
 		})
 	}
-	const secret, open, notSecret, isOpen = `"secret"`, `"open"`, "status <> 'secret'", "status = 'open'"
-	const all, unseen = "the filter hid 5 rows, and now hides none of them", "a new value in status, which the filter does not exclude"
+	const (
+		secret    = `"secret"`
+		open      = `"open"`
+		notSecret = "status <> 'secret'"
+		isOpen    = "status = 'open'"
+	)
+	const (
+		all    = "the filter hid 5 rows, and now hides none of them"
+		unseen = "a new value in status, which the filter does not exclude"
+	)
 	five := statuses(20, 5, secret, open)
 	newRow := edit(statuses(21, 5, secret, open), `(home 20","status":)"open"`, `$1"Secret"`)
 	for name, test := range map[string]struct {
@@ -188,7 +208,8 @@ func TestHiddenRowsAppear(t *testing.T) {
 		"a list of shown values": {"status IN ('open', 'Secret')", five, newRow, 0, ""},
 		"a number":               {"status <> 1", statuses(20, 5, "1", "2"), statuses(20, 5, "1", "3"), 0, ""},
 	} {
-		layer, files := listing("name"), store{}
+		layer := listing("name")
+		files := store{}
 		layer.Filter = test.filter
 		plan, problems := planOf(t, new(Comparer), files, between(files.model(layer, test.before), files.model(layer, test.after)))
 		got := strings.TrimPrefix(describeReasons(plan), "hidden-rows-appear: ")
@@ -228,9 +249,14 @@ func policyFile(t *testing.T, entries string) (*policy.Document, []byte) {
 
 func TestWhichSignsCount(t *testing.T) {
 	before := homes(40, nil)
-	shifted, swapped := homes(40, first(40, north(50))), edit(before, `\[([\d.]+),([\d.]+)\]`, "[$2,$1]")
-	cut, gutted := homes(24, nil), homes(10, nil)
-	const ownGate, nextGate = "production: {after: {environment: staging, feeds: [Trees]}}", "live: {after: {environment: production, feeds: [trees]}}"
+	shifted := homes(40, first(40, north(50)))
+	swapped := edit(before, `\[([\d.]+),([\d.]+)\]`, "[$2,$1]")
+	cut := homes(24, nil)
+	gutted := homes(10, nil)
+	const (
+		ownGate  = "production: {after: {environment: staging, feeds: [Trees]}}"
+		nextGate = "live: {after: {environment: production, feeds: [trees]}}"
+	)
 	feed := planning.SignRules{Feeds: []string{"trees"}}
 	for name, test := range map[string]struct {
 		after, old, next, policy string
@@ -255,7 +281,8 @@ func TestWhichSignsCount(t *testing.T) {
 		request := between(files.model(expecting(model.Layer{}, test.old), before), files.model(expecting(model.Layer{}, test.next), test.after))
 		request.Signs = test.rules
 		request.Before.PolicyFile, request.Before.Policy = policyFile(t, test.policy)
-		request.After.PolicyFile, request.After.Policy = request.Before.PolicyFile, request.Before.Policy
+		request.After.PolicyFile = request.Before.PolicyFile
+		request.After.Policy = request.Before.Policy
 		plan, _ := planOf(t, new(Comparer), files, request)
 		if got := strings.Join(codesOf(plan), " "); got != test.reasons || (plan.Risk == model.RiskLow) != (got == "") {
 			t.Errorf("%s: the risk is %v because of %q, want %q", name, plan.Risk, got, test.reasons)
@@ -270,7 +297,8 @@ func TestWhichSignsCount(t *testing.T) {
 func dyingWorker(t *testing.T, deaths int) (program, log string) {
 	t.Helper()
 	dir := t.TempDir()
-	program, log = filepath.Join(dir, "worker"), filepath.Join(dir, "starts")
+	program = filepath.Join(dir, "worker")
+	log = filepath.Join(dir, "starts")
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -284,7 +312,8 @@ func dyingWorker(t *testing.T, deaths int) (program, log string) {
 
 // A comparison that dies or times out is retried, and then High, whatever the layer and the policy say.
 func TestUnfinishedComparison(t *testing.T) {
-	files, indexes := store{}, onDisk(t)
+	files := store{}
+	indexes := onDisk(t)
 	layer := expecting(model.Layer{}, strings.Join(model.SignCodes(), `","`))
 	request := between(files.model(layer, collection(tree(1, 7, ballast()))), files.model(layer, collection(tree(1, 7, ballast()), tree(2, 7, ""))))
 	_, request.Fallback = policyFile(t, "production: {removedFeaturesRisk: {share: 1, risk: Low}}")
@@ -328,8 +357,10 @@ func TestLayerThatIsTooLargeToCompare(t *testing.T) {
 
 // A new filter on the same file is no broken export, and the plan still counts what it reveals.
 func TestChangedFilterRaisesNoSign(t *testing.T) {
-	files, all := store{}, homes(40, nil)
-	narrow, wide := files.model(model.Layer{Filter: "name LIKE 'home 1%'"}, all), files.model(model.Layer{Filter: "name <> 'x'"}, all)
+	files := store{}
+	all := homes(40, nil)
+	narrow := files.model(model.Layer{Filter: "name LIKE 'home 1%'"}, all)
+	wide := files.model(model.Layer{Filter: "name <> 'x'"}, all)
 	for revealed, models := range map[int][2]*model.Model{29: {narrow, wide}, 0: {wide, narrow}} {
 		if change := new(Comparer).Models(t.Context(), models[0], models[1], files.open)[0].Change; len(change.Signs) > 0 || change.Revealed != revealed {
 			t.Errorf("%d revealed, want %d; %v", change.Revealed, revealed, change.Signs)
@@ -362,7 +393,8 @@ func TestFeaturesThatGetAGeometryHaveNotMoved(t *testing.T) {
 	before := edit(homes(3, nil), `\{"type":"Point","coordinates":\[7\.00[12][^}]*\}`, "null")
 	files := store{}
 	changes := new(Comparer).Models(t.Context(), files.model(model.Layer{}, before), files.model(model.Layer{}, homes(3, first(1, north(50)))), files.open)
-	if got, want := changes[0].Change.String(), "2 get a geometry, 1 moved (50 m)"; !strings.Contains(got, want) {
+	want := "2 get a geometry, 1 moved (50 m)"
+	if got := changes[0].Change.String(); !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -62,7 +62,8 @@ func emptiedColumns(old, next registry.Profile) []string {
 
 // displacement says how the new extent leaves the old one, or returns "".
 func displacement(old, next registry.Profile) string {
-	was, is := old.Extent, next.Extent
+	was := old.Extent
+	is := next.Extent
 	switch {
 	case was != nil && is == nil && next.Geometries > 0:
 		return "some geometries have no valid position"

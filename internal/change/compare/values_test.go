@@ -24,7 +24,8 @@ func withValues(count int, usual string, leading ...string) string {
 func planIn(t *testing.T, dialect model.Dialect, layer model.Layer, before, after string) plans.Plan {
 	t.Helper()
 	files := store{}
-	old, next := files.model(layer, before), files.model(layer, after)
+	old := files.model(layer, before)
+	next := files.model(layer, after)
 	old.DataSources[0].Dialect = dialect
 	next.DataSources[0].Dialect = dialect
 	plan, _ := planOf(t, new(Comparer), files, between(old, next))
@@ -45,7 +46,8 @@ func TestFormChangedToleratesVariants(t *testing.T) {
 		{`"12"`, `"12 m"`, false},
 		{`"2030-12-31"`, `"31/12/2030"`, false},
 	} {
-		before, after := withValues(20, test.usual), withValues(20, test.usual, test.added)
+		before := withValues(20, test.usual)
+		after := withValues(20, test.usual, test.added)
 		for _, dialect := range []model.Dialect{dialects.ValueSigns, dialects.Newest} {
 			if got := describeReasons(planIn(t, dialect, layer, before, after)); (got == "") != test.tolerated {
 				t.Errorf("%s among %s in dialect %d: got %q", test.added, test.usual, dialect, got)
@@ -58,7 +60,11 @@ func TestValueSignsBeginAtTheirThresholds(t *testing.T) {
 	const unlike = "form-changed: 1 new value is unlike the "
 	const large = "form-changed: 1 new number is at least 20 times the largest in v"
 	const emptied = "cells-emptied: 20 values become empty or a marker such as NA, in v"
-	const list, date, text = `["a"]`, `"31/12/2030"`, `"x"`
+	const (
+		list = `["a"]`
+		date = `"31/12/2030"`
+		text = `"x"`
+	)
 	nulls := slices.Repeat([]string{"null"}, 20)
 	layer := model.Layer{Properties: []model.Property{{Name: "name", Type: "string"}, {Name: "v", Type: "json"}}}
 	for name, test := range map[string]struct{ before, after, want string }{

@@ -62,7 +62,8 @@ func newView(ctx context.Context, x *index.Index, layer *model.Layer) (*view, er
 		}
 		ids := x.LayerIDs(layer)
 		v.side = pairing.Side{Table: indexTable{x, ids}, Rows: make([]int32, 0, x.Len()), Columns: x.Published(ctx, layer)}
-		v.side.HasIDs, v.side.IDColumn = ids.Given(), layer.IDColumn
+		v.side.HasIDs = ids.Given()
+		v.side.IDColumn = layer.IDColumn
 		for row := range x.Len() {
 			if visible(row) {
 				v.side.Rows = append(v.side.Rows, int32(row))

@@ -112,7 +112,8 @@ func HiddenRestrictions(env *fsm.Environment) (restrictions []string) {
 // withAccessDefault makes the side that leaves Ogc.Access to a private default private, if the other side sets it. The plan
 // then says who gains or loses access (I19). While neither sets it, the plan rates the layers as production would.
 func (r Request) withAccessDefault() Request {
-	before, after := r.Before.Model, r.After.Model
+	before := r.Before.Model
+	after := r.After.Model
 	if !r.PrivateByDefault || before == nil || after == nil || before.Settings.HasAccess() == after.Settings.HasAccess() {
 		return r
 	}

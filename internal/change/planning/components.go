@@ -29,7 +29,9 @@ func (v Version) Components() []fsm.Component {
 		return nil
 	}
 	settings := v.Model.Settings
-	settings.Sources, settings.Overridden, settings.Ogc.Private = nil, nil, false
+	settings.Sources = nil
+	settings.Overridden = nil
+	settings.Ogc.Private = false
 	list := []fsm.Component{{Name: fsm.SettingsComponent, Definition: Digest(settings, v.Model.About)}}
 	if len(v.Policy) > 0 {
 		list = append(list, fsm.Component{Name: policyComponent, Definition: Digest(string(v.Policy))})
@@ -47,7 +49,9 @@ func (v Version) Components() []fsm.Component {
 			if v.hasAccessComponent(&layer) { // apart from the layer, so that a private staging vouches for a public production
 				list = append(list, fsm.Component{Name: fsm.AccessPrefix + strings.ToLower(layer.ID), Definition: Digest(true)})
 			}
-			layer.Field, layer.Private, layer.AccessFile = "", false, ""
+			layer.Field = ""
+			layer.Private = false
+			layer.AccessFile = ""
 			if source.Data.SHA256 != "" {
 				layer.DataSource = ""
 			}

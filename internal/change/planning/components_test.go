@@ -32,7 +32,8 @@ func TestComponentsFollowTheContent(t *testing.T) {
 		{func(m *model.Model) { m.Services[0].Title = "Maps" }, "service maps"},
 		{func(m *model.Model) { m.Settings.Ogc.MaxLimit = 5 }, "the settings"},
 	} {
-		staging, production := Version{Model: modelOf("staging")}, Version{Model: modelOf("production")}
+		staging := Version{Model: modelOf("staging")}
+		production := Version{Model: modelOf("production")}
 		test.change(production.Model)
 		var got []string
 		for _, is := range fsm.ChangedComponents(staging.Components(), production.Components()) {

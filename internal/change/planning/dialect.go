@@ -13,7 +13,8 @@ import (
 // announceCorrections explains the rules for reading files that start with an environment's first deployment in dialect 11. They can
 // change features that nobody has edited.
 func (r Request) announceCorrections(plan *plans.Plan, changes []plans.LayerData) {
-	before, after := dataDialect(r.Before.Model), dataDialect(r.After.Model)
+	before := dataDialect(r.Before.Model)
+	after := dataDialect(r.After.Model)
 	if before == 0 || before >= dialects.LocalTimes || after < dialects.LocalTimes {
 		return
 	}

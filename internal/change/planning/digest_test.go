@@ -25,7 +25,8 @@ func TestDigestHashesTheReleasedText(t *testing.T) {
 	const text = `(Name("Zürich \"old\"\n\xff")Tags(("a")(""))Limit(("0"))Options("map[a:1 b:2]")Timeout("1m0s"))` +
 		`("true")(("<invalid reflect.Value>"))`
 	sum := sha256.Sum256([]byte(text))
-	if got, want := Digest(value, true, (*int)(nil)), hex.EncodeToString(sum[:16]); got != want {
+	got := Digest(value, true, (*int)(nil))
+	if want := hex.EncodeToString(sum[:16]); got != want {
 		t.Errorf("the digest is %s, want %s", got, want)
 	}
 }

@@ -9,7 +9,8 @@ import (
 
 // GateWarnings says for which changes of a deployment the environment at its gate does not vouch, the worst first.
 func GateWarnings(d *fsm.Deployment) (warnings []string) {
-	e, gate := d.Evidence, d.Gate()
+	e := d.Evidence
+	gate := d.Gate()
 	if e == nil || gate == nil {
 		return nil
 	}

@@ -188,7 +188,8 @@ func Promotion(r Request) (plans.Plan, []model.Problem) {
 
 // complete adds the commits, the warnings, the columns of filters and the data to the difference of the configurations.
 func (r Request) complete(plan plans.Plan, changes []plans.LayerData) (plans.Plan, []model.Problem) {
-	plan.FromCommit, plan.ToCommit = r.Before.Commit, r.After.Commit
+	plan.FromCommit = r.Before.Commit
+	plan.ToCommit = r.After.Commit
 	addWarnings(&plan, model.NewProblems(r.After.Exposures, r.Before.Exposures), nil) // first, because lists are truncated
 	addWarnings(&plan, r.After.Warnings, r.Before.Warnings)
 	plan.Migrations = plans.MigrationsWithData(r.Before.Model, r.After.Model, cql.PropertyNames, changes)
@@ -220,7 +221,9 @@ func (r Request) addData(plan *plans.Plan, changes []plans.LayerData) {
 // still matters, because it decides whether a commit or an operator can change the policy.
 func (r Request) policyChanges() []plans.FieldChange {
 	changes := plans.DiffJSON(r.policyOf(r.Before), r.policyOf(r.After))
-	if before, after := r.Before.policySource(), r.After.policySource(); len(changes) == 0 && before != after {
+	before := r.Before.policySource()
+	after := r.After.policySource()
+	if len(changes) == 0 && before != after {
 		return []plans.FieldChange{{Field: "source", Before: before, After: after + ", with the same values"}}
 	}
 	return changes

@@ -42,7 +42,8 @@ func normalised(t *testing.T, change func(*policy.Policy)) []byte {
 func TestWhatAPlanNames(t *testing.T) {
 	const all = `"table":"parcels"`
 	const use = all + `,"properties":[{"name":"use","type":"string"}`
-	lax, two := normalised(t, func(p *policy.Policy) { p.RequiresApproval = false }), normalised(t, func(p *policy.Policy) { p.MinimumApprovers = 2 })
+	lax := normalised(t, func(p *policy.Policy) { p.RequiresApproval = false })
+	two := normalised(t, func(p *policy.Policy) { p.MinimumApprovers = 2 })
 	layers := func(before, after string) Request {
 		return Request{Before: version(t, before, ""), After: version(t, after, "")}
 	}
@@ -134,7 +135,10 @@ func TestRiskOfAPolicyChange(t *testing.T) {
 		}
 		return text
 	}
-	builtIn, two, three, m := normalised(1), normalised(2), normalised(3), &model.Model{}
+	builtIn := normalised(1)
+	two := normalised(2)
+	three := normalised(3)
+	m := &model.Model{}
 	for name, test := range map[string]struct {
 		before   Version
 		fallback []byte
@@ -154,7 +158,8 @@ func TestRiskOfAPolicyChange(t *testing.T) {
 }
 
 func TestPlansHaveOnlyNewExposuresAndErrors(t *testing.T) {
-	old, added := model.Problem{Message: "old", Severity: model.Warning}, model.Problem{Message: "new", Severity: model.Warning}
+	old := model.Problem{Message: "old", Severity: model.Warning}
+	added := model.Problem{Message: "new", Severity: model.Warning}
 	version := func(problems ...model.Problem) Version {
 		return Version{Model: &model.Model{Ineffective: problems}, Exposures: problems, Warnings: []model.Problem{{Message: "other"}}}
 	}

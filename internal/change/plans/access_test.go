@@ -39,7 +39,12 @@ func (a accessFiles) model(t *testing.T) *model.Model {
 	return parsed.Model
 }
 
-const isPrivate, isPublic, allPrivate, otherFile = `"access":"private"`, `"access":"public"`, `"Ogc":{"Access":"private"}`, `"datasource":"b"`
+const (
+	isPrivate  = `"access":"private"`
+	isPublic   = `"access":"public"`
+	allPrivate = `"Ogc":{"Access":"private"}`
+	otherFile  = `"datasource":"b"`
+)
 
 // What a plan calls Critical is what a rollback keeps private, and what a deployment lifts (I19).
 func TestPublishingWhatWasPrivate(t *testing.T) {
@@ -60,7 +65,8 @@ func TestPublishingWhatWasPrivate(t *testing.T) {
 		"an environment":     {accessFiles{settings: allPrivate}, accessFiles{id: "x", source: otherFile}, model.RiskCritical, "roads x"},
 		"made private":       {accessFiles{}, private, model.RiskHigh, ""},
 	} {
-		before, after := test.before.model(t), test.after.model(t)
+		before := test.before.model(t)
+		after := test.after.model(t)
 		restrictions := before.Restrictions()
 		if plan := Diff(before, after); plan.Risk != test.risk {
 			t.Errorf("%s: %s, %q", name, plan.Risk, plan.RiskReasons)
@@ -78,7 +84,8 @@ func TestPublishingWhatWasPrivate(t *testing.T) {
 }
 
 func TestRemovingALayerLiftsNothing(t *testing.T) {
-	public, without := accessFiles{}.model(t), accessFiles{id: "x", source: otherFile}.model(t)
+	public := accessFiles{}.model(t)
+	without := accessFiles{id: "x", source: otherFile}.model(t)
 	left := slices.DeleteFunc(accessFiles{layer: isPrivate}.model(t).Restrictions(), without.Lifts())
 	if public.KeptPrivate(left)["wells"] != "s" || Diff(without.Restricted(left), public).Risk != model.RiskCritical {
 		t.Errorf("left are %q", left)

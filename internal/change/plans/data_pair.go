@@ -52,8 +52,10 @@ func DataPairs(old, next *model.Model) []DataPair {
 
 // ChangedLayers is DataPairs for the layers of all data sources.
 func ChangedLayers(old, next *model.Model) []DataPair {
-	before, after := model.OrEmpty(old), model.OrEmpty(next)
-	earlier, later := model.LayersByID(before), model.LayersByID(after)
+	before := model.OrEmpty(old)
+	after := model.OrEmpty(next)
+	earlier := model.LayersByID(before)
+	later := model.LayersByID(after)
 	pairOf := pairer(before, after)
 	var pairs []DataPair
 	for s := range after.Services {
@@ -76,7 +78,8 @@ func ChangedLayers(old, next *model.Model) []DataPair {
 
 // pairer returns a function that pairs a layer of each model, or nil, and finds their data.
 func pairer(before, after *model.Model) func(old, next *model.Layer) DataPair {
-	oldSources, newSources := model.SourcesByID(before), model.SourcesByID(after)
+	oldSources := model.SourcesByID(before)
+	newSources := model.SourcesByID(after)
 	find := func(sources map[string]*model.DataSource, layer *model.Layer) (*model.DataSource, model.DataFile) {
 		if layer != nil {
 			if source := sources[model.Fold(layer.DataSource)]; source != nil {

@@ -27,7 +27,8 @@ func DiffWithData(old, next *model.Model, data []LayerData) Plan {
 	} else if old != nil {
 		d.plan.Environment = old.Environment
 	}
-	before, after := model.OrEmpty(old), model.OrEmpty(next)
+	before := model.OrEmpty(old)
+	after := model.OrEmpty(next)
 	if old != nil {
 		before = d.withStated(before, after)
 		old = before
@@ -118,7 +119,8 @@ func (d *differ) modified(s subject, changes []fieldChange) {
 	if len(changes) == 0 {
 		return
 	}
-	change, listed := Change{Item: s.item()}, map[string]bool{}
+	change := Change{Item: s.item()}
+	listed := map[string]bool{}
 	for _, c := range changes {
 		if !listed[c.field] {
 			listed[c.field] = true
@@ -139,7 +141,8 @@ func (d *differ) judge(s subject, change, detail string) bool {
 
 func (d *differ) judgeField(s subject, c fieldChange) (breaking bool) {
 	rule := d.rules[ruleKey{s.kind, c.rule}]
-	detail, risk := cmp.Or(c.detail, rule.Reason), min(rule.Risk, cmp.Or(c.atMost, rule.Risk))
+	detail := cmp.Or(c.detail, rule.Reason)
+	risk := min(rule.Risk, cmp.Or(c.atMost, rule.Risk))
 	if rule.Breaking {
 		d.plan.Breaking = append(d.plan.Breaking, Breaking{Kind: s.kind, ID: s.id, Reason: detail})
 	}
@@ -178,7 +181,9 @@ func (d *differ) raise(s subject, code string, risk model.Risk, message string) 
 		return
 	}
 	if risk > d.plan.Risk {
-		d.plan.Risk, d.top, d.more = risk, nil, 0
+		d.plan.Risk = risk
+		d.top = nil
+		d.more = 0
 	}
 	if len(d.top) == maxRiskReasons {
 		d.more++

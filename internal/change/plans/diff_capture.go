@@ -24,7 +24,8 @@ const captureDifferences = ": its layers will be served from captures, like file
 
 // captureChanges returns how the capture settings of a data source change.
 func (d *differ) captureChanges(before, after *model.DataSource) fieldList {
-	old, next := before.Capture, after.Capture
+	old := before.Capture
+	next := after.Capture
 	change := fieldChange{field: "capture", rule: changeCaptureSettings, before: captureText(old), after: captureText(next)}
 	switch {
 	case change.before == change.after:

@@ -19,7 +19,11 @@ func capturedFiles(capture string) []parser.File {
 }
 
 func TestRiskOfCaptureSettings(t *testing.T) {
-	const off, hourly, always = `null`, `{"every": "1h"}`, `{"every": "1h", "approval": "always"}`
+	const (
+		off    = `null`
+		hourly = `{"every": "1h"}`
+		always = `{"every": "1h", "approval": "always"}`
+	)
 	for _, test := range []struct {
 		before, after string
 		want          model.Risk
@@ -35,7 +39,11 @@ func TestRiskOfCaptureSettings(t *testing.T) {
 }
 
 func TestLayerThatMovesToALaxerSourceIsHigh(t *testing.T) {
-	const off, hourly, always = `null`, `{"every": "1h"}`, `{"approval": "always"}`
+	const (
+		off    = `null`
+		hourly = `{"every": "1h"}`
+		always = `{"approval": "always"}`
+	)
 	for _, test := range []struct {
 		before, after string
 		want          model.Risk

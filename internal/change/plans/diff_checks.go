@@ -27,7 +27,8 @@ func (l *fieldList) guards(old, next *model.Layer) {
 	} else if model.AddsOrRewordsCheck(old.Checks, next.Checks) {
 		*l = append(*l, fieldChange{field: "checks", rule: changeCheckReworded})
 	}
-	before, after := old.ExpectedChanges(), next.ExpectedChanges()
+	before := old.ExpectedChanges()
+	after := next.ExpectedChanges()
 	if slices.Equal(before, after) {
 		return
 	}

@@ -11,7 +11,8 @@ import (
 // expectedChanges needs no dialect, so a list that was deployed before the upgrade does not count as added after it.
 func TestExpectedChangesInEveryDialect(t *testing.T) {
 	const listed = "expectedChanges: [Most-Moved, duplicates]"
-	before, after := stopsWith(model.Dialect(4), "csv", listed), stopsWith(model.Dialect(5), "csv", listed)
+	before := stopsWith(model.Dialect(4), "csv", listed)
+	after := stopsWith(model.Dialect(5), "csv", listed)
 	for _, parsed := range []parser.Parsed{before, after} {
 		codes := parsed.Model.Services[0].Layers[0].ExpectedChanges()
 		if len(parsed.Problems) > 0 || parsed.Dialect != model.Dialect(4) || !slices.Equal(codes, []string{"duplicates", "most-moved"}) {

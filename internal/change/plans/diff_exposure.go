@@ -37,7 +37,8 @@ type exposureDiff struct {
 // newExposureDiff compares two models, of which either may be nil. data has what is known of the new one's files, by
 // the folded ids of their layers.
 func newExposureDiff(old, next *model.Model, data map[string]*LayerData) *exposureDiff {
-	before, after := model.OrEmpty(old), model.OrEmpty(next)
+	before := model.OrEmpty(old)
+	after := model.OrEmpty(next)
 	grants := after.Grants()
 	e := &exposureDiff{first: old == nil, grants: map[string]*exposure.Grant{}, gains: map[string]*exposure.Gain{}, restricted: map[string]string{}}
 	for i := range grants {
@@ -120,7 +121,8 @@ func (e *exposureDiff) changes(old, next *model.Layer) (changes []fieldChange) {
 
 // disclosure says which private data a layer makes public, or returns "".
 func (e *exposureDiff) disclosure(layer *model.Layer) string {
-	gain, key := e.gains[layer.ID], e.restricted[layer.ID]
+	gain := e.gains[layer.ID]
+	key := e.restricted[layer.ID]
 	switch {
 	case layer.Private:
 		return ""
@@ -145,7 +147,8 @@ func audienceText(g *exposure.Grant) string {
 
 // columnsText names gained columns. The geometry is among them only if it is gained for some rows, so the rows are new.
 func columnsText(columns exposure.Columns) string {
-	named, all := columns.Named(), columns.Contains(exposure.OtherColumns)
+	named := columns.Named()
+	all := columns.Contains(exposure.OtherColumns)
 	switch {
 	case columns.HasGeometry() && all:
 		return "features with every column"
@@ -173,7 +176,8 @@ func filterChanges(old, next *model.Layer) []fieldChange {
 	if old.Filter == next.Filter {
 		return nil
 	}
-	was, is := exposure.ParseRows(old.Filter), exposure.ParseRows(next.Filter)
+	was := exposure.ParseRows(old.Filter)
+	is := exposure.ParseRows(next.Filter)
 	change := fieldChange{field: "filter", rule: "filter", before: cmp.Or(old.Filter, "none"), after: cmp.Or(next.Filter, "none")}
 	visible := "public"
 	if next.Private {
@@ -189,10 +193,12 @@ func filterChanges(old, next *model.Layer) []fieldChange {
 		change.detail = "the filter gets another condition, so fewer rows are " + visible
 		change.quoted = fmt.Sprintf("the filter narrows from %s to %s, so fewer rows are %s", old.Filter, next.Filter, visible)
 	case len(is) == 0:
-		change.rule, change.detail = changeFilterWider, "the filter is removed, so all rows become "+visible
+		change.rule = changeFilterWider
+		change.detail = "the filter is removed, so all rows become " + visible
 		change.quoted = fmt.Sprintf("the filter %s is removed, so all rows become %s", old.Filter, visible)
 	default:
-		change.rule, change.detail = changeFilterWider, "the filter changes, so more rows may become "+visible
+		change.rule = changeFilterWider
+		change.detail = "the filter changes, so more rows may become " + visible
 		change.quoted = fmt.Sprintf("the filter changes from %s to %s, so more rows may become %s", old.Filter, next.Filter, visible)
 	}
 	return []fieldChange{change}
@@ -236,7 +242,9 @@ const filterClause = "; only rows where "
 // WithoutFilters returns the plan without the text of filters in its lines, for readers who may not know them. The lines
 // still say how each filter changes. Reasons is dropped: RiskReasons has no such text.
 func (p Plan) WithoutFilters() Plan {
-	p.Reasons, p.Added, p.Modified = nil, slices.Clone(p.Added), slices.Clone(p.Modified)
+	p.Reasons = nil
+	p.Added = slices.Clone(p.Added)
+	p.Modified = slices.Clone(p.Modified)
 	for i := range p.Added {
 		if before, _, hasFilter := strings.Cut(p.Added[i].Detail, filterClause); hasFilter {
 			p.Added[i].Detail = before + "; only rows that a filter selects"

@@ -31,7 +31,8 @@ func DiffJSON(before, after []byte) []FieldChange {
 }
 
 func diffJSON(before, after []byte, secret func(field string, value []byte) bool) (changes []FieldChange) {
-	old, now := map[string]json.RawMessage{}, map[string]json.RawMessage{}
+	old := map[string]json.RawMessage{}
+	now := map[string]json.RawMessage{}
 	flatten(old, "", before)
 	flatten(now, "", after)
 	show := func(field string, value []byte) string {

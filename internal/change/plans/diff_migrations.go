@@ -38,7 +38,8 @@ func usedTables(m *model.Model, filterColumns func(string) []string) (map[tableK
 			use := uses[key]
 			if use == nil {
 				use = &tableUse{source: source.ID, has: map[string]bool{}}
-				uses[key], order = use, append(order, key)
+				uses[key] = use
+				order = append(order, key)
 			}
 			use.layers = append(use.layers, layer.ID)
 			columns := append([]string{layer.IDColumn, layer.GeometryColumn}, model.PropertyNames(layer.Properties)...)
@@ -47,7 +48,8 @@ func usedTables(m *model.Model, filterColumns func(string) []string) (map[tableK
 			}
 			for _, column := range columns {
 				if column != "" && !use.has[column] {
-					use.has[column], use.columns = true, append(use.columns, column)
+					use.has[column] = true
+					use.columns = append(use.columns, column)
 				}
 			}
 		}
@@ -70,7 +72,8 @@ func MigrationsWithData(before, after *model.Model, filterColumns func(filter st
 	old, _ := usedTables(model.OrEmpty(before), filterColumns)
 	now, order := usedTables(model.OrEmpty(after), filterColumns)
 	for _, key := range order {
-		use, earlier := now[key], old[key]
+		use := now[key]
+		earlier := old[key]
 		if earlier == nil {
 			list = append(list, fmt.Sprintf("%s needs the table %s with %s%s", use.source, key.table, datachange.NameColumns(use.columns), use.mark(fits)))
 			continue

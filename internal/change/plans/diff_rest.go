@@ -16,7 +16,8 @@ import (
 const policyFolder = ".gitops/"
 
 func (d *differ) dataSources(before, after *model.Model) {
-	old, now := model.SourcesByID(before), model.SourcesByID(after)
+	old := model.SourcesByID(before)
+	now := model.SourcesByID(after)
 	unlisted := map[string]bool{} // the sources of layers without a list of columns
 	for _, layer := range model.LayersByID(after) {
 		if len(layer.Properties) == 0 {
@@ -60,7 +61,8 @@ func (d *differ) dataSources(before, after *model.Model) {
 
 // settings compares the settings in the files. It leaves out those that no file has.
 func (d *differ) settings(before, after model.Settings) {
-	old, now := before.Values(), after.Values()
+	old := before.Values()
+	now := after.Values()
 	// settingChange returns the rule for a setting that is added or removed, which may leave its value as it is.
 	settingChange := func(name, change string) string {
 		if sameJSON(old[name], now[name]) || (name == model.AccessSetting && before.Ogc.Private == after.Ogc.Private) {
@@ -97,9 +99,11 @@ func sameJSON(a, b any) bool {
 // files compares the digests of other files, and the unknown properties at the top of known ones.
 func (d *differ) files(before, after *model.Model) {
 	if len(before.DataFiles()) != len(after.DataFiles()) { // files for data are listed by one of the two models only
-		before, after = withoutDataFolders(before), withoutDataFolders(after)
+		before = withoutDataFolders(before)
+		after = withoutDataFolders(after)
 	}
-	old, now := digests(before.Files), digests(after.Files)
+	old := digests(before.Files)
+	now := digests(after.Files)
 	for _, file := range after.Files {
 		subject := fileSubject(file.Path)
 		if sum, found := old[file.Path]; !found {

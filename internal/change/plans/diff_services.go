@@ -9,7 +9,8 @@ import (
 )
 
 func (d *differ) services(before, after *model.Model) {
-	old, now := byID(before.Services, serviceID), byID(after.Services, serviceID)
+	old := byID(before.Services, serviceID)
+	now := byID(after.Services, serviceID)
 	d.plan.Removal.ServicesBefore = len(before.Services)
 	for i := range after.Services {
 		service := &after.Services[i]
@@ -42,7 +43,8 @@ func serviceFields(old, next *model.Service) (fields fieldList) {
 }
 
 func (d *differ) layers(before, after *model.Model, gains *exposureDiff) {
-	old, now := model.LayersByID(before), model.LayersByID(after)
+	old := model.LayersByID(before)
+	now := model.LayersByID(after)
 	pair := pairer(before, after)
 	public := PublicTablesOf(before, after)
 	captured := sync.OnceValue(func() []DataPair { return capturedLayers(before) })
@@ -143,7 +145,8 @@ func layerSubject(l *model.Layer) subject {
 }
 
 func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
-	old, next := p.Before, p.After
+	old := p.Before
+	next := p.After
 	var fields fieldList
 	fields.check("id", old.ID != next.ID)
 	if model.Fold(old.Service) != model.Fold(next.Service) {

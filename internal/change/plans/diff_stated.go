@@ -39,7 +39,8 @@ func (d *differ) withStated(before, after *model.Model) *model.Model {
 	if len(d.data) == 0 {
 		return before
 	}
-	later, pair := model.LayersByID(after), pairer(before, after)
+	later := model.LayersByID(after)
+	pair := pairer(before, after)
 	unaffected := map[string]bool{} // by data source: none of its layers serves other features
 	before = before.MapLayers(func(old *model.Layer) {
 		next := later[model.Fold(old.ID)]
@@ -88,7 +89,8 @@ func (l *fieldList) stated(field string, is bool) {
 
 // renamedSource reports whether a layer's data source has another id, and reads the same.
 func (p DataPair) renamedSource() bool {
-	a, b := p.OldSource, p.NewSource
+	a := p.OldSource
+	b := p.NewSource
 	return a != nil && b != nil && a.Type == b.Type && a.ConnectionString == b.ConnectionString && a.Data.Path == b.Data.Path && a.Options == b.Options
 }
 

@@ -24,8 +24,13 @@ func TestHarmlessEdits(t *testing.T) {
 		}
 		return m
 	}
-	const source, reads, list = `"id":"a"`, `"datasource":"a",`, `"properties":[{"name":"n","type":"string"`
-	same, moved := datachange.Summary{Compared: true}, datachange.Summary{Compared: true, Moved: 1}
+	const (
+		source = `"id":"a"`
+		reads  = `"datasource":"a",`
+		list   = `"properties":[{"name":"n","type":"string"`
+	)
+	same := datachange.Summary{Compared: true}
+	moved := datachange.Summary{Compared: true, Moved: 1}
 	for name, test := range map[string]struct {
 		before, source, layer, settings string
 		data                            datachange.Summary
@@ -52,7 +57,8 @@ func TestHarmlessEdits(t *testing.T) {
 		"a default":         {"", source, "", `"Ogc":{"Access":"public"}`, datachange.Summary{}, model.RiskLow},
 		"no default":        {"", source, "", `"Ogc":{"MaxLimit":5000}`, datachange.Summary{}, model.RiskMedium},
 	} {
-		before, after := parse(source, reads+test.before, ""), parse(test.source, reads+test.layer, test.settings)
+		before := parse(source, reads+test.before, "")
+		after := parse(test.source, reads+test.layer, test.settings)
 		plan := DiffWithData(before, after, []LayerData{{Layer: &after.Services[0].Layers[0], Change: test.data}})
 		if plan.Risk != test.want || plan.Empty() || (test.want == model.RiskLow && len(plan.Breaking) > 0) {
 			t.Errorf("%s: %+v", name, plan)

@@ -73,7 +73,8 @@ func render(t *testing.T, old, new *model.Model) []txtar.File {
 	plan := Diff(old, new)
 	plan.ToCommit = "abc789b0123456789012345678901234567890ab"
 	if old != nil {
-		plan.FromCommit, plan.EstimatedDurationSeconds = "def456a0123456789012345678901234567890ab", 2
+		plan.FromCommit = "def456a0123456789012345678901234567890ab"
+		plan.EstimatedDurationSeconds = 2
 	}
 	var text, wide, markdown bytes.Buffer
 	if err := WriteText(&text, plan); err != nil {
@@ -177,7 +178,8 @@ func TestPolicyChangedRaisesTheRisk(t *testing.T) {
 }
 
 func BenchmarkDiff10000Layers(b *testing.B) {
-	old, changed := mustParse(b, largeFiles(10_000)), mustParse(b, largeFiles(10_000))
+	old := mustParse(b, largeFiles(10_000))
+	changed := mustParse(b, largeFiles(10_000))
 	for i := range 100 {
 		changed.Services[i%10].Layers[i].Title = "changed"
 	}

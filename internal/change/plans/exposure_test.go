@@ -32,7 +32,11 @@ func exposureCodes(plan Plan) string {
 
 // I19: each gain has the risk that its audience and its data call for.
 func TestGains(t *testing.T) {
-	const critical, shared, withheld = "x publishes-private-data Critical", "x shares-private-data High", "x shows-withheld-data High"
+	const (
+		critical = "x publishes-private-data Critical"
+		shared   = "x shares-private-data High"
+		withheld = "x shows-withheld-data High"
+	)
 	for name, test := range map[string]struct{ before, after, want string }{
 		"hidden rows and a column":      {both, both + "; x h=1 name,phone", critical},
 		"hidden rows":                   {both, both + "; x h=1 name", critical},
@@ -110,7 +114,8 @@ func TestGainsOfAFirstDeployment(t *testing.T) {
 }
 
 func TestEmptyFilesAreNotTheSameData(t *testing.T) {
-	before, after := modeltest.FromText("x g=2; p@staff h=empty"), modeltest.FromText("x g=empty; p@staff h=empty")
+	before := modeltest.FromText("x g=2; p@staff h=empty")
+	after := modeltest.FromText("x g=empty; p@staff h=empty")
 	for _, stored := range [][]string{nil, before.Restrictions(), before.RestrictionsIn(model.Dialect(5))} {
 		for count, want := range map[int]model.Risk{0: model.RiskLow, 1: model.RiskCritical} {
 			data := []LayerData{{Layer: &after.Services[0].Layers[0], Change: datachange.Summary{After: &count}}}
@@ -122,7 +127,8 @@ func TestEmptyFilesAreNotTheSameData(t *testing.T) {
 }
 
 func TestKnownColumnsOfANewLayer(t *testing.T) {
-	before, after := modeltest.FromText("y h=1 a,b"), modeltest.FromText("y h=1 a,b; x h=1")
+	before := modeltest.FromText("y h=1 a,b")
+	after := modeltest.FromText("y h=1 a,b; x h=1")
 	for columns, want := range map[string]string{
 		"a b":       "x: a new layer is public",
 		"a b phone": "x: shows the column phone, which layer y of the same data withholds x: a new layer is public",
@@ -167,13 +173,15 @@ type restrictedEnvironment struct {
 }
 
 func (e *restrictedEnvironment) activate(m *model.Model, dialect model.Dialect, added []string) {
-	e.active, e.stored = m, slices.Compact(slices.Sorted(slices.Values(slices.Concat(e.stored, added, m.RestrictionsIn(dialect)))))
+	e.active = m
+	e.stored = slices.Compact(slices.Sorted(slices.Values(slices.Concat(e.stored, added, m.RestrictionsIn(dialect)))))
 }
 
 func (e *restrictedEnvironment) deploy(m *model.Model, dialect model.Dialect) {
 	lifts, added := DeploymentRestrictions(e.stored, e.active, m)
 	if dialect < model.Dialect(5) {
-		lifts, added = m.Lifts(), nil
+		lifts = m.Lifts()
+		added = nil
 	}
 	e.stored = slices.DeleteFunc(e.stored, lifts)
 	e.activate(m, dialect, added)
@@ -293,8 +301,11 @@ func TestNarrowing(t *testing.T) {
 		{"x@staff h=1", "x@firms h=1", false, false},
 		{"x h=1", "x h=2", false, false},
 	} {
-		before, after := modeltest.FromText(test.before), modeltest.FromText(test.after)
-		if only, narrowed := OnlyNarrows(before, after), Narrowed(before, after)["Layer x"]; only != test.only || narrowed != test.narrowed {
+		before := modeltest.FromText(test.before)
+		after := modeltest.FromText(test.after)
+		only := OnlyNarrows(before, after)
+		narrowed := Narrowed(before, after)["Layer x"]
+		if only != test.only || narrowed != test.narrowed {
 			t.Errorf("%+v: %t, %t", test, only, narrowed)
 		}
 	}
@@ -340,7 +351,8 @@ func TestExposureGrowsLinearly(t *testing.T) {
 	} {
 		cost := func(n int) float64 {
 			was, is := build(n)
-			before, after := modeltest.FromText(was), modeltest.FromText(is)
+			before := modeltest.FromText(was)
+			after := modeltest.FromText(is)
 			return testing.AllocsPerRun(1, func() {
 				stored := before.RestrictionsIn(model.Dialect(5))
 				Diff(before.Restricted(stored), after)
@@ -348,7 +360,9 @@ func TestExposureGrowsLinearly(t *testing.T) {
 				after.Exposures()
 			})
 		}
-		if small, large := cost(100), cost(800); large > 12*small {
+		small := cost(100)
+		large := cost(800)
+		if large > 12*small {
 			t.Errorf("%s: %.0f allocations, and %.0f for eight times as many", name, small, large)
 		}
 	}
@@ -364,7 +378,8 @@ func TestFilterOfAStoredPlanIsRedacted(t *testing.T) {
 		t.Errorf("a new plan has %q, which nodes of 0.5.0 cannot redact; want %q", got, stored)
 	}
 	redacted := Plan{Added: []Item{{Kind: KindLayer, Detail: stored}}}.WithoutFilters()
-	if got, want := redacted.Added[0].Detail, "publishes the column name; only rows that a filter selects"; got != want {
+	want := "publishes the column name; only rows that a filter selects"
+	if got := redacted.Added[0].Detail; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

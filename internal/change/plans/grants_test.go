@@ -30,7 +30,8 @@ func csvModel(t *testing.T, layers ...string) *model.Model {
 }
 
 func TestEqualSidecarsDoNotIdentifyData(t *testing.T) {
-	nests, both := csvModel(t, "nests private"), csvModel(t, "nests private", "benches public")
+	nests := csvModel(t, "nests private")
+	both := csvModel(t, "nests private", "benches public")
 	stored := nests.RestrictionsIn(model.Dialect(5))
 	if !strings.Contains(fmt.Sprint(stored), "nests.csvt") {
 		t.Errorf("the stored form has changed: %v", stored)
@@ -38,7 +39,9 @@ func TestEqualSidecarsDoNotIdentifyData(t *testing.T) {
 	if plan := Diff(nests.Restricted(stored), both); plan.Risk != model.RiskMedium {
 		t.Errorf("an unrelated layer is added: %v", plan.Reasons)
 	}
-	if exposures, kept := both.Exposures(), both.KeptPrivate(stored); len(exposures)+len(kept) > 0 {
+	exposures := both.Exposures()
+	kept := both.KeptPrivate(stored)
+	if len(exposures)+len(kept) > 0 {
 		t.Errorf("an unrelated layer exposes %v, and %v is kept private", exposures, kept)
 	}
 	if plan := Diff(nests.Restricted(stored), csvModel(t, "nests public")); plan.Risk != model.RiskCritical {
@@ -52,7 +55,9 @@ func TestOnlyKnownPreviewsAreExemptFromExposures(t *testing.T) {
 		private := *csvModel(t, "nests private")
 		private.Environment = name
 		private.Settings.Ogc.Private = true
-		if here, there := private.Exposures(public), public.Exposures(&private); len(here) != want || len(there) != want {
+		here := private.Exposures(public)
+		there := public.Exposures(&private)
+		if len(here) != want || len(there) != want {
 			t.Errorf("%s: %v and %v, want %d each", name, here, there, want)
 		}
 	}

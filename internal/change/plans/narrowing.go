@@ -16,7 +16,8 @@ func OnlyNarrows(old, next *model.Model) bool {
 
 // Narrowed returns the subjects of a plan whose change only narrows exposure, as Kind.Qualify names them.
 func Narrowed(old, next *model.Model) map[string]bool {
-	before, after := model.OrEmpty(old), model.OrEmpty(next)
+	before := model.OrEmpty(old)
+	after := model.OrEmpty(next)
 	narrowed := map[string]bool{}
 	add := func(kind Kind, id string) { narrowed[kind.Qualify(id)] = true }
 	if after.Settings.Ogc.Private {
@@ -29,7 +30,9 @@ func Narrowed(old, next *model.Model) map[string]bool {
 			add(KindService, was.ID)
 		}
 	}
-	gains, later, pair := newExposureDiff(old, next, nil).gains, model.LayersByID(after), pairer(before, after)
+	gains := newExposureDiff(old, next, nil).gains
+	later := model.LayersByID(after)
+	pair := pairer(before, after)
 	for was := range before.Layers() {
 		if is := later[model.Fold(was.ID)]; is == nil || (gains[is.ID] == nil && pair(was, is).onlyHides()) {
 			add(KindLayer, was.ID)

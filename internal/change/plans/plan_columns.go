@@ -41,7 +41,8 @@ func columnRisks(c *datachange.ColumnChanges, listed bool) (changes []fieldChang
 // columnChanges compares the columns of a layer as far as the configuration knows them, and returns them in words too. A
 // layer without a list publishes all columns: AddData names those of a file of the repository, and others are unknown.
 func (p DataPair) columnChanges() (changes []fieldChange, words string) {
-	old, next := p.Before.Properties, p.After.Properties
+	old := p.Before.Properties
+	next := p.After.Properties
 	rule := "properties"
 	switch {
 	case len(old) > 0 && len(next) > 0:

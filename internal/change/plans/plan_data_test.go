@@ -21,7 +21,8 @@ func TestDataInThePlan(t *testing.T) {
 		}
 		return m
 	}
-	before, after := modelOf("a", "b", "c", "gone"), modelOf("a", "b too", "c", "new")
+	before := modelOf("a", "b", "c", "gone")
+	after := modelOf("a", "b too", "c", "new")
 	after.DataSources[0].Description = "changed"
 	plan := Diff(before, after)
 	changed := datachange.Summary{Changed: 3, Compared: true}
@@ -29,7 +30,8 @@ func TestDataInThePlan(t *testing.T) {
 	for _, layer := range append(after.Services[0].Layers, before.Services[0].Layers[3]) {
 		changes = append(changes, LayerData{Layer: &layer, Change: changed})
 	}
-	changes[0].Change.Risk, changes[3].Change.Risk = model.RiskCritical, model.RiskMedium
+	changes[0].Change.Risk = model.RiskCritical
+	changes[3].Change.Risk = model.RiskMedium
 	plan.AddData(changes)
 	var lines []string
 	for _, c := range plan.Modified {

@@ -61,7 +61,8 @@ func markdownVerdict(w *bytes.Buffer, p Plan) {
 	if len(p.Reasons) > 0 {
 		fmt.Fprintln(w)
 	}
-	start, omitted := w.Len(), p.OmittedReasons
+	start := w.Len()
+	omitted := p.OmittedReasons
 	for _, r := range p.Reasons {
 		if w.Len()-start > maxMarkdownBytes {
 			omitted++

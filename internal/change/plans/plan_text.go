@@ -29,10 +29,12 @@ type TextFormat struct {
 
 // Write prints a plan.
 func (f TextFormat) Write(w io.Writer, p Plan) error {
-	item, change := wideItemText, wideChangeText
+	item := wideItemText
+	change := wideChangeText
 	if !f.Wide {
 		p = p.LimitReasons(maxTextReasons)
-		item, change = itemText, changeText
+		item = itemText
+		change = changeText
 	}
 	out := &bytes.Buffer{}
 	if p.ConfigurationOf != "" {

@@ -36,7 +36,8 @@ func movedTo(m *model.Model, environment string) *model.Model {
 	moved.DataSources = slices.Clone(m.DataSources)
 	for i := range moved.DataSources {
 		source := &moved.DataSources[i]
-		source.Data.Path, source.Files = move(source.Data.Path), slices.Clone(source.Files)
+		source.Data.Path = move(source.Data.Path)
+		source.Files = slices.Clone(source.Files)
 		for j := range source.Files {
 			source.Files[j].Path = move(source.Files[j].Path)
 		}

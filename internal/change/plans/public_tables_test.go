@@ -33,7 +33,8 @@ func TestCheckOnGeometryOrFeatureIDIsNotHidden(t *testing.T) {
 			table: &TableData{Fits: true, Key: "lanes", Columns: roads.Columns},
 		},
 	} {
-		before, after := roadsModel(test.idColumn), roadsModel(test.idColumn, test.check)
+		before := roadsModel(test.idColumn)
+		after := roadsModel(test.idColumn, test.check)
 		var data []LayerData
 		if test.table != nil {
 			data = append(data, LayerData{Layer: &after.Services[0].Layers[0], Table: test.table})

@@ -19,7 +19,8 @@ type rehosted struct {
 func rehostedLayers(active, target *model.Model) rehosted {
 	activeGrants := active.Grants()
 	current := byID(activeGrants, func(g *exposure.Grant) string { return g.Layer })
-	activeDatabases, targetDatabases := layerDatabases(active), layerDatabases(target)
+	activeDatabases := layerDatabases(active)
+	targetDatabases := layerDatabases(target)
 	found := rehosted{grants: map[string]exposure.Grant{}}
 	var grants []exposure.Grant
 	for _, g := range target.Grants() {

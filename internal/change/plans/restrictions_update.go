@@ -21,7 +21,8 @@ func (a *additions) add(entry string) (fits bool) {
 	if a.bytes+len(entry) > maxAddedRestrictions {
 		return false
 	}
-	a.entries, a.bytes = append(a.entries, entry), a.bytes+len(entry)
+	a.entries = append(a.entries, entry)
+	a.bytes = a.bytes + len(entry)
 	return true
 }
 
@@ -41,7 +42,8 @@ func unstoredRestrictions(m *model.Model, stored []string) []exposure.Restrictio
 // private layer showed stays restricted after the layer is gone, apart from exactly what next publishes.
 func DeploymentRestrictions(stored []string, active, next *model.Model) (lifts func(restriction string) bool, added []string) {
 	var changed additions
-	version, outdated := exposure.NewVersion(next.StoredGrants()), map[string]bool{}
+	version := exposure.NewVersion(next.StoredGrants())
+	outdated := map[string]bool{}
 	for _, r := range grantRestrictions(stored) {
 		entry := model.GrantEntry(&r)
 		carried, needed := version.Carry(r)

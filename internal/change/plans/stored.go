@@ -96,7 +96,8 @@ func shortened(plan Plan, keep int) Plan {
 	if n := len(plan.Breaking); n > keep {
 		plan.Breaking = append(plan.Breaking[:keep:keep], Breaking{Kind: KindLayer, ID: rest(n).ID})
 	}
-	plan.Migrations, plan.Warnings = firstOf(plan.Migrations, keep), firstOf(plan.Warnings, keep)
+	plan.Migrations = firstOf(plan.Migrations, keep)
+	plan.Warnings = firstOf(plan.Warnings, keep)
 	plan.ExistingWarnings = firstOf(plan.ExistingWarnings, keep)
 	plan.Suggestions = plan.Suggestions[:min(keep, len(plan.Suggestions))]
 	plan.Added = slices.Clone(plan.Added)
@@ -106,7 +107,8 @@ func shortened(plan Plan, keep int) Plan {
 	plan.Modified = slices.Clone(plan.Modified)
 	for i := range plan.Modified {
 		line := &plan.Modified[i]
-		line.Fields, line.Values = firstOf(line.Fields, keep), line.Values[:min(keep, len(line.Values))]
+		line.Fields = firstOf(line.Fields, keep)
+		line.Values = line.Values[:min(keep, len(line.Values))]
 		line.Data = shortenedData(line.Data, keep)
 	}
 	return plan
@@ -128,9 +130,12 @@ func shortenedData(data *datachange.Summary, keep int) *datachange.Summary {
 
 // shortenedColumns is for files with thousands of columns.
 func shortenedColumns(c datachange.ColumnChanges, keep int) *datachange.ColumnChanges {
-	c.Added, c.Removed = firstOf(c.Added, keep), firstOf(c.Removed, keep)
-	c.Emptied, c.Unpublished = firstOf(c.Emptied, keep), firstOf(c.Unpublished, keep)
-	c.Renamed, c.Retyped = c.Renamed[:min(keep, len(c.Renamed))], c.Retyped[:min(keep, len(c.Retyped))]
+	c.Added = firstOf(c.Added, keep)
+	c.Removed = firstOf(c.Removed, keep)
+	c.Emptied = firstOf(c.Emptied, keep)
+	c.Unpublished = firstOf(c.Unpublished, keep)
+	c.Renamed = c.Renamed[:min(keep, len(c.Renamed))]
+	c.Retyped = c.Retyped[:min(keep, len(c.Retyped))]
 	if all := c.Changed; len(all) > keep {
 		c.Changed = map[string]int{}
 		names := slices.SortedFunc(maps.Keys(all), func(a, b string) int { return cmp.Or(all[b]-all[a], cmp.Compare(a, b)) })

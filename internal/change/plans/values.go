@@ -32,11 +32,14 @@ type Value struct {
 // Values returns the values of the changes in a plan that Diff made of two models. Changes without a value of their own,
 // such as those of files, are left out.
 func Values(plan Plan, before, after *model.Model) []Value {
-	before, after = model.OrEmpty(before), model.OrEmpty(after)
-	was, is := indexModel(before), indexModel(after)
+	before = model.OrEmpty(before)
+	after = model.OrEmpty(after)
+	was := indexModel(before)
+	is := indexModel(after)
 	var values []Value
 	for _, change := range plan.Modified {
-		old, next := was.fieldsOf(change.Item), is.fieldsOf(change.Item)
+		old := was.fieldsOf(change.Item)
+		next := is.fieldsOf(change.Item)
 		var layers []string
 		if change.Kind == KindDataSource {
 			layers = is.layersBySource[model.Fold(change.ID)]
@@ -51,9 +54,12 @@ func Values(plan Plan, before, after *model.Model) []Value {
 		}
 	}
 	// A setting that a file adds or leaves out has a default value on the other side.
-	old, next := before.Settings.Values(), after.Settings.Values()
+	old := before.Settings.Values()
+	next := after.Settings.Values()
 	for _, item := range slices.Concat(plan.Added, plan.Removed) {
-		if from, to := valueText(old[item.ID]), valueText(next[item.ID]); item.Kind == KindSetting && from != to {
+		from := valueText(old[item.ID])
+		to := valueText(next[item.ID])
+		if item.Kind == KindSetting && from != to {
 			values = append(values, Value{Kind: item.Kind, ID: item.ID, Field: changeValue, Before: from, After: to})
 		}
 	}
@@ -128,13 +134,19 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 		if s, found := x.services[model.Fold(item.ID)]; found {
 			extras(s.Extra)
 			infoValues(fields, s.Info)
-			fields["id"], fields["title"], fields["description"] = s.ID, s.Title, s.Description
-			fields["license"], fields["attribution"] = s.Terms.License.String(), s.Terms.Attribution
+			fields["id"] = s.ID
+			fields["title"] = s.Title
+			fields["description"] = s.Description
+			fields["license"] = s.Terms.License.String()
+			fields["attribution"] = s.Terms.Attribution
 		}
 	case KindDataSource:
 		if s, found := x.sources[model.Fold(item.ID)]; found {
 			extras(s.Extra)
-			fields["id"], fields["type"], fields["connectionString"], fields["description"] = s.ID, s.Type, s.ConnectionString, s.Description
+			fields["id"] = s.ID
+			fields["type"] = s.Type
+			fields["connectionString"] = s.ConnectionString
+			fields["description"] = s.Description
 			for _, option := range parser.FileOptionsOf(&s.Options) {
 				fields[option.Name] = *option.Value
 			}

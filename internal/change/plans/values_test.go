@@ -11,7 +11,8 @@ import (
 func describedModel(count int, description string) *model.Model {
 	m := &model.Model{}
 	for i := range count {
-		service, source := fmt.Sprint("Service", i), fmt.Sprint("Source", i)
+		service := fmt.Sprint("Service", i)
+		source := fmt.Sprint("Source", i)
 		layer := model.Layer{ID: fmt.Sprint("Layer", i), Service: service, DataSource: source, Description: description}
 		m.Services = append(m.Services, model.Service{ID: service, Description: description, Layers: []model.Layer{layer}})
 		m.DataSources = append(m.DataSources, model.DataSource{ID: source, Type: model.TypePostgreSQL, Description: description})
@@ -22,7 +23,8 @@ func describedModel(count int, description string) *model.Model {
 // The ids have capital letters, so each case-insensitive comparison allocates, and allocations count the lookups.
 func TestValuesTakeLinearWork(t *testing.T) {
 	allocations := func(count int) float64 {
-		before, after := describedModel(count, "before"), describedModel(count, "after")
+		before := describedModel(count, "before")
+		after := describedModel(count, "after")
 		plan := Diff(before, after)
 		var values []Value
 		allocated := testing.AllocsPerRun(1, func() { values = Values(plan, before, after) })
@@ -37,7 +39,9 @@ func TestValuesTakeLinearWork(t *testing.T) {
 		}
 		return allocated
 	}
-	if small, large := allocations(100), allocations(800); large > 10*small {
+	small := allocations(100)
+	large := allocations(800)
+	if large > 10*small {
 		t.Errorf("%.0f allocations, and %.0f for eight times as many changes", small, large)
 	}
 }

@@ -45,7 +45,8 @@ func (f field) entries(each func(key *yaml.Node, value field)) {
 	}
 	seen := map[string]bool{}
 	for i := 0; i+1 < len(f.node.Content); i += 2 {
-		key, value := f.node.Content[i], f.node.Content[i+1]
+		key := f.node.Content[i]
+		value := f.node.Content[i+1]
 		switch {
 		case key.Kind != yaml.ScalarNode || key.ShortTag() != "!!str" || !model.ValidID(key.Value):
 			f.child("?", key).fail(model.CodeInvalid, "the key must be a name of letters, digits, '.', '_' and '-'")

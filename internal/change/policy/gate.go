@@ -159,7 +159,8 @@ func canonicalRemovedFeatures(r lossRule) any {
 // also reports whether that changed the policy.
 func (p Policy) Earlier() (Policy, bool) {
 	before := p
-	before.After, before.RemovedFeaturesRisk = Gate{}, defaultRemovedFeatures()
+	before.After = Gate{}
+	before.RemovedFeaturesRisk = defaultRemovedFeatures()
 	return before, p.After != before.After || p.RemovedFeaturesRisk != before.RemovedFeaturesRisk
 }
 

@@ -92,8 +92,11 @@ func TestRiskOfRemovedFeatures(t *testing.T) {
 
 // A loss that is not known counts as the greatest that is possible.
 func TestRiskOfComparedData(t *testing.T) {
-	half, never := RemovedFeatures{0.5, model.RiskHigh}, RemovedFeatures{1, model.RiskHigh}
-	ten, six, four := 10, 6, 4
+	half := RemovedFeatures{0.5, model.RiskHigh}
+	never := RemovedFeatures{1, model.RiskHigh}
+	ten := 10
+	six := 6
+	four := 4
 	for _, test := range []struct {
 		change datachange.Summary
 		want   model.Risk

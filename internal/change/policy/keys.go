@@ -54,7 +54,8 @@ func keys() []key {
 			name: "allowedHours", read: func(o *Override) func(field) { return into(&o.AllowedHours, hours) },
 			apply: func(o *Override, p *Policy) {
 				if o.AllowedHours != nil {
-					p.Window.Start, p.Window.End = o.AllowedHours.Start, o.AllowedHours.End
+					p.Window.Start = o.AllowedHours.Start
+					p.Window.End = o.AllowedHours.End
 				}
 			},
 			write: func(p *Policy) any { return canonicalHours(p.Window) },

@@ -26,14 +26,16 @@ func (r lossRule) share() float64 {
 }
 
 func weakensLossRule(current, next *Policy) bool {
-	was, is := current.lossRule(), next.lossRule()
+	was := current.lossRule()
+	is := next.lossRule()
 	hasEffect := was.Share < 1 && was.Risk > model.RiskLow
 	exemptsLayers := was.stated && hasEffect && !is.stated
 	return exemptsLayers || is.share() > was.share() || is.Risk < was.Risk
 }
 
 func keepLossRule(result, current, target *Policy) {
-	kept, other := current.lossRule(), target.lossRule()
+	kept := current.lossRule()
+	other := target.lossRule()
 	switch {
 	case !weakensLossRule(current, target):
 		kept = other

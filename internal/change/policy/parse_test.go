@@ -93,7 +93,8 @@ func TestDefaultPolicyFollowsTheName(t *testing.T) {
 		"prod-eu":    {model.RiskMedium, model.RiskHigh},
 		"live":       {model.RiskMedium, model.RiskHigh},
 	} {
-		now, earlier := Default(name), Default(EarlierDefaults(name))
+		now := Default(name)
+		earlier := Default(EarlierDefaults(name))
 		if now.MinimumRiskLevelForApproval != want.now || now.RequiresApproval != (want.now == model.RiskMedium) {
 			t.Errorf("%s: %+v", name, now)
 		}

@@ -71,10 +71,15 @@ func Default(environment string) Policy {
 	switch envname.Canonical(environment) {
 	case "staging":
 	case "development":
-		p.ApprovalTimeout, p.AutoRollback, p.MinimumRiskLevelForApproval = time.Hour, false, model.RiskCritical
-		p.ForcePush, p.AfterRollback = Allow, Auto
+		p.ApprovalTimeout = time.Hour
+		p.AutoRollback = false
+		p.MinimumRiskLevelForApproval = model.RiskCritical
+		p.ForcePush = Allow
+		p.AfterRollback = Auto
 	default:
-		p.RequiresApproval, p.ApprovalTimeout, p.MinimumRiskLevelForApproval = true, 24*time.Hour, model.RiskMedium
+		p.RequiresApproval = true
+		p.ApprovalTimeout = 24 * time.Hour
+		p.MinimumRiskLevelForApproval = model.RiskMedium
 	}
 	return p
 }

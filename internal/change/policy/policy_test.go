@@ -41,8 +41,11 @@ func TestDefaults(t *testing.T) {
 }
 
 func TestResolvePrecedence(t *testing.T) {
-	yes, one, two := true, 1, 2
-	file, settings := &Override{MinimumApprovers: &two}, &Override{RequiresApproval: &yes, MinimumApprovers: &one}
+	yes := true
+	one := 1
+	two := 2
+	file := &Override{MinimumApprovers: &two}
+	settings := &Override{RequiresApproval: &yes, MinimumApprovers: &one}
 	got, err := Resolve("staging", file, settings)
 	if err != nil || got.MinimumApprovers != 2 || got.RequiresApproval {
 		t.Errorf("%+v, %v: the file and the settings are mixed", got, err)
@@ -56,7 +59,10 @@ func TestResolvePrecedence(t *testing.T) {
 }
 
 func TestResolveRefuses(t *testing.T) {
-	zero, none, word, risk := 0, time.Duration(0), "never", model.Risk(9)
+	zero := 0
+	none := time.Duration(0)
+	word := "never"
+	risk := model.Risk(9)
 	zone := "Mars/Olympus"
 	cases := map[string]struct {
 		override Override

@@ -48,9 +48,11 @@ type drawn struct {
 func drawPolicy(t *rapid.T) drawn {
 	zone := rapid.SampledFrom(zones).Draw(t, "zone")
 	d := drawn{zone: load(t, zone), days: rapid.SliceOfNDistinct(rapid.Map(rapid.IntRange(0, 6), func(i int) time.Weekday { return time.Weekday(i) }), 0, 7, rapid.ID[time.Weekday]).Draw(t, "days")}
-	d.start, d.end = rapid.IntRange(0, minutesPerDay-1).Draw(t, "start"), rapid.IntRange(1, minutesPerDay).Draw(t, "end")
+	d.start = rapid.IntRange(0, minutesPerDay-1).Draw(t, "start")
+	d.end = rapid.IntRange(1, minutesPerDay).Draw(t, "end")
 	if d.start == d.end {
-		d.start, d.end = 0, minutesPerDay
+		d.start = 0
+		d.end = minutesPerDay
 	}
 	first := moment(t, d.zone, "blackout")
 	d.first = first.Format(time.DateOnly)
@@ -162,7 +164,8 @@ func TestNormalFormMeansTheSame(t *testing.T) {
 			value.GetHealthCheckTimeoutMs() != p.HealthCheckTimeout.Milliseconds() || value.GetStagingTimeoutMs() != p.StagingTimeout.Milliseconds() {
 			t.Fatalf("the state machine gets %v\nof %+v\n%v", value, p, err)
 		}
-		p.Window, again.Window = Window{}, Window{}
+		p.Window = Window{}
+		again.Window = Window{}
 		if fmt.Sprintf("%+v", p) != fmt.Sprintf("%+v", again) {
 			t.Fatalf("%+v\nbecame\n%+v", p, again)
 		}

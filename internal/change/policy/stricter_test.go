@@ -78,7 +78,8 @@ func TestI24StricterKeepsTheCurrentBlackoutsIfBothAreTooMany(t *testing.T) {
 		}
 		return p
 	}
-	current, target := inYear(2030), inYear(2031)
+	current := inYear(2030)
+	target := inYear(2031)
 	result := Stricter(current, target)
 	if len(Weakened(current, result)) > 0 || strings.Join(Weakened(target, result), " ") != blackoutsKey {
 		t.Errorf("it weakens %q, and does not restore %q", Weakened(current, result), Weakened(target, result))
@@ -97,9 +98,11 @@ func TestI24StricterWindowOpensNoNewTime(t *testing.T) {
 		return p
 	})
 	rapid.Check(t, func(t *rapid.T) {
-		current, target := policies.Draw(t, "current"), policies.Draw(t, "target")
+		current := policies.Draw(t, "current")
+		target := policies.Draw(t, "target")
 		result := Stricter(current, target)
-		opens, exceedsTarget := false, false
+		opens := false
+		exceedsTarget := false
 		for hour := range 7 * 24 {
 			at := time.Date(2030, 1, 1, hour, 30, 0, 0, time.UTC)
 			if result.Window.Open(at) && !current.Window.Open(at) {

@@ -69,8 +69,10 @@ func TestI24EveryKeyNamesItsWeakeningAndSurvivesARollback(t *testing.T) {
 		{"minimumApprovers: 2", "forbidAuthorApproval: true", "minimumApprovers", "forbidAuthorApproval"},
 		{"approvalTimeout: 1h, healthCheckTimeout: 1h, stagingTimeout: 1h", "", "", ""},
 	} {
-		from, to := parsedPolicy(t, test.from), parsedPolicy(t, test.to)
-		forth, back := strings.Join(Weakened(from, to), " "), strings.Join(Weakened(to, from), " ")
+		from := parsedPolicy(t, test.from)
+		to := parsedPolicy(t, test.to)
+		forth := strings.Join(Weakened(from, to), " ")
+		back := strings.Join(Weakened(to, from), " ")
 		if forth != test.forth || back != test.back || len(Weakened(from, from)) > 0 {
 			t.Errorf("{%s} to {%s} weakens %q, and the way back %q", test.from, test.to, forth, back)
 		}

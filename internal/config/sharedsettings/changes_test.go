@@ -90,7 +90,10 @@ func TestEditOfOneFieldKeepsTheOtherFieldsOfARule(t *testing.T) {
 }
 
 func TestEditThatDoesNotFitTheSettingsIsUnapplied(t *testing.T) {
-	const short, long = "after: {environment: b, healthyFor: 1h}", "after: {environment: b, healthyFor: 24h}"
+	const (
+		short = "after: {environment: b, healthyFor: 1h}"
+		long  = "after: {environment: b, healthyFor: 24h}"
+	)
 	for key, test := range map[string]struct{ before, edited, inEffect string }{
 		"After":            {short, long, ""},
 		"After.HealthyFor": {"", short, long},

@@ -75,7 +75,8 @@ func TestMergeCopiesEachKeyAlone(t *testing.T) {
 	}
 	full.Environments[0].Verification = &pb.VerificationValue{Mode: "required"}
 	for _, pair := range [][2]*pb.SettingsValue{{plain, full}, {full, plain}} {
-		from, to := fileOf(pair[0]), fileOf(pair[1])
+		from := fileOf(pair[0])
+		to := fileOf(pair[1])
 		keys := Diff(from.settings, to.settings)
 		if len(keys) != 34 { // 15 general ones, 13 fields of a target, a target, an environment, 3 rules and the mode
 			t.Fatalf("%d keys: %q", len(keys), keys)

@@ -46,7 +46,8 @@ func TestRequestsDoNotWaitForACheckInProgress(t *testing.T) {
 }
 
 func TestOnlyAChangedErrorIsANewProblem(t *testing.T) {
-	missing, invalid := errors.New("missing"), errors.New("invalid")
+	missing := errors.New("missing")
+	invalid := errors.New("invalid")
 	for _, test := range []struct {
 		err, previous error
 		want          bool

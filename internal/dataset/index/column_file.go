@@ -47,7 +47,10 @@ type columnIndex struct {
 
 // ColumnCost returns the largest size of one column index without its metadata, and the memory that WriteColumn needs, in bytes.
 func (x *Index) ColumnCost() (disk, memory int64) {
-	const arrays, entriesAndArrays = 3 * 4, 16 + 2*4
+	const (
+		arrays           = 3 * 4
+		entriesAndArrays = 16 + 2*4
+	)
 	return arrays * int64(x.Len()), entriesAndArrays * int64(x.Len())
 }
 
@@ -67,7 +70,8 @@ func (x *Index) WriteColumn(ctx context.Context, c Column, to io.Writer) error {
 		entries[i].feature = uint32(i)
 	}
 	meta := columnMetadata{Version: columnVersion, Column: c, Checksum: x.checksum()}
-	ranks, starts := make([]uint32, x.Len()), make([]uint32, 1, x.Len()+2)
+	ranks := make([]uint32, x.Len())
+	starts := make([]uint32, 1, x.Len()+2)
 	s := sorter{data: x, ended: endedFunc(ctx)}
 	s.sort(entries, positions{0, len(entries)}, &sortKey{Column: c}, func(equal []sortEntry, _ positions) {
 		for _, e := range equal {

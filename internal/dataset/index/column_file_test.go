@@ -17,7 +17,8 @@ import (
 )
 
 func TestColumnIndexOfOtherDataIsRefused(t *testing.T) {
-	s, other := newSample(rand.New(rand.NewPCG(1, 0)), 10), newSample(rand.New(rand.NewPCG(2, 0)), 10)
+	s := newSample(rand.New(rand.NewPCG(1, 0)), 10)
+	other := newSample(rand.New(rand.NewPCG(2, 0)), 10)
 	x := indexOf(t, reader.Schema{}, s.features...)
 	path := attach(t, x, s.layer.Properties[0])[0]
 	for name, err := range map[string]error{
@@ -150,7 +151,8 @@ func TestDamagedColumnIndexRevealsNoHiddenRow(t *testing.T) {
 func TestSameTilesWithAndWithoutColumnIndexes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 0))
 	s := newSample(r, minIndexedFeatures)
-	none, all := indexOf(t, reader.Schema{}, s.features...), indexOf(t, reader.Schema{}, s.features...)
+	none := indexOf(t, reader.Schema{}, s.features...)
+	all := indexOf(t, reader.Schema{}, s.features...)
 	attach(t, all, s.layer.Properties...)
 	size := 0
 	for range 30 {

@@ -51,7 +51,8 @@ func TestScanColumnsVisitsEachRowOnceInOrder(t *testing.T) {
 	names := []string{"a", "b", "c", "d", "e"}
 	for range 200 {
 		x := randomColumns(t, random, names, [][]string{{"1", "null"}, {`"x"`, `{"a":2}`}, {"null"}})
-		wanted, limit := names[random.IntN(len(names)):], 1+random.IntN(12)
+		wanted := names[random.IntN(len(names)):]
+		limit := 1 + random.IntN(12)
 		var got, want []string
 		counts := make([]int, len(wanted))
 		x.ScanColumns(wanted, func(column int, value []byte) bool {

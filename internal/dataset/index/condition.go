@@ -24,7 +24,8 @@ type rangeCondition struct {
 }
 
 func (c *rangeCondition) holds(feature int) bool {
-	rank, ranges := int(c.index.ranks[feature]), c.ranges
+	rank := int(c.index.ranks[feature])
+	ranges := c.ranges
 	if len(ranges) > 1 {
 		ranges = ranges[sort.Search(len(ranges), func(i int) bool { return ranges[i].To > rank }):]
 	}
@@ -113,7 +114,8 @@ func (a allOf) split() (ranges, others allOf) {
 func (a allOf) mostSelective(limit int) (at, candidates int) {
 	for i, c := range a {
 		if count := c.estimate(limit); count < limit {
-			at, limit = i, count
+			at = i
+			limit = count
 		}
 	}
 	return at, limit

@@ -19,7 +19,10 @@ import (
 
 // Plausible timestamps lie between the years 1973 and 2200, or as long before 1970. Smaller numbers are more likely to be
 // years, or dates such as 20301231.
-const leastSeconds, mostSeconds = 1e8, 7.3e9
+const (
+	leastSeconds = 1e8
+	mostSeconds  = 7.3e9
+)
 
 // EpochGuess says how the numbers of a column can be read as dates.
 type EpochGuess struct {
@@ -214,7 +217,8 @@ var calendarLayouts = []string{
 func spellCalendarTimes(numbers []float64) bool {
 	return slices.ContainsFunc(calendarLayouts, func(layout string) bool {
 		const sampleSize = 500
-		tried, spelled := 0, 0
+		tried := 0
+		spelled := 0
 		for i := 0; i < len(numbers); i += 1 + len(numbers)/sampleSize {
 			tried++
 			at, err := time.Parse(layout, fmt.Sprintf("%0*.0f", len(layout), numbers[i]))

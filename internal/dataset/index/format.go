@@ -108,7 +108,8 @@ type origin struct {
 
 // describeFeature names a feature for people.
 func (m *metadata) describeFeature(feature, line int) string {
-	origin, file := m.origin(feature, line), ""
+	origin := m.origin(feature, line)
+	file := ""
 	if origin.File != "" {
 		file = " of " + origin.File
 	}
@@ -169,7 +170,8 @@ func (o *output) write(data []byte) {
 	o.offset += uint64(len(data))
 	for len(data) > 0 {
 		n := min(len(data), bufferBytes-len(o.buffer))
-		o.buffer, data = append(o.buffer, data[:n]...), data[n:]
+		o.buffer = append(o.buffer, data[:n]...)
+		data = data[n:]
 		if len(o.buffer) == bufferBytes {
 			o.flush()
 		}

@@ -44,7 +44,10 @@ func (t *idTable) add(feature int, id []byte) {
 
 // hashID returns 32 bits of FNV-1a. Files store the result, so it has no seed.
 func hashID(text []byte) uint64 {
-	const basis, prime = 14695981039346656037, 1099511628211
+	const (
+		basis = 14695981039346656037
+		prime = 1099511628211
+	)
 	hash := uint64(basis)
 	for _, c := range text {
 		hash = (hash ^ uint64(c)) * prime
@@ -154,7 +157,8 @@ func (ids *IDs) findMissing() {
 func (ids *IDs) findDuplicates(visible func(feature int) bool) {
 	var taken map[string]bool // the ids with the present hash
 	for at := 1; at < len(ids.table); at++ {
-		previous, key := ids.table[at-1], ids.table[at]
+		previous := ids.table[at-1]
+		key := ids.table[at]
 		if previous>>32 != key>>32 {
 			taken = nil
 			continue

@@ -129,7 +129,8 @@ func assemble(m *mapping, meta *metadata) (*Index, error) {
 		return nil, errDamaged
 	}
 	if meta.Extent != nil {
-		x.beyond, x.wraps = meta.Extent.IsBeyond(), meta.Extent.Wraps()
+		x.beyond = meta.Extent.IsBeyond()
+		x.wraps = meta.Extent.Wraps()
 	}
 	x.visible.byFilter = map[string]func() *summary{}
 	x.locator = sync.OnceValue(func() *locator { return newLocator(&x.tree, x.Len()) })

@@ -31,7 +31,8 @@ func (l *locator) meets(feature int, where *area) (meets, certain bool) {
 	if node == 0 {
 		return false, false
 	}
-	around, certain := l.nodes[node-1].wide(), true
+	around := l.nodes[node-1].wide()
+	certain = true
 	for _, part := range where.parts {
 		if around.inside(part) && where.transform == nil {
 			return true, true

@@ -16,13 +16,15 @@ func TestLocatorDecidesAllButTheEdge(t *testing.T) {
 	identity := func(x, y float64) (float64, float64) { return x, y }
 	for _, count := range []int{2000, math.MaxUint16 + 2000} {
 		r := rand.New(rand.NewPCG(1, 0))
-		points, features := make([]orb.Point, count), make([]reader.Feature, count)
+		points := make([]orb.Point, count)
+		features := make([]reader.Feature, count)
 		for i := 1; i < count; i++ { // the first feature has no geometry
 			points[i] = orb.Point{float64(r.IntN(36000)-18000) / 100, float64(r.IntN(10000)-5000) / 100}
 			features[i].GeoJSON = fmt.Appendf(nil, `{"type":"Point","coordinates":[%v,%v]}`, points[i][0], points[i][1])
 		}
 		locator := indexOf(t, reader.Schema{}, features...).locator()
-		east, west := box{100.1, -20.3, 180, 30.7}, box{-180, -20.3, -60.9, 30.7}
+		east := box{100.1, -20.3, 180, 30.7}
+		west := box{-180, -20.3, -60.9, 30.7}
 		undecided := 0
 		for i, point := range points {
 			meets, certain := locator.meets(i, &area{parts: []box{east, west}})

@@ -40,7 +40,8 @@ func openMapping(path string, verify func(from io.ReaderAt, size int64) error) (
 		return nil, fmt.Errorf("mapping %s: %w", path, err)
 	}
 	m := newMapping(content)
-	m.path, m.file = path, info
+	m.path = path
+	m.file = info
 	return m, nil
 }
 

@@ -25,7 +25,8 @@ func TestFeatureSetAgainstModel(t *testing.T) {
 		x := &Index{meta: metadata{Count: size}}
 		edge := func() int { return min(max(0, oneOf(r, 0, 64, 64*64, size, r.IntN(size))+r.IntN(3)-1), size-1) }
 		for range 3 {
-			set, model := x.newSet(), map[int]bool{}
+			set := x.newSet()
+			model := map[int]bool{}
 			if r.IntN(4) == 0 {
 				set.fill()
 				for feature := range size {
@@ -33,13 +34,15 @@ func TestFeatureSetAgainstModel(t *testing.T) {
 				}
 			}
 			for range r.IntN(30) {
-				added, removed := edge(), edge()
+				added := edge()
+				removed := edge()
 				set.add(uint32(added))
 				set.remove(removed)
 				model[added] = true
 				delete(model, removed)
 			}
-			want, at := slices.Sorted(maps.Keys(model)), edge()+r.IntN(2)
+			want := slices.Sorted(maps.Keys(model))
+			at := edge() + r.IntN(2)
 			if set.len() != len(want) || !slices.Equal(slices.Sorted(set.shuffled()), want) || (at < size && set.has(at) != model[at]) {
 				t.Fatalf("a set of %d has %d features, want %d", size, set.len(), len(want))
 			}
@@ -96,7 +99,8 @@ func randomIDs(r *rand.Rand, count int) (texts, encoded []string) {
 		} else if text == "" {
 			form = "null"
 		}
-		texts, encoded = append(texts, text), append(encoded, form)
+		texts = append(texts, text)
+		encoded = append(encoded, form)
 	}
 	return texts, encoded
 }
@@ -104,8 +108,10 @@ func randomIDs(r *rand.Rand, count int) (texts, encoded []string) {
 // Three layers take their ids from different columns of one index, which caches each.
 func TestIDsAgainstModel(t *testing.T) {
 	seed.Run(t, 60, func(t *testing.T, r *rand.Rand) {
-		count, columns := oneOf(r, 1, 5, 63, 64, 65, 130), []string{"", "a", "b"}
-		given, encoded := map[string][]string{}, map[string][]string{}
+		count := oneOf(r, 1, 5, 63, 64, 65, 130)
+		columns := []string{"", "a", "b"}
+		given := map[string][]string{}
+		encoded := map[string][]string{}
 		for _, column := range columns {
 			given[column], encoded[column] = randomIDs(r, count)
 		}
@@ -118,7 +124,8 @@ func TestIDsAgainstModel(t *testing.T) {
 		}
 		x := indexOf(t, reader.Schema{}, features...)
 		for _, column := range slices.Concat(columns, columns) {
-			want, ids := newIDModel(given[column]), x.IDs(column)
+			want := newIDModel(given[column])
+			ids := x.IDs(column)
 			if ids.missing != want.missing || ids.duplicate != want.duplicate || ids.made != want.made || ids.Unique() != (want.made == 0) {
 				t.Fatalf("%q: the first gap is at %d, the first repetition at %d, and %d ids are made; want %+v", given[column], ids.missing, ids.duplicate, ids.made, want)
 			}
@@ -156,8 +163,10 @@ func TestQueriesThatOverlap(t *testing.T) {
 	paths := attach(t, x, s.layer.Properties...)
 	for range 40 {
 		q := s.query(t, r)
-		q.Offset, q.Limit = 0, math.MaxInt
-		want, got := s.expected(q), []int{}
+		q.Offset = 0
+		q.Limit = math.MaxInt
+		want := s.expected(q)
+		got := []int{}
 		_, err := x.Query(t.Context(), s.layer, q, func(text []byte) error {
 			if len(got) == 0 {
 				checkPages(t, s, s.query(t, r), x)
@@ -263,7 +272,8 @@ func TestCursorAcrossADeletion(t *testing.T) {
 // filters are answered from the candidates of their terms, where broad ones scan all features.
 func selectiveFilter(r *rand.Rand, depth int) (text string, holds func(values []int) bool) {
 	if depth == 0 {
-		column, from := r.IntN(3), r.IntN(20)
+		column := r.IntN(3)
+		from := r.IntN(20)
 		to := from + r.IntN(3)
 		return fmt.Sprintf("c%d BETWEEN %d AND %d", column, from, to), func(values []int) bool { return from <= values[column] && values[column] <= to }
 	}
@@ -277,7 +287,8 @@ func selectiveFilter(r *rand.Rand, depth int) (text string, holds func(values []
 
 func TestNestedConditionsAgainstModel(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed.Get(t), 2))
-	s, rows := &sample{layer: &model.Layer{}}, make([][]int, minIndexedFeatures)
+	s := &sample{layer: &model.Layer{}}
+	rows := make([][]int, minIndexedFeatures)
 	for id := range rows {
 		rows[id] = []int{r.IntN(20), r.IntN(20), r.IntN(20)}
 		properties := fmt.Appendf(nil, `{"c0":%d,"c1":%d,"c2":%d}`, rows[id][0], rows[id][1], rows[id][2])

@@ -12,8 +12,10 @@ func TestHilbertCurveMovesToNeighbours(t *testing.T) {
 		}
 	}
 	for distance := uint32(1); distance < side*side; distance++ {
-		from, to := cells[distance-1], cells[distance]
-		east, north := to[0]-from[0], to[1]-from[1]
+		from := cells[distance-1]
+		to := cells[distance]
+		east := to[0] - from[0]
+		north := to[1] - from[1]
 		if east*east+north*north != 1 {
 			t.Fatalf("step %d leads from %v to %v", distance, from, to)
 		}

@@ -37,7 +37,8 @@ func (k *sortKey) group(rank int) []uint32 {
 
 // before returns the number of features that precede a rank in the key's direction.
 func (k *sortKey) before(rank int) int {
-	starts, values := k.index.starts, k.index.meta.Values
+	starts := k.index.starts
+	values := k.index.meta.Values
 	if k.descending && rank < values {
 		return int(starts[values] - starts[values-rank])
 	}
@@ -122,7 +123,8 @@ func (o *ordering) beyond(feature int, b *boundary) bool {
 // better half, and from then on takes only features that beat the last of these.
 func (o *ordering) first(features iter.Seq[int], total int, page positions) []sortEntry {
 	const minBuffer = 64
-	full, last := max(2*page.to, minBuffer), page.to-1
+	full := max(2*page.to, minBuffer)
+	last := page.to - 1
 	best := make([]sortEntry, 0, min(full, total))
 	var cutoff *boundary
 	for batch := range batches(features) {

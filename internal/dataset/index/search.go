@@ -64,7 +64,8 @@ func (x *Index) newSearch(ctx context.Context, layer *model.Layer, q geo.Query, 
 		if err != nil {
 			return nil, err
 		}
-		s.order.cursor, s.order.backwards = cursor, q.From.Before
+		s.order.cursor = cursor
+		s.order.backwards = q.From.Before
 	}
 	if !s.order.backwards {
 		s.page.from = min(q.Offset, x.Len())
@@ -75,7 +76,8 @@ func (x *Index) newSearch(ctx context.Context, layer *model.Layer, q geo.Query, 
 
 // bindConditions sets the terms, and chooses the one to start from. The page is read through shown.
 func (s *search) bindConditions(ctx context.Context, layer *model.Layer, q geo.Query, shown *row) error {
-	x, filter := s.data, q.Where
+	x := s.data
+	filter := q.Where
 	where, err := x.areaOf(q.BBox)
 	if err != nil {
 		return err

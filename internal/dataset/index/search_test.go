@@ -118,7 +118,8 @@ func newSample(r *rand.Rand, count int) *sample {
 			row.at = []float64{float64(r.IntN(360) - 180), float64(r.IntN(100) - 50)}
 			feature.GeoJSON = fmt.Appendf(nil, `{"type":"Point","coordinates":[%v,%v]}`, row.at[0], row.at[1])
 		}
-		s.features, s.rows = append(s.features, feature), append(s.rows, row)
+		s.features = append(s.features, feature)
+		s.rows = append(s.rows, row)
 	}
 	return s
 }
@@ -149,7 +150,8 @@ func (s *sample) filter(r *rand.Rand, depth int) string {
 	if depth > 0 && r.IntN(3) > 0 {
 		return oneOf(r, "", "", "NOT ") + "(" + s.filter(r, depth-1) + oneOf(r, " AND ", " AND ", " OR ") + s.filter(r, depth-1) + ")"
 	}
-	c, not := oneOf(r, s.columns...), oneOf(r, "", "", "NOT ")
+	c := oneOf(r, s.columns...)
+	not := oneOf(r, "", "", "NOT ")
 	dice := r.IntN(10)
 	switch {
 	case dice == 0:
@@ -222,7 +224,8 @@ func (s *sample) expected(q geo.Query) []int {
 func attach(t testing.TB, x *Index, properties ...model.Property) (paths []string) {
 	t.Helper()
 	for _, p := range properties {
-		c, path := Column{Name: p.Name, Type: cql.KeyType(p.Type)}, filepath.Join(t.TempDir(), "column")
+		c := Column{Name: p.Name, Type: cql.KeyType(p.Type)}
+		path := filepath.Join(t.TempDir(), "column")
 		file, err := os.Create(path)
 		if err != nil {
 			t.Fatal(err)
@@ -275,9 +278,13 @@ func checkPages(t *testing.T, s *sample, q geo.Query, indexes ...*Index) {
 		q.Offset = 0
 		switch {
 		case forwards && first.Next != nil:
-			q.From, from, to = first.Next, to, min(to+q.Limit, len(want))
+			q.From = first.Next
+			from = to
+			to = min(to+q.Limit, len(want))
 		case !forwards && first.Previous != nil:
-			q.From, from, to = first.Previous, max(0, from-q.Limit), from
+			q.From = first.Previous
+			to = from
+			from = max(0, from-q.Limit)
 		default:
 			return
 		}
@@ -288,7 +295,9 @@ func TestSameAnswersWithAndWithoutColumnIndexes(t *testing.T) {
 	r := rand.New(rand.NewPCG(seed.Get(t), 0))
 	for _, size := range []struct{ rows, queries int }{{minIndexedFeatures, 300}, {costlyCount + 777, 30}} {
 		s := newSample(r, size.rows)
-		none, some, all := indexOf(t, reader.Schema{}, s.features...), indexOf(t, reader.Schema{}, s.features...), indexOf(t, reader.Schema{}, s.features...)
+		none := indexOf(t, reader.Schema{}, s.features...)
+		some := indexOf(t, reader.Schema{}, s.features...)
+		all := indexOf(t, reader.Schema{}, s.features...)
 		attach(t, some, s.layer.Properties[2:6]...)
 		attach(t, all, s.layer.Properties...)
 		all.OnMissingColumn(func(c Column) { t.Errorf("a query did without the index of %v", c) })
@@ -301,7 +310,8 @@ func TestSameAnswersWithAndWithoutColumnIndexes(t *testing.T) {
 // Downloads and deep pages take other paths than short pages, and so do filters with areas.
 func TestLargePagesAndAreas(t *testing.T) {
 	s := newSample(rand.New(rand.NewPCG(2, 0)), maxBuffered+maxBuffered/4)
-	none, all := indexOf(t, reader.Schema{}, s.features...), indexOf(t, reader.Schema{}, s.features...)
+	none := indexOf(t, reader.Schema{}, s.features...)
+	all := indexOf(t, reader.Schema{}, s.features...)
 	attach(t, all, s.layer.Properties[:6]...)
 	for _, q := range []geo.Query{
 		{Limit: math.MaxInt, Sort: []geo.Sort{{Property: "name", Descending: true}}},
@@ -326,12 +336,14 @@ func TestLargePagesAndAreas(t *testing.T) {
 // Expected order: exact fractions.
 func TestColumnOrderOfLargeNumbers(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 0))
-	numbers, features := make([]*big.Rat, minIndexedFeatures), make([]reader.Feature, minIndexedFeatures)
+	numbers := make([]*big.Rat, minIndexedFeatures)
+	features := make([]reader.Feature, minIndexedFeatures)
 	want := make([]int, len(features))
 	for i := range features {
 		text := sampleColumns()[3].value(r, i)
 		numbers[i], _ = new(big.Rat).SetString(text)
-		features[i], want[i] = reader.Feature{ID: []byte(strconv.Itoa(i)), Properties: []byte(`{"n":` + text + `}`)}, i
+		features[i] = reader.Feature{ID: []byte(strconv.Itoa(i)), Properties: []byte(`{"n":` + text + `}`)}
+		want[i] = i
 	}
 	slices.SortStableFunc(want, func(a, b int) int { return numbers[a].Cmp(numbers[b]) })
 	x := indexOf(t, reader.Schema{}, features...)
@@ -345,7 +357,8 @@ func TestColumnOrderOfLargeNumbers(t *testing.T) {
 // A cursor stays valid when its feature and its value have left the file.
 func TestCursorOfAMissingFeature(t *testing.T) {
 	s := newSample(rand.New(rand.NewPCG(4, 0)), minIndexedFeatures)
-	none, all := indexOf(t, reader.Schema{}, s.features...), indexOf(t, reader.Schema{}, s.features...)
+	none := indexOf(t, reader.Schema{}, s.features...)
+	all := indexOf(t, reader.Schema{}, s.features...)
 	attach(t, all, s.layer.Properties...)
 	for _, descending := range []bool{false, true} {
 		q := geo.Query{Limit: math.MaxInt, Sort: []geo.Sort{{Property: "serial", Descending: descending}}}
@@ -465,7 +478,8 @@ func TestIndexedQueriesStartFromTheMostSelectiveTerm(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	small, large := &geo.BBox{MinX: 0, MinY: 0, MaxX: 10, MaxY: 10}, &geo.BBox{MinX: -170, MinY: -50, MaxX: 170, MaxY: 50}
+	small := &geo.BBox{MinX: 0, MinY: 0, MaxX: 10, MaxY: 10}
+	large := &geo.BBox{MinX: -170, MinY: -50, MaxX: 170, MaxY: 50}
 	for _, test := range []struct {
 		filter string
 		box    *geo.BBox

@@ -71,7 +71,8 @@ func (s sorter) sortFrom(entries []sortEntry, wanted positions, key *sortKey, sk
 	}
 	if wanted.from > 0 {
 		before := s.partition(entries, wanted.from).from
-		entries, wanted = entries[before:], wanted.after(before)
+		entries = entries[before:]
+		wanted = wanted.after(before)
 	}
 	sortUntil(s.ended, entries, func(a, b sortEntry) int {
 		if a.abbreviation != b.abbreviation {
@@ -80,7 +81,8 @@ func (s sorter) sortFrom(entries []sortEntry, wanted positions, key *sortKey, sk
 		return cmp.Compare(a.feature, b.feature)
 	})
 	for len(entries) > 0 && !s.ended() {
-		end, inexact := 1, entries[0].inexact
+		end := 1
+		inexact := entries[0].inexact
 		for ; end < len(entries) && entries[end].abbreviation == entries[0].abbreviation; end++ {
 			inexact = inexact || entries[end].inexact
 		}
@@ -96,7 +98,8 @@ func (s sorter) sortFrom(entries []sortEntry, wanted positions, key *sortKey, sk
 		default:
 			s.sortStrings(entries, wanted, key, skip, group)
 		}
-		entries, wanted = entries[end:], wanted.after(end)
+		entries = entries[end:]
+		wanted = wanted.after(end)
 	}
 }
 
@@ -135,12 +138,14 @@ func (s sorter) partition(entries []sortEntry, position int) positions {
 
 func (s sorter) abbreviate(e *sortEntry, key *sortKey, skip int) {
 	if key.index != nil {
-		e.abbreviation, e.inexact = uint64(key.rank(int(e.feature))), false
+		e.abbreviation = uint64(key.rank(int(e.feature)))
+		e.inexact = false
 		return
 	}
 	value := s.data.key(key.Column, int(e.feature))
 	if value == nil {
-		e.abbreviation, e.inexact = nullAbbreviation, false
+		e.abbreviation = nullAbbreviation
+		e.inexact = false
 		return
 	}
 	if skip > 0 {
@@ -150,13 +155,15 @@ func (s sorter) abbreviate(e *sortEntry, key *sortKey, skip int) {
 	if key.descending {
 		abbreviation = ^abbreviation
 	}
-	e.abbreviation, e.inexact = abbreviation, !exact
+	e.abbreviation = abbreviation
+	e.inexact = !exact
 }
 
 // sortStrings sorts strings that an abbreviation did not tell apart at all. Their common prefix may be long, and is skipped.
 func (s sorter) sortStrings(entries []sortEntry, wanted positions, key *sortKey, skip int, group groupFunc) {
 	first, _ := s.data.key(key.Column, int(entries[0].feature)).(string)
-	common, equal := len(first), true
+	common := len(first)
+	equal := true
 	for _, e := range entries[1:] {
 		text, _ := s.data.key(key.Column, int(e.feature)).(string)
 		equal = equal && text == first
@@ -192,13 +199,15 @@ func (s sorter) sortNumbers(entries []sortEntry, wanted positions, key *sortKey,
 			end++
 		}
 		group(entries[:end], wanted)
-		entries, wanted = entries[end:], wanted.after(end)
+		entries = entries[end:]
+		wanted = wanted.after(end)
 	}
 }
 
 // sortUntil is a sort that can be stopped. From then on all entries count as equal, which the sort notices in one pass.
 func sortUntil(ended func() bool, entries []sortEntry, compare func(a, b sortEntry) int) {
-	comparisons, stopped := 0, false
+	comparisons := 0
+	stopped := false
 	slices.SortFunc(entries, func(a, b sortEntry) int {
 		comparisons++
 		if comparisons%stride == 0 {

@@ -30,7 +30,8 @@ func gridIndex(t *testing.T, side int) *Index {
 	w := NewWriter(&file, Options{Dialect: model.NewestDialect})
 	errs := []error{w.Begin(reader.Schema{Traits: &reader.Traits{StorageSRID: unknownSRID}})}
 	for i := range side * side {
-		x, y := float64(i%side), float64(i/side)
+		x := float64(i % side)
+		y := float64(i / side)
 		f := reader.Feature{ID: []byte(strconv.Itoa(i))}
 		f.StorageWKB, _ = wkb.Encode(orb.Point{x, y})
 		if i > 0 {
@@ -63,8 +64,10 @@ func TestAreasInTheStorageCRSSelectByStorageGeometries(t *testing.T) {
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 20 {
-		west, south := 1+random.IntN(side-2), random.IntN(side-1)
-		east, north := west+1+random.IntN(side-west-1), south+1+random.IntN(side-south-1)
+		west := 1 + random.IntN(side-2)
+		south := random.IntN(side - 1)
+		east := west + 1 + random.IntN(side-west-1)
+		north := south + 1 + random.IntN(side-south-1)
 		var want []string
 		for row := south; row <= north; row++ {
 			for column := west; column <= east; column++ {

@@ -55,7 +55,8 @@ func (s *summary) ensure(name []byte) *column {
 			s.byName = make(map[string]*column)
 		}
 		c = &column{Name: string(name)}
-		s.byName[c.Name], s.Columns = c, append(s.Columns, c)
+		s.byName[c.Name] = c
+		s.Columns = append(s.Columns, c)
 		s.Irregular = s.Irregular || s.round > 1 // earlier features lack it
 	}
 	return c
@@ -75,7 +76,8 @@ func (s *summary) declare(columns []model.Property) {
 // add records the properties of a feature. If one of them occurs twice, it records no value and returns false.
 func (s *summary) add(feature int, object []byte) bool {
 	s.round++
-	s.present, s.values = s.present[:0], s.values[:0]
+	s.present = s.present[:0]
+	s.values = s.values[:0]
 	for name, value := range rawjson.Members(object) {
 		var c *column
 		if at := len(s.present); at < len(s.Columns) && s.Columns[at].Name == string(name) {
@@ -87,7 +89,8 @@ func (s *summary) add(feature int, object []byte) bool {
 			return false
 		}
 		c.round = s.round
-		s.present, s.values = append(s.present, c), append(s.values, value)
+		s.present = append(s.present, c)
+		s.values = append(s.values, value)
 	}
 	s.Irregular = s.Irregular || !slices.Equal(s.present, s.Columns)
 	for i, c := range s.present {
@@ -263,9 +266,14 @@ func textKind(text []byte) kind {
 // natural returns the property type that fits all values of a property.
 func (s *seen) natural() string {
 	has := func(k kind) bool { return s[k] > 0 }
-	text, day, at := has(kindText), has(kindDate), has(kindDateTime)
-	whole, number, boolean := has(kindInteger), has(kindNumber), has(kindBoolean)
-	texts, numbers := text || day || at, whole || number
+	text := has(kindText)
+	day := has(kindDate)
+	at := has(kindDateTime)
+	whole := has(kindInteger)
+	number := has(kindNumber)
+	boolean := has(kindBoolean)
+	texts := text || day || at
+	numbers := whole || number
 	switch {
 	case has(kindCompound), texts && (numbers || boolean), numbers && boolean:
 		return "json"

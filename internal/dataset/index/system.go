@@ -47,11 +47,14 @@ func newSystem(rules projection.Rules, named reader.System, srid int) *system {
 	s.known, _ = rules.ByCode(s.code)
 	if s.known == nil && named.Definition != "" && s.code != geo.WGS84Heights {
 		if known, err := rules.Parse(named.Definition); err == nil {
-			s.code, s.known = 0, known
+			s.code = 0
+			s.known = known
 		}
 	}
 	if s.known == nil && s.code == 0 && (srid != 0 || named == reader.System{}) {
-		s.code, s.name, s.assumed = cmp.Or(srid, geo.WGS84), "", true
+		s.code = cmp.Or(srid, geo.WGS84)
+		s.name = ""
+		s.assumed = true
 		s.known, _ = rules.ByCode(s.code)
 	}
 	if s.name == "" && s.code != 0 {
@@ -69,7 +72,8 @@ func newSystem(rules projection.Rules, named reader.System, srid int) *system {
 		s.transform = s.known.To(target)
 	}
 	if s.transform == nil {
-		s.code, s.unknown = 0, true
+		s.code = 0
+		s.unknown = true
 		return s
 	}
 	s.convertWith(s.transform)
@@ -78,7 +82,8 @@ func newSystem(rules projection.Rules, named reader.System, srid int) *system {
 
 // convertWith sets the conversion to WGS 84.
 func (s *system) convertWith(transform projection.Function) {
-	s.transform, s.options.Transform = transform, s.trace
+	s.transform = transform
+	s.options.Transform = s.trace
 	s.wrap = s.code == 0 || geo.WorldWidth(s.code) == 0
 	if s.wrap {
 		s.options.Turn = geo.WorldWidth(geo.WGS84)
@@ -89,7 +94,8 @@ func (s *system) trace(x, y float64) (east, north float64) {
 	east, north = s.transform(x, y)
 	s.original = s.original.union(box{x, y, x, y})
 	if math.IsNaN(east - north) {
-		s.failed, s.failedAt = true, [2]float64{x, y}
+		s.failed = true
+		s.failedAt = [2]float64{x, y}
 	}
 	return east, north
 }

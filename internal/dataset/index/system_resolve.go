@@ -37,7 +37,8 @@ type audit struct {
 
 // resolveSystem replaces newSystem from dialects.StrictImport on. The layer's srid is obeyed or refused.
 func resolveSystem(rules projection.Rules, named reader.System, srid int, source reader.Source) *system {
-	named.EPSG, srid = rules.Horizontal(max(named.EPSG, 0)), rules.Horizontal(srid)
+	named.EPSG = rules.Horizontal(max(named.EPSG, 0))
+	srid = rules.Horizontal(srid)
 	s := &system{code: named.EPSG, name: nameOfSystem(named), audit: &audit{source: source, srid: srid, sample: nowhere()}}
 	own, err := rules.ByCode(named.EPSG)
 	if err != nil && isWKT1(named.Definition) {
@@ -52,12 +53,16 @@ func resolveSystem(rules projection.Rules, named reader.System, srid int, source
 	case err == nil && statedErr != nil:
 		s.audit.refusal = s.conflict()
 	case err == nil:
-		s.known, s.code, s.audit.stated = own, srid, stated
+		s.known = own
+		s.code = srid
+		s.audit.stated = stated
 	case named == reader.System{}, unverifiable && srid != 0:
 		if named != (reader.System{}) && !isUndefined(named) {
 			s.audit.warning = fmt.Sprintf("the file is in %s, which is not known here; it is read as srid %d", s.name, srid)
 		}
-		s.known, s.code, s.assumed = stated, cmp.Or(srid, geo.WGS84), true
+		s.known = stated
+		s.code = cmp.Or(srid, geo.WGS84)
+		s.assumed = true
 		s.name = fmt.Sprintf("EPSG:%d", s.code)
 		if statedErr != nil {
 			s.audit.refusal = s.unsupported(causeOf(statedErr))
@@ -73,7 +78,8 @@ func resolveSystem(rules projection.Rules, named reader.System, srid int, source
 	}
 	switch {
 	case s.audit.refusal != "":
-		s.code, s.unknown = 0, true
+		s.code = 0
+		s.unknown = true
 	case s.code == geo.WGS84 && (s.assumed || named.EPSG == geo.WGS84): // positions stay as they are
 	case s.code == geo.WebMercator && s.audit.stated == nil:
 		transform, _ := rules.Between(s.code, geo.WGS84)
@@ -91,7 +97,9 @@ func (s *system) borrowDatum(rules projection.Rules, definition string, stated *
 		s.audit.refusal = s.conflict()
 		return
 	}
-	s.known, s.code, s.audit.stated = own, s.audit.srid, stated
+	s.known = own
+	s.code = s.audit.srid
+	s.audit.stated = stated
 	s.audit.warning = fmt.Sprintf("the datum of %s is not known here; that of srid %d is used", s.name, s.code)
 }
 
@@ -226,7 +234,8 @@ func (s *system) auditFindings(rules projection.Rules) []geo.Finding {
 	if message != "" {
 		return []geo.Finding{{Field: "srid", Code: geo.CodeSRID, Message: s.file + message}}
 	}
-	a, findings := s.audit, s.findings(true)
+	a := s.audit
+	findings := s.findings(true)
 	warn := func(topic string, count int, format string, args ...any) {
 		findings = append(findings, geo.Finding{
 			Field: "srid", Code: geo.CodeSRID, Warning: true, Topic: s.file + topic, Count: count,
@@ -254,7 +263,8 @@ func (s *system) auditFindings(rules projection.Rules) []geo.Finding {
 
 // refusal returns why the files cannot be served in this system, or "" if only findings can tell.
 func (s *system) refusal(rules projection.Rules) string {
-	a, total := s.audit, s.placed+s.misplaced
+	a := s.audit
+	total := s.placed + s.misplaced
 	noTransformation := func(count int, example string) string {
 		return s.unsupported(fmt.Sprintf("no transformation of the datum %q to WGS 84 is known here for the place of %d of %d features%s",
 			s.known.Datum(), count, total, example))

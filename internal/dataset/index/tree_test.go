@@ -32,7 +32,8 @@ func TestTreeFindsWhatAScanFinds(t *testing.T) {
 	for _, n := range []int{0, 1, 15, 16, 17, 300, 5000} {
 		boxes := make([]box, n)
 		for i := range boxes {
-			x, y := random.Float64()*360-180, random.Float64()*180-90
+			x := random.Float64()*360 - 180
+			y := random.Float64()*180 - 90
 			boxes[i] = box{x, y, x + random.Float64(), y + random.Float64()}
 			if i%7 == 3 {
 				boxes[i] = nowhere()
@@ -40,7 +41,8 @@ func TestTreeFindsWhatAScanFinds(t *testing.T) {
 		}
 		tree := treeOf(t, boxes)
 		for round := range 100 {
-			x, y := random.Float64()*360-180, random.Float64()*180-90
+			x := random.Float64()*360 - 180
+			y := random.Float64()*180 - 90
 			area := box{x, y, x + random.Float64()*90, y + random.Float64()*90}
 			if round >= 50 && n > 0 { // it touches a box, or misses it by less than the tree's rounding
 				b := boxes[random.IntN(n)]
@@ -70,7 +72,8 @@ func TestTreeReadsOnlyBoxesOnTheBoundary(t *testing.T) {
 		}
 	}
 	tree := treeOf(t, grid)
-	read, found := 0, 0
+	read := 0
+	found := 0
 	exact := tree.exact
 	tree.exact = func(item uint32) box {
 		read++
@@ -83,7 +86,8 @@ func TestTreeReadsOnlyBoxesOnTheBoundary(t *testing.T) {
 		t.Errorf("a box: found %d squares, and read %d", found, read)
 	}
 
-	read, found = 0, 0
+	read = 0
+	found = 0
 	belowDiagonal := orb.Polygon{{{-1, -1}, {81, -1}, {81, 81}, {-1, -1}}}
 	tree.searchWithin(planar.NewArea(belowDiagonal), count)
 	if found != 80*81/2 || read != 80 {

@@ -29,7 +29,8 @@ type view struct {
 // view returns the view of a layer, with the columns and geometries that a query asks for. A layer that declares no
 // properties shows all of them.
 func (x *Index) view(layer *model.Layer, q geo.Query) (view, error) {
-	crs, columns := q.CRS, q.Columns
+	crs := q.CRS
+	columns := q.Columns
 	v := view{data: x, ids: x.LayerIDs(layer), sparse: len(layer.Properties) == 0, skipsGeometry: q.SkipGeometry}
 	properties := layer.Properties
 	if v.sparse && columns != nil {
@@ -62,7 +63,9 @@ func (x *Index) view(layer *model.Layer, q geo.Query) (view, error) {
 func (v *view) append(out []byte, index int) []byte {
 	e := v.data.entry(index)
 	record := v.data.part(e.offset, e.id+e.geometry+e.properties)
-	id, geometry, properties := record[:e.id], record[e.id:e.id+e.geometry], record[e.id+e.geometry:]
+	id := record[:e.id]
+	geometry := record[e.id : e.id+e.geometry]
+	properties := record[e.id+e.geometry:]
 	var scratch [20]byte
 	switch {
 	case v.ids.column != "" && v.ids.keeps(index):

@@ -50,9 +50,11 @@ func (k *sortKey) allowed(terms allOf) cql.Range {
 		if !isRange || c.index != k.index || len(c.ranges) == 0 {
 			continue
 		}
-		lowest, highest := c.ranges[0].From, c.ranges[len(c.ranges)-1].To-1
+		lowest := c.ranges[0].From
+		highest := c.ranges[len(c.ranges)-1].To - 1
 		if highest < k.index.meta.Values {
-			first, last := k.mirror(lowest), k.mirror(highest)
+			first := k.mirror(lowest)
+			last := k.mirror(highest)
 			return cql.Range{From: min(first, last), To: max(first, last) + 1}
 		}
 	}
@@ -74,7 +76,8 @@ func (w *walk) seek() {
 		w.page = w.page.after(w.page.from)
 		return
 	}
-	key, from := &w.keys[0], w.window.From
+	key := &w.keys[0]
+	from := w.window.From
 	target := key.before(from) + w.page.from
 	w.window.From += sort.Search(w.window.To-from, func(i int) bool { return key.before(from+i+1) > target })
 	w.page = w.page.after(key.before(w.window.From) - key.before(from))

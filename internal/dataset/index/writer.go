@@ -99,7 +99,8 @@ func NewWriter(to io.Writer, options Options) *Writer {
 
 // File announces the file whose reader is called next.
 func (w *Writer) File(path string) {
-	w.files, w.path = w.files+1, path
+	w.files = w.files + 1
+	w.path = path
 	if w.options.Several {
 		w.meta.Files = append(w.meta.Files, origin{Path: path, First: w.meta.Count})
 	}
@@ -131,7 +132,8 @@ func (w *Writer) Begin(schema reader.Schema) error {
 			w.system = newSystem(w.meta.rules(), schema.System, w.options.SRID)
 		}
 		w.system.file = w.inFile("")
-		w.systems[schema.System], w.used = w.system, append(w.used, w.system)
+		w.systems[schema.System] = w.system
+		w.used = append(w.used, w.system)
 	}
 	return w.out.err
 }
@@ -276,7 +278,8 @@ func (w *Writer) endBlock() {
 		boxes[i] = w.block[i].box.rounded()
 	}
 	w.meta.Blocks = append(w.meta.Blocks, writeArray(&w.out, w.block))
-	w.boxes, w.block = append(w.boxes, boxes), w.block[:0]
+	w.boxes = append(w.boxes, boxes)
+	w.block = w.block[:0]
 }
 
 // Close completes the index. Faulty features do not prevent the others from being served, but if there are no others, it
@@ -312,7 +315,8 @@ func (w *Writer) Close() error {
 	}
 	w.endBlock()
 	slices.Sort(w.ids.keys)
-	m.IDs, m.TextIDs = writeArray(&w.out, w.ids.keys), w.ids.texts
+	m.IDs = writeArray(&w.out, w.ids.keys)
+	m.TextIDs = w.ids.texts
 	m.Placeless = writeArray(&w.out, w.withoutGeometry)
 	if len(w.uncutEntries) > 0 {
 		m.Uncut = writeArray(&w.out, w.uncutEntries)

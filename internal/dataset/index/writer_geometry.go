@@ -151,7 +151,8 @@ func (w *Writer) unquote(text []byte) []byte {
 
 func (w *Writer) fromWKB(binary []byte) (text []byte, shape orb.Geometry, err error) {
 	s := w.system
-	s.original, s.failed = nowhere(), false
+	s.original = nowhere()
+	s.failed = false
 	options := s.options
 	options.KeepEmptyMembers = w.keepsEmptyMembers
 	w.converted, err = wkb.AppendGeoJSON(w.converted[:0], binary, options)
@@ -193,7 +194,8 @@ func (w *Writer) countUnits(b box) {
 	if b.empty() {
 		return
 	}
-	s, can := w.system, b.mayBeDegrees()
+	s := w.system
+	can := b.mayBeDegrees()
 	s.noteSample(b)
 	if s.example == "" || (!can && s.degrees == s.read) { // better one that cannot be degrees
 		s.example = w.example()

@@ -44,8 +44,10 @@ func (r *Result) kept() int { return *r.Change.Before - r.Change.Removed }
 
 // count compares all pairs. It returns nil if the context ends.
 func (r *Result) count(ctx context.Context) *tally {
-	m, c := r.matcher, &r.Change
-	c.Added, c.Removed = len(m.next.unpaired), len(m.old.unpaired)
+	m := r.matcher
+	c := &r.Change
+	c.Added = len(m.next.unpaired)
+	c.Removed = len(m.old.unpaired)
 	t := &tally{columns: make([]columnCount, len(m.columns)), geometries: make([]geometryVerdict, len(m.next.Rows))}
 	var changed []int32
 	for i, j := range m.pairs(math.MaxInt) {
@@ -87,7 +89,8 @@ func (r *Result) count(ctx context.Context) *tally {
 	r.countDisplaced(t.ways)
 	slices.Sort(t.moves)
 	if n := len(t.moves); n > 0 {
-		c.MedianMove, c.LargestMove = roundMove(t.moves[(n-1)/2]), roundMove(t.moves[n-1])
+		c.MedianMove = roundMove(t.moves[(n-1)/2])
+		c.LargestMove = roundMove(t.moves[n-1])
 	}
 	return t
 }
@@ -97,10 +100,12 @@ func roundMove(metres float32) float64 { return math.Round(float64(metres)*100) 
 
 // countMove counts a pair whose geometries differ.
 func (r *Result) countMove(t *tally, i, j int32, differing []int) {
-	m, c := r.matcher, &r.Change
+	m := r.matcher
+	c := &r.Change
 	c.Moved++
 	t.moved = append(t.moved, j)
-	a, b := m.old.geometry(i), m.next.geometry(j)
+	a := m.old.geometry(i)
+	b := m.next.geometry(j)
 	switch {
 	case b.empty():
 		c.LostGeometry++
@@ -127,10 +132,12 @@ func (r *Result) countMove(t *tally, i, j int32, differing []int) {
 // countValues is diffValues, and adds the pair to the counts.
 func (m *matcher) countValues(i, j int32, counts []columnCount) []int {
 	differing := m.diffValues(i, j)
-	a, b := m.old.values(i), m.next.values(j)
+	a := m.old.values(i)
+	b := m.next.values(j)
 	for _, column := range differing {
 		count := &counts[column]
-		was, is := a.values[column], b.values[column]
+		was := a.values[column]
+		is := b.values[column]
 		count.changed++
 		count.filled.change(blank(was), blank(is))
 		count.known.change(missing(was), missing(is))
@@ -172,7 +179,8 @@ func (m *matcher) unrelated(i int32, differing []int) bool {
 
 func (r *Result) countColumns(counts []columnCount) {
 	columns := r.Change.Columns
-	columns.Changed, r.rewritten = map[string]int{}, make([]bool, len(counts))
+	columns.Changed = map[string]int{}
+	r.rewritten = make([]bool, len(counts))
 	for column, count := range counts {
 		name := r.matcher.columns[column].Name
 		if count.changed > 0 {
@@ -200,7 +208,8 @@ func (r *Result) countDisplaced(ways []float32) {
 	ways = slices.DeleteFunc(ways, func(way float32) bool { return float64(way) < far })
 	slices.Sort(ways)
 	if len(ways) > 0 {
-		r.Change.Displaced, r.Change.Distance = len(ways), math.Round(float64(ways[len(ways)/2]))
+		r.Change.Displaced = len(ways)
+		r.Change.Distance = math.Round(float64(ways[len(ways)/2]))
 	}
 }
 
@@ -240,7 +249,8 @@ func usualExtent(s Side) (extent orb.Bound, ok bool) {
 		if b := g.bound(); ok {
 			extent = extent.Union(b)
 		} else {
-			extent, ok = b, true
+			extent = b
+			ok = true
 		}
 	}
 	return extent, ok

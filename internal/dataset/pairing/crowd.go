@@ -19,11 +19,13 @@ const (
 // other columns tell the features apart.
 func (m *matcher) pairByLocation(ctx context.Context, r rule) {
 	r.skipCrowds = true
-	for probing, work := 0, 0; m.pairBy(ctx, r); probing++ {
+	work := 0
+	for probing := 0; m.pairBy(ctx, r); probing++ {
 		left := len(m.old.unpaired)
 		if !m.done() && probing < maxProbings && work < probeBudget {
 			narrow := r
-			narrow.key, narrow.skipCrowds = m.valuesKey(m.changingColumns()), false
+			narrow.key = m.valuesKey(m.changingColumns())
+			narrow.skipCrowds = false
 			m.pairBy(ctx, narrow)
 		}
 		work += left
@@ -57,7 +59,8 @@ func (m *matcher) changingColumns() (best []int) {
 		}
 		winsTie := len(set) == len(best) && count > bestCount
 		if len(set) > 0 && (best == nil || len(set) < len(best) || winsTie) {
-			best, bestCount = set, count
+			best = set
+			bestCount = count
 		}
 	}
 	return best
@@ -82,7 +85,8 @@ func (m *matcher) mostSimilar(sample []int32) []int32 {
 				probe := bits.TrailingZeros64(rest)
 				equal[probe]++
 				if equal[probe] > maxEqual[probe] {
-					maxEqual[probe], similar[probe] = equal[probe], i
+					maxEqual[probe] = equal[probe]
+					similar[probe] = i
 				}
 			}
 		}

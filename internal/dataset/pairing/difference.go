@@ -158,7 +158,8 @@ func measure(a, b *shape) *Movement {
 
 // reshaped reports whether two geometries that differ do so by more than a shift.
 func reshaped(a, b *shape) bool {
-	from, to := a.centre(), b.centre()
+	from := a.centre()
+	to := b.centre()
 	return within(from, to, tolerance) || !a.congruent(b, orb.Point{to[0] - from[0], to[1] - from[1]}, 2*tolerance)
 }
 
@@ -170,13 +171,17 @@ var (
 
 // NameColumn returns the column of texts by which people can best tell the features apart, or "".
 func (r *Result) NameColumn() string {
-	const least, bonus = 0.8, 0.2
+	const (
+		least = 0.8
+		bonus = 0.2
+	)
 	s := r.matcher.next.Side
 	if len(s.Rows) == 0 {
 		s = r.matcher.old.Side
 	}
 	m := newMatcher(Side{Columns: s.Columns}, s, nil, r.matcher.seed)
-	name, best := "", 0.0
+	name := ""
+	best := 0.0
 	for column, share := range m.distinctShares(m.next) {
 		c := m.columns[column]
 		if share < least || c.Type != "string" || generated.Match(m.next.values(0).values[column]) {
@@ -186,7 +191,8 @@ func (r *Result) NameColumn() string {
 			share += bonus
 		}
 		if share > best {
-			name, best = c.Name, share
+			name = c.Name
+			best = share
 		}
 	}
 	return name

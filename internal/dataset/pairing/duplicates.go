@@ -18,7 +18,8 @@ const minDuplicates = 5
 // duplicates finds features that repeat the geometry and the values of another one. Ids, row numbers and rewritten columns
 // are ignored, because an export that appends a file twice generates them anew.
 func (r *Result) duplicates(*tally) Evidence {
-	m, c := r.matcher, r.Change
+	m := r.matcher
+	c := r.Change
 	enough := func(count int) bool { return count >= minDuplicates && 10*count >= *c.Before }
 	if !enough(c.Edited - c.Removed) {
 		return Evidence{}

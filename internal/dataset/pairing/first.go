@@ -55,13 +55,15 @@ func (s *side) firstOutliers(srid int) Evidence {
 	if fit := projection.FitOf(srid, sample); fit != projection.Fits {
 		return Evidence{Code: model.SignOutliers, Message: MisfitMessage(fit, srid), Rows: slices.Values([]int(nil))}
 	}
-	core, limit := orb.Bound{}, math.Inf(1)
+	core := orb.Bound{}
+	limit := math.Inf(1)
 	if len(sample) >= minStrayFeatures {
 		core = coreOf(sample)
 		limit = max(strayDiagonals*diagonal(core), strayMetres)
 	}
 	var rows []int
-	atOrigin, farthest := 0, 0.0
+	atOrigin := 0
+	farthest := 0.0
 	for i, centre := range s.centres {
 		// A shape of the whole world has its centre at 0,0 too.
 		isAtOrigin := within(centre, orb.Point{}, tolerance) && within(s.geometry(int32(i)).bound().Max, orb.Point{}, tolerance)
@@ -100,7 +102,8 @@ func coreOf(positions []orb.Point) orb.Bound {
 		cos += math.Cos(p.Lon() * math.Pi / 180)
 	}
 	middle := math.Atan2(sin, cos) * 180 / math.Pi
-	lons, lats := make([]float64, len(positions)), make([]float64, len(positions))
+	lons := make([]float64, len(positions))
+	lats := make([]float64, len(positions))
 	for i, p := range positions {
 		lons[i] = middle + math.Remainder(p.Lon()-middle, 360)
 		lats[i] = p.Lat()
@@ -114,7 +117,8 @@ func coreOf(positions []orb.Point) orb.Bound {
 
 func (s *side) firstGarbledText() Evidence {
 	var rows []int
-	total, isAffected := 0, make([]bool, len(s.Columns))
+	total := 0
+	isAffected := make([]bool, len(s.Columns))
 	for i, row := range s.Rows {
 		if !slices.ContainsFunc(s.properties(int32(i)), mayBeGarbled) {
 			continue

@@ -32,10 +32,12 @@ func (r *Result) garbledText(t *tally) Evidence {
 	if slices.ContainsFunc(unpaired, func(n int) bool { return n > 0 }) {
 		count(m.old, -1)
 	}
-	total, names := 0, []string(nil)
+	total := 0
+	names := []string(nil)
 	for column, c := range m.columns {
 		if n := t.columns[column].garbled + max(0, unpaired[column]); n > 0 {
-			total, names = total+n, append(names, c.Name)
+			total = total + n
+			names = append(names, c.Name)
 		}
 	}
 	if total == 0 {
@@ -65,7 +67,8 @@ func garbles(was, is []byte) bool {
 	if !slices.ContainsFunc(is, mayBeGarbled) {
 		return false
 	}
-	was, is = textOf(was), textOf(is)
+	was = textOf(was)
+	is = textOf(is)
 	replacement := []byte(string(utf8.RuneError))
 	switch {
 	case bytes.Count(is, replacement) > bytes.Count(was, replacement):
@@ -147,7 +150,8 @@ func changesCodePage(was, is []byte) bool {
 	if count == 0 || count != countNonASCII(is) || utf8.RuneCount(was) != utf8.RuneCount(is) || bytes.Equal(was, is) {
 		return false
 	}
-	original, misread := bytes.Runes(was), bytes.Runes(is)
+	original := bytes.Runes(was)
+	misread := bytes.Runes(is)
 	for _, saved := range confusedPages {
 		for _, read := range confusedPages {
 			isMisread := func(a, b rune) bool {
@@ -171,7 +175,8 @@ func isMojibake(text []byte) bool {
 	for _, r := range string(text) {
 		b, ok := charmap.Windows1252.EncodeRune(r)
 		if r <= 0xFF {
-			b, ok = byte(r), true
+			b = byte(r)
+			ok = true
 		}
 		if !ok {
 			return false

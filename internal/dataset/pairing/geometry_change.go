@@ -82,7 +82,8 @@ func (s *shape) isReversalOf(other *shape) bool {
 		return false
 	}
 	for _, p := range s.parts {
-		a, b := s.positions[p.start:p.end], other.positions[p.start:p.end]
+		a := s.positions[p.start:p.end]
+		b := other.positions[p.start:p.end]
 		if slices.Equal(a, b) {
 			continue
 		}
@@ -119,7 +120,8 @@ func (r *Result) GeometryChangeOf(ctx context.Context, d Difference) GeometryCha
 	if known := r.described[j]; known.done {
 		return GeometryChange{Kind: GeometryKind(known.kind), Size: known.size}
 	}
-	a, b := m.old.geometry(i), m.next.geometry(j)
+	a := m.old.geometry(i)
+	b := m.next.geometry(j)
 	if a.hasHeights() || b.hasHeights() { // they are overwritten, so the shapes must be read again
 		m.old.shapeOf = none
 		m.next.shapeOf = none

@@ -102,7 +102,8 @@ func newJoin(ctx context.Context, m *matcher, r rule) *join {
 		}
 		slot := x.slot(key)
 		x.chain[entry] = slot.first
-		slot.key, slot.first = halves(key), int32(entry)
+		slot.key = halves(key)
+		slot.first = int32(entry)
 	}
 	return x
 }
@@ -139,7 +140,8 @@ func (x *join) slot(key uint64) *slot {
 // compete lets each feature choose a partner, and gives each partner to the one that fits best. Otherwise a removed feature
 // could take the partner of its neighbour. It returns those that lost.
 func (x *join) compete(ctx context.Context, features []int32) (losers []int32) {
-	winners, costs := slices.Repeat([]int32{none}, len(x.chain)), make([]float64, len(x.chain))
+	winners := slices.Repeat([]int32{none}, len(x.chain))
+	costs := make([]float64, len(x.chain))
 	for _, i := range features {
 		if ctx.Err() != nil {
 			break
@@ -149,7 +151,8 @@ func (x *join) compete(ctx context.Context, features []int32) (losers []int32) {
 			continue
 		}
 		if winners[entry] == none || cost < costs[entry] {
-			winners[entry], costs[entry], i = i, cost, winners[entry]
+			winners[entry], i = i, winners[entry]
+			costs[entry] = cost
 		}
 		if i != none {
 			losers = append(losers, i)
@@ -182,7 +185,8 @@ func (x *join) best(i int32) (best int32, least float64) {
 			return entry, 0
 		}
 		if cost := x.cost(i, j); best == none || cost < least {
-			best, least = entry, cost
+			best = entry
+			least = cost
 		}
 	}
 	return best, least
@@ -198,7 +202,8 @@ func (x *join) search(i int32) (complete bool) {
 	if x.radius == 0 {
 		return x.collect(i, key)
 	}
-	complete, centre := true, x.old.centres[i]
+	complete = true
+	centre := x.old.centres[i]
 	for column := x.cell(centre[0] - x.radius); column <= x.cell(centre[0]+x.radius); column++ {
 		for row := x.cell(centre[1] - x.radius); row <= x.cell(centre[1]+x.radius); row++ {
 			complete = x.collect(i, cellKey(key, column, row)) && complete
@@ -209,7 +214,8 @@ func (x *join) search(i int32) (complete bool) {
 
 // collect adds the candidates with one key. It unlinks entries that have a partner, so that nobody passes them again.
 func (x *join) collect(i int32, key uint64) (complete bool) {
-	previous, seen := int32(none), 0
+	previous := int32(none)
+	seen := 0
 	for entry := x.slot(key).first; entry != none; entry = x.chain[entry] {
 		j := x.next.unpaired[entry]
 		switch {
@@ -222,7 +228,8 @@ func (x *join) collect(i int32, key uint64) (complete bool) {
 		case x.radius == 0 || within(x.old.centres[i], x.next.centres[j], x.radius):
 			x.found = append(x.found, entry)
 		}
-		previous, seen = entry, seen+1
+		previous = entry
+		seen = seen + 1
 	}
 	return true
 }

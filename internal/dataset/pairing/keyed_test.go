@@ -12,7 +12,8 @@ func TestNamedFeaturesStayPairedWhenAllMove(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			var features []feature
 			for i := range 1000 {
-				x, y := 4+float64(i/perCluster)/100+random.Float64()/2500, 51+random.Float64()/2500
+				x := 4 + float64(i/perCluster)/100 + random.Float64()/2500
+				y := 51 + random.Float64()/2500
 				values := map[string]any{"name": fmt.Sprint("Site ", i), "year": 2000 + i%20, "x": fmt.Sprint(x), "y": fmt.Sprint(y)}
 				features = append(features, feature{positions: [][2]float64{{x, y}}, values: values})
 			}

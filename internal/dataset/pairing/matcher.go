@@ -42,7 +42,8 @@ func newSide(s Side, names []string) *side {
 
 // reset forgets all pairs.
 func (s *side) reset() {
-	s.partner, s.unpaired = slices.Repeat([]int32{none}, len(s.Rows)), make([]int32, len(s.Rows))
+	s.partner = slices.Repeat([]int32{none}, len(s.Rows))
+	s.unpaired = make([]int32, len(s.Rows))
 	for i := range s.unpaired {
 		s.unpaired[i] = int32(i)
 	}
@@ -110,7 +111,8 @@ type matcher struct {
 }
 
 func newMatcher(before, after Side, renamed []datachange.RenamedColumn, seed maphash.Seed) *matcher {
-	types, formerName := typesOf(before.Columns), map[string]string{}
+	types := typesOf(before.Columns)
+	formerName := map[string]string{}
 	for _, r := range renamed {
 		formerName[r.To] = r.From
 	}
@@ -120,10 +122,12 @@ func newMatcher(before, after Side, renamed []datachange.RenamedColumn, seed map
 		former := cmp.Or(formerName[p.Name], p.Name)
 		if formerType, found := types[former]; found {
 			m.columns = append(m.columns, column{Property: p, retyped: formerType != p.Type})
-			oldNames, newNames = append(oldNames, former), append(newNames, p.Name)
+			oldNames = append(oldNames, former)
+			newNames = append(newNames, p.Name)
 		}
 	}
-	m.old, m.next = newSide(before, oldNames), newSide(after, newNames)
+	m.old = newSide(before, oldNames)
+	m.next = newSide(after, newNames)
 	return m
 }
 
@@ -135,7 +139,10 @@ func typesOf(columns []model.Property) map[string]string {
 	return types
 }
 
-func (m *matcher) pair(i, j int32) { m.old.partner[i], m.next.partner[j] = j, i }
+func (m *matcher) pair(i, j int32) {
+	m.old.partner[i] = j
+	m.next.partner[j] = i
+}
 
 func (m *matcher) pairCount() int { return len(m.old.Rows) - len(m.old.unpaired) }
 
@@ -145,7 +152,8 @@ func (m *matcher) done() bool { return len(m.old.unpaired) == 0 || len(m.next.un
 // pairs yields about limit pairs from all over the file, or all if there are no more.
 func (m *matcher) pairs(limit int) iter.Seq2[int32, int32] {
 	return func(yield func(i, j int32) bool) {
-		stride, seen := max(1, m.pairCount()/limit), 0
+		stride := max(1, m.pairCount()/limit)
+		seen := 0
 		for i, j := range m.old.partner {
 			if j == none {
 				continue
@@ -179,11 +187,13 @@ func (m *matcher) hashValues(s *side, i int32, except []int) (sum uint64) {
 
 // diffValues returns the columns in which two features differ. The result is valid until the next call.
 func (m *matcher) diffValues(i, j int32) []int {
-	a, b := m.old.values(i), m.next.values(j)
+	a := m.old.values(i)
+	b := m.next.values(j)
 	m.differing = m.differing[:0]
 	m.rounded = m.rounded[:0]
 	for _, column := range a.filled {
-		was, is := a.values[column], b.values[column]
+		was := a.values[column]
+		is := b.values[column]
 		switch {
 		case is != nil && (bytes.Equal(was, is) || m.hashCell(column, was) == m.hashCell(column, is)):
 		case isRounded(was, is) && !m.old.holdsID(i, column):
@@ -219,7 +229,8 @@ func (m *matcher) diffGeometry(i, j int32) (moved, rounded bool) {
 	if bytes.Equal(m.old.geometryText(i), m.next.geometryText(j)) {
 		return false, false
 	}
-	a, b := m.old.geometry(i), m.next.geometry(j)
+	a := m.old.geometry(i)
+	b := m.next.geometry(j)
 	if !a.equal(b) {
 		return true, false
 	}

@@ -37,14 +37,17 @@ func cloneAll(features []feature) (clones []feature) {
 
 // amidHiddenRows returns a side whose table has other rows in between, as that of a layer with a filter has.
 func amidHiddenRows(r *rand.Rand, s Side) Side {
-	mixed, rows := &table{}, []int32(nil)
+	mixed := &table{}
+	rows := []int32(nil)
 	for _, row := range s.Table.(*table).rows {
 		for range r.IntN(3) {
 			mixed.rows = append(mixed.rows, [3][]byte{[]byte("-1"), []byte(`{"type":"Point","coordinates":[0,0]}`), []byte(`{"ref":"hidden"}`)})
 		}
-		rows, mixed.rows = append(rows, int32(len(mixed.rows))), append(mixed.rows, row)
+		rows = append(rows, int32(len(mixed.rows)))
+		mixed.rows = append(mixed.rows, row)
 	}
-	s.Table, s.Rows = mixed, rows
+	s.Table = mixed
+	s.Rows = rows
 	return s
 }
 
@@ -125,7 +128,11 @@ func (h *history) edit(r *rand.Rand, f feature) feature {
 
 func (h *history) summarize() {
 	c := &h.want
-	c.Before, c.After, c.Compared, c.Edited, c.Moved = new(len(h.old)), new(len(h.next)), true, len(h.edited), len(h.moves)
+	c.Before = new(len(h.old))
+	c.After = new(len(h.next))
+	c.Compared = true
+	c.Edited = len(h.edited)
+	c.Moved = len(h.moves)
 	for _, column := range sparseColumns() {
 		notable := h.lost[column] > 9 || float64(h.lost[column]) >= float64(len(h.old)-c.Removed)/5
 		if kept := h.had[column] - h.lost[column]; h.lost[column] > kept && notable {
@@ -135,12 +142,14 @@ func (h *history) summarize() {
 	slices.Sort(h.moves)
 	slices.Sort(h.edited)
 	if c.Moved > 0 {
-		c.MedianMove, c.LargestMove = h.moves[(c.Moved-1)/2], h.moves[c.Moved-1]
+		c.MedianMove = h.moves[(c.Moved-1)/2]
+		c.LargestMove = h.moves[c.Moved-1]
 	}
 	const tenthOfTheExtent = 7600 // one degree of longitude at 47° north is 76 km
 	far := slices.DeleteFunc(slices.Clone(h.moves), func(move float64) bool { return move < tenthOfTheExtent })
 	if len(far) > 0 {
-		c.Displaced, c.Distance = len(far), far[len(far)/2]
+		c.Displaced = len(far)
+		c.Distance = far[len(far)/2]
 	}
 }
 
@@ -148,7 +157,8 @@ func (h *history) summarize() {
 func TestSparseHistoriesAgainstModel(t *testing.T) {
 	seed.Run(t, 300, func(t *testing.T, r *rand.Rand) {
 		h := randomHistory(r)
-		before, after := amidHiddenRows(r, export{}.side(h.old)), amidHiddenRows(r, export{}.side(h.next))
+		before := amidHiddenRows(r, export{}.side(h.old))
+		after := amidHiddenRows(r, export{}.side(h.next))
 		before.Columns = nil
 		for _, name := range append(sparseColumns(), "ref") {
 			before.Columns = append(before.Columns, model.Property{Name: name, Type: "string"})
@@ -161,9 +171,11 @@ func TestSparseHistoriesAgainstModel(t *testing.T) {
 		}
 		var edited []int
 		for d := range result.Differences() {
-			side, row := before, d.Before
+			side := before
+			row := d.Before
 			if row < 0 {
-				side, row = after, d.After
+				side = after
+				row = d.After
 			}
 			id, _ := strconv.Atoi(string(side.Table.ID(row, nil)))
 			edited = append(edited, id)
@@ -184,12 +196,15 @@ func TestColumnChangesHaveADirection(t *testing.T) {
 		old := wells(20)
 		next := cloneAll(old)
 		for i := range old {
-			old[i].values["zip"], next[i].values["postcode"] = 8000+i, strconv.Itoa(8000+i)
+			old[i].values["zip"] = 8000 + i
+			next[i].values["postcode"] = strconv.Itoa(8000 + i)
 			if i < test.edited {
 				next[i].values["postcode"] = "unknown"
 			}
 		}
-		sides, names, types := []Side{export{}.side(old), export{}.side(next)}, []string{"zip", "postcode"}, []string{"integer", "string"}
+		sides := []Side{export{}.side(old), export{}.side(next)}
+		names := []string{"zip", "postcode"}
+		types := []string{"integer", "string"}
 		for from, to := range []int{1, 0} {
 			want := &datachange.ColumnChanges{Removed: names[from : from+1], Added: names[to : to+1]}
 			if test.renamed {
@@ -296,10 +311,14 @@ func TestRevealAgainstModel(t *testing.T) {
 	seed.Run(t, 100, func(t *testing.T, r *rand.Rand) {
 		all := export{}.side(wells(30))
 		states := []string{"shown", "hidden", "absent"}
-		before, after, counts := map[string][]int32{}, map[string][]int32{}, map[[2]string]int{}
+		before := map[string][]int32{}
+		after := map[string][]int32{}
+		counts := map[[2]string]int{}
 		for _, row := range all.Rows {
-			was, is := seed.Pick(r, states...), seed.Pick(r, states...)
-			before[was], after[is] = append(before[was], row), append(after[is], row)
+			was := seed.Pick(r, states...)
+			is := seed.Pick(r, states...)
+			before[was] = append(before[was], row)
+			after[is] = append(after[is], row)
 			counts[[2]string{was, is}]++
 		}
 		side := func(rows []int32) Side {

@@ -70,7 +70,8 @@ func (r *Result) shuffled(t *tally) Evidence {
 
 // disputedKeys returns the columns with unique values that change in most pairs.
 func (r *Result) disputedKeys(t *tally) (columns []int) {
-	m, kept := r.matcher, r.kept()
+	m := r.matcher
+	kept := r.kept()
 	for column, count := range t.columns {
 		if 2*count.changed > kept {
 			columns = append(columns, column)
@@ -126,7 +127,8 @@ func (m *matcher) followKeys(columns []int) (keys []followedKey) {
 		}
 	}
 	for _, column := range columns {
-		key, sampled := followedKey{column: column, numeric: true}, 0
+		key := followedKey{column: column, numeric: true}
+		sampled := 0
 		for i := int32(0); int(i) < len(m.old.Rows); i += stride {
 			sampled++
 			hash, ok := m.keyHash(m.old, i, column)
@@ -177,7 +179,8 @@ func trailingNumber(text []byte) (number float64, whole bool) {
 // mayCountRows reports whether a key may be a row number or a rank, which an export assigns anew: it ascends with the rows of
 // both versions, or it is a number without many gaps.
 func (m *matcher) mayCountRows(key followedKey) bool {
-	numbers, ascending := make([]float64, len(key.pairs)), 0
+	numbers := make([]float64, len(key.pairs))
+	ascending := 0
 	for n, pair := range key.pairs {
 		numbers[n], _ = trailingNumber(m.old.keyText(pair[0], key.column))
 		if n > 0 && numbers[n] > numbers[n-1] && pair[1] > key.pairs[n-1][1] {
@@ -190,9 +193,11 @@ func (m *matcher) mayCountRows(key followedKey) bool {
 
 // valuesFollow reports whether the other columns stay with a key, and not with the geometries. Then the key is no row number.
 func (m *matcher) valuesFollow(key followedKey, ignored map[int]bool) bool {
-	withKey, withGeometry := 0, 0
+	withKey := 0
+	withGeometry := 0
 	for _, pair := range key.pairs {
-		i, partner := pair[0], m.old.partner[pair[0]]
+		i := pair[0]
+		partner := m.old.partner[pair[0]]
 		if partner == none {
 			continue
 		}
@@ -220,7 +225,8 @@ func (m *matcher) valuesFollow(key followedKey, ignored map[int]bool) bool {
 func (m *matcher) medianMove(pairs [][2]int32) float64 {
 	var moves []float64
 	for _, pair := range pairs {
-		a, b := m.old.geometry(pair[0]), m.next.geometry(pair[1])
+		a := m.old.geometry(pair[0])
+		b := m.next.geometry(pair[1])
 		if !a.empty() && !b.empty() {
 			moves = append(moves, distance(a.centre(), b.centre()))
 		}

@@ -37,7 +37,9 @@ func (r *Result) outliers(t *tally) Evidence {
 	if old.features < minExtentFeatures {
 		limit = math.Inf(1)
 	}
-	atOrigin, outside, farthest := 0, 0, 0.0
+	atOrigin := 0
+	outside := 0
+	farthest := 0.0
 	features := slices.Concat(t.moved, m.next.unpaired)
 	slices.Sort(features) // they are read much faster in file order
 	var affected []int32

@@ -32,7 +32,8 @@ func (s *shape) onPacificMap() *shape {
 
 func planarDistance(ctx context.Context, a, b *shape) float64 {
 	stretch := math.Cos(a.bound().Center()[1] * math.Pi / 180)
-	first, second := newOutline(a, stretch), newOutline(b, stretch)
+	first := newOutline(a, stretch)
+	second := newOutline(b, stretch)
 	squared := first.farthestFrom(ctx, second, 0)
 	squared = second.farthestFrom(ctx, first, squared)
 	return min(math.Sqrt(squared)*oneDegree, math.Pi*orb.EarthRadius)

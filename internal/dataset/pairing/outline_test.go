@@ -85,7 +85,8 @@ func TestOutlineDistanceOfEditedPolygonsAgreesWithAFullSearch(t *testing.T) {
 			case 3:
 				after = slices.Delete(after, max(at, 1), at+1)
 			case 4:
-				after[at], after[len(after)-1] = after[len(after)-1], ring
+				after[at] = after[len(after)-1]
+				after[len(after)-1] = ring
 			}
 		}
 		want := 0.0
@@ -94,7 +95,8 @@ func TestOutlineDistanceOfEditedPolygonsAgreesWithAFullSearch(t *testing.T) {
 				want = max(want, planar.DistanceFrom(pair[1], p))
 			}
 		}
-		a, b := newOutline(polygonShape(before), 1), newOutline(polygonShape(after), 1)
+		a := newOutline(polygonShape(before), 1)
+		b := newOutline(polygonShape(after), 1)
 		got := math.Sqrt(b.farthestFrom(t.Context(), a, a.farthestFrom(t.Context(), b, 0)))
 		if math.Abs(got-want) > 1e-14 {
 			t.Fatalf("got %v degrees, want %v", got, want)
@@ -118,7 +120,8 @@ func TestSharedVerticesNeedNoSearch(t *testing.T) {
 		"a lake is lost":               {shuffled[:len(shuffled)-1], 2 * (outlineProbes + 25)},
 		"the shore has a dent":         {dented, 2 * (outlineProbes + 25)},
 	} {
-		a, b := newOutline(polygonShape(before), 1), newOutline(polygonShape(test.after), 1)
+		a := newOutline(polygonShape(before), 1)
+		b := newOutline(polygonShape(test.after), 1)
 		a.farthestFrom(t.Context(), b, 0)
 		b.farthestFrom(t.Context(), a, 0)
 		if searches := a.searches + b.searches; searches > test.maxSearches {
@@ -164,7 +167,8 @@ func comparePair(t *testing.T, before, after []byte) (*Result, Difference) {
 func TestPairIsDescribedOnce(t *testing.T) {
 	polygon := land(rand.New(rand.NewPCG(1, 2)), 500, 20)
 	result, d := comparePair(t, polygonText(polygon), polygonText(polygon[:20]))
-	change, movement := result.GeometryChangeOf(t.Context(), d), result.MovementOf(t.Context(), d)
+	change := result.GeometryChangeOf(t.Context(), d)
+	movement := result.MovementOf(t.Context(), d)
 	if change.Kind != Reshape || change.Size == 0 || movement.Outline != change.Size {
 		t.Fatalf("%+v, %+v", change, movement)
 	}
@@ -204,8 +208,11 @@ func (c *countdown) Err() error {
 
 func TestCancellationStopsTheSearchWithinAPolygon(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	before, after := land(random, 100, 3000), land(random, 100, 3000) // no lake is near its predecessor's neighbour
-	a, b := newOutline(polygonShape(before), 1), newOutline(polygonShape(after), 1)
+	// no lake is near its predecessor's neighbour
+	before := land(random, 100, 3000)
+	after := land(random, 100, 3000)
+	a := newOutline(polygonShape(before), 1)
+	b := newOutline(polygonShape(after), 1)
 	searches := 0
 	a.farthestFrom(&countdown{Context: t.Context(), left: 100, onEnd: func() { searches = b.searches }}, b, 0)
 	if searches == 0 || b.searches != searches {

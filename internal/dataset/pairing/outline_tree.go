@@ -34,7 +34,8 @@ func (t segmentTree) add(leaves []treeNode) segmentTree {
 	if len(leaves) == 1 {
 		return append(t, leaves[0])
 	}
-	root, split := len(t), partition(leaves)
+	root := len(t)
+	split := partition(leaves)
 	t = append(t, treeNode{}).add(leaves[:split])
 	second := len(t)
 	t = t.add(leaves[split:])
@@ -85,7 +86,8 @@ func (o *outline) search(p orb.Point, at int32, best hit, enough float64) hit {
 		}
 		return best
 	}
-	near, far := at+1, node.second
+	near := at + 1
+	far := node.second
 	if squaredDistanceToBox(p, o.tree[far].box) < squaredDistanceToBox(p, o.tree[near].box) {
 		near, far = far, near
 	}

@@ -90,7 +90,11 @@ func (r *Result) Trim() {
 
 // Size estimates the memory that a trimmed result needs at most, in bytes.
 func (r *Result) Size() int {
-	const featureBytes, columnBytes, movementBytes = 36, 512, 160
+	const (
+		featureBytes  = 36
+		columnBytes   = 512
+		movementBytes = 160
+	)
 	features := len(r.matcher.old.Rows) + len(r.matcher.next.Rows)
 	size := features*featureBytes + min(r.Change.Moved, maxMovements)*movementBytes
 	for _, column := range r.tally.columns {

@@ -59,26 +59,31 @@ func (e export) geometry(f feature) []byte {
 			positions[i] = [2]float64{math.Round(p[0]*1e6) / 1e6, math.Round(p[1]*1e6) / 1e6}
 		}
 	}
-	name, coordinates := "LineString", any(positions)
+	name := "LineString"
+	coordinates := any(positions)
 	switch {
 	case len(positions) == 0:
 		return nil
 	case len(positions) == 1:
-		name, coordinates = "Point", positions[0]
+		name = "Point"
+		coordinates = positions[0]
 	case len(positions) > 2:
 		if e.converted {
 			slices.Reverse(positions)
 		}
-		name, coordinates = "Polygon", []any{append(positions, positions[0])}
+		name = "Polygon"
+		coordinates = []any{append(positions, positions[0])}
 	}
 	if e.converted {
-		name, coordinates = "Multi"+name, []any{coordinates}
+		name = "Multi" + name
+		coordinates = []any{coordinates}
 	}
 	return encode(map[string]any{"type": name, "coordinates": coordinates})
 }
 
 func (e export) side(features []feature) Side {
-	t, types := &table{}, map[string]string{}
+	t := &table{}
+	types := map[string]string{}
 	s := Side{Table: t, HasIDs: !e.noIDs}
 	for row, f := range features {
 		values := maps.Clone(f.values)
@@ -94,7 +99,8 @@ func (e export) side(features []feature) Side {
 		if e.noIDs {
 			f.id = row + 1
 		}
-		t.rows, s.Rows = append(t.rows, [3][]byte{encode(f.id), e.geometry(f), encode(values)}), append(s.Rows, int32(row))
+		t.rows = append(t.rows, [3][]byte{encode(f.id), e.geometry(f), encode(values)})
+		s.Rows = append(s.Rows, int32(row))
 	}
 	for _, name := range slices.Sorted(maps.Keys(types)) {
 		s.Columns = append(s.Columns, model.Property{Name: name, Type: types[name]})
@@ -103,7 +109,8 @@ func (e export) side(features []feature) Side {
 }
 
 func place(r *rand.Rand) [][2]float64 {
-	x, y := 7+r.Float64(), 47+r.Float64()
+	x := 7 + r.Float64()
+	y := 47 + r.Float64()
 	return [][2]float64{{x, y}, {x + 1e-4, y}, {x + 1e-4, y + 2e-4}, {x, y + 1e-4}}[:1+r.IntN(4)]
 }
 
@@ -137,7 +144,8 @@ func TestKnownEditsAreCountedExactly(t *testing.T) {
 			if id%10 == 9 {
 				f.positions = old[id-1].positions // two on one place
 			}
-			old, f = append(old, f), f.clone()
+			old = append(old, f)
+			f = f.clone()
 			edit := r.IntN(50)
 			if edit < 7 {
 				want.Edited++
@@ -156,7 +164,9 @@ func TestKnownEditsAreCountedExactly(t *testing.T) {
 				want.Moved++
 				f.positions[0][0] += 5e-6
 			case 6:
-				want.Moved, want.Lost, f.positions = want.Moved+1, want.Lost+1, nil
+				want.Moved = want.Moved + 1
+				want.Lost = want.Lost + 1
+				f.positions = nil
 			}
 			if edit == 3 || edit == 4 {
 				want.Depths++
@@ -165,7 +175,9 @@ func TestKnownEditsAreCountedExactly(t *testing.T) {
 			next = append(next, f)
 		}
 		shuffle(r, next)
-		renumber, rewrite, rename := coin(), coin(), coin()
+		renumber := coin()
+		rewrite := coin()
+		rename := coin()
 		for i, f := range next {
 			if renumber {
 				next[i].id = i
@@ -196,7 +208,8 @@ func TestKnownEditsAreCountedExactly(t *testing.T) {
 // checkNothingIsLost applies the reported changes to the old features, and expects the new ones.
 func checkNothingIsLost(t *testing.T, result *Result, old, next []feature) {
 	t.Helper()
-	applied, edited := map[int]feature{}, 0
+	applied := map[int]feature{}
+	edited := 0
 	for row, f := range old {
 		f = f.clone()
 		for _, r := range result.Change.Columns.Renamed {
@@ -254,8 +267,10 @@ func TestNoDifferenceIsLost(t *testing.T) {
 			}
 			return features
 		}
-		old, next := create(), create()
-		before, after := export{}.side(old), export{noIDs: seed%2 == 0, rounded: seed%3 == 0}.side(next)
+		old := create()
+		next := create()
+		before := export{}.side(old)
+		after := export{noIDs: seed%2 == 0, rounded: seed%3 == 0}.side(next)
 		result := mustCompare(t, before, after)
 		checkNothingIsLost(t, result, old, next)
 		if diff := cmp.Diff(result.Change, mustCompare(t, before, after).Change); diff != "" {
@@ -279,12 +294,17 @@ func TestCrowds(t *testing.T) {
 			}
 		}, map[string]int{"row": n, "a": 3}},
 		"edits in several columns": {func(row int, v map[string]any) { v[[]string{"a", "ref"}[row%2]] = []any{-1, "?"}[row%2] }, map[string]int{"a": n / 2, "ref": n / 2}},
-		"nothing stays":            {func(_ int, v map[string]any) { v["a"], v["ref"], v["row"] = -1, "?", -1 }, map[string]int{"a": n, "ref": n, "row": n}},
+		"nothing stays": {func(_ int, v map[string]any) {
+			v["a"] = -1
+			v["ref"] = "?"
+			v["row"] = -1
+		}, map[string]int{"a": n, "ref": n, "row": n}},
 	} {
 		var old, next []feature
 		for id := range n {
 			f := feature{id, [][2]float64{{7, 47}}, map[string]any{"ref": fmt.Sprint("W", id), "a": id % 7, "row": id}}
-			old, next = append(old, f), append(next, f.clone())
+			old = append(old, f)
+			next = append(next, f.clone())
 		}
 		shuffle(rand.New(rand.NewPCG(1, 3)), next)
 		for row, f := range next {
@@ -299,12 +319,20 @@ func TestCrowds(t *testing.T) {
 }
 
 func TestWhatIsEqual(t *testing.T) {
-	const square, hole = `[[0,0],[1,0],[1,1],[0,1],[0,0]]`, `[[0.2,0.2],[0.4,0.2],[0.4,0.4],[0.2,0.2]]`
+	const (
+		square = `[[0,0],[1,0],[1,1],[0,1],[0,0]]`
+		hole   = `[[0.2,0.2],[0.4,0.2],[0.4,0.4],[0.2,0.2]]`
+	)
 	geometry := func(kind, coordinates string) [3][]byte {
 		return [3][]byte{[]byte("1"), []byte(`{"type":"` + kind + `","coordinates":` + coordinates + `}`), nil}
 	}
 	value := func(text string) [3][]byte { return [3][]byte{[]byte("1"), nil, []byte(`{"v":` + text + `}`)} }
-	const same, rounded, moved, changed = "0 0 0", "1 0 0", "0 1 0", "0 0 1"
+	const (
+		same    = "0 0 0"
+		rounded = "1 0 0"
+		moved   = "0 1 0"
+		changed = "0 0 1"
+	)
 	for _, test := range []struct {
 		a, b [3][]byte
 		want string

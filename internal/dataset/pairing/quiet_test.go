@@ -51,7 +51,8 @@ func TestOutlierOfATinyExtentIsOneDegreeAway(t *testing.T) {
 	const northernmost = 38.009
 	for degrees, want := range map[float64]bool{0.99: false, 1.01: true} {
 		added := feature{positions: [][2]float64{{30, northernmost + degrees}}, values: map[string]any{"code": "new"}}
-		before, after := export{noIDs: true}.side(towns(10)), export{noIDs: true}.side(append(towns(10), added))
+		before := export{noIDs: true}.side(towns(10))
+		after := export{noIDs: true}.side(append(towns(10), added))
 		if got := raises(t, model.SignOutliers, before, after); got != want {
 			t.Errorf("%v degrees away: got the sign: %t", degrees, got)
 		}
@@ -78,7 +79,8 @@ func TestColumnsShiftedNeedsAMoveOrManyCopies(t *testing.T) {
 				f.values["province"] = "unknown"
 			}
 		}
-		before, after := export{noIDs: true}.side(towns(test.total)), export{noIDs: true}.side(changed)
+		before := export{noIDs: true}.side(towns(test.total))
+		after := export{noIDs: true}.side(changed)
 		for _, side := range []*Side{&before, &after} {
 			side.Columns = slices.DeleteFunc(side.Columns, func(p model.Property) bool { return test.isHidden && p.Name == "province" })
 		}
@@ -89,12 +91,14 @@ func TestColumnsShiftedNeedsAMoveOrManyCopies(t *testing.T) {
 }
 
 func TestRoundingLostZerosAndPhoneColumnsAreToldApart(t *testing.T) {
-	old, next := towns(30), towns(30)
+	old := towns(30)
+	next := towns(30)
 	for i := range old {
 		old[i].values = map[string]any{"depth": 38.8803, "zip": fmt.Sprint("010", i), "phone": "", "tract": ""}
 		next[i].values = map[string]any{"depth": 38.880300000000005, "zip": fmt.Sprint("10", i), "phone": "2025550100", "tract": "08001010000"}
 	}
-	before, after := export{}.side(old), export{}.side(next)
+	before := export{}.side(old)
+	after := export{}.side(next)
 	r := mustCompare(t, before, after)
 	lostZeros := raises(t, model.SignFormChanged, before, after)
 	const want = "30 0 true [phone]"

@@ -32,7 +32,8 @@ func (r *record) read(properties []byte) {
 	r.filled = r.filled[:0]
 	next := 0 // most features have their properties in the order of the columns
 	for name, value := range rawjson.Members(properties) {
-		column, found := next, next < len(r.names) && r.names[next] == string(name)
+		column := next
+		found := next < len(r.names) && r.names[next] == string(name)
 		if !found {
 			column, found = r.columns[string(name)]
 		}

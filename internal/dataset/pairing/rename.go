@@ -35,7 +35,8 @@ func (r renames) fromValues() {
 		return
 	}
 	sums := func(s Side, names []string) []uint64 {
-		sums, in := make([]uint64, len(names)), newRecord(names)
+		sums := make([]uint64, len(names))
+		in := newRecord(names)
 		for _, row := range s.Rows {
 			r.each(s, row, in, func(column int, hash uint64) { sums[column] += hash })
 		}
@@ -59,9 +60,12 @@ func (r renames) fromPairs(m *matcher) bool {
 	if !r.possible() {
 		return false
 	}
-	removed, added := newRecord(r.changes.Removed), newRecord(r.changes.Added)
-	had, has := make([]int, len(r.changes.Removed)), make([]int, len(r.changes.Added))
-	agreeing, holders := map[[2]int]int{}, map[uint64][]int{}
+	removed := newRecord(r.changes.Removed)
+	added := newRecord(r.changes.Added)
+	had := make([]int, len(r.changes.Removed))
+	has := make([]int, len(r.changes.Added))
+	agreeing := map[[2]int]int{}
+	holders := map[uint64][]int{}
 	for i, j := range m.pairs(sampleSize) {
 		clear(holders)
 		r.each(r.before, r.before.Rows[i], removed, func(from int, hash uint64) {
@@ -84,19 +88,24 @@ func (r renames) fromPairs(m *matcher) bool {
 
 // apply records renames, given as places among the removed and the added columns. The first one of each column counts.
 func (r renames) apply(found [][2]int) {
-	c, taken := r.changes, map[string]bool{}
-	oldTypes, newTypes := typesOf(r.before.Columns), typesOf(r.after.Columns)
+	c := r.changes
+	taken := map[string]bool{}
+	oldTypes := typesOf(r.before.Columns)
+	newTypes := typesOf(r.after.Columns)
 	for _, places := range found {
-		from, to := c.Removed[places[0]], c.Added[places[1]]
+		from := c.Removed[places[0]]
+		to := c.Added[places[1]]
 		if taken[from] || taken[to] {
 			continue
 		}
-		taken[from], taken[to] = true, true
+		taken[from] = true
+		taken[to] = true
 		c.Renamed = append(c.Renamed, datachange.RenamedColumn{From: from, To: to})
 		if oldTypes[from] != newTypes[to] {
 			c.Retyped = append(c.Retyped, datachange.RetypedColumn{Name: to, From: oldTypes[from], To: newTypes[to]})
 		}
 	}
 	renamed := func(name string) bool { return taken[name] }
-	c.Removed, c.Added = slices.DeleteFunc(c.Removed, renamed), slices.DeleteFunc(c.Added, renamed)
+	c.Removed = slices.DeleteFunc(c.Removed, renamed)
+	c.Added = slices.DeleteFunc(c.Added, renamed)
 }

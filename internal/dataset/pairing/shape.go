@@ -49,7 +49,8 @@ type shape struct {
 }
 
 func (s *shape) read(geometry []byte) {
-	s.parts, s.positions = s.parts[:0], s.positions[:0]
+	s.parts = s.parts[:0]
+	s.positions = s.positions[:0]
 	s.add(geometry)
 }
 
@@ -89,7 +90,10 @@ func (s *shape) add(geometry []byte) {
 // addParts reads nested arrays, of which those at the given depth are parts.
 func (s *shape) addParts(text []byte, first partKind, partDepth int) {
 	var at position
-	depth, axis, start, kind := 0, 0, len(s.positions), first
+	depth := 0
+	axis := 0
+	start := len(s.positions)
+	kind := first
 	for i := 0; i < len(text); i++ {
 		switch text[i] {
 		case ',':
@@ -101,7 +105,8 @@ func (s *shape) addParts(text []byte, first partKind, partDepth int) {
 		case ']':
 			if axis > 0 {
 				s.positions = append(s.positions, at)
-				at, axis = position{}, 0
+				at = position{}
+				axis = 0
 			}
 			if depth == partDepth && len(s.positions) > start {
 				s.parts = append(s.parts, part{kind, start, len(s.positions)})
@@ -119,7 +124,8 @@ func (s *shape) addParts(text []byte, first partKind, partDepth int) {
 			if axis < len(at) {
 				at[axis], _ = strconv.ParseFloat(string(text[i:end]), 64) // 0 for a height of null
 			}
-			axis, i = axis+1, end-1
+			axis = axis + 1
+			i = end - 1
 		}
 	}
 }
@@ -161,7 +167,8 @@ func (s *shape) congruent(other *shape, shift orb.Point, degrees float64) bool {
 		return within(orb.Point{a[0] + shift[0], a[1] + shift[1]}, b.point(), degrees) && math.Abs(a[2]-b[2]) <= heightTolerance
 	}
 	for _, p := range s.parts {
-		a, b := s.positions[p.start:p.end], other.positions[p.start:p.end]
+		a := s.positions[p.start:p.end]
+		b := other.positions[p.start:p.end]
 		if !slices.EqualFunc(a, b, same) && (p.kind < shellPart || !sameRing(a, b, same)) {
 			return false
 		}
@@ -171,15 +178,18 @@ func (s *shape) congruent(other *shape, shift orb.Point, degrees float64) bool {
 
 func sameRing(a, b []position, same func(a, b position) bool) bool {
 	n := len(a) - 1 // the last position repeats the first
-	for start, tried := 0, 0; start < n && tried < maxStarts; start++ {
+	tried := 0
+	for start := 0; start < n && tried < maxStarts; start++ {
 		if !same(a[0], b[start]) {
 			continue
 		}
 		tried++
 		for _, step := range [2]int{1, n - 1} {
-			i, j := 0, start
+			i := 0
+			j := start
 			for i <= n && same(a[i], b[j]) {
-				i, j = i+1, (j+step)%n
+				i = i + 1
+				j = (j + step) % n
 			}
 			if i > n {
 				return true
@@ -191,7 +201,8 @@ func sameRing(a, b []position, same func(a, b position) bool) bool {
 
 // near reports whether two shapes that are not empty are of one kind and fill the same box, give or take a metre.
 func (s *shape) near(other *shape) bool {
-	a, b := s.bound(), other.bound()
+	a := s.bound()
+	b := other.bound()
 	return s.parts[0].kind == other.parts[0].kind && within(a.Min, b.Min, nearby) && within(a.Max, b.Max, nearby)
 }
 

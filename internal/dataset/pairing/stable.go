@@ -33,7 +33,8 @@ func (r *Result) stableIDColumn(t *tally) (name string, gaps int) {
 		missing := len(m.next.Rows) - distinctKeys(m.next, m.columnKey(column))
 		isKey := float64(missing) <= (1-uniqueShare)*float64(len(m.next.Rows))
 		if isKey && (name == "" || missing < gaps) {
-			name, gaps = m.columns[column].Name, missing
+			name = m.columns[column].Name
+			gaps = missing
 		}
 		if missing == 0 {
 			break

@@ -27,7 +27,8 @@ func match(ctx context.Context, before, after Side, renamed []datachange.Renamed
 	if mostMove && ctx.Err() == nil {
 		m = cmp.Or(m.byUniqueName(ctx, fresh), m)
 	}
-	m.old.centres, m.next.centres = nil, nil
+	m.old.centres = nil
+	m.next.centres = nil
 	if !m.hasIDs() || ctx.Err() != nil {
 		return m
 	}
@@ -69,7 +70,9 @@ func (m *matcher) pairByContent(ctx context.Context) (inPlace int) {
 // pairByValues pairs features that moved, or that have no geometry. Equal values come before keys: they include every key
 // that is a column, and an id may be a row number that happened to agree so far.
 func (m *matcher) pairByValues(ctx context.Context) {
-	pairs, renumbered, changed := 0, 0, make([]int, len(m.columns))
+	pairs := 0
+	renumbered := 0
+	changed := make([]int, len(m.columns))
 	for i, j := range m.pairs(sampleSize) {
 		pairs++
 		if !m.sameID(i, j) {
@@ -147,7 +150,9 @@ func distinctKeys(s *side, keyOf func(*side, int32) (uint64, bool)) int {
 
 // distinctShares returns for each column the number of different values in a sample, divided by the size of the sample.
 func (m *matcher) distinctShares(s *side) []float64 {
-	shares, seen, size := make([]float64, len(m.columns)), map[uint64]bool{}, 0
+	shares := make([]float64, len(m.columns))
+	seen := map[uint64]bool{}
+	size := 0
 	const maxValues = 100 * sampleSize
 	for i := 0; i < len(s.Rows) && len(seen) < maxValues; i += 1 + len(s.Rows)/sampleSize {
 		size++
@@ -168,7 +173,8 @@ func (m *matcher) distinctShares(s *side) []float64 {
 // unlikeness is a cost that prefers the candidate with the fewest other values, and among those the nearest.
 func (m *matcher) unlikeness(i, j int32) float64 {
 	const far = 1000 // degrees
-	a, b := m.old.centres[i], m.next.centres[j]
+	a := m.old.centres[i]
+	b := m.next.centres[j]
 	way := math.Abs(a[0]-b[0]) + math.Abs(a[1]-b[1])
 	if math.IsNaN(way) {
 		way = far

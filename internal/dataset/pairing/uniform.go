@@ -53,7 +53,8 @@ func (m *matcher) varieties(columns []int, limit int) []variety {
 	if len(columns) == 0 {
 		return nil
 	}
-	before, after := make([][]uint64, len(columns)), make([][]uint64, len(columns))
+	before := make([][]uint64, len(columns))
+	after := make([][]uint64, len(columns))
 	collect := func(hashes [][]uint64, r *record) {
 		for _, column := range r.filled {
 			if n, found := slices.BinarySearch(columns, column); found && !blank(r.values[column]) {

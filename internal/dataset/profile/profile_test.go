@@ -60,7 +60,8 @@ func TestPhoneNumbersAreFoundAloneAndInRemarks(t *testing.T) {
 }
 
 func TestBareNumbersArePhoneNumbersExceptAsIDs(t *testing.T) {
-	bare, sentence := []byte(`"07700900007"`), []byte(`"Key from the warden on 07700900007"`)
+	bare := []byte(`"07700900007"`)
+	sentence := []byte(`"Key from the warden on 07700900007"`)
 	for want, columns := range map[bool][]string{
 		true: {
 			"remarks", "emergency_contact", "owner_mobile", "連絡先", "Mobiltelefon", "contact_info", "Phone (with area code)",

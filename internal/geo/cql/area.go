@@ -13,7 +13,8 @@ func (b *builder) box(at int, numbers []float64) (operand, error) {
 		return operand{}, b.errorf(at, "a box has four numbers, or six with heights")
 	}
 	half := len(numbers) / 2
-	low, high := b.east(orb.Point(numbers[:2])), b.east(orb.Point(numbers[half:half+2]))
+	low := b.east(orb.Point(numbers[:2]))
+	high := b.east(orb.Point(numbers[half : half+2]))
 	if !b.onEarth(low) || !b.onEarth(high) {
 		return operand{}, b.errorf(at, "%s", outside)
 	}

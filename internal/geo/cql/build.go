@@ -123,7 +123,8 @@ func (b *builder) named(at int, name string) (operand, error) {
 
 func (b *builder) compared(operator Operator, left, right operand) (Node, error) {
 	if left.isValue() {
-		left, right, operator = right, left, operator.mirrored()
+		left, right = right, left
+		operator = operator.mirrored()
 	}
 	if left.folded && (operator == Equal || operator == NotEqual) {
 		match, err := b.folded(left, right)
@@ -164,7 +165,8 @@ func (b *builder) casei(at int, args []operand) (operand, error) {
 	} else if one.property == nil || !isTextual(one.property.Type) {
 		return operand{}, b.errorf(one.at, "CASEI takes a text, or a property that has texts")
 	}
-	one.at, one.folded = at, true
+	one.at = at
+	one.folded = true
 	return one, nil
 }
 
@@ -206,7 +208,8 @@ func (b *builder) among(subject operand, list []operand) (Node, error) {
 		a.Values = append(a.Values, value)
 		a.keys[keyOf(value, subject.property.Type)] = true
 	}
-	a.Property, a.Type = subject.property.Name, subject.property.Type
+	a.Property = subject.property.Name
+	a.Type = subject.property.Type
 	return a, nil
 }
 
@@ -304,7 +307,8 @@ func (b *builder) typed(propertyType string, literal any) (value any, must strin
 		return nil, "TRUE or FALSE"
 	case "date":
 		if day, isDay := literal.(dayLiteral); isDay {
-			text, isText = string(day), true
+			text = string(day)
+			isText = true
 		}
 		day, err := time.Parse(time.DateOnly, text)
 		if !isText || err != nil {
@@ -313,7 +317,8 @@ func (b *builder) typed(propertyType string, literal any) (value any, must strin
 		return day, ""
 	case "datetime":
 		if at, isInstant := literal.(instantLiteral); isInstant {
-			text, isText = string(at), true
+			text = string(at)
+			isText = true
 		}
 		at, ok := b.parseTime(text)
 		if !isText || !ok {

@@ -178,7 +178,10 @@ func TestIncompleteTexts(t *testing.T) {
 
 // A filter means the same as JSON and as text.
 func TestJSONMeansTheSame(t *testing.T) {
-	const one, two = `{"op":"=","args":[{"property":"name"},"a"]}`, `{"op":">","args":[{"property":"größe"},2]}`
+	const (
+		one = `{"op":"=","args":[{"property":"name"},"a"]}`
+		two = `{"op":">","args":[{"property":"größe"},2]}`
+	)
 	for text, written := range map[string]string{
 		"name = 'a' AND größe > 2":                     `{"op":"and","args":[` + one + "," + two + "]}",
 		"name = 'a' OR größe > 2":                      `{"op":"or","args":[` + one + "," + two + "]}",
@@ -204,7 +207,8 @@ func TestJSONMeansTheSame(t *testing.T) {
 		}
 	}
 	inMetres := schema()
-	inMetres.EPSG, inMetres.Degrees = 25832, false
+	inMetres.EPSG = 25832
+	inMetres.Degrees = false
 	if _, err := ParseText("S_INTERSECTS(geometry,BBOX(500000,0,400000,1))", inMetres); err == nil {
 		t.Error("a box in metres crosses the antimeridian")
 	}
@@ -212,7 +216,8 @@ func TestJSONMeansTheSame(t *testing.T) {
 
 // Characters that are special in the patterns of a database match only themselves.
 func TestPatternsOfDatabases(t *testing.T) {
-	plain, folded := parsePattern("a*?[.%_", false), parsePattern("a1%", true)
+	plain := parsePattern("a*?[.%_", false)
+	folded := parsePattern("a1%", true)
 	for got, want := range map[string]string{
 		plain.Glob(): "a[*][?][[].*?", plain.Regexp(): `^a\*\?\[\..*.$`, folded.Glob(): "[aA]1*", folded.Regexp(): "^[aA]1.*$",
 	} {

@@ -54,7 +54,8 @@ func (p *jsonParser) read() (jsonValue, error) {
 	if err != nil {
 		return v, p.malformed(err)
 	}
-	v.scalar, v.end = token, int(p.decoder.InputOffset())
+	v.scalar = token
+	v.end = int(p.decoder.InputOffset())
 	delimiter, nested := token.(json.Delim)
 	if !nested {
 		return v, nil
@@ -163,7 +164,8 @@ func (p *jsonParser) predicate(name string, v jsonValue, args []jsonValue) (Node
 		if !args[1].isArray() {
 			return nil, p.errorf(args[1].at, "the values of \"in\" are an array")
 		}
-		list, args = args[1].items, args[:1]
+		list = args[1].items
+		args = args[:1]
 	}
 	operands, err := p.operands(args)
 	if err != nil {

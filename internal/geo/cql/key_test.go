@@ -39,7 +39,8 @@ func TestKeysTellFiltersApart(t *testing.T) {
 }
 
 func TestKeysOfIntervals(t *testing.T) {
-	first, second := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)
+	first := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	second := time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)
 	keys := map[string]bool{}
 	intervals := []*During{
 		{Property: "date"}, {Property: "day"}, {Property: "date", From: first}, {Property: "date", From: second}, {Property: "date", To: first},

@@ -9,14 +9,17 @@ import (
 // matches reports whether the pattern matches a complete text. After a mismatch it only goes back to the latest %,
 // because that one can match everything that an earlier one could.
 func (p Pattern) matches(text string) bool {
-	at, percent, resume := 0, -1, 0
+	at := 0
+	percent := -1
+	resume := 0
 	for i := 0; i < len(text); {
 		c, size := utf8.DecodeRuneInString(text[i:])
 		switch {
 		case p.isPercent(at) && at == len(p.parts)-1:
 			return true
 		case p.isPercent(at):
-			percent, resume = at, i
+			percent = at
+			resume = i
 		case at < len(p.parts) && p.accepts(at, c):
 			at++
 			i += size
@@ -28,7 +31,8 @@ func (p Pattern) matches(text string) bool {
 			return false
 		}
 		resume += p.seekers[percent].seek(text[resume:])
-		at, i = percent+1, resume
+		at = percent + 1
+		i = resume
 	}
 	return onlyPercent(p.parts[at:])
 }

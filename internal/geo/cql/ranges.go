@@ -143,7 +143,8 @@ func (k SortedKeys) matched(p Pattern) (ranges []Range, exact bool) {
 	prefix, rest := p.split()
 	spellings := []spelling{{keys: Range{0, k.Values}}}
 	if !p.folded {
-		spellings, prefix = k.extend(nil, spellings[0], string(prefix)), nil
+		spellings = k.extend(nil, spellings[0], string(prefix))
+		prefix = nil
 	}
 	for ; len(prefix) > 0 && len(spellings) <= maxSpellings; prefix = prefix[1:] {
 		var longer []spelling
@@ -199,7 +200,8 @@ func (k SortedKeys) invertIf(not bool, ranges []Range) []Range {
 	if !not {
 		return ranges
 	}
-	gaps, from := make([]Range, 0, len(ranges)+1), 0
+	gaps := make([]Range, 0, len(ranges)+1)
+	from := 0
 	for _, r := range ranges {
 		gaps = append(gaps, Range{from, r.From})
 		from = r.To

@@ -74,7 +74,8 @@ func (d *Decoder) path(text []byte, at int) (path []orb.Point, end int) {
 		y, at = coordinate(text, at+len(","))
 		points = append(points, orb.Point{})
 		last := &points[len(points)-1]
-		last[0], last[1] = x, y
+		last[0] = x
+		last[1] = y
 		for text[at] != ']' { // a height
 			at++
 		}

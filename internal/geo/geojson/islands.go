@@ -80,7 +80,9 @@ func regroup(polygon orb.Polygon, text []byte) (polygons [][]byte) {
 		ring := polygon[len(outlines)]
 		outlines = append(outlines, &outline{ring: ring, bound: ring.Bound(), area: math.Abs(planar.Area(ring)), texts: [][]byte{own}})
 	}
-	exactly, bySize, compared := len(polygon) <= maxCompared, slices.Clone(outlines), 1
+	exactly := len(polygon) <= maxCompared
+	bySize := slices.Clone(outlines)
+	compared := 1
 	if exactly {
 		compared = len(bySize)
 		slices.SortStableFunc(bySize, func(a, b *outline) int { return cmp.Compare(b.area, a.area) })
@@ -91,7 +93,8 @@ func regroup(polygon orb.Polygon, text []byte) (polygons [][]byte) {
 				continue
 			}
 			if outer.texts != nil {
-				outer.texts, inner.texts = append(outer.texts, inner.texts[0]), nil
+				outer.texts = append(outer.texts, inner.texts[0])
+				inner.texts = nil
 			}
 			break
 		}

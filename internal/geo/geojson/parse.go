@@ -171,17 +171,24 @@ func (p *parser) number() float64 {
 		p.fail(errCoordinates)
 		return 0
 	}
-	end, sign := 0, 1.0
+	end := 0
+	sign := 1.0
 	if text[0] == '-' {
-		end, sign = 1, -1
+		end = 1
+		sign = -1
 	}
-	mantissa, scale, digits := int64(0), int64(1), 0
+	mantissa := int64(0)
+	scale := int64(1)
+	digits := 0
 	for ; text[end]-'0' <= 9; end++ {
-		mantissa, digits = mantissa*10+int64(text[end]-'0'), digits+1
+		mantissa = mantissa*10 + int64(text[end]-'0')
+		digits = digits + 1
 	}
 	if text[end] == '.' {
 		for end++; text[end]-'0' <= 9; end++ {
-			mantissa, scale, digits = mantissa*10+int64(text[end]-'0'), scale*10, digits+1
+			mantissa = mantissa*10 + int64(text[end]-'0')
+			scale = scale * 10
+			digits = digits + 1
 		}
 	}
 	if digits <= exactDigits && text[end] != 'e' && text[end] != 'E' {

@@ -49,7 +49,8 @@ func (r *repair) geometry(object []byte, depth int) []byte {
 		if depth == maxCollectionDepth {
 			return object
 		}
-		member, value = "geometries", r.each(geometries, func(part []byte) []byte { return r.geometry(part, depth+1) })
+		member = "geometries"
+		value = r.each(geometries, func(part []byte) []byte { return r.geometry(part, depth+1) })
 	default:
 		return object
 	}
@@ -94,7 +95,8 @@ func (r *repair) line(array []byte) []byte {
 }
 
 func (r *repair) polygon(array []byte) []byte {
-	rings, collapsed := 0, false
+	rings := 0
+	collapsed := false
 	return r.each(array, func(ring []byte) []byte {
 		if collapsed { // a hole must not take the place of the outer ring
 			return nil

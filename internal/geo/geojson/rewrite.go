@@ -112,7 +112,8 @@ func (w Rewrite) each(out, array []byte, item func(out, value []byte) []byte) []
 // beyond the antimeridian, so that areas across it stay whole. If wrap is set, what lies wholly beyond it is moved back
 // to the map.
 func ToWGS84(geometry orb.Geometry, transform projection.Function, wrap bool) Rewrite {
-	shift, worldWidth := 0.0, geo.WorldWidth(geo.WGS84)
+	shift := 0.0
+	worldWidth := geo.WorldWidth(geo.WGS84)
 	corner := geometry.Bound().Min
 	if west, _ := transform(corner[0], corner[1]); wrap && !(math.Abs(west) < 90) { // most are far from it
 		box := projection.Geometry(orb.Clone(geometry), transform).Bound()

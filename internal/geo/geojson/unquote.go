@@ -11,7 +11,8 @@ import (
 // "NaN". Other strings stay, for Parse to report. It takes the result of AppendTidy, and returns nil if nothing changes.
 func UnquoteCoordinates(object []byte) []byte {
 	var out []byte
-	copied, axis := 0, 0
+	copied := 0
+	axis := 0
 	for at := 1; at < len(object)-1 && object[0] == '{'; at++ {
 		switch object[at] {
 		case '[':

@@ -206,7 +206,8 @@ func (b *Builder) merge(p *part, f *feature) {
 	case typeLine:
 		line := p.paths[0]
 		weight = b.network.add(line)
-		from, to := line[len(line)/2-1], line[len(line)/2]
+		from := line[len(line)/2-1]
+		to := line[len(line)/2]
 		anchor = orb.Point{(from[0] + to[0]) / 2, (from[1] + to[1]) / 2}
 	}
 	s := &b.samplers[p.kind]

@@ -68,7 +68,8 @@ func TestTileDoesNotDependOnTheOrderOfRows(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var all []orb.Geometry
 	for range 10_000 {
-		x, y := 540*random.Float64()-14, 540*random.Float64()-14
+		x := 540*random.Float64() - 14
+		y := 540*random.Float64() - 14
 		size := math.Exp(random.NormFloat64())
 		all = append(all, orb.MultiPoint{atPixel(x, y), atPixel(y, x)}, orb.LineString{atPixel(x, y), atPixel(x+size, y-size)},
 			orb.MultiPolygon{box(x, y, size, 1), box(y, x, 1, 2*size)}, box(x, y, size, 1))
@@ -80,7 +81,9 @@ func TestTileDoesNotDependOnTheOrderOfRows(t *testing.T) {
 		}
 		return encoded(t, b)
 	}
-	if first, second := shuffled(), shuffled(); len(first) == 0 || !bytes.Equal(first, second) {
+	first := shuffled()
+	second := shuffled()
+	if len(first) == 0 || !bytes.Equal(first, second) {
 		t.Errorf("%d bytes, and other %d", len(first), len(second))
 	}
 }
@@ -112,7 +115,8 @@ func TestOnlyTilesOverTheBudgetAreGeneralised(t *testing.T) {
 func TestRepresentativesAreWeightedByArea(t *testing.T) {
 	b := newTestBuilder(geo.Tile{}, 1)
 	for block := range 2500 {
-		x, y := float64(block%50*2), float64(block/50*2)
+		x := float64(block % 50 * 2)
+		y := float64(block / 50 * 2)
 		b.Add(uint64(100*block), box(x, y, 2, 1))
 		for garden := range 50 {
 			b.Add(uint64(100*block+1+garden), box(x+float64(garden)/25, y+1, 1.0/25, 1))
@@ -144,7 +148,8 @@ func TestDissolvedPolygonsKeepTheirAreaAndPlace(t *testing.T) {
 func TestMergedPolygonsKeepTheirHoles(t *testing.T) {
 	b := newTestBuilder(geo.Tile{}, 1)
 	for i := range 150 * 150 {
-		x, y := float64(i%150*3), float64(i/150*3)
+		x := float64(i % 150 * 3)
+		y := float64(i / 150 * 3)
 		b.Add(uint64(i), append(box(x, y, 3, 3), box(x+0.5, y+0.5, 2, 2)...))
 	}
 	expectPainted(t, drawn(t, b), 150*150*5)
@@ -211,11 +216,13 @@ func TestOutlineDrawsLikeTheWholeGeometry(t *testing.T) {
 		total := 0.0
 		for i := range 64 {
 			area := geo.Tile{Matrix: 3, Row: i / 8, Column: i % 8}
-			whole, culled := newTestBuilder(area, 1), newTestBuilder(area, 1)
+			whole := newTestBuilder(area, 1)
+			culled := newTestBuilder(area, 1)
 			whole.Add(1, geometry)
 			culled.AddOutline(1, outline)
 			features := drawn(t, culled)
-			got, want := tiles.Render(features).Painted, tiles.Render(drawn(t, whole)).Painted
+			got := tiles.Render(features).Painted
+			want := tiles.Render(drawn(t, whole)).Painted
 			inHole := area.Row == 3 && area.Column == 3
 			if math.Abs(got-want) > 50 || (inHole && len(features) > 0) {
 				t.Errorf("%s in tile %d: %d features paint %.0f pixels, want %.0f", geometry.GeoJSONType(), i, len(features), got, want)

@@ -34,7 +34,8 @@ func (c *coverage) add(p *part) (area float64) {
 	if c.rows == nil {
 		c.rows = make([]*coverageRow, spanPixels)
 	}
-	x, y := pixelAt(p.bound.Min[0]), pixelAt(p.bound.Min[1])
+	x := pixelAt(p.bound.Min[0])
+	y := pixelAt(p.bound.Min[1])
 	if x == pixelAt(p.bound.Max[0]) && y == pixelAt(p.bound.Max[1]) {
 		area = polygonArea(p.paths)
 		c.addToPixel(x, y, area)
@@ -73,26 +74,31 @@ func (c *coverage) addRing(ring orb.Ring, sign int64) {
 	if len(ring) == 0 {
 		return
 	}
-	x0, y0 := toFixed(ring[len(ring)-1][0]), toFixed(ring[len(ring)-1][1])
+	x0 := toFixed(ring[len(ring)-1][0])
+	y0 := toFixed(ring[len(ring)-1][1])
 	for i := range ring {
-		x1, y1 := toFixed(ring[i][0]), toFixed(ring[i][1])
+		x1 := toFixed(ring[i][0])
+		y1 := toFixed(ring[i][1])
 		if y0 < y1 {
 			c.addSide(x0, y0, x1, y1, -sign)
 		} else if y1 < y0 {
 			c.addSide(x1, y1, x0, y0, sign)
 		}
-		x0, y0 = x1, y1
+		x0 = x1
+		y0 = y1
 	}
 }
 
 // addSide adds sign times the area to the right of a side that leads down.
 func (c *coverage) addSide(x0, y0, x1, y1, sign int64) {
 	slope := float64(x1-x0) / float64(y1-y0)
-	x, y := x0, y0
+	x := x0
+	y := y0
 	for bottom := nextPixel(y0); bottom < y1; bottom += onePixel {
 		crossing := x0 + int64(slope*float64(bottom-y0))
 		c.row(int(y>>fractionBits)).add(min(x, crossing), max(x, crossing), sign*(bottom-y))
-		x, y = crossing, bottom
+		x = crossing
+		y = bottom
 	}
 	c.row(int(y>>fractionBits)).add(min(x, x1), max(x, x1), sign*(y1-y))
 }

@@ -105,7 +105,8 @@ func (c *Crowd) Has(key uint64, box orb.Bound) bool {
 // OnePerSpot returns the first feature of each spot, for the smallest spots with which there are no more than the limit. The
 // features must come in the order of their Morton codes, each time again.
 func OnePerSpot(all iter.Seq[Small], limit int) []Small {
-	count, last := 0, uint64(0)
+	count := 0
+	last := uint64(0)
 	var differ [65]int // the number of neighbours whose Morton codes differ in that many bits at the end
 	for one := range all {
 		count++
@@ -114,7 +115,8 @@ func OnePerSpot(all iter.Seq[Small], limit int) []Small {
 		}
 		last = one.Place
 	}
-	doubled, spots := 0, count-differ[0]
+	doubled := 0
+	spots := count - differ[0]
 	for ; spots > limit; doubled++ {
 		spots -= differ[doubled+1]
 	}

@@ -19,7 +19,8 @@ func TestOnePerSpot(t *testing.T) {
 		count, limit int
 		wide, high   int64
 	}{{0, 1, 1, 1}, {1, 1, 1, 1}, {500, 500, 900, 900}, {500, 100, 900, 900}, {500, 100, 900, 2}, {500, 3, 5, 900}, {500, 1, 900, 900}} {
-		all, pixels := make([]Small, test.count), make([][2]int64, test.count)
+		all := make([]Small, test.count)
+		pixels := make([][2]int64, test.count)
 		for i := range all {
 			pixels[i] = [2]int64{random.Int64N(test.wide), random.Int64N(test.high) - test.high/2}
 			all[i] = Small{Place: MortonCode(pixels[i][0], pixels[i][1]), Hash: random.Uint32N(50), Key: uint64(i)}

@@ -38,7 +38,8 @@ func FuzzVisiblePolygonsKeepTheirIDsAndValues(f *testing.F) {
 		spread := 50 + 400*random.Float64()
 		visible := map[uint64]orb.Bound{}
 		for key := range uint64(count) {
-			x, y := math.Floor(spread*random.Float64()), math.Floor(spread*random.Float64())
+			x := math.Floor(spread * random.Float64())
+			y := math.Floor(spread * random.Float64())
 			size := min(60, math.Ceil(typical*math.Exp(random.NormFloat64())))
 			b.Add(key, box(x, y, size, size))
 			if size > 8 || (size > 4 && count <= 5000) {
@@ -67,11 +68,16 @@ func FuzzVisiblePolygonsKeepTheirIDsAndValues(f *testing.F) {
 
 // Ids say nothing about places, so rounding must even out among neighbours and not among features with similar ids.
 func TestEvenDensityIsDrawnEvenly(t *testing.T) {
-	const side, regionSide = 512, 32 // in pixels
-	const buildingArea = 0.375       // every 2 by 2 pixels
+	// in pixels
+	const (
+		side       = 512
+		regionSide = 32
+	)
+	const buildingArea = 0.375 // every 2 by 2 pixels
 	b := newTestBuilder(geo.Tile{}, 100)
 	for i, key := range rand.New(rand.NewPCG(1, 1)).Perm(side * side / 4) {
-		x, y := float64(i%(side/2)*2), float64(i/(side/2)*2)
+		x := float64(i % (side / 2) * 2)
+		y := float64(i / (side / 2) * 2)
 		b.Add(uint64(key), box(x+0.25, y+0.25, 0.5, buildingArea/0.5))
 	}
 	var painted [side / regionSide][side / regionSide]float64
@@ -117,7 +123,8 @@ func TestLargestColumnsAreOmittedBeyondTheLimits(t *testing.T) {
 				},
 			})
 			for current = range uint64(400) {
-				x, y := float64(current%20*24), float64(current/20*24)
+				x := float64(current % 20 * 24)
+				y := float64(current / 20 * 24)
 				b.Add(current, orb.MultiPolygon{box(x, y, test.size, 1), box(x, y+2, test.size, 1)})
 			}
 			if held := heldBytes(b, test.reportBytes); held > 32<<20 {

@@ -36,9 +36,11 @@ func (g grid) corner(index int) orb.Point {
 // neighbours yields the squares around one, those beside it first.
 func (g grid) neighbours(index int) iter.Seq[int] {
 	return func(yield func(int) bool) {
-		column, row := index%g.width, index/g.width
+		column := index % g.width
+		row := index / g.width
 		for _, step := range [...][2]int{{-1, 0}, {1, 0}, {0, -1}, {0, 1}, {-1, -1}, {1, 1}, {1, -1}, {-1, 1}} {
-			x, y := column+step[0], row+step[1]
+			x := column + step[0]
+			y := row + step[1]
 			if min(x, y) >= 0 && max(x, y) < g.width && !yield(y*g.width+x) {
 				return
 			}

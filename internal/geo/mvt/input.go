@@ -119,12 +119,17 @@ func (b *Builder) addClipped(kind int, paths []orb.Ring, bound orb.Bound) {
 
 // boundOf returns the box around points, or false if there are none or if one is not finite.
 func boundOf(points []orb.Point) (orb.Bound, bool) {
-	west, north := math.Inf(1), math.Inf(1)
-	east, south := math.Inf(-1), math.Inf(-1)
+	west := math.Inf(1)
+	north := math.Inf(1)
+	east := math.Inf(-1)
+	south := math.Inf(-1)
 	for i := range points {
-		x, y := points[i][0], points[i][1]
-		west, east = min(west, x), max(east, x)
-		north, south = min(north, y), max(south, y)
+		x := points[i][0]
+		y := points[i][1]
+		west = min(west, x)
+		east = max(east, x)
+		north = min(north, y)
+		south = max(south, y)
 	}
 	finite := math.Abs(east-west+south-north) <= math.MaxFloat64
 	return orb.Bound{Min: orb.Point{west, north}, Max: orb.Point{east, south}}, finite

@@ -56,7 +56,8 @@ func centreFirst(side int) []int {
 		offsets = append(offsets, i/side*spanPixels+i%side)
 	}
 	distance := func(offset int) int {
-		x, y := 2*(offset%spanPixels)+1-side, 2*(offset/spanPixels)+1-side
+		x := 2*(offset%spanPixels) + 1 - side
+		y := 2*(offset/spanPixels) + 1 - side
 		return x*x + y*y
 	}
 	slices.SortStableFunc(offsets, func(a, b int) int { return distance(a) - distance(b) })

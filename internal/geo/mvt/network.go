@@ -23,13 +23,17 @@ func (n *network) add(line []orb.Point) (length float64) {
 	if n.pixels == nil {
 		n.pixels = new([spanPixels * spanPixels]uint8)
 	}
-	x, y := pixelAt(line[0][0]), pixelAt(line[0][1])
+	x := pixelAt(line[0][0])
+	y := pixelAt(line[0][1])
 	n.pixels[y*spanPixels+x] |= visited
 	for i := 1; i < len(line); i++ {
-		from, to := &line[i-1], &line[i]
-		dx, dy := math.Abs(to[0]-from[0]), math.Abs(to[1]-from[1])
+		from := &line[i-1]
+		to := &line[i]
+		dx := math.Abs(to[0] - from[0])
+		dy := math.Abs(to[1] - from[1])
 		length += math.Sqrt(dx*dx + dy*dy)
-		endX, endY := pixelAt(to[0]), pixelAt(to[1])
+		endX := pixelAt(to[0])
+		endY := pixelAt(to[1])
 		if x == endX && y == endY {
 			continue
 		}

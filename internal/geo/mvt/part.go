@@ -27,7 +27,9 @@ func (p *part) mergesAt(threshold float64) bool {
 func ringArea(ring []orb.Point) float64 {
 	area := 0.0
 	for i := 2; i < len(ring); i++ {
-		origin, a, b := &ring[0], &ring[i-1], &ring[i]
+		origin := &ring[0]
+		a := &ring[i-1]
+		b := &ring[i]
 		area += (a[0]-origin[0])*(b[1]-origin[1]) - (b[0]-origin[0])*(a[1]-origin[1])
 	}
 	return area / 2

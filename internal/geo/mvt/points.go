@@ -52,7 +52,8 @@ func MortonCodeIn(t geo.Tile, east, north float64) uint64 {
 // antimeridian. That itself is in the last column if its longitude is 180, and in the first one if it is -180.
 func mortonCodeAt(bits int, east, north float64) uint64 {
 	size := int64(1) << bits
-	x, y := int64(math.Floor(east*float64(size)))+size/2, int64(math.Floor(north*float64(size)))+size/2
+	x := int64(math.Floor(east*float64(size))) + size/2
+	y := int64(math.Floor(north*float64(size))) + size/2
 	if east == 0.5 {
 		x--
 	}
@@ -94,7 +95,8 @@ func sortFrom(all []Point, bits int) {
 // Choose returns the points that a tile shows and their number, with their positions in metres of Web Mercator, in the order of
 // their values. Of more points than the tile's limit, it chooses as Crowd does.
 func (ps *Points) Choose(t geo.Tile) (points iter.Seq2[Point, orb.Point], count int) {
-	area, pixel := squareOf(t), 2*(worldBits-pixelBits-t.Matrix)
+	area := squareOf(t)
+	pixel := 2 * (worldBits - pixelBits - t.Matrix)
 	found := func(yield func(Small) bool) {
 		ps.search(area, func(at int) bool {
 			return yield(Small{Place: ps.all[at].mortonCode >> pixel, Hash: ps.all[at].Hash, Key: uint64(at)})
@@ -144,7 +146,8 @@ type square struct{ west, south, east, north int64 }
 // squareOf returns the area of a tile with its buffer.
 func squareOf(t geo.Tile) square {
 	size := int64(1) << (worldBits - t.Matrix)
-	west, south := int64(t.Column)*size, 1<<worldBits-int64(t.Row+1)*size
+	west := int64(t.Column) * size
+	south := 1<<worldBits - int64(t.Row+1)*size
 	margin := size * buffer / Extent
 	return square{west - margin, south - margin, west + size + margin, south + size + margin}
 }

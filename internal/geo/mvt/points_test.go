@@ -35,14 +35,17 @@ func TestPointsOfATile(t *testing.T) {
 			var found []Small
 			turn := geo.WorldWidth(geo.WebMercator)
 			for i, at := range all {
-				if x, y := at.east*turn, at.north*turn; x >= box.MinX && x < box.MaxX && y >= box.MinY && y < box.MaxY {
+				x := at.east * turn
+				y := at.north * turn
+				if x >= box.MinX && x < box.MaxX && y >= box.MinY && y < box.MaxY {
 					found = append(found, Small{Place: MortonCodeIn(tile, at.east, at.north), Hash: hash(i), Key: uint64(i)})
 				}
 			}
 			if len(found) > limit {
 				found = OnePerSpot(InMortonOrder(found), limit)
 			}
-			want, got := map[uint32]bool{}, map[uint32]bool{}
+			want := map[uint32]bool{}
+			got := map[uint32]bool{}
 			for _, one := range found {
 				want[uint32(one.Key)] = true
 			}
@@ -51,7 +54,9 @@ func TestPointsOfATile(t *testing.T) {
 			for point, at := range chosen {
 				got[point.Value] = true
 				order = append(order, point.Value)
-				if x, y := at[0]/turn-all[point.Value].east, at[1]/turn-all[point.Value].north; max(x, -x, y, -y) > 1e-9 {
+				x := at[0]/turn - all[point.Value].east
+				y := at[1]/turn - all[point.Value].north
+				if max(x, -x, y, -y) > 1e-9 {
 					t.Fatalf("the point %d is elsewhere: %v", point.Value, at)
 				}
 			}

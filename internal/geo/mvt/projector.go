@@ -27,7 +27,8 @@ type projector struct {
 }
 
 func newProjector(t geo.Tile, source Source) projector {
-	box, buffered := t.Box(0), t.Box(Margin)
+	box := t.Box(0)
+	buffered := t.Box(Margin)
 	scale := Extent / (box.MaxX - box.MinX)
 	p := projector{
 		view: orb.Bound{Min: orb.Point{buffered.MinX, buffered.MinY}, Max: orb.Point{buffered.MaxX, buffered.MaxY}},
@@ -79,7 +80,8 @@ func (p *projector) append(out, path []orb.Point, shift float64) []orb.Point {
 	west := p.west - shift
 	end := float64(p.sampleCount)
 	for i := range path {
-		from, to := &path[i], &projected[i]
+		from := &path[i]
+		to := &projected[i]
 		to[0] = (from[0] - west) * p.xScale
 		position := (from[1] - p.view.Min[1]) * p.samplesPerDegree
 		if position >= 0 && position < end {

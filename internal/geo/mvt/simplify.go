@@ -22,7 +22,10 @@ type simplifier struct {
 
 // simplify returns a line or a ring with fewer vertices. The result is valid until the next call.
 func (s *simplifier) simplify(kind int, path []orb.Point, tolerance float64) []orb.Point {
-	const shortPath, attempts = 8, 4
+	const (
+		shortPath = 8
+		attempts  = 4
+	)
 	if len(path) <= shortPath {
 		return path
 	}
@@ -54,14 +57,17 @@ func (s *simplifier) within(path []orb.Point, tolerance float64) []orb.Point {
 // douglasPeucker keeps the necessary points of a path after its first one.
 func (s *simplifier) douglasPeucker(path []orb.Point, squaredTolerance float64) {
 	last := len(path) - 1
-	x0, y0 := path[0][0], path[0][1]
-	dx, dy := path[last][0]-x0, path[last][1]-y0
+	x0 := path[0][0]
+	y0 := path[0][1]
+	dx := path[last][0] - x0
+	dy := path[last][1] - y0
 	length := dx*dx + dy*dy
 	inverse := 1 / length
 	farthest := 0
 	largest := squaredTolerance
 	for i := 1; i < last; i++ {
-		x, y := path[i][0]-x0, path[i][1]-y0
+		x := path[i][0] - x0
+		y := path[i][1] - y0
 		var distance float64
 		along := x*dx + y*dy
 		switch {
@@ -88,11 +94,14 @@ func (s *simplifier) douglasPeucker(path []orb.Point, squaredTolerance float64) 
 
 // appendSpaced continues a path with the points that are at least a step away from the previous one that it took.
 func appendSpaced(path, points []orb.Point, step float64) []orb.Point {
-	x, y := path[len(path)-1][0], path[len(path)-1][1]
+	x := path[len(path)-1][0]
+	y := path[len(path)-1][1]
 	for i := range points {
-		dx, dy := points[i][0]-x, points[i][1]-y
+		dx := points[i][0] - x
+		dy := points[i][1] - y
 		if dx*dx+dy*dy >= step*step {
-			x, y = points[i][0], points[i][1]
+			x = points[i][0]
+			y = points[i][1]
 			path = append(path, points[i])
 		}
 	}

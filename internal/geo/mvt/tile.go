@@ -82,8 +82,10 @@ func New(t geo.Tile) *Tile {
 // Expect makes room for as many features.
 func (t *Tile) Expect(count int) {
 	const typical = 32 // bytes of a point
-	t.features, t.heads = make([]byte, 0, count*typical), make([]byte, 0, count*typical)
-	t.values, t.offsets = make(map[uint32]uint32, 2*count), make([]int, 0, 2*count)
+	t.features = make([]byte, 0, count*typical)
+	t.heads = make([]byte, 0, count*typical)
+	t.values = make(map[uint32]uint32, 2*count)
+	t.offsets = make([]int, 0, 2*count)
 }
 
 // Len returns the number of features in the tile.
@@ -140,7 +142,8 @@ func (t *Tile) intern(encoded []byte) uint32 {
 		if !taken {
 			number = uint32(len(t.offsets))
 			t.heads = protowire.AppendBytes(protowire.AppendTag(t.heads, layerValues, protowire.BytesType), encoded)
-			t.values[hash], t.offsets = number, append(t.offsets, len(t.heads)-len(encoded))
+			t.values[hash] = number
+			t.offsets = append(t.offsets, len(t.heads)-len(encoded))
 		}
 		if bytes.HasPrefix(t.heads[t.offsets[number]:], encoded) {
 			return number

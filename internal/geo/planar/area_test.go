@@ -34,10 +34,12 @@ func gridGeometry(random *rand.Rand, positions, step int) orb.Geometry {
 
 // meetsByAllPairs compares every side with every side, and leaves the rest to the library.
 func meetsByAllPairs(a, b orb.Geometry) bool {
-	first, second := linesOf(a)[0], linesOf(b)[0]
+	first := linesOf(a)[0]
+	second := linesOf(b)[0]
 	for i := 1; i < len(first); i++ {
 		for j := 1; j < len(second); j++ {
-			one, other := side{first[i-1], first[i]}, side{second[j-1], second[j]}
+			one := side{first[i-1], first[i]}
+			other := side{second[j-1], second[j]}
 			if one.bound().Intersects(other.bound()) && one.crosses(&other) {
 				return true
 			}
@@ -101,7 +103,8 @@ func TestComparisonReadsOnlyNearbySides(t *testing.T) {
 
 // An invalid polygon is limited to the box of its outer ring.
 func TestHoleOutsideItsPolygonIsNotInside(t *testing.T) {
-	shell, hole := orb.Bound{Max: orb.Point{2, 2}}.ToRing(), orb.Bound{Min: orb.Point{1, 3}, Max: orb.Point{9, 9}}.ToRing()
+	shell := orb.Bound{Max: orb.Point{2, 2}}.ToRing()
+	hole := orb.Bound{Min: orb.Point{1, 3}, Max: orb.Point{9, 9}}.ToRing()
 	area := NewArea(orb.Polygon{shell, hole})
 	if feature := (orb.Point{5, 5}); area.Meets(feature, goOn) || area.Locate(feature.Bound()) != Outside {
 		t.Error("a point in the hole meets the area")

@@ -21,7 +21,8 @@ func Around(geometry orb.Geometry, worldWidth float64, box orb.Bound) orb.Geomet
 		return geometry
 	}
 	var copies orb.Collection
-	first, last := math.Ceil((box.Min[0]-bound.Max[0])/worldWidth), math.Floor((box.Max[0]-bound.Min[0])/worldWidth)
+	first := math.Ceil((box.Min[0] - bound.Max[0]) / worldWidth)
+	last := math.Floor((box.Max[0] - bound.Min[0]) / worldWidth)
 	for away := max(-farthest, first); away <= min(farthest, last); away++ {
 		shift := away * worldWidth
 		copies = append(copies, project.Geometry(orb.Clone(geometry), func(p orb.Point) orb.Point { return orb.Point{p[0] + shift, p[1]} }))

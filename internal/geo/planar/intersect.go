@@ -59,10 +59,12 @@ func lineIntersects(line orb.LineString, b orb.Bound) bool {
 
 // segmentIntersects clips the segment to the box (Liang–Barsky). They intersect if and only if something remains.
 func segmentIntersects(from, to orb.Point, b orb.Bound) bool {
-	enter, leave := 0.0, 1.0
+	enter := 0.0
+	leave := 1.0
 	for axis := range from {
 		delta := to[axis] - from[axis]
-		low, high := b.Min[axis]-from[axis], b.Max[axis]-from[axis]
+		low := b.Min[axis] - from[axis]
+		high := b.Max[axis] - from[axis]
 		if delta == 0 {
 			if low > 0 || high < 0 {
 				return false
@@ -72,7 +74,8 @@ func segmentIntersects(from, to orb.Point, b orb.Bound) bool {
 		if delta < 0 {
 			low, high = high, low
 		}
-		enter, leave = max(enter, low/delta), min(leave, high/delta)
+		enter = max(enter, low/delta)
+		leave = min(leave, high/delta)
 		if enter > leave {
 			return false
 		}

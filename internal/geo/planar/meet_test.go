@@ -18,7 +18,8 @@ func TestComparisonsEnd(t *testing.T) {
 		zigzag = append(zigzag, orb.Point{float64(i%2) * 10, float64(i%2) * 9}) // passes below
 	}
 	for _, geometry := range []orb.Geometry{coast, orb.MultiLineString{coast, coast}, orb.Polygon{orb.Ring(coast)}} {
-		whole, asked := 0, 0
+		whole := 0
+		asked := 0
 		if meet(geometry, zigzag, func() bool { whole++; return false }) {
 			t.Errorf("%s meets what it is apart from", geometry.GeoJSONType())
 		}

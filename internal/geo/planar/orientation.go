@@ -12,7 +12,8 @@ import (
 // rounding could change the sign, it computes exactly (the bound is from Shewchuk, 1997).
 func orientation(a, b, c orb.Point) int {
 	const bound = 3.3306690738754716e-16
-	left, right := (a[0]-c[0])*(b[1]-c[1]), (a[1]-c[1])*(b[0]-c[0])
+	left := (a[0] - c[0]) * (b[1] - c[1])
+	right := (a[1] - c[1]) * (b[0] - c[0])
 	if difference := left - right; math.Abs(difference) > bound*(math.Abs(left)+math.Abs(right)) {
 		if difference > 0 {
 			return 1
@@ -39,15 +40,20 @@ func nearbyOrientation(a, b, c orb.Point) (sign int, exact bool) {
 		}
 	}
 	// The conversions keep the compiler from fusing a product with the operation after it.
-	left, right := float64(differences[0]*differences[1]), float64(differences[2]*differences[3])
-	leftError, rightError := math.FMA(differences[0], differences[1], -left), math.FMA(differences[2], differences[3], -right)
+	left := float64(differences[0] * differences[1])
+	right := float64(differences[2] * differences[3])
+	leftError := math.FMA(differences[0], differences[1], -left)
+	rightError := math.FMA(differences[2], differences[3], -right)
 	return cmp.Or(cmp.Compare(left, right), cmp.Compare(leftError, rightError)), true
 }
 
 // exactDifference reports whether x-y has no rounding error (Knuth's TwoSum), and a size at which the error of a product
 // is exact too.
 func exactDifference(x, y float64) (difference float64, exact bool) {
-	const smallest, largest = 1e-100, 1e100
+	const (
+		smallest = 1e-100
+		largest  = 1e100
+	)
 	difference = x - y
 	subtracted := x - difference
 	roundingError := (x - (difference + subtracted)) + (subtracted - y)

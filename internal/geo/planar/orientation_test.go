@@ -27,7 +27,8 @@ func TestOrientationOfAlmostCollinearPoints(t *testing.T) {
 		point := func() orb.Point {
 			return orb.Point{origin + size*random.NormFloat64(), origin + size*random.NormFloat64()}
 		}
-		a, b := point(), point()
+		a := point()
+		b := point()
 		share := float64(random.IntN(9)) / 4
 		c := orb.Point{a[0] + share*(b[0]-a[0]), a[1] + share*(b[1]-a[1])}
 		want := rationalOrientation(a, b, c)

@@ -50,11 +50,15 @@ func (s *side) crossesRay(p orb.Point) bool {
 
 // lineBound is several times as fast as the method Bound. The line must have a position.
 func lineBound(line orb.LineString) orb.Bound {
-	west, south := line[0][0], line[0][1]
-	east, north := west, south
+	west := line[0][0]
+	south := line[0][1]
+	east := west
+	north := south
 	for i := range line {
-		west, east = min(west, line[i][0]), max(east, line[i][0])
-		south, north = min(south, line[i][1]), max(north, line[i][1])
+		west = min(west, line[i][0])
+		east = max(east, line[i][0])
+		south = min(south, line[i][1])
+		north = max(north, line[i][1])
 	}
 	return orb.Bound{Min: orb.Point{west, south}, Max: orb.Point{east, north}}
 }

@@ -57,7 +57,8 @@ func FitOf(code int, positions []orb.Point) Fit {
 	covers := func(lon, lat, margin float64) bool {
 		return slices.ContainsFunc(areas, func(a area) bool { return a.covers(lon, lat, margin) })
 	}
-	far, swapped := 0, 0
+	far := 0
+	swapped := 0
 	for _, p := range positions {
 		if covers(p.Lon(), p.Lat(), 0) {
 			continue

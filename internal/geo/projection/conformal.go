@@ -53,8 +53,10 @@ const farthest = 2.623395162778
 func (m *transverseMercator) forward(lon, lat float64) (east, north float64) {
 	tau := math.Sinh(m.ellipsoid.isometric(lat)) // tangent of the conformal latitude
 	sin, cos := math.Sincos(lon - m.lon0)
-	xi, eta := math.Atan2(tau, cos), math.Asinh(sin/math.Hypot(tau, cos))
-	x, y := eta, xi
+	xi := math.Atan2(tau, cos)
+	eta := math.Asinh(sin / math.Hypot(tau, cos))
+	x := eta
+	y := xi
 	for i, a := range m.alpha {
 		k := float64(2 * (i + 1))
 		x += a * math.Cos(k*xi) * math.Sinh(k*eta)
@@ -67,11 +69,13 @@ func (m *transverseMercator) forward(lon, lat float64) (east, north float64) {
 }
 
 func (m *transverseMercator) inverse(east, north float64) (lon, lat float64) {
-	eta, xi := (east-m.east)/m.radius, (north-m.north)/m.radius
+	eta := (east - m.east) / m.radius
+	xi := (north - m.north) / m.radius
 	if math.Abs(eta) > farthest {
 		return math.NaN(), math.NaN()
 	}
-	x, y := eta, xi
+	x := eta
+	y := xi
 	for i, b := range m.beta {
 		k := float64(2 * (i + 1))
 		x -= b * math.Cos(k*xi) * math.Sinh(k*eta)
@@ -116,10 +120,13 @@ func (m *conformalConic) forward(lon, lat float64) (east, north float64) {
 }
 
 func (m *conformalConic) inverse(east, north float64) (lon, lat float64) {
-	x, y := east-m.east, m.origin-(north-m.north)
+	x := east - m.east
+	y := m.origin - (north - m.north)
 	r := math.Hypot(x, y)
 	if m.cone < 0 {
-		x, y, r = -x, -y, -r
+		x = -x
+		y = -y
+		r = -r
 	}
 	return m.lon0 + (math.Atan2(x, y)+m.rotation)/m.cone, m.ellipsoid.latitude(-math.Log(r/m.factor) / m.cone)
 }
@@ -190,7 +197,8 @@ func (m *stereographic) forward(lon, lat float64) (east, north float64) {
 }
 
 func (m *stereographic) inverse(east, north float64) (lon, lat float64) {
-	x, y := (east-m.east)/m.radius, (north-m.north)/m.radius
+	x := (east - m.east) / m.radius
+	y := (north - m.north) / m.radius
 	rho := math.Hypot(x, y)
 	if rho == 0 {
 		return m.lon0, m.ellipsoid.latitude((math.Atanh(math.Sin(m.lat0)) - m.shift) / m.n)
@@ -228,6 +236,7 @@ func (m *polarStereographic) forward(lon, lat float64) (east, north float64) {
 }
 
 func (m *polarStereographic) inverse(east, north float64) (lon, lat float64) {
-	x, y := east-m.east, north-m.north
+	x := east - m.east
+	y := north - m.north
 	return m.lon0 + math.Atan2(x, -m.pole*y), m.pole * m.ellipsoid.latitude(-math.Log(math.Hypot(x, y)/m.radius))
 }

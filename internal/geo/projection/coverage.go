@@ -82,7 +82,8 @@ const (
 // PlaceOf tells whether a position that cannot be converted is wrong, or only lacks a transformation.
 func (s *System) PlaceOf(x, y float64) Place {
 	lon, lat := s.unproject(x, y)
-	lon, lat = degrees(lon), degrees(lat)
+	lon = degrees(lon)
+	lat = degrees(lat)
 	onEarth := math.Abs(lat) <= 90 && math.Abs(lon) <= 360
 	switch {
 	case !onEarth || s.datum == nil:

@@ -24,10 +24,12 @@ func (d definition) method(l ellipsoid) (method, error) {
 	case "transverse_mercator_south_orientated":
 		// The axes of the system reverse the signs of all coordinates, including the false
 		// easting and northing.
-		d.east, d.north = -d.east, -d.north
+		d.east = -d.east
+		d.north = -d.north
 		return newTransverseMercator(l, d), nil
 	case "lambert_conformal_conic_1sp":
-		d.lat1, d.lat2 = d.lat0, d.lat0
+		d.lat1 = d.lat0
+		d.lat2 = d.lat0
 		return newConformalConic(l, d), nil
 	case "lambert_conformal_conic_2sp", "lambert_conformal_conic":
 		return newConformalConic(l, d), nil
@@ -84,7 +86,8 @@ func (d *definition) translateEsri(root *node, angle float64) {
 // checkProjection sets the axes that the method implies if the definition states none, as a .prj never does. It refuses
 // axes and parameters that would be ignored.
 func (s *System) checkProjection(root *node, d definition) error {
-	method, directions := strings.ToLower(d.name), axisDirections(root)
+	method := strings.ToLower(d.name)
+	directions := axisDirections(root)
 	switch {
 	case directions == "" && method == "transverse_mercator_south_orientated":
 		s.axes = westSouth

@@ -27,7 +27,8 @@ func (l ellipsoid) third() float64 {
 
 // isometric returns the isometric latitude for a geodetic one. Conformal projections use it.
 func (l ellipsoid) isometric(lat float64) float64 {
-	e, s := l.e(), math.Sin(lat)
+	e := l.e()
+	s := math.Sin(lat)
 	return math.Atanh(s) - e*math.Atanh(e*s)
 }
 
@@ -55,7 +56,8 @@ func (l ellipsoid) parallel(lat float64) float64 {
 // authalic returns the value q, on which equal-area projections are based, for a latitude (Snyder,
 // equation 3-12).
 func (l ellipsoid) authalic(lat float64) float64 {
-	s, e := math.Sin(lat), l.e()
+	s := math.Sin(lat)
+	e := l.e()
 	if e == 0 {
 		return 2 * s
 	}

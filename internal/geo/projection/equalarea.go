@@ -13,10 +13,12 @@ type equalAreaConic struct {
 
 func newEqualAreaConic(l ellipsoid, d definition) *equalAreaConic {
 	m := &equalAreaConic{ellipsoid: l, lon0: d.lon0, east: d.east, north: d.north}
-	m1, q1 := l.parallel(d.lat1), l.authalic(d.lat1)
+	m1 := l.parallel(d.lat1)
+	q1 := l.authalic(d.lat1)
 	m.cone = math.Sin(d.lat1)
 	if d.lat1 != d.lat2 {
-		m2, q2 := l.parallel(d.lat2), l.authalic(d.lat2)
+		m2 := l.parallel(d.lat2)
+		q2 := l.authalic(d.lat2)
 		m.cone = (m1*m1 - m2*m2) / (q2 - q1)
 	}
 	m.c = m1*m1 + m.cone*q1
@@ -35,9 +37,11 @@ func (m *equalAreaConic) forward(lon, lat float64) (east, north float64) {
 }
 
 func (m *equalAreaConic) inverse(east, north float64) (lon, lat float64) {
-	x, y := east-m.east, m.origin-(north-m.north)
+	x := east - m.east
+	y := m.origin - (north - m.north)
 	if m.cone < 0 {
-		x, y = -x, -y
+		x = -x
+		y = -y
 	}
 	r := math.Hypot(x, y) * m.cone / m.ellipsoid.a
 	return m.lon0 + math.Atan2(x, y)/m.cone, m.ellipsoid.fromAuthalic((m.c - r*r) / m.cone)
@@ -72,7 +76,8 @@ func (m *equalAreaAzimuthal) forward(lon, lat float64) (east, north float64) {
 }
 
 func (m *equalAreaAzimuthal) inverse(east, north float64) (lon, lat float64) {
-	x, y := (east-m.east)/m.d, (north-m.north)*m.d
+	x := (east - m.east) / m.d
+	y := (north - m.north) * m.d
 	rho := math.Hypot(x, y)
 	sin0, cos0 := math.Sincos(m.beta0)
 	if rho == 0 {

@@ -35,7 +35,8 @@ func Extent(b geo.BBox, convert func([]orb.Point) bool) *geo.BBox {
 	whole := enlarged(tight)
 	// If the box contains a pole, the grid of points misses the extreme longitudes and latitudes.
 	if tight.MaxX-tight.MinX >= 180-1e-6 {
-		whole.MinX, whole.MaxX = min(whole.MinX, -180), max(whole.MaxX, 180)
+		whole.MinX = min(whole.MinX, -180)
+		whole.MaxX = max(whole.MaxX, 180)
 		if tight.MinY < -45 {
 			whole.MinY = -90
 		}
@@ -44,9 +45,11 @@ func Extent(b geo.BBox, convert func([]orb.Point) bool) *geo.BBox {
 		}
 	}
 	if tight.MinX >= -180 && tight.MaxX <= 180 {
-		whole.MinX, whole.MaxX = max(whole.MinX, -180), min(whole.MaxX, 180)
+		whole.MinX = max(whole.MinX, -180)
+		whole.MaxX = min(whole.MaxX, 180)
 	}
-	whole.MinY, whole.MaxY = max(whole.MinY, -90), min(whole.MaxY, 90)
+	whole.MinY = max(whole.MinY, -90)
+	whole.MaxY = min(whole.MaxY, 90)
 	return outwards(whole)
 }
 

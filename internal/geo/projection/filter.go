@@ -42,7 +42,8 @@ func dense(line orb.LineString) orb.LineString {
 	const pieces = 16
 	points := orb.LineString{line[0]}
 	for i := 1; i < len(line); i++ {
-		from, to := line[i-1], line[i]
+		from := line[i-1]
+		to := line[i]
 		for piece := 1; piece < pieces; piece++ {
 			share := float64(piece) / pieces
 			points = append(points, orb.Point{from[0] + (to[0]-from[0])*share, from[1] + (to[1]-from[1])*share})

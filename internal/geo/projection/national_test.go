@@ -62,7 +62,8 @@ func compare(t *testing.T, system *System, code int, lon, lat, x, y float64) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	metres, allowed := system.unit, 0.001
+	metres := system.unit
+	allowed := 0.001
 	if system.project == nil {
 		metres = 111_000
 	}

@@ -66,7 +66,8 @@ func newHotine(l ellipsoid, d definition, atCentre bool) *hotine {
 
 func (m *hotine) forward(lon, lat float64) (east, north float64) {
 	q := m.h * math.Exp(m.b*m.ellipsoid.isometric(lat))
-	s, t := (q-1/q)/2, (q+1/q)/2
+	s := (q - 1/q) / 2
+	t := (q + 1/q) / 2
 	v, cosLon := math.Sincos(m.b * around(lon-m.lon0))
 	sin, cos := math.Sincos(m.gamma)
 	across := -m.a * math.Atanh((s*sin-v*cos)/t) / m.b
@@ -76,11 +77,14 @@ func (m *hotine) forward(lon, lat float64) (east, north float64) {
 }
 
 func (m *hotine) inverse(east, north float64) (lon, lat float64) {
-	x, y := east-m.east, north-m.north
+	x := east - m.east
+	y := north - m.north
 	sin, cos := math.Sincos(m.rotation)
-	across, along := x*cos-y*sin, y*cos+x*sin+m.centre
+	across := x*cos - y*sin
+	along := y*cos + x*sin + m.centre
 	q := math.Exp(-m.b * across / m.a)
-	s, t := (q-1/q)/2, (q+1/q)/2
+	s := (q - 1/q) / 2
+	t := (q + 1/q) / 2
 	v, cosAlong := math.Sincos(m.b * along / m.a)
 	sin, cos = math.Sincos(m.gamma)
 	isometric := (math.Atanh((v*cos+s*sin)/t) - math.Log(m.h)) / m.b
@@ -121,7 +125,9 @@ func (m *krovak) forward(lon, lat float64) (east, north float64) {
 }
 
 func (m *krovak) inverse(east, north float64) (lon, lat float64) {
-	x, y := m.north-north, m.east-east // southing and westing
+	// southing and westing
+	x := m.north - north
+	y := m.east - east
 	sinD, cosD := math.Sincos(math.Atan2(y, x) / m.cone)
 	t := math.Tanh(-math.Log(math.Hypot(x, y)/m.factor) / m.cone)
 	cosT := math.Sqrt(1 - t*t)

@@ -99,20 +99,27 @@ func pointsIn(b geo.BBox) []orb.Point {
 func hull(points []orb.Point) (geo.BBox, bool) {
 	box := geo.BBox{MinX: math.Inf(1), MinY: math.Inf(1), MaxX: math.Inf(-1), MaxY: math.Inf(-1)}
 	for _, p := range points {
-		x, y := p[0], p[1]
+		x := p[0]
+		y := p[1]
 		if math.IsNaN(x-x) || math.IsNaN(y-y) {
 			return box, false
 		}
-		box.MinX, box.MaxX = min(box.MinX, x), max(box.MaxX, x)
-		box.MinY, box.MaxY = min(box.MinY, y), max(box.MaxY, y)
+		box.MinX = min(box.MinX, x)
+		box.MaxX = max(box.MaxX, x)
+		box.MinY = min(box.MinY, y)
+		box.MaxY = max(box.MaxY, y)
 	}
 	return box, true
 }
 
 func enlarged(b geo.BBox) geo.BBox {
 	const margin = 0.02
-	wide, high := margin*(b.MaxX-b.MinX)+1e-6, margin*(b.MaxY-b.MinY)+1e-6
-	b.MinX, b.MaxX, b.MinY, b.MaxY = b.MinX-wide, b.MaxX+wide, b.MinY-high, b.MaxY+high
+	wide := margin*(b.MaxX-b.MinX) + 1e-6
+	high := margin*(b.MaxY-b.MinY) + 1e-6
+	b.MinX = b.MinX - wide
+	b.MaxX = b.MaxX + wide
+	b.MinY = b.MinY - high
+	b.MaxY = b.MaxY + high
 	return b
 }
 

@@ -86,7 +86,8 @@ func (r Rules) ByCode(code int) (*System, error) {
 	case geo.WGS84:
 		return s, nil
 	case geo.WebMercator:
-		s.unit, s.project = 1, webMercator{}
+		s.unit = 1
+		s.project = webMercator{}
 		return s, nil
 	}
 	definition, found := Definition(code)

@@ -25,7 +25,8 @@ func TestNodeFilesKeepEveryCRSAndArea(t *testing.T) {
 			continue
 		}
 		for _, s := range old.shifts {
-			lon, lat := s.west+math.Mod(s.east-s.west+360, 360)/2, (s.south+s.north)/2
+			lon := s.west + math.Mod(s.east-s.west+360, 360)/2
+			lat := (s.south + s.north) / 2
 			if len(now.shifts) > 0 && now.shiftAt(radians(lon), radians(lat)) == nil {
 				t.Errorf("EPSG:%d loses the area %v", code, s.area)
 			}

@@ -68,7 +68,8 @@ func (s *System) To(target *System) Function {
 		return func(x, y float64) (float64, float64) { return target.fromWGS84(s.toWGS84(x, y)) }
 	}
 	// Longitudes may continue beyond the antimeridian. If the target's eastings can too, they do, so that areas stay whole.
-	around, worldWidth := 2*math.Pi/s.unit, target.worldWidth()
+	around := 2 * math.Pi / s.unit
+	worldWidth := target.worldWidth()
 	return func(x, y float64) (float64, float64) {
 		east, north := target.fromWGS84(s.toWGS84(math.Remainder(x, around), y))
 		if worldWidth > 0 {
@@ -91,14 +92,17 @@ func (s *System) worldWidth() float64 {
 
 // unproject returns longitude and latitude on the system's own datum, in radians from Greenwich.
 func (s *System) unproject(x, y float64) (lon, lat float64) {
-	x, y = x*s.unit, y*s.unit
+	x = x * s.unit
+	y = y * s.unit
 	switch {
 	case s.axes == southWest, s.axes == bySign && x > 0:
 		x, y = -y, -x
 	case s.axes == westSouth:
-		x, y = -x, -y
+		x = -x
+		y = -y
 	}
-	lon, lat = x, y
+	lon = x
+	lat = y
 	if s.project != nil {
 		lon, lat = s.project.inverse(x, y)
 	}
@@ -130,7 +134,8 @@ func (s *System) fromWGS84(lon, lat float64) (x, y float64) {
 		lon, lat = s.ellipsoid.geodetic(found.undo(wgs84().geocentric(lon, lat)))
 	}
 	lon -= s.meridian
-	x, y = lon, lat
+	x = lon
+	y = lat
 	if s.project != nil {
 		x, y = s.project.forward(lon, lat)
 	}
@@ -138,7 +143,8 @@ func (s *System) fromWGS84(lon, lat float64) (x, y float64) {
 	case southWest:
 		x, y = -y, -x
 	case westSouth:
-		x, y = -x, -y
+		x = -x
+		y = -y
 	}
 	return x / s.unit, y / s.unit
 }
@@ -149,7 +155,8 @@ func wgs84() ellipsoid { return newEllipsoid(radius, 298.257223563) }
 // with slightly enlarged areas, because data often extend beyond a border. Finally it falls back to nearestShift, which
 // may return nil.
 func (s *System) shiftAt(lon, lat float64) *shift {
-	lon, lat = degrees(lon), degrees(lat)
+	lon = degrees(lon)
+	lat = degrees(lat)
 	for _, margin := range []float64{s.rules.tolerance(), borderMargin} {
 		for i := range s.shifts {
 			if s.shifts[i].covers(lon, lat, margin) {
@@ -185,7 +192,9 @@ func (t *shift) apply(x, y, z float64) (float64, float64, float64) {
 // undo is the inverse of apply. Like PROJ, it uses the transposed matrix.
 func (t *shift) undo(x, y, z float64) (float64, float64, float64) {
 	rx, ry, rz, scale := t.rotation()
-	x, y, z = (x-t.tx)/scale, (y-t.ty)/scale, (z-t.tz)/scale
+	x = (x - t.tx) / scale
+	y = (y - t.ty) / scale
+	z = (z - t.tz) / scale
 	return x + rz*y - ry*z, -rz*x + y + rx*z, ry*x - rx*y + z
 }
 

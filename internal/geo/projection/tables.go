@@ -85,10 +85,13 @@ func readDatums(table string) datums {
 			known.list = append(known.list, datum{code: int(n[0]), geographic: int(n[1]), a: n[2], name: fields[4]})
 			register(int(n[0]), fields[4:])
 		case "A":
-			n, last := numbers(fields[1:]), &known.list[len(known.list)-1]
+			n := numbers(fields[1:])
+			last := &known.list[len(known.list)-1]
 			last.areas = append(last.areas, area{n[0], n[1], n[2], n[3]})
 		case "S":
-			n, last := append(numbers(fields[1:]), 0), &known.list[len(known.list)-1] // the accuracy is optional
+			// the accuracy is optional
+			n := append(numbers(fields[1:]), 0)
+			last := &known.list[len(known.list)-1]
 			last.shifts = append(last.shifts, shift{area{n[0], n[1], n[2], n[3]}, n[4], n[5], n[6], n[7], n[8], n[9], n[10], n[11]})
 		case "T":
 			n := numbers(fields[1:3])
@@ -166,7 +169,9 @@ func Definition(code int) (string, bool) {
 		return "", false
 	}
 	table := definitions()
-	for low, high := 0, len(table); low < high; {
+	low := 0
+	high := len(table)
+	for low < high {
 		begin := strings.LastIndexByte(table[:(low+high)/2], '\n') + 1
 		line, _, _ := strings.Cut(table[begin:], "\n")
 		number, definition, _ := strings.Cut(line, "\t")

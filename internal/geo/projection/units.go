@@ -27,6 +27,7 @@ func CheckUnits(srid int, system *System, read, degrees int, example string) []g
 	default:
 		return nil
 	}
-	finding.Message, finding.Redacted = "found "+example+rest, "found a position"+rest
+	finding.Message = "found " + example + rest
+	finding.Redacted = "found a position" + rest
 	return []geo.Finding{finding}
 }

@@ -39,7 +39,8 @@ func parseNode(text string, depth int) (*node, string, error) {
 			return n, text[1:], nil
 		case text[0] == '"':
 			value, rest, _ := strings.Cut(text[1:], `"`)
-			n.values, text = append(n.values, value), rest
+			n.values = append(n.values, value)
+			text = rest
 			continue
 		}
 		end := strings.IndexAny(text, ",[](")
@@ -51,10 +52,12 @@ func parseNode(text string, depth int) (*node, string, error) {
 			if err != nil {
 				return nil, "", err
 			}
-			n.parts, text = append(n.parts, part), rest
+			n.parts = append(n.parts, part)
+			text = rest
 			continue
 		}
-		n.values, text = append(n.values, strings.TrimSpace(text[:end])), text[end:]
+		n.values = append(n.values, strings.TrimSpace(text[:end]))
+		text = text[end:]
 	}
 }
 
@@ -204,7 +207,8 @@ func (s *System) readDatum(base *node, other *System) error {
 	spheroid := d.part("SPHEROID", "ELLIPSOID")
 	s.ellipsoid = newEllipsoid(spheroid.number(1), spheroid.number(2))
 	if known := s.rules.findDatum(d, base.epsg(), s.ellipsoid.a); known != nil {
-		s.datum, s.shifts = known, known.shifts
+		s.datum = known
+		s.shifts = known.shifts
 		first := &known.shifts[0]
 		worldwide := !s.rules.strict || first.north-first.south == 180
 		if len(known.shifts) == 1 && first.isNull() && worldwide {
@@ -215,7 +219,8 @@ func (s *System) readDatum(base *node, other *System) error {
 	to := d.part("TOWGS84")
 	if len(to.values) != 3 && len(to.values) != 7 {
 		if other != nil && math.Abs(other.ellipsoid.a-s.ellipsoid.a) <= 1 {
-			s.datum, s.shifts = other.datum, other.shifts
+			s.datum = other.datum
+			s.shifts = other.shifts
 			return nil
 		}
 		return unsupported("no transformation of the datum %.80q to WGS 84 is known here", d.text(0))
@@ -306,6 +311,7 @@ func readDefinition(root *node, angle, length float64) (definition, error) {
 	d.scale = first(1, 1, "scale_factor")
 	d.azimuth = first(angle, math.Pi/2, "azimuth")
 	d.angle = first(angle, d.azimuth, "rectified_grid_angle")
-	d.east, d.north = first(length, 0, "false_easting"), first(length, 0, "false_northing")
+	d.east = first(length, 0, "false_easting")
+	d.north = first(length, 0, "false_northing")
 	return d, nil
 }

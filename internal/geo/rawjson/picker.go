@@ -110,7 +110,8 @@ func (p *Picker) AppendObject(out []byte, missingAsNull bool) []byte {
 		switch {
 		case member.key > 0:
 			// Members that follow each other in the object are copied at once, with the byte before them as their separator.
-			from, end := member.key-1, member.end
+			from := member.key - 1
+			end := member.end
 			for position+1 < len(p.found) && p.found[position+1].key == end+1 {
 				position++
 				end = p.found[position].end
@@ -135,7 +136,9 @@ const lastMember = -1
 
 // readUntil reads members until it has the one with the name at a position.
 func (p *Picker) readUntil(wanted int) {
-	object, offset, next := p.object, p.offset, p.next
+	object := p.object
+	offset := p.offset
+	next := p.next
 	for offset < len(object) && p.missing > 0 {
 		if next == len(p.layout) || !p.layout[next].isAt(object[offset:]) {
 			p.learn(next, offset)
@@ -157,7 +160,8 @@ func (p *Picker) readUntil(wanted int) {
 			break
 		}
 	}
-	p.offset, p.next = offset, next
+	p.offset = offset
+	p.next = next
 }
 
 // isAt reports whether a text begins with the key. A short key needs no call.

@@ -34,7 +34,8 @@ func TestPickerAgainstUnmarshal(t *testing.T) {
 	}
 	for range 500 {
 		names := some()
-		picker, values := NewPicker(names), make([][]byte, len(names))
+		picker := NewPicker(names)
+		values := make([][]byte, len(names))
 		for range 10 {
 			var members []string
 			for _, name := range some() {

@@ -32,7 +32,8 @@ func parseText(text string) (Geometry, error) {
 		if err != nil {
 			return Geometry{}, fmt.Errorf("%w: %.20q names no CRS", ErrGeometry, head)
 		}
-		srid, text = number, rest
+		srid = number
+		text = rest
 	}
 	encoded, err := wkb.FromWKT(text)
 	if err != nil {

@@ -107,10 +107,12 @@ func shownText(declared, v string) any {
 // (https://sqlite.org/lang_datefunc.html, modifier auto); JavaScript and Java write milliseconds, and Python microseconds.
 // Julian days are recognized from the year 0 on, and numbers from 1e11 on would be years after 5138 in seconds.
 const (
-	firstJulianDay, lastJulianDay = 1721059.5, 5373484.5
-	julianEpoch                   = 2440587.5 // 1970-01-01
-	secondsPerDay                 = 86400
-	leastMillis, leastMicros      = 1e11, 1e14
+	firstJulianDay = 1721059.5
+	lastJulianDay  = 5373484.5
+	julianEpoch    = 2440587.5 // 1970-01-01
+	secondsPerDay  = 86400
+	leastMillis    = 1e11
+	leastMicros    = 1e14
 	// R writes dates as days since 1970 (https://github.com/r-dbi/RSQLite/issues/509). As seconds, smaller numbers would all be
 	// on the first two days of that year.
 	maxDays = 1e5
@@ -130,7 +132,11 @@ func shownTime(declared string, v float64) any {
 	case magnitude >= leastMillis:
 		seconds = v / 1e3
 	}
-	const first, after = -62167219200, 253402300800 // the years 0 and 10000
+	// the years 0 and 10000
+	const (
+		first = -62167219200
+		after = 253402300800
+	)
 	if !(seconds >= first && seconds < after) {
 		return nil
 	}
@@ -145,7 +151,8 @@ func shownTime(declared string, v float64) any {
 // isWrittenDay reports whether a number in a column of dates is a day such as 20200131. SQLite makes numbers of such texts.
 // As seconds since 1970, it would be a time in the middle of a day.
 func isWrittenDay(v int64) bool {
-	month, day := v/100%100, v%100
+	month := v / 100 % 100
+	day := v % 100
 	return v >= 1000_01_01 && v <= 9999_12_31 && month >= 1 && month <= 12 && day >= 1 && day <= 31
 }
 

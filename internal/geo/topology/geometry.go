@@ -49,7 +49,8 @@ func (r Ring) doubleArea() (area int64) {
 
 // isConvexShell reports whether the ring turns left at every point, and goes around once.
 func (r Ring) isConvexShell() bool {
-	a, b := r[len(r)-2], r[len(r)-1]
+	a := r[len(r)-2]
+	b := r[len(r)-1]
 	peaks := 0
 	for _, c := range r {
 		if cross(a, b, c) <= 0 {
@@ -58,7 +59,8 @@ func (r Ring) isConvexShell() bool {
 		if b.key() > max(a.key(), c.key()) {
 			peaks++
 		}
-		a, b = b, c
+		a = b
+		b = c
 	}
 	return peaks == 1
 }

@@ -92,7 +92,8 @@ func (g *graph) heading(i int32) Point {
 // compareAngles orders the half-edges of a node counterclockwise, starting with one that leads left.
 func (g *graph) compareAngles(i, k int32) int {
 	origin := g.points[g.halves[i].first]
-	a, b := g.heading(i), g.heading(k)
+	a := g.heading(i)
+	b := g.heading(k)
 	if (a.key() < origin.key()) != (b.key() < origin.key()) {
 		return cmp.Compare(a.key(), b.key())
 	}

@@ -45,7 +45,8 @@ func (e *edge) passes(p Point) bool {
 	if p == e.from || p == e.to || !e.box().has(p) {
 		return false
 	}
-	dx, dy := int64(e.to.X-e.from.X), int64(e.to.Y-e.from.Y)
+	dx := int64(e.to.X - e.from.X)
+	dy := int64(e.to.Y - e.from.Y)
 	side := 2 * cross(e.from, e.to, p)
 	return abs(side) < abs(dx)+abs(dy) || side == dx-dy
 }
@@ -100,7 +101,8 @@ func (n *noder) reset(rings []Ring) {
 
 // intersect heats the points that two edges have in common. Their ends need no test, being the starts of other edges.
 func (n *noder) intersect(i, k int32) {
-	a, b := &n.edges[i], &n.edges[k]
+	a := &n.edges[i]
+	b := &n.edges[k]
 	if b.next == i {
 		a, b = b, a
 	} else if a.next != k {
@@ -117,11 +119,13 @@ func (n *noder) intersect(i, k int32) {
 
 // intersectDistant is intersect for edges that are not consecutive.
 func (n *noder) intersectDistant(a, b *edge) {
-	aFrom, aTo := cross(b.from, b.to, a.from), cross(b.from, b.to, a.to)
+	aFrom := cross(b.from, b.to, a.from)
+	aTo := cross(b.from, b.to, a.to)
 	if aFrom*aTo > 0 {
 		return
 	}
-	bFrom, bTo := cross(a.from, a.to, b.from), cross(a.from, a.to, b.to)
+	bFrom := cross(a.from, a.to, b.from)
+	bTo := cross(a.from, a.to, b.to)
 	if aFrom == 0 && b.box().has(a.from) {
 		n.heat(a.from)
 	}

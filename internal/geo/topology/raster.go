@@ -12,7 +12,8 @@ func rasterize(rings []Ring, cell int32) (rectangles []Ring) {
 	}
 	// before counts the cells whose centres are less than a distance from the side of the box.
 	before := func(distance int32) int32 { return (distance + (cell-1)/2) / cell }
-	width, height := before(bound.maxX-bound.minX)+1, before(bound.maxY-bound.minY)
+	width := before(bound.maxX-bound.minX) + 1
+	height := before(bound.maxY - bound.minY)
 	steps := make([]int32, width*height) // the winding number of each cell, less that of the one to its left
 	for _, ring := range rings {
 		from := ring[len(ring)-1]

@@ -33,7 +33,8 @@ func (t *tracer) polygon(text []byte) []polygon {
 	}
 	if t.alwaysCuts && LeavesMap(box) {
 		// The pieces of a ring that crosses itself may not fit together. Such a polygon stays whole.
-		parts, area := t.cutOpen(rings), signedArea(rings)
+		parts := t.cutOpen(rings)
+		area := signedArea(rings)
 		if math.Abs(signedArea(parts...)-area) < 1e-4*area {
 			return parts
 		}

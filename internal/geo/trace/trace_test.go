@@ -22,7 +22,10 @@ import (
 // star returns a jagged ring whose vertices are one to three radii from a centre. They lie on a grid, so that some are on
 // the antimeridian or the pole.
 func star(random *rand.Rand, x, y, radius float64) (ring orb.Ring) {
-	const corners, grid = 8, 50e3
+	const (
+		corners = 8
+		grid    = 50e3
+	)
 	for i := range corners {
 		sin, cos := math.Sincos(2 * math.Pi * float64(i) / corners)
 		r := radius * (1 + 2*random.Float64())
@@ -38,9 +41,11 @@ func star(random *rand.Rand, x, y, radius float64) (ring orb.Ring) {
 func TestTracedPolygonContainsTheSamePoints(t *testing.T) {
 	seed.Run(t, 500, func(t *testing.T, random *rand.Rand) {
 		srid := seed.Pick(random, 3031, 3413, 3995, 6931, 6932, 3338, 3832)
-		x, y := 3e5*random.NormFloat64(), 3e5*random.NormFloat64()
+		x := 3e5 * random.NormFloat64()
+		y := 3e5 * random.NormFloat64()
 		if srid == 3338 {
-			x, y = -175e4, 57e4
+			x = -175e4
+			y = 57e4
 		}
 		if srid == 3832 {
 			x += 334e4

@@ -207,7 +207,8 @@ func strokeArc(line []vertex, from, via, to vertex) []vertex {
 	if (via.x-from.x)*(to.y-from.y)-(via.y-from.y)*(to.x-from.x) < 0 {
 		sign = -1
 	}
-	begin, end := math.Atan2(from.y-cy, from.x-cx), math.Atan2(to.y-cy, to.x-cx)
+	begin := math.Atan2(from.y-cy, from.x-cx)
+	end := math.Atan2(to.y-cy, to.x-cx)
 	sweep := math.Mod(sign*(end-begin)+4*math.Pi, 2*math.Pi)
 	if from.x == to.x && from.y == to.y {
 		sweep = 2 * math.Pi
@@ -229,11 +230,15 @@ func centre(a, b, c vertex) (x, y float64, ok bool) {
 		return (a.x + b.x) / 2, (a.y + b.y) / 2, a.x != b.x || a.y != b.y
 	}
 	// Coordinates relative to a keep the precision if the numbers are large.
-	bx, by, cx, cy := b.x-a.x, b.y-a.y, c.x-a.x, c.y-a.y
+	bx := b.x - a.x
+	by := b.y - a.y
+	cx := c.x - a.x
+	cy := c.y - a.y
 	d := 2 * (bx*cy - by*cx)
 	if math.Abs(d) <= 1e-12*(math.Hypot(bx, by)*math.Hypot(cx, cy)) {
 		return 0, 0, false
 	}
-	b2, c2 := bx*bx+by*by, cx*cx+cy*cy
+	b2 := bx*bx + by*by
+	c2 := cx*cx + cy*cy
 	return a.x + (cy*b2-by*c2)/d, a.y + (bx*c2-cx*b2)/d, true
 }

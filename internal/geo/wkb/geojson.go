@@ -44,8 +44,10 @@ func AppendGeoJSON(out, geometry []byte, o Options) ([]byte, error) {
 	eastOfMap := w.west > half && w.east < 3*half
 	westOfMap := w.east < -half && w.west > -3*half
 	if half > 0 && (eastOfMap || westOfMap) {
-		back, there := math.Copysign(o.Turn, w.west), o.Transform
-		o.Turn, o.Transform = 0, func(x, y float64) (float64, float64) {
+		back := math.Copysign(o.Turn, w.west)
+		there := o.Transform
+		o.Turn = 0
+		o.Transform = func(x, y float64) (float64, float64) {
 			x, y = there(x, y)
 			return x - back, y
 		}
@@ -185,7 +187,8 @@ func (w *writer) isCounterclockwise(h header) bool {
 	if len(w.rest) < 4 {
 		return true // the error is found when the ring is read
 	}
-	size, n := 8*h.dimensions, int64(w.order.Uint32(w.rest))
+	size := 8 * h.dimensions
+	n := int64(w.order.Uint32(w.rest))
 	ring := w.rest[4:]
 	if n < 3 || n*int64(size) > int64(len(ring)) {
 		return true
@@ -196,12 +199,16 @@ func (w *writer) isCounterclockwise(h header) bool {
 	}
 	// Coordinates relative to the first position keep the precision if the numbers are large.
 	x0, y0 := at(0)
-	area, px, py := 0.0, 0.0, 0.0
+	area := 0.0
+	px := 0.0
+	py := 0.0
 	for i := int64(1); i < n; i++ {
 		x, y := at(i)
-		x, y = x-x0, y-y0
+		x = x - x0
+		y = y - y0
 		area += px*y - x*py
-		px, py = x, y
+		px = x
+		py = y
 	}
 	return !(area < 0)
 }
@@ -286,8 +293,10 @@ func (w *writer) write(h header, x, y, z float64) {
 		if math.IsNaN(east-north) && !math.IsNaN(x-y) {
 			w.fail("its CRS has no known conversion at the position [%g, %g]", x, y)
 		}
-		x, y = east, north
-		w.west, w.east = min(w.west, x), max(w.east, x)
+		x = east
+		y = north
+		w.west = min(w.west, x)
+		w.east = max(w.east, x)
 	}
 	if w.options.NorthFirst {
 		x, y = y, x

@@ -103,7 +103,8 @@ func (r *reader) header() header {
 		return header{}
 	}
 	code := r.uint32()
-	hasZ, hasM := code&flagZ != 0, code&flagM != 0
+	hasZ := code&flagZ != 0
+	hasM := code&flagM != 0
 	number := code &^ (flagZ | flagM | flagSRID)
 	switch number / 1000 { // ISO: 1000 for Z, 2000 for M, 3000 for both
 	case 0:
@@ -112,7 +113,8 @@ func (r *reader) header() header {
 	case 2:
 		hasM = true
 	case 3:
-		hasZ, hasM = true, true
+		hasZ = true
+		hasM = true
 	default:
 		r.fail("type %d", code)
 	}
@@ -135,7 +137,8 @@ func (r *reader) position(h header) (x, y, z float64) {
 	if b == nil {
 		return 0, 0, 0
 	}
-	x, y = math.Float64frombits(r.order.Uint64(b)), math.Float64frombits(r.order.Uint64(b[8:]))
+	x = math.Float64frombits(r.order.Uint64(b))
+	y = math.Float64frombits(r.order.Uint64(b[8:]))
 	if h.hasZ {
 		z = math.Float64frombits(r.order.Uint64(b[16:]))
 	}

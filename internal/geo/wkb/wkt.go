@@ -39,7 +39,8 @@ func (p *wktReader) next() string {
 	// Sets of bytes, as bits. The functions of package strings would build them anew for each token.
 	const spaces uint64 = 1<<' ' | 1<<'\t' | 1<<'\r' | 1<<'\n'
 	const delimiters = spaces | 1<<'(' | 1<<')' | 1<<','
-	rest, end := p.rest, 0
+	rest := p.rest
+	end := 0
 	for rest != "" && spaces>>rest[0]&1 != 0 {
 		rest = rest[1:]
 	}
@@ -128,7 +129,8 @@ func (p *wktReader) geometry(out []byte, unnamed kind, depth int) []byte {
 		bare := strings.TrimRight(name, "ZM")
 		found = wktKind(name)
 		if found == 0 {
-			found, letters = wktKind(bare), name[len(bare):]
+			found = wktKind(bare)
+			letters = name[len(bare):]
 		}
 		if next := strings.ToUpper(p.next()); next == "Z" || next == "M" || next == "ZM" {
 			letters = next
@@ -139,7 +141,8 @@ func (p *wktReader) geometry(out []byte, unnamed kind, depth int) []byte {
 		p.fail("there is no such type of geometry")
 		return out
 	}
-	size, code := 2+len(letters), uint32(found)
+	size := 2 + len(letters)
+	code := uint32(found)
 	switch letters {
 	case "": // the third number is a height, and the fourth a measure
 		size = p.numbersAhead()

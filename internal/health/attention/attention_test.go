@@ -61,7 +61,9 @@ func TestLeadership(t *testing.T) {
 func TestUnfinishedUpgrade(t *testing.T) {
 	c := running()
 	c.Nodes = append(c.Nodes, healthy("n2"))
-	c.Status.Format, c.Nodes[0].Format, c.Nodes[1].Format = 4, 5, 4
+	c.Status.Format = 4
+	c.Nodes[0].Format = 5
+	c.Nodes[1].Format = 4
 	wantEntries(t, c, `upgrade_unfinished|.*|upgrade n2$`)
 	c.Nodes[1].Format = 5
 	wantEntries(t, c, `upgrade_unfinished|.*|honua cluster finish-upgrade`)
@@ -76,11 +78,14 @@ func TestBackupsAndOverruledSettings(t *testing.T) {
 	wantEntries(t, c)
 	c.Now = time.UnixMilli(3001)
 	wantEntries(t, c, `backup_overdue|n1|.*/b.*1970-01-01 00:00:01Z`)
-	c.Nodes[0].Backup.LastSuccessMs, c.Nodes[0].Backup.Kept, c.Nodes[0].Backup.Keep = 0, 5, 28
+	c.Nodes[0].Backup.LastSuccessMs = 0
+	c.Nodes[0].Backup.Kept = 5
+	c.Nodes[0].Backup.Keep = 28
 	wantEntries(t, c)
 	c.Nodes[0].Backup.LimitedByDisk = true
 	wantEntries(t, c, `backup_space|n1|only 5 of 28 backups are kept in /b.*Backup.Keep`)
-	c.Nodes[0].Backup.Error, c.Nodes[0].OverruledKeys = "no space", []string{"a", "b"}
+	c.Nodes[0].Backup.Error = "no space"
+	c.Nodes[0].OverruledKeys = []string{"a", "b"}
 	wantEntries(t, c, `backup_failed|n1|.*no space; there is none yet`, `settings_overruled|n1|.* in a, b|.*restart the node`)
 }
 
@@ -104,8 +109,12 @@ func TestOneEntryForEachCause(t *testing.T) {
 	readsDatabase := func(layer string) bool { return layer != "wells" }
 	c := running()
 	c.Nodes = []Node{healthy("n4"), healthy("n3"), healthy("n2"), healthy("n1")}
-	n4, n3, n2, n1 := &c.Nodes[0], &c.Nodes[1], &c.Nodes[2], &c.Nodes[3]
-	n1.Warnings, n2.Warnings = []string{"the CA expires"}, []string{"the CA expires"}
+	n4 := &c.Nodes[0]
+	n3 := &c.Nodes[1]
+	n2 := &c.Nodes[2]
+	n1 := &c.Nodes[3]
+	n1.Warnings = []string{"the CA expires"}
+	n2.Warnings = []string{"the CA expires"}
 	n3.Problems = []health.Finding{{Code: health.NodeDown.Code, Message: "did not answer"}}
 	for i := range 12 {
 		name := fmt.Sprint("e", i)

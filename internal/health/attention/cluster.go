@@ -17,7 +17,8 @@ func clusterEntry(f health.Finding) []*pb.AttentionEntry {
 
 // leadership reports why the node that answers has no leader.
 func leadership(c Cluster) []*pb.AttentionEntry {
-	status, self := c.Status, c.Status.GetNodeId()
+	status := c.Status
+	self := c.Status.GetNodeId()
 	switch {
 	case status.GetWaitsFor() != "":
 		if c.reportsDiskProblem(self) {
@@ -125,7 +126,8 @@ func unfinishedUpgrade(c Cluster) []*pb.AttentionEntry {
 	if c.UpgradeBackupError != "" {
 		return clusterEntry(health.UpgradeBackupFailed.With(c.UpgradeBackupError))
 	}
-	enabled, newest := c.Status.GetFormat(), uint32(0)
+	enabled := c.Status.GetFormat()
+	newest := uint32(0)
 	for _, n := range c.Nodes {
 		newest = max(newest, n.GetFormat())
 	}
@@ -186,7 +188,8 @@ func describePauses(p *pb.Pause) []string {
 func notificationEntries(c Cluster) []*pb.AttentionEntry {
 	var entries []*pb.AttentionEntry
 	for _, target := range c.Notifications {
-		name, refused := target.GetName(), target.GetSetAside()
+		name := target.GetName()
+		refused := target.GetSetAside()
 		f := health.Finding{Code: health.NotificationFailed.Code, Remedy: "to try it: honua notification test " + name}
 		switch {
 		case len(refused) > 0:

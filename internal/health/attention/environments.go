@@ -280,7 +280,8 @@ func (e Environment) holdOfLatest() *pb.Hold {
 
 // latestFailed reports whether the newest commit is on hold because its own deployment failed.
 func (e Environment) latestFailed() bool {
-	hold, d := e.holdOfLatest(), e.GetCurrentDeployment()
+	hold := e.holdOfLatest()
+	d := e.GetCurrentDeployment()
 	if hold == nil || d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_FAILED {
 		return false
 	}

@@ -66,10 +66,13 @@ func DecodeFaults(environment, encoded string, readsDatabase func(layer string) 
 	for item := range strings.SplitSeq(faultSeparator.ReplaceAllString(listed, "\x00$1"), "\x00") {
 		f := Fault{Environment: environment, Cause: item, Truncated: listed != encoded}
 		if cause, ok := strings.CutPrefix(item, "data: "); ok {
-			f.Kind, f.Cause = FaultCopy, cause
+			f.Kind = FaultCopy
+			f.Cause = cause
 		}
 		if parts := layerFault.FindStringSubmatch(item); parts != nil {
-			f.Kind, f.Layer, f.Cause = FaultFile, parts[1], parts[2]
+			f.Kind = FaultFile
+			f.Layer = parts[1]
+			f.Cause = parts[2]
 			if readsDatabase(f.Layer) {
 				f.Kind = FaultDatabase
 			}

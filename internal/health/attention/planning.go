@@ -26,7 +26,8 @@ func DescribePlanning(p *pb.Planning) string {
 	default:
 		text += "is being transferred to the nodes"
 	}
-	done, total := p.GetDoneBytes(), p.GetTotalBytes()
+	done := p.GetDoneBytes()
+	total := p.GetTotalBytes()
 	switch {
 	case total > 0:
 		text = fmt.Sprintf("%s: %s of %s", text, quantity.Bytes(done), quantity.Bytes(total))

@@ -11,7 +11,8 @@ import (
 // Two nodes relay the last report of a dead one back and forth. The time on the wire is not part of its age.
 func TestRelayedReportExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		from, to := &Table{}, &Table{}
+		from := &Table{}
+		to := &Table{}
 		from.Add("dead", &pb.PeerReport{NodeId: "dead", CreatedNs: 1})
 		for second := range 20 {
 			reports := from.Fresh()

@@ -7,7 +7,10 @@ import (
 )
 
 func TestCheck(t *testing.T) {
-	const second, hour = time.Second, time.Hour
+	const (
+		second = time.Second
+		hour   = time.Hour
+	)
 	overtaken := Standing{Overtaken: true}
 	led := Standing{PeerLeads: true}
 	for name, test := range map[string]struct {

@@ -27,7 +27,10 @@ func TestUnclassifiedFieldIsReported(t *testing.T) {
 }
 
 func TestConnectionStringChangesTheDatabaseOnlyIfItNamesAnother(t *testing.T) {
-	const postgres, sqlite = model.TypePostgreSQL, model.TypeSQLite
+	const (
+		postgres = model.TypePostgreSQL
+		sqlite   = model.TypeSQLite
+	)
 	const moved = aspect.Connection | aspect.Database
 	for _, test := range []struct {
 		kind, before, after string

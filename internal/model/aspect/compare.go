@@ -17,7 +17,8 @@ func Changed[T any](before, after *T) Set {
 func changed(fields []field, before, after reflect.Value) (set Set) {
 	for i := range fields {
 		f := &fields[i]
-		a, b := before.Field(i), after.Field(i)
+		a := before.Field(i)
+		b := after.Field(i)
 		switch {
 		case f.parts != nil:
 			set |= changedParts(f, a, b)

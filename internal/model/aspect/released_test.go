@@ -118,8 +118,10 @@ func sample(kind string) *model.Model {
 
 // effectsOf changes one field of a sample, such as Layer.Title, and lists what notices it.
 func effectsOf(t *testing.T, kind, path string) (effects string) {
-	before, after := sample(kind), sample(kind)
-	layer, source := &after.Services[0].Layers[0], &after.DataSources[0]
+	before := sample(kind)
+	after := sample(kind)
+	layer := &after.Services[0].Layers[0]
+	source := &after.DataSources[0]
 	value := reflect.ValueOf(struct {
 		Layer      *model.Layer
 		DataSource *model.DataSource
@@ -236,7 +238,8 @@ func serve(t *testing.T, active, next *model.Model) (revision string, probed boo
 // A field that the plan does not compare would be deployed without a review.
 func TestPlanShowsEachFieldOfALayerThatHasAnAspect(t *testing.T) {
 	for field := range reflect.TypeFor[model.Layer]().Fields() {
-		before, after := sample("table"), sample("table")
+		before := sample("table")
+		after := sample("table")
 		layer := &after.Services[0].Layers[0]
 		alter(reflect.ValueOf(layer).Elem().FieldByName(field.Name))
 		// No edit sets a layer's Import: it follows from the dialect, and the plan counts its effect on the data.

@@ -215,7 +215,8 @@ func FuzzParse(f *testing.F) {
 }
 
 func TestSetIsNotRaisedWhileAnyElementKeepsTheLimit(t *testing.T) {
-	strict, lax := Limits{Removed: "5%"}, Limits{Removed: "50%"}
+	strict := Limits{Removed: "5%"}
+	lax := Limits{Removed: "50%"}
 	if raised := (Set{strict}).Raises(Set{lax, strict}); len(raised) > 0 {
 		t.Errorf("the strict limit still applies, but got %q", raised)
 	}

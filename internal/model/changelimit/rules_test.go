@@ -115,7 +115,9 @@ func TestSetStatesALimitOnlyIfAllItsElementsDo(t *testing.T) {
 		"one lacks moved":   {Set{both, {Removed: "1"}}, true, false},
 		"one lacks removed": {Set{both, {Moved: "1"}}, false, true},
 	} {
-		if removed, moved := test.set.StatesRemoved(), test.set.StatesMoved(); removed != test.wantRemoved || moved != test.wantMoved {
+		removed := test.set.StatesRemoved()
+		moved := test.set.StatesMoved()
+		if removed != test.wantRemoved || moved != test.wantMoved {
 			t.Errorf("%s: removed %t, moved %t", name, removed, moved)
 		}
 	}

@@ -36,7 +36,10 @@ type RetypedColumn struct {
 // MarshalJSON writes empty lists as [], never as null.
 func (c ColumnChanges) MarshalJSON() ([]byte, error) {
 	type plain ColumnChanges
-	c.Added, c.Removed, c.Renamed, c.Retyped = nonNil(c.Added), nonNil(c.Removed), nonNil(c.Renamed), nonNil(c.Retyped)
+	c.Added = nonNil(c.Added)
+	c.Removed = nonNil(c.Removed)
+	c.Renamed = nonNil(c.Renamed)
+	c.Retyped = nonNil(c.Retyped)
 	if c.Changed == nil {
 		c.Changed = map[string]int{}
 	}

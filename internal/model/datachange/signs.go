@@ -84,7 +84,8 @@ func AllSigns(c Summary) []Sign {
 
 // leavesExtent sees lost geometries and swapped axes in a layer that was too large to be compared feature by feature.
 func (c Summary) leavesExtent() bool {
-	was, is := c.ExtentBefore, c.ExtentAfter
+	was := c.ExtentBefore
+	is := c.ExtentAfter
 	if c.Columns == nil || len(was) != 4 || c.After == nil || *c.After == 0 { // plans of earlier releases have no columns
 		return false
 	}

@@ -69,7 +69,8 @@ func appendCount(list []string, count int, singular, plural string) []string {
 func (c Summary) geometryCounts() []string {
 	const notableMetres = 10
 	shifted := c.Moved - c.LostGeometry - c.GainedGeometry - c.Reshaped
-	moved, reshaped := "moved", "reshaped"
+	moved := "moved"
+	reshaped := "reshaped"
 	if c.Reshaped == 0 && c.LargestMove != 0 {
 		moved += Distances(shifted, c.MedianMove, c.LargestMove)
 	}
@@ -84,7 +85,8 @@ func (c Summary) geometryCounts() []string {
 
 // Distances says how far a number of features move, such as " (median 2 m, up to 110 m)".
 func Distances(count int, medianMetres, largestMetres float64) string {
-	median, largest := quantity.Distance(medianMetres), quantity.Distance(largestMetres)
+	median := quantity.Distance(medianMetres)
+	largest := quantity.Distance(largestMetres)
 	switch {
 	case count == 1:
 		return " (" + median + ")"

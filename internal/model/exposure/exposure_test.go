@@ -108,10 +108,12 @@ func eachPair(t *testing.T, check func(before, after, third version)) {
 func TestChangesAgainstAllCells(t *testing.T) {
 	eachPair(t, func(before, after, restricted version) {
 		change := NewChange(before.grants(), after.grants(), restricted.grants())
-		gains, withheld := change.Gains(), NewChange(before.grants(), after.grants(), nil).GainsWithheldBy(restricted.grants())
+		gains := change.Gains()
+		withheld := NewChange(before.grants(), after.grants(), nil).GainsWithheldBy(restricted.grants())
 		for _, l := range after {
 			isOf := func(g Gain) bool { return g.Layer == l.id }
-			gained, at := before.lacks(l), slices.IndexFunc(gains, isOf)
+			gained := before.lacks(l)
+			at := slices.IndexFunc(gains, isOf)
 			disclosed := slices.Concat(before, after, restricted).disclosedBy(gained, l.audience)
 			if (at >= 0) != (len(gained) > 0) || (at >= 0 && (gains[at].Private != nil) != disclosed) {
 				t.Fatalf("%+v to %+v with %+v: %s gains %v, and the model says %+v", before, after, restricted, l.id, gained, gains)

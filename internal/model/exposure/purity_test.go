@@ -10,7 +10,9 @@ import (
 // Callers ask several questions about the same grants and restrictions, so no answer may change them.
 func TestArgumentsStayUnchanged(t *testing.T) {
 	eachPair(t, func(first, second, third version) {
-		a, b, c := first.grants(), second.grants(), third.grants()
+		a := first.grants()
+		b := second.grants()
+		c := third.grants()
 		restrictions := Restrict(a)
 		change := NewChange(a, b, c)
 		change.Gains()

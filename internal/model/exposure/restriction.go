@@ -57,7 +57,8 @@ func Restrict(version []Grant) []Restriction {
 			key := [2]string{g.Audience, encode(s)}
 			if at, found := positions[key]; found {
 				r := &merged[at]
-				r.Columns, r.Rows = NewColumns(slices.Concat(r.Columns, g.Columns)...), r.Rows.enclose(g.Rows)
+				r.Columns = NewColumns(slices.Concat(r.Columns, g.Columns)...)
+				r.Rows = r.Rows.enclose(g.Rows)
 				continue
 			}
 			positions[key] = len(merged)

@@ -91,7 +91,8 @@ func TestByPathKnowsMainFilesAndArchives(t *testing.T) {
 }
 
 func TestWithOptionListsOnlyTheFormatsThatHaveIt(t *testing.T) {
-	if got, want := WithOption("encoding"), []string{CSV, Shapefile}; !slices.Equal(got, want) {
+	want := []string{CSV, Shapefile}
+	if got := WithOption("encoding"); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

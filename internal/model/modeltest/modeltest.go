@@ -27,7 +27,8 @@ func FromText(text string) *model.Model {
 		}
 		l := model.Layer{Filter: strings.TrimSpace(filter), Service: "city"}
 		id, service, private := strings.Cut(words[0], "@")
-		l.ID, l.Private = id, private
+		l.ID = id
+		l.Private = private
 		if private {
 			l.Service = service
 		}

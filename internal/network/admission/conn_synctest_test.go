@@ -31,7 +31,8 @@ func TestLongTurnEndsWhenTheRequestWaits(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g := NewCPUQueue(2, 1, &Stats{})
-			first, second := enter(t, g, "layer"), enter(t, g, "layer")
+			first := enter(t, g, "layer")
+			second := enter(t, g, "layer")
 			silent, _ := io.Pipe()
 			defer silent.Close()
 			conn := &Conn{Reader: silent, Writer: io.Discard}

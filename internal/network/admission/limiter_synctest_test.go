@@ -28,7 +28,8 @@ func TestWhoIsAdmitted(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l := NewLimiter(Limits{Total: 4, PerClient: 3, PerResource: 2, Timeout: time.Minute})
 			all, stop := context.WithCancel(t.Context())
-			admitted, ends := make(chan string, 10), map[string]func(){}
+			admitted := make(chan string, 10)
+			ends := map[string]func(){}
 			for step := range strings.FieldsSeq(test.steps) {
 				if request, over := strings.CutPrefix(step, "-"); over {
 					ends[request]()
@@ -91,7 +92,8 @@ func TestCrowdBlocksNoOtherResource(t *testing.T) {
 func TestDeferredWorkTakesASlotOnlyWhileItComputes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := NewLimiter(Limits{Total: 1, PerClient: 1, PerResource: 1, Timeout: time.Minute})
-		first, second := l.Defer(t.Context(), "a"), l.Defer(t.Context(), "b")
+		first := l.Defer(t.Context(), "a")
+		second := l.Defer(t.Context(), "b")
 		nothing := func() error { return nil }
 		if err := Compute(first, func() error { return Compute(second, nothing) }); !errors.Is(err, ErrBusy) {
 			t.Errorf("beside another computation: %v", err)

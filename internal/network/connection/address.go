@@ -27,7 +27,8 @@ func ParseAddresses(list string) ([]string, error) {
 		}
 		host, port, err := net.SplitHostPort(address)
 		if err != nil {
-			host, port = strings.Trim(address, "[]"), defaultPort
+			host = strings.Trim(address, "[]")
+			port = defaultPort
 			if strings.Contains(host, ":") && net.ParseIP(host) == nil {
 				return nil, fmt.Errorf("%w: %q is not host:port", ErrConfig, address)
 			}

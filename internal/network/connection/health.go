@@ -24,11 +24,13 @@ var ErrUnhealthy = errors.New("unhealthy")
 // GetHealth asks one node for its health over HTTP. check is live, ready or gitops. The error wraps ErrUnhealthy if the
 // node answers that it is unhealthy. If secured is not nil, an address without a scheme means https.
 func GetHealth(ctx context.Context, secured *tls.Config, address, check string) (map[string]any, error) {
-	scheme, asker := "http://", http.DefaultClient
+	scheme := "http://"
+	asker := http.DefaultClient
 	if secured != nil {
 		transport := &http.Transport{TLSClientConfig: secured}
 		defer transport.CloseIdleConnections()
-		scheme, asker = "https://", &http.Client{Transport: transport}
+		scheme = "https://"
+		asker = &http.Client{Transport: transport}
 	}
 	if !strings.Contains(address, "://") {
 		if _, _, err := net.SplitHostPort(address); err != nil {

@@ -77,14 +77,20 @@ func Resolve(flags Options, env func(string) string) (Target, error) {
 	case err != nil:
 		return Target{}, err
 	case saved == nil || (o.Address != "" && !containsAll(saved.Addresses, addresses)):
-		target.Ignored, name, saved = o.Context, "", &Context{}
+		target.Ignored = o.Context
+		name = ""
+		saved = &Context{}
 	case o.Address == "":
 		target.Addresses = saved.Addresses
 	}
 	if o.Token+o.Cert+o.Key == "" && target.TokenSource == nil && saved.Credential() != noCredential {
-		o.Cert, o.Key, target.allowed, target.TokenSource = saved.Cert, saved.Key, saved.Addresses, store.tokenSource(name, saved)
+		o.Cert = saved.Cert
+		o.Key = saved.Key
+		target.allowed = saved.Addresses
+		target.TokenSource = store.tokenSource(name, saved)
 	}
-	target.Context, target.CertFile = name, o.Cert
+	target.Context = name
+	target.CertFile = o.Cert
 	target.TLS, err = (&Context{TLS: saved.TLS, CA: cmp.Or(o.CA, saved.CA), Cert: o.Cert, Key: o.Key}).LoadTLS()
 	return target, err
 }

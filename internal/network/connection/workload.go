@@ -52,7 +52,8 @@ func workloadToken(env func(string) string) func(context.Context) (string, error
 			if err != nil {
 				return "", fmt.Errorf("%s: %w", envGitHubAudience, err)
 			}
-			token, fetched = fresh, time.Now()
+			token = fresh
+			fetched = time.Now()
 		}
 		return token, nil
 	}

@@ -47,7 +47,9 @@ func (c *Client) begin(ctx context.Context) (context.Context, *flow, error) {
 	}
 	f := &flow{session: &Session{Client: *c, TokenURL: document.Token, RevocationURL: document.RevocationURL()}, document: document, verifier: oauth2.GenerateVerifier()}
 	f.config = f.session.config()
-	f.config.Endpoint.AuthURL, f.config.Endpoint.DeviceAuthURL, f.config.Scopes = document.Authorization, document.Device, document.ScopesFor(c.Scopes)
+	f.config.Endpoint.AuthURL = document.Authorization
+	f.config.Endpoint.DeviceAuthURL = document.Device
+	f.config.Scopes = document.ScopesFor(c.Scopes)
 	return context.WithValue(ctx, oauth2.HTTPClient, client), f, nil
 }
 
@@ -74,7 +76,8 @@ func (c *Client) WithDevice(ctx context.Context, show func(page, code string)) (
 	}
 	var challenge, verifier []oauth2.AuthCodeOption
 	if f.document.isKeycloak() { // a client that requires PKCE there does so for this flow too
-		challenge, verifier = append(challenge, oauth2.S256ChallengeOption(f.verifier)), append(verifier, oauth2.VerifierOption(f.verifier))
+		challenge = append(challenge, oauth2.S256ChallengeOption(f.verifier))
+		verifier = append(verifier, oauth2.VerifierOption(f.verifier))
 	}
 	device, err := f.config.DeviceAuth(ctx, challenge...)
 	if err != nil {
@@ -96,7 +99,8 @@ func (c *Client) WithBrowser(ctx context.Context, port uint16, open func(page st
 		return nil, fmt.Errorf("the browser has no place to come back to: %w", err)
 	}
 	f.config.RedirectURL = "http://" + listener.Addr().String() + "/callback"
-	state, back := rand.Text(), make(chan url.Values, 1)
+	state := rand.Text()
+	back := make(chan url.Values, 1)
 	server := &http.Server{Handler: callback(state, back), ReadHeaderTimeout: issuerTimeout}
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(listener) }) // it ends with Close

@@ -93,7 +93,8 @@ func (s *Session) accept(answer *oauth2.Token) error {
 	}
 	// Some issuers date their tokens back, and this machine's clock may be behind. The earlier end is right in both cases.
 	now := time.Now().Unix()
-	s.Token, s.Expires = id, time.Unix(min(int64(expires), now+int64(expires-issued)), 0)
+	s.Token = id
+	s.Expires = time.Unix(min(int64(expires), now+int64(expires-issued)), 0)
 	if slices.ContainsFunc(s.Claims, func(name string) bool { return claims[name] == nil }) {
 		s.Token = joinTokens(id, answer.AccessToken)
 		if !answer.Expiry.IsZero() && answer.Expiry.Before(s.Expires) { // Okta's access tokens can expire long before its ID tokens
@@ -121,7 +122,9 @@ func (s *Session) Renew(ctx context.Context) error {
 	}
 	answer, err := renewal.Token(ctx)
 	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) && EndsSession(refused) {
-		s.Token, s.Refresh, s.Expires = "", "", time.Time{}
+		s.Token = ""
+		s.Refresh = ""
+		s.Expires = time.Time{}
 		return fmt.Errorf("%w: %w", ErrEnded, describe(err))
 	}
 	if err != nil {

@@ -128,10 +128,12 @@ func parseForwarded(text string) ([]map[string]string, bool) {
 			if _, twice := element[name]; !ok || twice {
 				return nil, false
 			}
-			element[name], text = value, strings.TrimLeft(rest, " \t")
+			element[name] = value
+			text = strings.TrimLeft(rest, " \t")
 		}
 		if (text == "" || text[0] == ',') && len(element) > 0 { // a list may have empty elements (RFC 9110, section 5.6.1)
-			elements, element = append(elements, element), map[string]string{}
+			elements = append(elements, element)
+			element = map[string]string{}
 		}
 		if text == "" {
 			return elements, true

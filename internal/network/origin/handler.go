@@ -110,7 +110,8 @@ func withoutPrefix(u *url.URL, prefix string) *url.URL {
 		return u
 	}
 	inner := *u
-	inner.Path, inner.RawPath = plain, path
+	inner.Path = plain
+	inner.RawPath = path
 	return &inner
 }
 

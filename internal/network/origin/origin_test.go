@@ -78,7 +78,8 @@ func TestProxiesSayHowClientsReachTheNode(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			if got, want := ask(t, test.config, test.from, "/ogc", test.headers...), (seen{test.address, "/ogc", test.client}); got != want {
+			want := (seen{test.address, "/ogc", test.client})
+			if got := ask(t, test.config, test.from, "/ogc", test.headers...); got != want {
 				t.Errorf("got %+v, want %+v", got, want)
 			}
 		})
@@ -152,11 +153,13 @@ func TestResponsesPassUnchanged(t *testing.T) {
 
 func TestRequestWithoutProxy(t *testing.T) {
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/", nil)
-	r.TLS, r.Host = &tls.ConnectionState{}, "node:5000"
+	r.TLS = &tls.ConnectionState{}
+	r.Host = "node:5000"
 	if got := Of(r).URL(); got != "https://node:5000" {
 		t.Errorf("over TLS: %s", got)
 	}
-	r.TLS, r.Host = nil, `a"b`
+	r.TLS = nil
+	r.Host = `a"b`
 	if got := Of(r).URL(); got != "http://localhost" {
 		t.Errorf("with a broken name: %s", got)
 	}

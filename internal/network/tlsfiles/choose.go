@@ -57,7 +57,8 @@ func expects(hello *tls.ClientHelloInfo, node, web *tls.Certificate) bool {
 	if host == "" { // clients send no SNI for an IP address
 		host, _, _ = net.SplitHostPort(hello.Conn.LocalAddr().String())
 	}
-	nodeFits, webFits := node.Leaf.VerifyHostname(host) == nil, web.Leaf.VerifyHostname(host) == nil
+	nodeFits := node.Leaf.VerifyHostname(host) == nil
+	webFits := web.Leaf.VerifyHostname(host) == nil
 	mayBeNAT := hello.ServerName == "" && len(web.Leaf.IPAddresses) > 0
 	switch {
 	case nodeFits != webFits:

@@ -8,7 +8,8 @@ import (
 
 // Each client trusts one CA only, so a handshake succeeds only if it gets the certificate that it expects.
 func TestClientsGetTheCertificateTheyExpect(t *testing.T) {
-	cluster, public := newAuthority(t), newAuthority(t)
+	cluster := newAuthority(t)
+	public := newAuthority(t)
 	pair, err := cluster.ca.IssueServer("gis", []string{"node1", "node1.example.org"}, time.Hour)
 	node := open(t, cluster.files("node", pair, err))
 	pair, err = public.ca.IssueServer("web", []string{"maps.example.org", "node1.example.org"}, time.Hour)

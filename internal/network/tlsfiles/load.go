@@ -63,7 +63,8 @@ func (f Files) load(now time.Time) (*material, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s with %s: %w", errFile, f.CertFile, f.KeyFile, err)
 	}
-	m.cert, m.outdated = &cert, f.validAt(cert.Leaf, now)
+	m.cert = &cert
+	m.outdated = f.validAt(cert.Leaf, now)
 	return m, nil
 }
 

@@ -19,7 +19,11 @@ func (f ownedFile) Mode() fs.FileMode { return f.mode }
 func (f ownedFile) Sys() any          { return &syscall.Stat_t{Uid: f.uid} }
 
 func TestOthersMayRead(t *testing.T) {
-	const root, honua, somebody = 0, 1000, 1001
+	const (
+		root     = 0
+		honua    = 1000
+		somebody = 1001
+	)
 	for _, test := range []struct {
 		mode  fs.FileMode
 		owner uint32

@@ -218,7 +218,8 @@ func (s *Source) reload(seen [3]stamp, now time.Time) {
 		s.failed = err.Error()
 		return
 	}
-	s.current, s.failed = loaded, ""
+	s.current = loaded
+	s.failed = ""
 	if loaded.cert != nil {
 		s.config.Logger.Info("TLS files reloaded", "not_after", loaded.cert.Leaf.NotAfter)
 		return

@@ -51,12 +51,14 @@ func (s *Source) ServerConfig(clients ClientCerts, role string, protocols ...str
 	}
 	// Each handshake gets the present Certificates and ClientCAs. These values are for libraries that check whether there
 	// is a certificate.
-	base.Certificates, base.ClientCAs = []tls.Certificate{*m.cert}, m.pool
+	base.Certificates = []tls.Certificate{*m.cert}
+	base.ClientCAs = m.pool
 	config := base.Clone()
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		now := s.material()
 		fresh := base.Clone()
-		fresh.Certificates, fresh.ClientCAs = []tls.Certificate{*now.cert}, now.pool
+		fresh.Certificates = []tls.Certificate{*now.cert}
+		fresh.ClientCAs = now.pool
 		return fresh, nil
 	}
 	return config, nil

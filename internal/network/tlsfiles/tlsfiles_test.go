@@ -139,8 +139,11 @@ func handshake(t *testing.T, server, client *tls.Config) (leaf *x509.Certificate
 }
 
 func TestHandshakes(t *testing.T) {
-	ours, theirs := newAuthority(t), newAuthority(t)
-	role, node, client := ServerRole("c1"), ours.server("node", "c1"), ours.client("alice")
+	ours := newAuthority(t)
+	theirs := newAuthority(t)
+	role := ServerRole("c1")
+	node := ours.server("node", "c1")
+	client := ours.client("alice")
 	peer := func(f Files) *tls.Config { return must(t)(open(t, f).PeerConfig(role)) }
 	named := func(f Files, name string) *tls.Config {
 		c := open(t, f).ClientConfig()
@@ -232,7 +235,8 @@ func TestOpenRefuses(t *testing.T) {
 func TestConfigsNeedTheirFiles(t *testing.T) {
 	a := newAuthority(t)
 	node := a.server("node", "c")
-	onlyCA, noCA := open(t, Files{CAFile: node.CAFile}), open(t, Files{CertFile: node.CertFile, KeyFile: node.KeyFile})
+	onlyCA := open(t, Files{CAFile: node.CAFile})
+	noCA := open(t, Files{CertFile: node.CertFile, KeyFile: node.KeyFile})
 	_, withoutCert := onlyCA.ServerConfig(NoClientCerts, "")
 	_, withoutCA := noCA.ServerConfig(RequireClientCerts, "")
 	_, peerWithoutCA := noCA.PeerConfig("role")
@@ -255,7 +259,8 @@ func TestConfigsNeedTheirFiles(t *testing.T) {
 
 // Files are replaced while a server and a client use them.
 func TestReload(t *testing.T) {
-	ours, theirs := newAuthority(t), newAuthority(t)
+	ours := newAuthority(t)
+	theirs := newAuthority(t)
 	files := ours.server("node", "c1")
 	next := theirs.server("node", "c1")
 	now := start
@@ -268,7 +273,8 @@ func TestReload(t *testing.T) {
 		t.Fatal(err)
 	}
 	role := ServerRole("c1")
-	server, client := must(t)(source.ServerConfig(RequireClientCerts, role)), must(t)(source.PeerConfig(role))
+	server := must(t)(source.ServerConfig(RequireClientCerts, role))
+	client := must(t)(source.PeerConfig(role))
 	serial := func() string {
 		t.Helper()
 		leaf, serverErr, clientErr := handshake(t, server, client)
@@ -335,7 +341,8 @@ func TestAuthorityRefuses(t *testing.T) {
 			t.Errorf("%d: got %v", i, err)
 		}
 	}
-	certFile, keyFile := filepath.Join(a.dir, "ca.pem"), filepath.Join(a.dir, "ca.key")
+	certFile := filepath.Join(a.dir, "ca.pem")
+	keyFile := filepath.Join(a.dir, "ca.key")
 	if err := client.Write(certFile+"2", keyFile); !errors.Is(err, errFile) {
 		t.Errorf("a key is overwritten: %v", err)
 	}
@@ -365,9 +372,13 @@ func TestIssuedCertificateEndsWithItsAuthority(t *testing.T) {
 
 // A certificate that peers would refuse is refused at the start, and does not replace a good one later.
 func TestRoleOfOurOwn(t *testing.T) {
-	ours, theirs := newAuthority(t), newAuthority(t)
+	ours := newAuthority(t)
+	theirs := newAuthority(t)
 	role := ServerRole("c1")
-	good, other, client, foreign := ours.server("node", "c1"), ours.server("other", "c2"), ours.client("alice"), theirs.server("foreign", "c1")
+	good := ours.server("node", "c1")
+	other := ours.server("other", "c2")
+	client := ours.client("alice")
+	foreign := theirs.server("foreign", "c1")
 	foreign.CAFile = good.CAFile
 	for name, test := range map[string]struct {
 		files Files

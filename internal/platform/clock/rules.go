@@ -36,7 +36,8 @@ func Median(readings []time.Time, hint time.Time) time.Time {
 		return hint
 	}
 	sorted := slices.SortedFunc(slices.Values(readings), time.Time.Compare)
-	lower, upper := sorted[(len(sorted)-1)/2], sorted[len(sorted)/2]
+	lower := sorted[(len(sorted)-1)/2]
+	upper := sorted[len(sorted)/2]
 	if upper.Sub(hint).Abs() < lower.Sub(hint).Abs() {
 		return upper
 	}

@@ -58,7 +58,11 @@ func TestBufferKeepsTheOrderOfLines(t *testing.T) {
 // deadlock and fail the test.
 func TestBlockedOutputLosesOldLinesAndReportsThem(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const lineBytes, fitting, lost = 1024, 1024, 500
+		const (
+			lineBytes = 1024
+			fitting   = 1024
+			lost      = 500
+		)
 		out := &pipe{stalled: make(chan struct{})}
 		b := reportingBuffer(out)
 		fmt.Fprintln(b, "first")

@@ -78,7 +78,8 @@ func (l *Levels) Set(fallback string, overrides map[string]string) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.fallback, l.overrides = level, parsed
+	l.fallback = level
+	l.overrides = parsed
 	for component, variable := range l.inUse {
 		variable.Set(l.resolve(component))
 	}
@@ -101,10 +102,12 @@ func (l *Levels) of(component string) *slog.LevelVar {
 
 func (l *Levels) resolve(component string) slog.Level {
 	for _, names := range [][]string{{component}, dotNetNames(component)} {
-		longest, level := -1, slog.Level(0)
+		longest := -1
+		level := slog.Level(0)
 		for prefix, candidate := range l.overrides {
 			if len(prefix) > longest && matchesAny(names, prefix) {
-				longest, level = len(prefix), candidate
+				longest = len(prefix)
+				level = candidate
 			}
 		}
 		if longest >= 0 {

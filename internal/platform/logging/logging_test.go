@@ -23,7 +23,8 @@ func newLogger(t testing.TB, c Config, fallback string, overrides map[string]str
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	c.Levels, c.Output = levels, &out
+	c.Levels = levels
+	c.Output = &out
 	if c.Format == "" {
 		c.Format = formatText
 	}

@@ -46,7 +46,8 @@ func TestCacheAgainstModel(t *testing.T) {
 		m := &model{maxEntries: 1 + random.IntN(5), maxBytes: 1 + random.IntN(10)}
 		c := New[int, int](m.maxEntries, m.maxBytes)
 		for step := range 200 {
-			key, size := random.IntN(6), random.IntN(6)
+			key := random.IntN(6)
+			size := random.IntN(6)
 			switch seed.Pick(random, "add", "add", "add", "get", "get", "remove", "remove odd", "reserve") {
 			case "add":
 				c.Add(key, step, size)

@@ -103,7 +103,8 @@ func (s *Scheduler) countRunning(class Class) (count int) {
 
 func (s *Scheduler) start(i int) {
 	job := s.waiting[i]
-	s.waiting, s.running = slices.Delete(s.waiting, i, i+1), append(s.running, job)
+	s.waiting = slices.Delete(s.waiting, i, i+1)
+	s.running = append(s.running, job)
 	s.turns++
 	s.lastTurn[job.environment] = s.turns
 	close(job.admitted)

@@ -131,8 +131,11 @@ func (s *Scheduler) enqueue(job *Job, requester Requester, cancel context.Cancel
 	if job.queuedAt.IsZero() { // a job that runs again keeps its age
 		job.queuedAt = time.Now()
 	}
-	job.environment, job.priority = requester.Environment, max(job.priority, requester.Priority)
-	job.admitted, job.cancel, job.preempted = make(chan struct{}), cancel, false
+	job.environment = requester.Environment
+	job.priority = max(job.priority, requester.Priority)
+	job.admitted = make(chan struct{})
+	job.cancel = cancel
+	job.preempted = false
 	s.waiting = append(s.waiting, job)
 	s.dispatch()
 	return job.admitted
@@ -157,7 +160,8 @@ func (s *Scheduler) remove(job *Job) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	same := func(other *Job) bool { return other == job }
-	s.waiting, s.running = slices.DeleteFunc(s.waiting, same), slices.DeleteFunc(s.running, same)
+	s.waiting = slices.DeleteFunc(s.waiting, same)
+	s.running = slices.DeleteFunc(s.running, same)
 	s.dispatch()
 }
 

@@ -41,7 +41,8 @@ func listen(t *testing.T) *receiver {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, server := &receiver{spans: make(chan *tracev1.Span, 16)}, grpc.NewServer()
+	r := &receiver{spans: make(chan *tracev1.Span, 16)}
+	server := grpc.NewServer()
 	collector.RegisterTraceServiceServer(server, r)
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
@@ -78,7 +79,8 @@ func TestSpansOfASubjectAreOneTrace(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	trace, root := subject.TraceID(), subject.RootID()
+	trace := subject.TraceID()
+	root := subject.RootID()
 	for range 4 {
 		span := wait.Receive(t, r.spans)
 		if string(span.GetTraceId()) != string(trace[:]) {

@@ -42,9 +42,11 @@ func NewCSV(out io.Writer, layer Layer, spreadsheet bool) (*CSV, error) {
 		names = append(names, p.Name)
 	}
 	if c.points {
-		x, y := "x", "y"
+		x := "x"
+		y := "y"
 		if layer.epsg() == geo.WGS84 {
-			x, y = "longitude", "latitude"
+			x = "longitude"
+			y = "latitude"
 		}
 		names = append(names, layer.free(x), layer.free(y))
 	}
@@ -123,7 +125,8 @@ func appendQuoted(out, text []byte) []byte {
 		if !found {
 			return out
 		}
-		out, text = append(out, '"'), after
+		out = append(out, '"')
+		text = after
 	}
 }
 

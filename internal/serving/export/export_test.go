@@ -251,7 +251,10 @@ func TestGeoPackageWithAnEmptyName(t *testing.T) {
 }
 
 func TestGeoPackageSaysWhichGeometriesItHas(t *testing.T) {
-	const flat, high = `{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[1,2]}}`, `{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[1,2,3]}}`
+	const (
+		flat = `{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[1,2]}}`
+		high = `{"type":"Feature","id":2,"geometry":{"type":"Point","coordinates":[1,2,3]}}`
+	)
 	for want, features := range map[string][]string{"0": {flat}, "1": {high}, "2": {flat, high}} {
 		ask := made(t, Layer{Name: "t", GeometryType: "Point", SRID: 2263}, features...)
 		if got := ask("SELECT z FROM gpkg_geometry_columns"); got != want {

@@ -72,7 +72,8 @@ func TestGeoPackageIndexJoinsSeveralRuns(t *testing.T) {
 
 func TestGeoPackageOmitsAnIndexThatExceedsTheLimit(t *testing.T) {
 	const size = "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size"
-	l, features := gridLayer(), grid(20_000)
+	l := gridLayer()
+	features := grid(20_000)
 	indexed, _ := strconv.ParseInt(made(t, l, features...)(size), 10, 64)
 	l.MaxBytes = indexed - 1
 	const traces = `SELECT feature_count || ' ' || (SELECT count(*) FROM sqlite_schema WHERE name LIKE 'rtree%')

@@ -41,10 +41,12 @@ func appendWKT(out []byte, g wkb.Object) []byte {
 		out = append(out, byte(unicode.ToUpper(rune(letter))))
 	}
 	if string(g.Type) == "GeometryCollection" {
-		separator, end := " (", " EMPTY"
+		separator := " ("
+		end := " EMPTY"
 		for part := range rawjson.Elements(g.Geometries) {
 			out = appendWKT(append(out, separator...), wkb.ObjectOf(part))
-			separator, end = ",", ")"
+			separator = ","
+			end = ")"
 		}
 		return append(out, end...)
 	}
@@ -57,7 +59,8 @@ func appendWKT(out []byte, g wkb.Object) []byte {
 	}
 	out = append(out, ' ')
 	bare := string(g.Type) != "Point" && string(g.Type) != "MultiPoint" // only in these types each position has its own parentheses
-	level, positions := 0, positionDepth(g)
+	level := 0
+	positions := positionDepth(g)
 	for rest := g.Coordinates; len(rest) > 0; rest = rest[1:] {
 		switch {
 		case rest[0] == '[' && level == positions:

@@ -280,7 +280,8 @@ func TestCommittedFilesAreWhatWasCommitted(t *testing.T) {
 
 // Half a file from a commit is named by its path there, not by its name on the node's disk.
 func TestCommittedFileThatIsNoGeoJSON(t *testing.T) {
-	dir, half := t.TempDir(), twoTowns[:40]
+	dir := t.TempDir()
+	half := twoTowns[:40]
 	file := model.DataFile{Path: "data/towns.geojson", SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(half))), Size: int64(len(half))}
 	if err := os.WriteFile(filepath.Join(dir, file.SHA256), []byte(half), 0o600); err != nil {
 		t.Fatal(err)

@@ -338,7 +338,8 @@ func idsOf(t *testing.T, s registry.Source, q geo.Query) (ids string, page geo.P
 // A box contains what is in it, not what surrounds it, in every order.
 func TestBoxesAndOrders(t *testing.T) {
 	driver, _ := testDriver(t, map[string]string{"parcels.geojson": parcels})
-	s, corner := open(t, driver, "parcels.geojson"), &geo.BBox{MinX: 6, MinY: 0, MaxX: 10, MaxY: 2}
+	s := open(t, driver, "parcels.geojson")
+	corner := &geo.BBox{MinX: 6, MinY: 0, MaxX: 10, MaxY: 2}
 	byUse := []geo.Sort{{Property: "use"}, {Property: "area", Descending: true}}
 	for want, q := range map[string]geo.Query{
 		"bcd": {Limit: 9, BBox: corner}, "cbd": {Limit: 9, BBox: corner, Sort: byUse}, "acebd": {Limit: 9, Sort: byUse},
@@ -348,7 +349,8 @@ func TestBoxesAndOrders(t *testing.T) {
 		}
 	}
 	// Pages of one feature show the same, forwards and back.
-	forwards, backwards := "", ""
+	forwards := ""
+	backwards := ""
 	for q := (geo.Query{Limit: 1, Sort: byUse}); ; {
 		ids, page := idsOf(t, s, q)
 		forwards += ids
@@ -371,7 +373,8 @@ func TestBoxesAndOrders(t *testing.T) {
 // A cursor counts only for the order, and the ids, for which it was made.
 func TestCursorsOfSomethingElse(t *testing.T) {
 	driver, _ := testDriver(t, map[string]string{"parcels.geojson": parcels})
-	s, byUse := open(t, driver, "parcels.geojson"), []geo.Sort{{Property: "use"}}
+	s := open(t, driver, "parcels.geojson")
+	byUse := []geo.Sort{{Property: "use"}}
 	_, plain := idsOf(t, s, geo.Query{Limit: 1})
 	_, sorted := idsOf(t, s, geo.Query{Limit: 1, Sort: byUse})
 	noKey := geo.Query{Sort: byUse}.Order("")

@@ -16,7 +16,8 @@ import (
 
 func TestProblemsQuoteNoPosition(t *testing.T) {
 	const file = `{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"n":1},"geometry":{"type":"Point","coordinates":[691607,5334760]}}]}`
-	dir, logger := t.TempDir(), slog.New(slog.DiscardHandler)
+	dir := t.TempDir()
+	logger := slog.New(slog.DiscardHandler)
 	if err := os.WriteFile(filepath.Join(dir, "nests.geojson"), []byte(file), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +30,9 @@ func TestProblemsQuoteNoPosition(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, layer := range []model.Layer{{ID: "public"}, {ID: "private", Private: true}, {ID: "filtered", Filter: "n = 2"}} {
-		layer.DataSource, layer.GeometryType, layer.SRID = "nests", "Point", geo.WGS84
+		layer.DataSource = "nests"
+		layer.GeometryType = "Point"
+		layer.SRID = geo.WGS84
 		_, problems := r.Build(t.Context(), registry.BuildInput{Environment: "test", Checks: registry.Strict, Model: &model.Model{
 			DataSources: []model.DataSource{{ID: "nests", Type: model.TypeGeoJSON, ConnectionString: "nests.geojson"}},
 			Services:    []model.Service{{Layers: []model.Layer{layer}}},

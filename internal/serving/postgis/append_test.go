@@ -57,7 +57,8 @@ func cityRow(t testing.TB, p *mapping) [][]byte {
 // collector.
 func TestAllocations(t *testing.T) {
 	p := cityMapping(t)
-	row, buffer := cityRow(t, p), make([]byte, 0, featureBytes)
+	row := cityRow(t, p)
+	buffer := make([]byte, 0, featureBytes)
 	if allocated := testing.AllocsPerRun(100, func() {
 		if _, err := p.append(buffer[:0], row, p.properties, wkb.Options{}); err != nil {
 			t.Fatal(err)
@@ -81,7 +82,8 @@ func page(t testing.TB, p *mapping, q geo.Query) *statement {
 
 func BenchmarkFeature(b *testing.B) {
 	p := cityMapping(b)
-	row, buffer := cityRow(b, p), make([]byte, 0, featureBytes)
+	row := cityRow(b, p)
+	buffer := make([]byte, 0, featureBytes)
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := p.append(buffer[:0], row, p.properties, wkb.Options{}); err != nil {

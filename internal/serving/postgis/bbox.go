@@ -114,7 +114,8 @@ func (p *mapping) foreignBox(b geo.BBox, prefilter bool) (boxCondition, error) {
 // exactly; points by their coordinates, which is faster. With AND instead of CASE, the planner would expect too few
 // rows.
 func (p *mapping) meetsDirectly(s *statement, part geo.BBox) {
-	geometry, boxed := p.searched(), p.boxed()
+	geometry := p.searched()
+	boxed := p.boxed()
 	s.add(boxed, p.table.operators, "&&) ")
 	s.bindBox(p, part, p.srid)
 	outer := len(s.values)
@@ -143,10 +144,16 @@ func (p *mapping) meetsDirectly(s *statement, part geo.BBox) {
 // wellInside returns a box that is smaller by more than the error of boxes in single precision, or false if nothing
 // remains.
 func wellInside(b geo.BBox) (geo.BBox, bool) {
-	const share, least = 5e-7, 1e-37 // a few units in the last of the 24 bits
+	// a few units in the last of the 24 bits
+	const (
+		share = 5e-7
+		least = 1e-37
+	)
 	margin := func(v float64) float64 { return math.Abs(v)*share + least }
-	b.MinX, b.MaxX = b.MinX+margin(b.MinX), b.MaxX-margin(b.MaxX)
-	b.MinY, b.MaxY = b.MinY+margin(b.MinY), b.MaxY-margin(b.MaxY)
+	b.MinX = b.MinX + margin(b.MinX)
+	b.MaxX = b.MaxX - margin(b.MaxX)
+	b.MinY = b.MinY + margin(b.MinY)
+	b.MaxY = b.MaxY - margin(b.MaxY)
 	return b, b.MinX < b.MaxX && b.MinY < b.MaxY
 }
 
@@ -172,8 +179,12 @@ func (p *mapping) near(s *statement, b geo.BBox) {
 		p.overlap(s, geo.Around([]geo.BBox{p.roughly(b)}, int(p.wraps.Load())))
 		return
 	}
-	marginX, marginY := boxMargin*(b.MaxX-b.MinX)+1e-6, boxMargin*(b.MaxY-b.MinY)+1e-6
-	b.MinX, b.MaxX, b.MinY, b.MaxY = b.MinX-marginX, b.MaxX+marginX, b.MinY-marginY, b.MaxY+marginY
+	marginX := boxMargin*(b.MaxX-b.MinX) + 1e-6
+	marginY := boxMargin*(b.MaxY-b.MinY) + 1e-6
+	b.MinX = b.MinX - marginX
+	b.MaxX = b.MaxX + marginX
+	b.MinY = b.MinY - marginY
+	b.MaxY = b.MaxY + marginY
 	s.add(p.boxed(), p.table.operators, "&&) ", p.function("ST_Transform"), "(",
 		p.function("ST_Segmentize"), "(")
 	p.envelope(s, b, geo.WGS84)
@@ -188,7 +199,10 @@ func (p *mapping) roughly(b geo.BBox) geo.BBox {
 	margin := datumShift
 	if there, known := projection.Between(geo.WGS84, p.srid); known {
 		if image, converted := projection.Image(b, there); converted {
-			b.MinX, b.MinY, b.MaxX, b.MaxY = min(b.MinX, image.MinX), min(b.MinY, image.MinY), max(b.MaxX, image.MaxX), max(b.MaxY, image.MaxY)
+			b.MinX = min(b.MinX, image.MinX)
+			b.MinY = min(b.MinY, image.MinY)
+			b.MaxX = max(b.MaxX, image.MaxX)
+			b.MaxY = max(b.MaxY, image.MaxY)
 			margin = 2e-4 // two ways to compute the shift differ by 20 metres at most
 		}
 	}

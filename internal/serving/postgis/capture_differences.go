@@ -83,7 +83,8 @@ func (p *mapping) selectMisplaced(s *statement, c *conditions) {
 // mayBeDegrees returns SQL for geo.BBox.MayBeDegrees of a box.
 func (t *table) mayBeDegrees(box string) string {
 	side := func(name string) string { return t.functions + name + "(" + box + ")" }
-	west, east := side("ST_XMin"), side("ST_XMax")
+	west := side("ST_XMin")
+	east := side("ST_XMax")
 	farthest := strconv.Itoa(180 + 360*geo.MaxWraps)
 	return side("ST_YMin") + " >= -90 AND " + side("ST_YMax") + " <= 90 AND (" + west + " >= -360 AND " + east + " <= 360 OR " +
 		east + " - " + west + " <= 360 AND " + west + " >= -" + farthest + " AND " + east + " <= " + farthest + ")"

@@ -287,7 +287,8 @@ const (
 // checkSample reads some rows to learn what the column's type does not say: their types of geometries and reference systems,
 // and whether metres are declared as degrees.
 func (s *source) checkSample(ctx context.Context, conn *session, t *table, layer *model.Layer, budget int) ([]geo.Finding, error) {
-	c, id := t.column(layer.GeometryColumn), t.column(t.idColumn(layer))
+	c := t.column(layer.GeometryColumn)
+	id := t.column(t.idColumn(layer))
 	if c == nil || id == nil || !c.hasType("geometry", "geography") || t.postgis == "" || !t.usable || !t.readable {
 		return nil, nil
 	}
@@ -299,8 +300,10 @@ func (s *source) checkSample(ctx context.Context, conn *session, t *table, layer
 	g := "g" + t.geometryCast
 	boxes := "SELECT id, " + function("ST_GeometryType") + "(" + g + ") AS kind, " + function("ST_SRID") + "(" + g + ") AS srid, " +
 		function("Box3D") + "(" + g + ") AS b FROM (" + first + ") r WHERE bytes <= $2 OFFSET 0"
-	west, east := function("ST_XMin")+"(b)", function("ST_XMax")+"(b)"
-	south, north := function("ST_YMin")+"(b)", function("ST_YMax")+"(b)"
+	west := function("ST_XMin") + "(b)"
+	east := function("ST_XMax") + "(b)"
+	south := function("ST_YMin") + "(b)"
+	north := function("ST_YMax") + "(b)"
 	degrees := t.mayBeDegrees("b")
 	finite := "(" + west + " + " + east + " + " + south + " + " + north + ")" + asText +
 		" NOT IN ('NaN', 'Infinity', '-Infinity')" // those have a warning of their own
@@ -331,7 +334,11 @@ type sample struct {
 
 func (t *table) checkGroups(c *column, layer *model.Layer, groups []sample) []geo.Finding {
 	var findings []geo.Finding
-	seen, right, placed, degrees, example := 0, 0, 0, 0, ""
+	seen := 0
+	right := 0
+	placed := 0
+	degrees := 0
+	example := ""
 	unset := !slices.ContainsFunc(groups, func(g sample) bool { return g.SRID != 0 }) // see systems
 	for _, g := range groups {
 		seen += g.Count
@@ -354,7 +361,8 @@ func (t *table) checkGroups(c *column, layer *model.Layer, groups []sample) []ge
 	for _, g := range groups {
 		name := strings.TrimPrefix(g.Kind, "ST_")
 		if c.geometry == "Geometry" && !geo.FitsType(wkb.LinearType(name), layer.GeometryType) && !told["type"] {
-			findings, told["type"] = append(findings, wrongType(name, layer)), true
+			findings = append(findings, wrongType(name, layer))
+			told["type"] = true
 		}
 		if c.srid == 0 && g.SRID != layer.SRID && !told["srid"] {
 			one := wrongSRID(g.SRID, layer)
@@ -367,13 +375,15 @@ func (t *table) checkGroups(c *column, layer *model.Layer, groups []sample) []ge
 				one.Redacted = one.Message + fmt.Sprintf(", as in %d of %d rows that were read", right, seen)
 				one.Message = one.Redacted + "; the first other one is " + g.ID
 			}
-			findings, told["srid"] = append(findings, one), true
+			findings = append(findings, one)
+			told["srid"] = true
 		}
 	}
 	system, _ := projection.ByCode(layer.SRID) // the database may know others
 	for _, f := range projection.CheckUnits(layer.SRID, system, placed, degrees, example) {
 		const format = "column %q: %s. ST_SetSRID declares a system, and ST_Transform converts to it"
-		f.Message, f.Redacted = fmt.Sprintf(format, c.name, f.Message), fmt.Sprintf(format, c.name, f.Redacted)
+		f.Message = fmt.Sprintf(format, c.name, f.Message)
+		f.Redacted = fmt.Sprintf(format, c.name, f.Redacted)
 		findings = append(findings, f)
 	}
 	return findings

@@ -72,8 +72,10 @@ func TestRowsThatShowNoUnits(t *testing.T) {
 	layer := &model.Layer{Table: "public.cities", GeometryColumn: "geom", GeometryType: "Point", SRID: geo.WGS84}
 	good := sample{Kind: "ST_Point", SRID: geo.WGS84, Degrees: true, Finite: true, Count: 10, ID: "1", X: 7, Y: 51}
 	metres := sample{Kind: "ST_Point", SRID: geo.WGS84, Finite: true, Count: 10, ID: "2", X: 400_000, Y: 5_700_000}
-	foreign, endless := metres, metres
-	foreign.SRID, endless.Finite = 25832, false
+	foreign := metres
+	endless := metres
+	foreign.SRID = 25832
+	endless.Finite = false
 	for name, test := range map[string]struct {
 		other sample
 		said  bool

@@ -82,7 +82,8 @@ func TestSearchesWithoutAnEstimate(t *testing.T) {
 
 // A cursor counts only for the ids for which it was made.
 func TestCursorsOfOtherIDs(t *testing.T) {
-	s, p := &source{}, mapLayerMapping(t, "Point", geo.WGS84)
+	s := &source{}
+	p := mapLayerMapping(t, "Point", geo.WGS84)
 	for name, test := range map[string]struct {
 		key    string
 		unique []string

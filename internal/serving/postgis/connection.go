@@ -163,7 +163,8 @@ func open(ctx context.Context, config *pgxpool.Config) (pool *pgxpool.Pool, shar
 			}
 		}
 		if config.MaxConnIdleTime == unsetIdleTime {
-			config.MaxConnIdleTime, config.HealthCheckPeriod = pooledIdleTime, pooledIdleTime
+			config.MaxConnIdleTime = pooledIdleTime
+			config.HealthCheckPeriod = pooledIdleTime
 		}
 		pool, applied, err = try(ctx, config)
 	}

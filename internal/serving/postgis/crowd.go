@@ -104,7 +104,9 @@ func (p *mapping) shares(x, y float64) (east, north float64) {
 // selectCoordinates finds points with their coordinates in the table's system, and with their ids or the hashes of those.
 func (p *mapping) selectCoordinates(c *conditions) *statement {
 	s := newStatement()
-	s.without, s.fresh, s.results = c.without, c.fresh, []int16{binaryFormat, binaryFormat, binaryFormat}
+	s.without = c.without
+	s.fresh = c.fresh
+	s.results = []int16{binaryFormat, binaryFormat, binaryFormat}
 	shape := p.searched()
 	s.add("SELECT ", p.function("ST_X"), "(", shape, "), ", p.function("ST_Y"), "(", shape, "), ")
 	if p.hasWholeIDs() {
@@ -123,9 +125,12 @@ func (p *mapping) selectCoordinates(c *conditions) *statement {
 // selectPixels finds the first point of each pixel, with the share of the map at which its pixel begins; see shares.
 func (p *mapping) selectPixels(t geo.Tile, c *conditions) *statement {
 	s := newStatement()
-	s.without, s.fresh, s.results = c.without, c.fresh, []int16{binaryFormat, binaryFormat, binaryFormat}
+	s.without = c.without
+	s.fresh = c.fresh
+	s.results = []int16{binaryFormat, binaryFormat, binaryFormat}
 	shape := p.searched()
-	x, y := p.function("ST_X")+"("+shape+")", p.function("ST_Y")+"("+shape+")"
+	x := p.function("ST_X") + "(" + shape + ")"
+	y := p.function("ST_Y") + "(" + shape + ")"
 	if geo.IsInDegrees(p.srid) { // as in shares, and exactly 0 on the equator, too, because many points are there
 		sine := "pg_catalog.sin(pg_catalog.radians(greatest(-89, least(89, " + y + "))))"
 		y = "pg_catalog.degrees(pg_catalog.ln((1 + " + sine + ")/(1 - " + sine + ")))/2"
@@ -163,7 +168,8 @@ func (s *source) readPoints(ctx context.Context, conn *session, p *mapping, t ge
 		if row[0] == nil || row[1] == nil {
 			return nil // an empty geometry
 		}
-		x, y := math.Float64frombits(binary.BigEndian.Uint64(row[0])), math.Float64frombits(binary.BigEndian.Uint64(row[1]))
+		x := math.Float64frombits(binary.BigEndian.Uint64(row[0]))
+		y := math.Float64frombits(binary.BigEndian.Uint64(row[1]))
 		if math.IsNaN(x-x) || math.IsNaN(y-y) {
 			return nil // it is not on the map
 		}

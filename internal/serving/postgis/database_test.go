@@ -63,7 +63,8 @@ func TestStatementsThatAreRepeated(t *testing.T) {
 
 func TestRecoveryConflictIsRetriedOnce(t *testing.T) {
 	conflict := refuse("40001", "canceling statement due to conflict with recovery")
-	paris, lyon := [][][]byte{city(t, 1, "Paris")}, [][][]byte{city(t, 2, "Lyon")}
+	paris := [][][]byte{city(t, 1, "Paris")}
+	lyon := [][][]byte{city(t, 2, "Lyon")}
 	for name, test := range map[string]struct {
 		answers        [2]reply
 		shown, resumed int
@@ -207,7 +208,9 @@ func TestTilesOfPoints(t *testing.T) {
 
 // Empty geometries, and those that are not on the map, are in no pixel.
 func TestPixels(t *testing.T) {
-	at, never, hash := int8Of(math.Float64bits(0.25)), int8Of(math.Float64bits(math.Inf(1))), int8Of(7)
+	at := int8Of(math.Float64bits(0.25))
+	never := int8Of(math.Float64bits(math.Inf(1)))
+	hash := int8Of(7)
 	db := startServer(t, func(string, string) reply {
 		return reply{rows: [][][]byte{{nil, at, hash}, {at, nil, hash}, {never, at, hash}, {at, never, hash}, {at, at, hash}}}
 	})

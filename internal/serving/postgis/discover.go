@@ -72,7 +72,8 @@ func (t *table) discover(ctx context.Context, conn *session, d *registry.Discove
 		}
 	}
 	c := t.column(layer.GeometryColumn)
-	layer.GeometryType, layer.SRID = cmp.Or(layer.GeometryType, wkb.LinearType(c.geometry)), cmp.Or(layer.SRID, c.srid)
+	layer.GeometryType = cmp.Or(layer.GeometryType, wkb.LinearType(c.geometry))
+	layer.SRID = cmp.Or(layer.SRID, c.srid)
 	if layer.SRID == 0 { // the type of a computed column does not say it
 		statement := "SELECT " + quote(t.postgis) + ".ST_SRID(" + c.quoted + t.geometryCast + ") FROM " + t.quoted + " AS t WHERE " + c.quoted + " IS NOT NULL LIMIT 1"
 		if err := conn.QueryRow(ctx, statement).Scan(&layer.SRID); err != nil && !errors.Is(err, pgx.ErrNoRows) {

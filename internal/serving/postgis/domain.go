@@ -29,7 +29,8 @@ func (s *source) findDomain(ctx context.Context, conn *session, p *mapping) (geo
 		return geo.BBox{MinX: -maxLongitude, MinY: -90, MaxX: maxLongitude, MaxY: 90}, nil
 	}
 	d := domainSearch{source: s, conn: conn, mapping: p}
-	x, y := 0.0, 0.0
+	x := 0.0
+	y := 0.0
 	for !d.converts(ctx, x, y) {
 		x += zoneStep
 		if x > 4*zoneStep {

@@ -172,7 +172,8 @@ func (x *exclusion) ids(ctx context.Context, q geo.Query) ([]string, error) {
 	if err != nil || c.none {
 		return nil, err
 	}
-	p, st := x.mapping, newStatement()
+	p := x.mapping
+	st := newStatement()
 	st.add("SELECT ", p.quoted(p.id), asText)
 	p.addFrom(st)
 	c.where(st)
@@ -248,7 +249,8 @@ func (x *exclusion) searchRows(ctx context.Context, ids []string) error {
 
 // noteOutside records the rows outside the domain as damaged, so that probes report them.
 func (x *exclusion) noteOutside(ctx context.Context, ids []string) error {
-	p, st := x.mapping, newStatement()
+	p := x.mapping
+	st := newStatement()
 	st.add("SELECT ", p.quoted(p.id), asText)
 	x.among(st, ids)
 	st.add(" AND ", p.outside(x.domain), " LIMIT ", strconv.Itoa(sampleRows))
@@ -261,7 +263,8 @@ func (x *exclusion) note(id string) {
 
 // convert tries to convert the geometries of some rows, or of all for nil, except those outside the domain.
 func (x *exclusion) convert(ctx context.Context, ids []string) error {
-	p, st := x.mapping, newStatement()
+	p := x.mapping
+	st := newStatement()
 	st.without = func(st *statement) { st.add(p.outside(x.domain)) }
 	st.add("SELECT count(*)")
 	for _, srid := range x.systems {
@@ -295,7 +298,8 @@ func (x *exclusion) bisect(ctx context.Context, ids []string) error {
 
 // hashes returns a hash of the geometries of some rows, by id. Rows that are gone or have no geometry are missing.
 func (x *exclusion) hashes(ctx context.Context, ids []string) (map[string]string, error) {
-	p, st := x.mapping, newStatement()
+	p := x.mapping
+	st := newStatement()
 	st.add("SELECT ", p.quoted(p.id), asText, ", sum(pg_catalog.hashtext(", p.quoted(p.geometry), asText, "))", asText)
 	x.among(st, ids)
 	st.add(" GROUP BY 1")

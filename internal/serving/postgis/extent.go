@@ -162,9 +162,11 @@ func (p *mapping) box(ctx context.Context, q rowQuerier, expression, from string
 // inDegrees lets the database convert points from the table's reference system, which only the database may know. It may
 // change their order.
 func (p *mapping) inDegrees(ctx context.Context, q rowQuerier, points []orb.Point) bool {
-	xs, ys := make([]float64, len(points)), make([]float64, len(points))
+	xs := make([]float64, len(points))
+	ys := make([]float64, len(points))
 	for i, point := range points {
-		xs[i], ys[i] = point[0], point[1]
+		xs[i] = point[0]
+		ys[i] = point[1]
 	}
 	rows, err := q.Query(ctx, "SELECT "+p.function("ST_X")+"(g), "+p.function("ST_Y")+"(g) FROM (SELECT "+p.function("ST_Transform")+"("+
 		p.function("ST_SetSRID")+"("+p.function("ST_MakePoint")+"(x, y), "+strconv.Itoa(p.srid)+"), "+strconv.Itoa(geo.WGS84)+

@@ -87,7 +87,8 @@ func TestBusyTableLeavesConnections(t *testing.T) {
 // Requests for a locked table fail together, and then one at a time tries it.
 func TestLockedTableIsTriedByOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		limiter, locked := newTestLimiter(4, func() int { return 4 }), &pgconn.PgError{Code: codeLocked}
+		limiter := newTestLimiter(4, func() int { return 4 })
+		locked := &pgconn.PgError{Code: codeLocked}
 		results := make(chan error, 10)
 		for range 10 {
 			go func() {

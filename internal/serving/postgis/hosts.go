@@ -94,7 +94,9 @@ func (o *hostOrder) apply(c *pgconn.Config) {
 		}
 	}
 	attempts := slices.Concat(preferred, others)
-	c.Host, c.Port, c.TLSConfig = attempts[0].Host, attempts[0].Port, attempts[0].TLSConfig
+	c.Host = attempts[0].Host
+	c.Port = attempts[0].Port
+	c.TLSConfig = attempts[0].TLSConfig
 	c.Fallbacks = attempts[1:]
 	o.observe(c, attempts)
 }

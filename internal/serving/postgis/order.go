@@ -50,7 +50,8 @@ func (s *source) seek(ctx context.Context, conn *session, p *mapping, q geo.Quer
 	}
 	c.page = append(c.page, p.beside(" < ", from.Value))
 	st := newStatement()
-	st.without, st.fresh = c.without, c.fresh
+	st.without = c.without
+	st.fresh = c.fresh
 	st.add("SELECT ", p.idForm.before, p.quoted(p.id), p.idForm.after)
 	st.results = p.formats[:1]
 	p.addFrom(st)

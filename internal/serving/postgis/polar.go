@@ -35,6 +35,7 @@ func (p *mapping) polarInDegrees() string {
 			" WHEN " + width + " > %[6]d THEN %[1]sST_Transform(" + dense + ", 4326) ELSE g END" +
 			" FROM (SELECT %[2]s AS s, %[1]sST_Transform(%[2]s, 4326) AS g OFFSET 0) g)"
 	)
-	rim, hole := math.Copysign(60, -p.pole), math.Copysign(89.9999, p.pole)
+	rim := math.Copysign(60, -p.pole)
+	hole := math.Copysign(89.9999, p.pole)
 	return fmt.Sprintf(statement, p.table.functions, p.simple(p.searched()), p.srid, rim, hole, trace.MinWidth)
 }

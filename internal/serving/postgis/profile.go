@@ -94,8 +94,10 @@ func (s *source) Profile(ctx context.Context, layer *model.Layer, where *cql.Fil
 		if err != nil {
 			return err
 		}
-		corners, counts := row[:4], row[4:]
-		profile.Rows, profile.Geometries = int(counts[0]), int(counts[1])
+		corners := row[:4]
+		counts := row[4:]
+		profile.Rows = int(counts[0])
+		profile.Geometries = int(counts[1])
 		for i, property := range p.properties {
 			profile.NonNull[property.column.name] = int(counts[2+i])
 		}

@@ -66,7 +66,8 @@ func (x *exclusion) forgetChanged(ctx context.Context) error {
 
 // rereadDamaged reads the damaged rows as a page would, which clears those that can be shown again.
 func (x *exclusion) rereadDamaged(ctx context.Context) error {
-	s, p := x.source, x.mapping
+	s := x.source
+	p := x.mapping
 	damaged := s.damaged.Features(x.layer)
 	if len(damaged) == 0 {
 		return nil

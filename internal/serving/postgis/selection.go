@@ -90,7 +90,8 @@ func (s *selection) during(n *cql.During) {
 		s.statement.add("false")
 		return
 	}
-	name, cast := s.mapping.quoted(column), "::"+column.typeName
+	name := s.mapping.quoted(column)
+	cast := "::" + column.typeName
 	shown := column.shown(name)
 	s.statement.add(map[bool]string{false: "(" + name + " IS NULL OR NOT (" + shown + ") OR (true", true: "(" + shown + " AND NOT (true"}[n.Not])
 	if !n.From.IsZero() {
@@ -158,11 +159,16 @@ func (s *selection) compare(n *cql.Comparison) {
 	}
 	left, cast, bound, ok := comparison(column, n.Value)
 	if at, isTime := n.Value.(time.Time); isTime && n.Type == "datetime" && column.hasType("date") {
-		left, cast, bound = "::pg_catalog.timestamp", "::timestamp", at
+		left = "::pg_catalog.timestamp"
+		cast = "::timestamp"
+		bound = at
 	}
 	if column.hasType("float4") { // compare the shown value, which is 0.1 and not 0.10000000149
 		number, isNumber := floatOf(n.Value)
-		left, cast, bound, ok = asText+"::pg_catalog.float8", "::float8", number, isNumber
+		left = asText + "::pg_catalog.float8"
+		cast = "::float8"
+		bound = number
+		ok = isNumber
 	}
 	if !ok {
 		s.statement.add("false")

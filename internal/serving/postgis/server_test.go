@@ -181,7 +181,10 @@ func (s *server) greet(b *pgproto3.Backend) bool {
 	}
 	var refuses string
 	var deaf bool
-	s.change(func() { refuses, deaf = s.refuses, s.deaf })
+	s.change(func() {
+		refuses = s.refuses
+		deaf = s.deaf
+	})
 	switch {
 	case deaf:
 		_, _ = b.Receive() // until the client goes away

@@ -33,9 +33,11 @@ func (p *mapping) terms(by []geo.Sort) []term {
 		declared := p.declared(column)
 		switch {
 		case declared == "uuid" && !column.hasType("uuid"):
-			t.sql, t.cast = "pg_catalog.lower("+t.sql+asText+")"+byCodePoint, asText
+			t.sql = "pg_catalog.lower(" + t.sql + asText + ")" + byCodePoint
+			t.cast = asText
 		case declared == "string", declared == "time" && !column.hasType("time"):
-			t.sql, t.cast = t.sql+asText+byCodePoint, asText
+			t.sql = t.sql + asText + byCodePoint
+			t.cast = asText
 		default:
 			t.shown = column.shown(t.sql)
 		}
@@ -239,7 +241,9 @@ func (s *source) sortedPage(ctx context.Context, conn *session, layer *model.Lay
 	skip := q.Offset + page.Returned
 	for _, part := range between(parts, after, before) {
 		st := newStatement()
-		st.without, st.fresh, st.hasSortKey = c.without, true, true
+		st.without = c.without
+		st.fresh = true
+		st.hasSortKey = true
 		p.addColumns(st, q)
 		st.add(", ")
 		part.addSortKey(st)
@@ -277,7 +281,9 @@ func (s *source) sortedPage(ctx context.Context, conn *session, layer *model.Lay
 			skip = 0
 		} else if skip > 0 {
 			passed := newStatement()
-			passed.without, passed.fresh, passed.results = c.without, true, p.formats[:1]
+			passed.without = c.without
+			passed.fresh = true
+			passed.results = p.formats[:1]
 			passed.add("SELECT count(*)")
 			p.addFrom(passed)
 			part.where(passed, c, after, before)

@@ -253,7 +253,8 @@ func (s *source) page(ctx context.Context, conn *session, layer *model.Layer, p 
 	page *geo.Page, emit func([]byte) error,
 ) (read reading, more bool, err error) {
 	rest := q
-	rest.Limit, rest.Offset = q.Limit-page.Returned, q.Offset+page.Returned
+	rest.Limit = q.Limit - page.Returned
+	rest.Offset = q.Offset + page.Returned
 	if c.resumed {
 		rest.Offset = 0
 	}

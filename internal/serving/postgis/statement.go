@@ -71,7 +71,8 @@ func (s *statement) bind(value any, cast string) {
 	format := binaryFormat
 	switch v := value.(type) {
 	case string:
-		format, s.scratch = textFormat, append(s.scratch, v...)
+		format = textFormat
+		s.scratch = append(s.scratch, v...)
 	case int64:
 		s.scratch = binary.BigEndian.AppendUint64(s.scratch, uint64(v))
 	case float64:
@@ -98,14 +99,20 @@ func (s *statement) bind(value any, cast string) {
 // row. A box without width or height becomes a line, and one without both a point, because a polygon without an area
 // would intersect nothing.
 func (s *statement) bindBox(p *mapping, b geo.BBox, srid int) {
-	const pointWithSRID, lineWithSRID, polygonWithSRID = 0x20000001, 0x20000002, 0x20000003
-	numbers, corners := []uint32{polygonWithSRID, uint32(srid), 1, 5},
-		[]float64{b.MinX, b.MinY, b.MinX, b.MaxY, b.MaxX, b.MaxY, b.MaxX, b.MinY, b.MinX, b.MinY}
+	const (
+		pointWithSRID   = 0x20000001
+		lineWithSRID    = 0x20000002
+		polygonWithSRID = 0x20000003
+	)
+	numbers := []uint32{polygonWithSRID, uint32(srid), 1, 5}
+	corners := []float64{b.MinX, b.MinY, b.MinX, b.MaxY, b.MaxX, b.MaxY, b.MaxX, b.MinY, b.MinX, b.MinY}
 	switch {
 	case b.MinX == b.MaxX && b.MinY == b.MaxY:
-		numbers, corners = []uint32{pointWithSRID, uint32(srid)}, []float64{b.MinX, b.MinY}
+		numbers = []uint32{pointWithSRID, uint32(srid)}
+		corners = []float64{b.MinX, b.MinY}
 	case b.MinX == b.MaxX || b.MinY == b.MaxY:
-		numbers, corners = []uint32{lineWithSRID, uint32(srid), 2}, []float64{b.MinX, b.MinY, b.MaxX, b.MaxY}
+		numbers = []uint32{lineWithSRID, uint32(srid), 2}
+		corners = []float64{b.MinX, b.MinY, b.MaxX, b.MaxY}
 	}
 	from := len(s.scratch)
 	out := append(s.scratch, 0) // big endian
@@ -193,7 +200,8 @@ func (p *mapping) searched() string {
 	if !p.isMixed() {
 		return p.shape()
 	}
-	shape, srid := p.shape(), strconv.Itoa(p.srid)
+	shape := p.shape()
+	srid := strconv.Itoa(p.srid)
 	return "(CASE " + p.function("ST_SRID") + "(" + shape + ") WHEN " + srid + " THEN " + shape + " WHEN 0 THEN NULL ELSE " +
 		p.function("ST_Transform") + "(" + shape + ", " + srid + ") END)"
 }
@@ -267,8 +275,11 @@ func (p *mapping) folds(srid int) bool {
 // to Greenwich and back, by whole degrees: they are equally long everywhere in both systems.
 func (p *mapping) unfolded(shape string, from, to int) string {
 	number := func(v float64) string { return strconv.FormatFloat(v, 'f', -1, 64) }
-	half, degree, there := number(geo.WorldWidth(from)/2), number(geo.WorldWidth(from)/360), number(geo.WorldWidth(to)/360)
-	west, east := p.function("ST_XMin")+"(g)", p.function("ST_XMax")+"(g)"
+	half := number(geo.WorldWidth(from) / 2)
+	degree := number(geo.WorldWidth(from) / 360)
+	there := number(geo.WorldWidth(to) / 360)
+	west := p.function("ST_XMin") + "(g)"
+	east := p.function("ST_XMax") + "(g)"
 	convert := func(g string) string { return p.function("ST_Transform") + "(" + g + ", " + strconv.Itoa(to) + ")" }
 	move := func(g, by string) string { return p.function("ST_Translate") + "(" + g + ", " + by + ", 0)" }
 	return "(SELECT CASE WHEN (" + west + " < -" + half + " OR " + east + " > " + half + ") AND " + east + " - " + west + " <= 2*" + half + " THEN " +

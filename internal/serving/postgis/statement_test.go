@@ -28,10 +28,12 @@ func mapLayerMapping(t *testing.T, kind string, srid int) *mapping {
 		operators: known.operators, geometryCast: known.geometryCast, unique: []string{"id"}, columns: slices.Clone(known.columns)}
 	for i := range changed.columns {
 		c := &changed.columns[i]
-		c.quoted, c.cast = rowName+quote(c.name), "pg_catalog."+c.typeName
+		c.quoted = rowName + quote(c.name)
+		c.cast = "pg_catalog." + c.typeName
 		c.notNull = c.name == "id"
 		if c.name == "geom" {
-			c.geometry, c.srid = kind, srid
+			c.geometry = kind
+			c.srid = srid
 		}
 	}
 	p, err := changed.mappingFor(&model.Layer{ID: "cities", Table: "public.cities", GeometryColumn: "geom", SRID: srid, Properties: []model.Property{
@@ -54,7 +56,8 @@ func has(t *testing.T, name string, s *statement, parts ...string) {
 
 // Where coordinates are in the system of an area, an index finds them, and nothing is converted.
 func TestHowAreasAreCompared(t *testing.T) {
-	town, land := geo.BBox{MinX: 7, MinY: 51, MaxX: 8, MaxY: 52}, geo.BBox{MinX: -10, MinY: 30, MaxX: 30, MaxY: 60}
+	town := geo.BBox{MinX: 7, MinY: 51, MaxX: 8, MaxY: 52}
+	land := geo.BBox{MinX: -10, MinY: 30, MaxX: 30, MaxY: 60}
 	for name, test := range map[string]struct {
 		kind  string
 		srid  int
@@ -69,7 +72,8 @@ func TestHowAreasAreCompared(t *testing.T) {
 		"an own box":                   {"Polygon", geo.WGS84, meets(orb.Bound{Min: orb.Point{7, 51}, Max: orb.Point{8, 52}}), []string{"&&)", "!ST_Transform"}},
 		"a line of another system":     {"Polygon", utm32, meets(orb.LineString{{7, 51}, {8, 52}}), []string{"ST_Transform", "ST_Intersects"}},
 	} {
-		p, s := mapLayerMapping(t, test.kind, test.srid), newStatement()
+		p := mapLayerMapping(t, test.kind, test.srid)
+		s := newStatement()
 		test.add(p, s)
 		has(t, name, s, test.parts...)
 	}
@@ -90,7 +94,8 @@ func TestGeometriesThatCrossElsewhere(t *testing.T) {
 		wraps   int32
 		crosses bool
 	}{{etrs89, 1, true}, {etrs89, 0, false}, {geo.WGS84, 1, false}, {utm32, 0, false}} {
-		p, s := mapLayerMapping(t, "Polygon", test.srid), newStatement()
+		p := mapLayerMapping(t, "Polygon", test.srid)
+		s := newStatement()
 		p.wraps.Store(test.wraps)
 		if p.crossesElsewhere() != test.crosses {
 			t.Errorf("%+v: crosses elsewhere: %t", test, !test.crosses)
@@ -125,10 +130,13 @@ func TestGeometriesThatAreFolded(t *testing.T) {
 
 // Rows of several systems are compared in one piece, too. What is not known of a table counts as usual.
 func TestRowsOfSeveralSystems(t *testing.T) {
-	p, s := mapLayerMapping(t, "Polygon", etrs89), newStatement()
+	p := mapLayerMapping(t, "Polygon", etrs89)
+	s := newStatement()
 	for _, known := range []*systems{nil, {}, {mixed: true}, {unset: true}} {
 		p.systems.Store(known)
-		if mixed, unset := known != nil && known.mixed, known != nil && known.unset; p.isMixed() != mixed || p.isUnset() != unset {
+		mixed := known != nil && known.mixed
+		unset := known != nil && known.unset
+		if p.isMixed() != mixed || p.isUnset() != unset {
 			t.Errorf("%+v: mixed %t, unset %t", known, p.isMixed(), p.isUnset())
 		}
 	}
@@ -172,7 +180,8 @@ func TestHowRowsAreSorted(t *testing.T) {
 	for _, part := range order.parts() {
 		place := newStatement()
 		part.addSortKey(place)
-		beside, at := newStatement(), geo.SortKey{text("a"), nil, text("7")}
+		beside := newStatement()
+		at := geo.SortKey{text("a"), nil, text("7")}
 		if part.empty {
 			at[0] = nil
 			has(t, "the place of a row without a name", place, "NULL::pg_catalog.text")
@@ -189,7 +198,8 @@ func TestHowRowsAreSorted(t *testing.T) {
 }
 
 func TestHowTilesSelectRows(t *testing.T) {
-	world, town := geo.Tile{}, geo.Tile{Matrix: 12, Row: 1370, Column: 2130}
+	world := geo.Tile{}
+	town := geo.Tile{Matrix: 12, Row: 1370, Column: 2130}
 	for name, test := range map[string]struct {
 		kind  string
 		srid  int
@@ -206,7 +216,8 @@ func TestHowTilesSelectRows(t *testing.T) {
 		"points by their keys":       {"Point", geo.WGS84, func(p *mapping, s *statement) { p.among([]mvt.Small{{Key: 7}}, true)(s) }, []string{`t."id" = ANY (`, "!unnest"}},
 		"points by their hashes":     {"Point", geo.WGS84, func(p *mapping, s *statement) { p.among([]mvt.Small{{Hash: 7}}, false)(s) }, []string{"unnest"}},
 	} {
-		p, s := mapLayerMapping(t, test.kind, test.srid), newStatement()
+		p := mapLayerMapping(t, test.kind, test.srid)
+		s := newStatement()
 		test.add(p, s)
 		has(t, name, s, test.parts...)
 	}

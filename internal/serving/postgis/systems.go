@@ -47,7 +47,8 @@ func (p *mapping) withSystem() string {
 // systemsOf finds out which systems the rows of a layer have, and how far they are from the map. It looks again if that is unknown
 // or old.
 func (ts *tables) systemsOf(ctx context.Context, q rowQuerier, p *mapping) error {
-	key, begun := p.factKey+" "+strconv.Itoa(p.srid), time.Now()
+	key := p.factKey + " " + strconv.Itoa(p.srid)
+	begun := time.Now()
 	ts.mu.Lock()
 	known, found := ts.systems[key]
 	recent := found && begun.Before(known.until)

@@ -157,7 +157,8 @@ func describe(ctx context.Context, q rowQuerier, name string, schemas []string) 
 	if err != nil {
 		return nil, err
 	}
-	t.quoted, t.functions = quote(t.schema, t.name), quote(t.postgis)+"."
+	t.quoted = quote(t.schema, t.name)
+	t.functions = quote(t.postgis) + "."
 	t.operators = " OPERATOR(" + t.functions
 	t.geometryCast = "::" + t.functions + "geometry"
 	t.encoding = encodingNamed(encoding)

@@ -64,8 +64,11 @@ const poles = "85.06"
 // overlaps adds the condition that a row's box overlaps the tile with its buffer, if the tile can be converted to the table's
 // system.
 func (p *mapping) overlaps(s *statement, t geo.Tile, known columnStats) {
-	area, half := t.Box(mvt.Margin), geo.WorldWidth(geo.WebMercator)/2
-	area.MinX, area.MaxX = max(area.MinX, -half), min(area.MaxX, half) // what is beyond is drawn on the other side of the map
+	area := t.Box(mvt.Margin)
+	half := geo.WorldWidth(geo.WebMercator) / 2
+	// what is beyond is drawn on the other side of the map
+	area.MinX = max(area.MinX, -half)
+	area.MaxX = min(area.MaxX, half)
 	parts, converted := projection.Boxes(area, p.srid)
 	if !converted {
 		if degrees, _ := projection.Boxes(area, geo.WGS84); p.canNarrow(degrees[0]) {

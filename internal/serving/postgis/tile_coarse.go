@@ -154,7 +154,11 @@ func (c *coarseScan) selectGeometries() *statement {
 
 // decimalsFor returns the decimal places that resolve an eighth of a tile's unit, also where Web Mercator magnifies most.
 func decimalsFor(t geo.Tile, worldWidth float64) int {
-	const stepsPerUnit, maxDecimals = 8, 7 // TWKB has no more
+	// TWKB has no more
+	const (
+		stepsPerUnit = 8
+		maxDecimals  = 7
+	)
 	degrees, _ := projection.Boxes(t.Box(0), geo.WGS84)
 	latitude := max(-degrees[0].MinY, degrees[0].MaxY)
 	unit := math.Ldexp(worldWidth/mvt.Extent, -t.Matrix) * math.Cos(latitude*math.Pi/180)

@@ -117,12 +117,14 @@ func (c *converter) convert(geometry *wkb.TWKBDecoder) bool {
 func (c *converter) convertPath(path []orb.Point) bool {
 	for i := range path {
 		at := &path[i]
-		x, y := at[0]*c.cellsPerUnit, at[1]*c.cellsPerUnit
+		x := at[0] * c.cellsPerUnit
+		y := at[1] * c.cellsPerUnit
 		cell := orb.Point{math.Floor(x + 0.5), math.Floor(y + 0.5)}
 		if cell != c.cell && !c.enter(cell) {
 			return false
 		}
-		dx, dy := x-cell[0], y-cell[1]
+		dx := x - cell[0]
+		dy := y - cell[1]
 		at[0] = c.centre[0] + dx*c.east[0] + dy*c.north[0]
 		at[1] = c.centre[1] + dx*c.east[1] + dy*c.north[1]
 		if i > 0 && math.Abs(at[0]-path[i-1][0]) > 180 {
@@ -152,7 +154,8 @@ func (c *converter) enter(cell orb.Point) bool {
 // linearise samples the projection in a cell. It returns false where that is not reversible or not continuous.
 func (c *converter) linearise(cell orb.Point) bool {
 	size := 1 / c.cellsPerUnit
-	x, y := cell[0]*size, cell[1]*size
+	x := cell[0] * size
+	y := cell[1] * size
 	c.cell = cell
 	c.centre[0], c.centre[1] = c.toDegrees(x, y)
 	stepTo := func(x, y float64) orb.Point {

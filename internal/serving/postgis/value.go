@@ -176,7 +176,10 @@ func appendString(out, raw []byte) []byte {
 // isPlainASCII reports whether JSON has eight bytes as they are. The highest bit of a byte shows that it is not ASCII, or
 // that a subtraction has borrowed from it: for a control character, a quote or a backslash.
 func isPlainASCII(word uint64) bool {
-	const ones, highest = 0x01010101_01010101, 0x80808080_80808080
+	const (
+		ones    = 0x01010101_01010101
+		highest = 0x80808080_80808080
+	)
 	return (word|(word-ones*' ')|((word^ones*'"')-ones)|((word^ones*'\\')-ones))&highest == 0
 }
 

@@ -9,7 +9,8 @@ import (
 
 func TestFirstAlteredValueOfEachPropertyIsReported(t *testing.T) {
 	var a Altered
-	roads, rivers := &model.Layer{Table: "roads"}, &model.Layer{Table: "rivers"}
+	roads := &model.Layer{Table: "roads"}
+	rivers := &model.Layer{Table: "rivers"}
 	a.Note(discard(), roads, "7", "width", "NaN")
 	a.Note(discard(), roads, "8", "width", "Infinity")
 	a.Note(discard(), roads, "9", "name", "no UTF-8")

@@ -115,7 +115,8 @@ func (b *binding) source(ctx context.Context) (*opened, error) {
 	}
 	o, err := b.tryOpen(ctx)
 	if err != nil {
-		b.lastErr, b.retryAt = err, time.Now().Add(b.registry.config.RetryInterval)
+		b.lastErr = err
+		b.retryAt = time.Now().Add(b.registry.config.RetryInterval)
 		return nil, err
 	}
 	b.open.Store(o)
@@ -150,7 +151,8 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	}
 	kind := b.spec.Type
 	if isCommitted(&b.spec) { // a kind of their own, so that no connection string can name them
-		kind, key = "committed "+kind, cmp.Or(b.dataset.Key, b.spec.Data.SHA256)
+		kind = "committed " + kind
+		key = cmp.Or(b.dataset.Key, b.spec.Data.SHA256)
 	}
 	entry, err := b.registry.pool.acquire(ctx, kind, key, func() (Source, error) {
 		return b.driver.Open(ctx, Spec{

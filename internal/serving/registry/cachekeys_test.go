@@ -10,7 +10,8 @@ import (
 
 // Each query differs from another in one part. None may get the tile or the features of another.
 func TestEveryConditionIsPartOfTheCacheKeys(t *testing.T) {
-	monday, tuesday := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC), time.Date(2026, 1, 6, 0, 0, 0, 0, time.UTC)
+	monday := time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
+	tuesday := time.Date(2026, 1, 6, 0, 0, 0, 0, time.UTC)
 	where := func(node cql.Node) *cql.Filter { return &cql.Filter{Root: node, EPSG: geo.WGS84} }
 	named := where(&cql.Comparison{Property: "name", Type: "string", Operator: cql.Equal, Value: "a"})
 	queries := map[string]geo.Query{

@@ -155,10 +155,12 @@ func (c *Catalog) problemsOf(checks []layerCheck) []model.Problem {
 // problem reports that the source cannot be read, at the place where the source is defined.
 func (b *binding) problem(checks []layerCheck) model.Problem {
 	err := checks[0].err
-	code, field := geo.CodeSourceUnavailable, "connectionString"
+	code := geo.CodeSourceUnavailable
+	field := "connectionString"
 	switch {
 	case errors.Is(err, errUnknownType):
-		code, field = geo.CodeSourceType, "type"
+		code = geo.CodeSourceType
+		field = "type"
 	case errors.Is(err, ErrConnectionString):
 		code = geo.CodeConnectionString
 	case isCommitted(&b.spec):

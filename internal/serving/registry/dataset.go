@@ -118,7 +118,9 @@ func (r *Registry) Prepare(ctx context.Context, model *model.Model, progress fun
 	for _, d := range r.unserved(model) {
 		if key, size := r.config.Importer.Identify(d); !seen[key] {
 			seen[key] = true
-			distinct, sizes, total = append(distinct, d), append(sizes, size), total+size
+			distinct = append(distinct, d)
+			sizes = append(sizes, size)
+			total = total + size
 		}
 	}
 	var first error

@@ -27,7 +27,8 @@ func (f failingImporter) Import(context.Context, Dataset, func(int64)) error {
 // An import that was cancelled says nothing about its file.
 func TestPrepareContinuesUnlessCancelled(t *testing.T) {
 	model := testModel(fakeSourceOf("cities", ""), fakeSourceOf("roads", ""))
-	model.DataSources[0].Data.SHA256, model.DataSources[1].Data.SHA256 = "a", "b"
+	model.DataSources[0].Data.SHA256 = "a"
+	model.DataSources[1].Data.SHA256 = "b"
 	for want, wantImports := range map[error]int{geo.ErrUnavailable: 2, context.Canceled: 1} {
 		ctx, cancel := context.WithCancel(t.Context())
 		imports := 0
@@ -101,7 +102,8 @@ func TestDatasetsOfLiveCatalogsAreKept(t *testing.T) {
 }
 
 func TestConnectionThatNamesAStoredFile(t *testing.T) {
-	stored, other := strings.Repeat("ab", 32), strings.Repeat("cd", 32)
+	stored := strings.Repeat("ab", 32)
+	other := strings.Repeat("cd", 32)
 	r := &Registry{config: Config{Stored: func(hash string) bool { return hash != other }}}
 	for connection, want := range map[string]bool{"../data/" + strings.ToUpper(stored): true, other: false, "ab.geojson": false} {
 		if r.namesStoredFile(connection) != want || (&Registry{}).namesStoredFile(connection) {

@@ -90,7 +90,8 @@ func (e *extents) due(layers []*Layer, now time.Time) (due [][]*Layer, looks []<
 		}
 		x := &l.extent
 		if x.looking == nil && !now.Before(x.until) {
-			x.looking, x.begun = make(chan struct{}), now
+			x.looking = make(chan struct{})
+			x.begun = now
 			place, known := places[l.binding]
 			if !known {
 				place = len(due)

@@ -125,7 +125,8 @@ func TestTileIsReadAlone(t *testing.T) {
 func TestFeaturesHaveALimit(t *testing.T) {
 	s, r, c := newLoading(t)
 	defer c.Release()
-	begun, goOn := make(chan struct{}, 1), make(chan struct{})
+	begun := make(chan struct{}, 1)
+	goOn := make(chan struct{})
 	limit := r.tiles.loaded.limit
 	s.load = func(_ context.Context, each int) int {
 		if each != limit/loadsAtOnce {
@@ -144,7 +145,8 @@ func TestFeaturesHaveALimit(t *testing.T) {
 		for column := range 2 {
 			clients.Go(func() {
 				tile := byName(fmt.Sprint(i))
-				tile.Matrix, tile.Column = 1, column
+				tile.Matrix = 1
+				tile.Column = column
 				if got := tileOf(t, c, "cities", tile); !strings.HasPrefix(got, "load") {
 					t.Errorf("the tile %d of load %d is %q", column, i, got)
 				}

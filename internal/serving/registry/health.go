@@ -39,9 +39,11 @@ func (h *layerHealth) record(check layerCheck) {
 	if check.cut || check.started.Before(h.started) {
 		return
 	}
-	h.started, h.finished = check.started, time.Now()
+	h.started = check.started
+	h.finished = time.Now()
 	if !isStall(check.err) {
-		h.findings, h.err = check.findings, check.err
+		h.findings = check.findings
+		h.err = check.err
 		h.stalledSince = time.Time{}
 		h.faulty = check.reason() != ""
 		return

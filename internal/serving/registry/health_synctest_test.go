@@ -58,7 +58,8 @@ func (s *scriptedServer) script(replies map[string]reply) map[string]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	probes := s.probes
-	s.replies, s.probes = replies, map[string]int{}
+	s.replies = replies
+	s.probes = map[string]int{}
 	return probes
 }
 

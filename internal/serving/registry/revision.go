@@ -17,7 +17,8 @@ func (l *Layer) Revision() string {
 	if known := l.revision.Load(); known != nil {
 		return *known
 	}
-	c, d := l.catalog, l.definition
+	c := l.catalog
+	d := l.definition
 	limits := c.model.Settings.Ogc
 	read := map[string]any{"Layer": aspect.Only(*d, reading), "Source": aspect.Only(l.binding.spec, reading)}
 	text, err := json.Marshal([]any{c.environment, read, d.Title, d.Description, d.Terms, d.Private, limits.DefaultLimit, limits.MaxLimit})

@@ -96,7 +96,10 @@ func (k *tileCache) getOrDraw(ctx context.Context, source Source, l *Layer, t ge
 	}
 	var after string
 	reported := false
-	t.ReadAt = func(state string) { after, reported = state, true }
+	t.ReadAt = func(state string) {
+		after = state
+		reported = true
+	}
 	plain, drawn, err := k.loaded.tile(ctx, source, l, state, t)
 	if !drawn && err == nil {
 		plain, err = draw(t)

@@ -119,7 +119,8 @@ func TestTilesOfChangingDataAreNotKept(t *testing.T) {
 	d.meanwhile = nil
 	for _, state := range []string{"first", "second", "", ""} {
 		d.state.Store(state)
-		if got, want := tileOf(t, c, "cities", geo.Tile{}), fmt.Sprint(d.drawn.Load()); got != want {
+		got := tileOf(t, c, "cities", geo.Tile{})
+		if want := fmt.Sprint(d.drawn.Load()); got != want {
 			t.Errorf("in the state %q, tile %s is shown again", state, got)
 		}
 	}
@@ -151,7 +152,8 @@ func TestOneTileForManyClients(t *testing.T) {
 	c := mustBuild(t, r, "1", Structural, testModel(fakeSourceOf("cities", "a")))
 	defer c.Release()
 	layer, _ := c.Layer("cities")
-	begun, goOn := make(chan struct{}), make(chan struct{})
+	begun := make(chan struct{})
+	goOn := make(chan struct{})
 	d.meanwhile = func() {
 		close(begun)
 		<-goOn

@@ -15,8 +15,14 @@ func TestOnlyChangedLayersAreChecked(t *testing.T) {
 	}{
 		"the same": {},
 		"what only people read": {change: func(l *model.Layer, s *model.DataSource) {
-			l.Title, l.Description, l.Field, l.Pos.Line = "T", "D", "F", 99
-			s.Description, s.Field, s.Pos.Line, s.Overrides.Line = "D", "F", 99, 99
+			l.Title = "T"
+			l.Description = "D"
+			l.Field = "F"
+			l.Pos.Line = 99
+			s.Description = "D"
+			s.Field = "F"
+			s.Pos.Line = 99
+			s.Overrides.Line = 99
 		}},
 		"another table":           {change: func(l *model.Layer, _ *model.DataSource) { l.Table = "other" }, refused: true},
 		"another database":        {change: func(_ *model.Layer, s *model.DataSource) { s.ConnectionString = "other" }, refused: true},

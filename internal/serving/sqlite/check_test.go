@@ -33,19 +33,33 @@ func TestCheck(t *testing.T) {
 	}{
 		"all is well":       {"towns.gpkg", func(l *model.Layer) { l.Properties = l.Properties[:1] }, ""},
 		"text for a number": {"towns.gpkg", func(*model.Layer) {}, `properties: property "population" has values that are not shown as they are stored, first in feature 3`},
-		"other case":        {"towns.gpkg", func(l *model.Layer) { l.Table, l.GeometryColumn, l.Properties = "Towns", "GEOM", l.Properties[:1] }, ""},
-		"with heights":      {"odd.gpkg", func(l *model.Layer) { l.Table, l.Properties = "heights", nil }, ""},
+		"other case": {"towns.gpkg", func(l *model.Layer) {
+			l.Table = "Towns"
+			l.GeometryColumn = "GEOM"
+			l.Properties = l.Properties[:1]
+		}, ""},
+		"with heights": {"odd.gpkg", func(l *model.Layer) {
+			l.Table = "heights"
+			l.Properties = nil
+		}, ""},
 		"missing table":     {"towns.gpkg", func(l *model.Layer) { l.Table = "town" }, `table: did you mean "towns"`},
 		"table of no shape": {"odd.gpkg", func(l *model.Layer) { l.Table = "attributes" }, "table: found no table"},
 		"geometry column":   {"towns.gpkg", func(l *model.Layer) { l.GeometryColumn = "shape" }, `geometryColumn: expected "shape"`},
 		"geometry type":     {"towns.gpkg", func(l *model.Layer) { l.GeometryType = "Polygon" }, "geometryType: found POINT; expected Polygon"},
 		"SRID":              {"towns.gpkg", func(l *model.Layer) { l.SRID = 3857 }, "srid: found 4326; expected 3857"},
-		"unknown system":    {"odd.gpkg", func(l *model.Layer) { l.Table, l.SRID, l.Properties = "mars", 49900, nil }, "srid: cannot be converted"},
-		"id column":         {"towns.gpkg", func(l *model.Layer) { l.IDColumn = "gid" }, `idColumn: found no column "gid"`},
-		"no key":            {"odd.gpkg", func(l *model.Layer) { l.Table, l.Properties = "keyless", nil }, "idColumn: primary key"},
-		"useless id":        {"towns.gpkg", func(l *model.Layer) { l.IDColumn = "picture" }, "idColumn: type BLOB"},
-		"missing property":  {"towns.gpkg", func(l *model.Layer) { l.Properties[0].Name = "nam" }, `properties[0].name: did you mean "name"`},
-		"type of property":  {"towns.gpkg", func(l *model.Layer) { l.Properties[1].Type = "date" }, "properties[1].type: found MEDIUMINT; expected date"},
+		"unknown system": {"odd.gpkg", func(l *model.Layer) {
+			l.Table = "mars"
+			l.SRID = 49900
+			l.Properties = nil
+		}, "srid: cannot be converted"},
+		"id column": {"towns.gpkg", func(l *model.Layer) { l.IDColumn = "gid" }, `idColumn: found no column "gid"`},
+		"no key": {"odd.gpkg", func(l *model.Layer) {
+			l.Table = "keyless"
+			l.Properties = nil
+		}, "idColumn: primary key"},
+		"useless id":       {"towns.gpkg", func(l *model.Layer) { l.IDColumn = "picture" }, "idColumn: type BLOB"},
+		"missing property": {"towns.gpkg", func(l *model.Layer) { l.Properties[0].Name = "nam" }, `properties[0].name: did you mean "name"`},
+		"type of property": {"towns.gpkg", func(l *model.Layer) { l.Properties[1].Type = "date" }, "properties[1].type: found MEDIUMINT; expected date"},
 	} {
 		layer := townLayer()
 		test.change(layer)
@@ -69,7 +83,8 @@ func TestCheck(t *testing.T) {
 
 // Nothing outside the data directory is read, whatever a connection string or a link names.
 func TestConfinement(t *testing.T) {
-	outside, dir := t.TempDir(), t.TempDir()
+	outside := t.TempDir()
+	dir := t.TempDir()
 	towns(t, outside)
 	for from, to := range map[string]string{
 		"link.gpkg": filepath.Join(outside, "towns.gpkg"), "up.gpkg": "../" + filepath.Base(outside) + "/towns.gpkg", "folder": outside,
@@ -107,7 +122,8 @@ func TestConfinement(t *testing.T) {
 // A file that replaces another one is served. If a file vanishes, the old one is still served, and
 // the checks report it.
 func TestReplacedFile(t *testing.T) {
-	dir, other := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	other := t.TempDir()
 	towns(t, dir)
 	source := mustOpen(t, dir, "towns.gpkg")
 	g := newGPKG(t, filepath.Join(other, "towns.gpkg"))
@@ -185,7 +201,8 @@ func TestReplacedFileWithTheSameSizeAndTime(t *testing.T) {
 
 // An index on an expression, or on several columns, makes no ids unique.
 func TestIDsThatAreNotUnique(t *testing.T) {
-	s, layer := parcels(t), parcelLayer()
+	s := parcels(t)
+	layer := parcelLayer()
 	for column, unique := range map[string]bool{"fid": true, "public": false, "key": false} {
 		layer.IDColumn = column
 		findings, err := s.Check(t.Context(), layer)
@@ -206,7 +223,8 @@ func TestTablesThatNoLongerFit(t *testing.T) {
 		"a column is gone":               func(_ *table, l *model.Layer) { l.Properties = []model.Property{{Name: "owner", Type: "string"}} },
 		"a column became something else": func(_ *table, l *model.Layer) { l.Properties = []model.Property{{Name: "use", Type: "number"}} },
 	} {
-		changed, layer := good, model.Layer{Table: "parcels", Properties: []model.Property{{Name: "use", Type: "string"}}}
+		changed := good
+		layer := model.Layer{Table: "parcels", Properties: []model.Property{{Name: "use", Type: "string"}}}
 		spoil(&changed, &layer)
 		if _, err := changed.mappingFor(&layer); errors.Is(err, geo.ErrUnavailable) != (name != "") {
 			t.Errorf("%q: %v", name, err)

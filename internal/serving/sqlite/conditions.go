@@ -66,7 +66,8 @@ func (c *conditions) inside(p *mapping, box geo.BBox, wraps int) error {
 			return err
 		}
 		parts = box.Parts()
-		candidates, parts = geo.Around(p.table.images(parts), wraps), geo.Around(parts, wraps)
+		candidates = geo.Around(p.table.images(parts), wraps)
+		parts = geo.Around(parts, wraps)
 	}
 	var bounds []orb.Bound
 	for _, part := range parts {

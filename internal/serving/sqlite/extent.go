@@ -80,7 +80,10 @@ func (f *file) extent(ctx context.Context, t *table) (*geo.BBox, error) {
 // cells, and then the cells: an id and four bounds as 32-bit floats, which SQLite rounds outwards
 // (https://sqlite.org/src/file/ext/rtree/rtree.c).
 func (f *file) root(ctx context.Context, t *table) (*geo.BBox, error) {
-	const head, cell = 4, 8 + 4*4
+	const (
+		head = 4
+		cell = 8 + 4*4
+	)
 	var node []byte
 	if err := f.db.QueryRowContext(ctx, "SELECT data FROM "+stored.Quote(t.tree.name+"_node")+" WHERE nodeno = 1").Scan(&node); err != nil {
 		return nil, err
@@ -165,8 +168,10 @@ func add(whole *geo.BBox, b orb.Bound) {
 	if !isFinite(b) {
 		return
 	}
-	whole.MinX, whole.MaxX = min(whole.MinX, b.Min[0]), max(whole.MaxX, b.Max[0])
-	whole.MinY, whole.MaxY = min(whole.MinY, b.Min[1]), max(whole.MaxY, b.Max[1])
+	whole.MinX = min(whole.MinX, b.Min[0])
+	whole.MaxX = max(whole.MaxX, b.Max[0])
+	whole.MinY = min(whole.MinY, b.Min[1])
+	whole.MaxY = max(whole.MaxY, b.Max[1])
 }
 
 // isFinite reports whether a box is not empty, and has finite sides.

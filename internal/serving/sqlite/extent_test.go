@@ -43,7 +43,8 @@ func TestExtent(t *testing.T) {
 		}
 		return box
 	}
-	if got, want := *extent("bare"), (geo.BBox{MinX: -70.1, MinY: 0.3, MaxX: 79.85, MaxY: 59.3, SRID: 4326}); got != want {
+	want := (geo.BBox{MinX: -70.1, MinY: 0.3, MaxX: 79.85, MaxY: 59.3, SRID: 4326})
+	if got := *extent("bare"); got != want {
 		t.Errorf("without an index: %v, not %v", got, want)
 	}
 	if got := extent("indexed"); got.MinX > -70.1 || got.MinX < -70.1001 || got.MaxX < 79.85 || got.MaxX > 79.8501 || got.MinY > 0.3 || got.MaxY < 59.3 {

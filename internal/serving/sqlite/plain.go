@@ -37,7 +37,8 @@ func describePlain(ctx context.Context, db *sql.DB, layer *model.Layer) (*table,
 	if err := t.readTypes(ctx, db); err != nil {
 		return nil, err
 	}
-	srid, definition := 0, ""
+	srid := 0
+	definition := ""
 	if hasTable(ctx, db, "geometry_columns") {
 		// A table that is not listed there has no reference system.
 		if err := db.QueryRowContext(ctx, selectPlainSystem, t.name, t.geometry).Scan(&srid); err != nil && !errors.Is(err, sql.ErrNoRows) {

@@ -131,7 +131,8 @@ func TestBoxesFindWhatGeometriesSay(t *testing.T) {
 	seed.LogCommand(t)
 	rapid.Check(t, func(r *rapid.T) {
 		lines := rapid.SliceOfN(rapid.Custom(func(r *rapid.T) orb.LineString {
-			x, y := rapid.Float64Range(-170, 170).Draw(r, "x"), rapid.Float64Range(-80, 80).Draw(r, "y")
+			x := rapid.Float64Range(-170, 170).Draw(r, "x")
+			y := rapid.Float64Range(-80, 80).Draw(r, "y")
 			if rapid.Bool().Draw(r, "point") {
 				return orb.LineString{{x, y}}
 			}
@@ -154,7 +155,8 @@ func TestBoxesFindWhatGeometriesSay(t *testing.T) {
 		}
 		source := mustOpen(t, dir, "x.gpkg")
 		b := geo.BBox{MinX: rapid.Float64Range(-180, 170).Draw(r, "west"), MinY: rapid.Float64Range(-90, 80).Draw(r, "south")}
-		b.MaxX, b.MaxY = b.MinX+rapid.Float64Range(0, 60).Draw(r, "width"), b.MinY+rapid.Float64Range(0, 60).Draw(r, "height")
+		b.MaxX = b.MinX + rapid.Float64Range(0, 60).Draw(r, "width")
+		b.MaxY = b.MinY + rapid.Float64Range(0, 60).Draw(r, "height")
 		box := orb.Bound{Min: orb.Point{b.MinX, b.MinY}, Max: orb.Point{b.MaxX, b.MaxY}}
 		beyondAntimeridian := orb.Bound{Min: orb.Point{b.MinX - 360, b.MinY}, Max: orb.Point{b.MaxX - 360, b.MaxY}}
 		var want []string
@@ -278,7 +280,8 @@ func TestWhatFiltersSelect(t *testing.T) {
 
 // A filter on a column that is gone selects nothing, and never by another column.
 func TestFiltersOnColumnsThatAreGone(t *testing.T) {
-	s, layer := parcels(t), parcelLayer()
+	s := parcels(t)
+	layer := parcelLayer()
 	gone := model.Property{Name: "owner", Type: "string"}
 	for i, text := range []string{"owner LIKE 'f%'", "owner = 2", "owner = TRUE"} {
 		gone.Type = []string{"string", "number", "boolean"}[i]
@@ -301,7 +304,8 @@ func TestPagesOfSortedFeatures(t *testing.T) {
 		"21354": {{Property: "use", Descending: true}, {Property: "public", Descending: true}},
 		"12345": {{Property: "gone"}},
 	} {
-		forwards, backwards := "", ""
+		forwards := ""
+		backwards := ""
 		q := geo.Query{Limit: 1, Sort: by}
 		for more := true; more; more = q.From != nil {
 			ids, page := idsOf(t, s, q)
@@ -325,7 +329,8 @@ func TestPagesOfSortedFeatures(t *testing.T) {
 
 // A cursor counts only for the order, and the ids, for which it was made.
 func TestCursorsOfSomethingElse(t *testing.T) {
-	s, byUse := parcels(t), []geo.Sort{{Property: "use"}}
+	s := parcels(t)
+	byUse := []geo.Sort{{Property: "use"}}
 	_, plain := idsOf(t, s, geo.Query{Limit: 1})
 	_, sorted := idsOf(t, s, geo.Query{Limit: 1, Sort: byUse})
 	for name, test := range map[string]struct {

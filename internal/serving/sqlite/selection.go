@@ -127,7 +127,8 @@ func (p *mapping) comparison(n *cql.Comparison) (sql string, args []any, exact b
 	if !known {
 		return "", nil, false
 	}
-	column, operator := stored.Quote(p.properties[i].column.name), " "+string(n.Operator)+" ?"
+	column := stored.Quote(p.properties[i].column.name)
+	operator := " " + string(n.Operator) + " ?"
 	if text, isText := p.text(n.Property, n.Type); isText {
 		if n.Operator == cql.Equal { // the first condition can use an index
 			return "(" + equalStored(column) + " AND " + text + " COLLATE BINARY = ?)", []any{n.Value, n.Value, n.Value, n.Value}, true

@@ -110,9 +110,11 @@ func (c *conditions) beside(r *reader, sortKey []any, before bool) {
 	if before {
 		sign = " < ?"
 	}
-	condition, args := stored.Quote(r.mapping.id.name)+sign, []any{id}
+	condition := stored.Quote(r.mapping.id.name) + sign
+	args := []any{id}
 	for i := len(r.terms) - 1; i >= 0; i-- { // from the last term to the first: either this term decides, or those after it
-		t, value := r.terms[i], sortKey[i]
+		t := r.terms[i]
+		value := sortKey[i]
 		if value == nil {
 			condition = "(" + t.sql + " IS NULL AND " + condition + ")"
 			if before {

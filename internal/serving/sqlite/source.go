@@ -123,7 +123,10 @@ func (s *source) failed(ctx context.Context, err error) error {
 
 // isLocked reports whether SQLite gave up waiting for a writer.
 func isLocked(err error) bool {
-	const sqliteBusy, primaryCode = 5, 0xff
+	const (
+		sqliteBusy  = 5
+		primaryCode = 0xff
+	)
 	var coded interface{ Code() int }
 	return errors.As(err, &coded) && coded.Code()&primaryCode == sqliteBusy
 }
@@ -163,7 +166,9 @@ func (s *source) readSome(ctx context.Context, f *file, t *table, layer *model.L
 		return nil, nil //nolint:nilerr // the check has said it
 	}
 	r := reader{source: s, layer: layer, mapping: p, conditions: &conditions{}, options: o, emit: func([]byte) error { return nil }}
-	seen, degrees, example := 0, 0, ""
+	seen := 0
+	degrees := 0
+	example := ""
 	err = r.each(ctx, f.db, p.selectRows()+" LIMIT ?", []any{sampleRows}, func(row []any) (bool, error) {
 		if geometry, err := stored.GeometryIn(t.srid, row[1]); err == nil {
 			if decoded, err := wkb.Decode(geometry.WKB); err == nil && decoded != nil && !decoded.Bound().IsEmpty() {

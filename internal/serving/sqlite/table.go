@@ -132,7 +132,9 @@ func (t *table) setSystem(srid int, definition string, layer *model.Layer) {
 		t.srid = geo.WGS84
 	}
 	if undefined(srid) {
-		t.srid, t.assumed, definition = geo.CRS{SRID: layer.SRID}.EPSG(), true, ""
+		t.srid = geo.CRS{SRID: layer.SRID}.EPSG()
+		t.assumed = true
+		definition = ""
 	}
 	var err error
 	t.system, err = projection.NodeFileRules().ByCode(t.srid)
@@ -147,7 +149,8 @@ func (t *table) setSystem(srid int, definition string, layer *model.Layer) {
 func (t *table) findTree(ctx context.Context, db *sql.DB, wanted tree) error {
 	trees, err := texts(ctx, db, selectTree, wanted.name)
 	if err == nil && len(trees) == 1 && t.key != "" {
-		t.tree, t.tree.name = wanted, trees[0]
+		t.tree = wanted
+		t.tree.name = trees[0]
 	}
 	return err
 }
@@ -225,7 +228,8 @@ func (t *table) readDeclared(ctx context.Context, db *sql.DB) error {
 		t.key = ""
 	}
 	if c := t.column(t.key); c != nil {
-		c.unique, c.notNull = true, true
+		c.unique = true
+		c.notNull = true
 	}
 	return rows.Err()
 }

@@ -68,7 +68,8 @@ func (d *doctor) checkClocks(ctx context.Context) {
 	if err != nil {
 		return
 	}
-	scheme, asker := "http://", &http.Client{Timeout: clockTimeout}
+	scheme := "http://"
+	asker := &http.Client{Timeout: clockTimeout}
 	if d.config.API.TLS.Enabled() {
 		secured, err := connection.LoadTLS(d.config.API.TLS.CAFile, "", "")
 		if err != nil {
@@ -77,7 +78,8 @@ func (d *doctor) checkClocks(ctx context.Context) {
 		if secured == nil {
 			secured = &tls.Config{MinVersion: tls.VersionTLS13}
 		}
-		scheme, asker.Transport = "https://", &http.Transport{TLSClientConfig: secured, DisableKeepAlives: true}
+		scheme = "https://"
+		asker.Transport = &http.Transport{TLSClientConfig: secured, DisableKeepAlives: true}
 	}
 	for _, host := range d.hosts() {
 		d.checkClock(ctx, asker, scheme+net.JoinHostPort(strings.Trim(host, "[]"), port)+"/health/live", host)

@@ -65,7 +65,9 @@ func split(text string, tokens []Token, depth int) (terms []Term) {
 // conjuncts returns the operands of the outermost ANDs. OR binds less tightly, so a filter with an outermost OR is one
 // operand.
 func conjuncts(tokens []Token) (parts [][]Token) {
-	start, depth, inBetween := 0, 0, false
+	start := 0
+	depth := 0
+	inBetween := false
 	for i, t := range tokens {
 		depth += nesting(t)
 		switch {

@@ -34,7 +34,8 @@ func Parse(s string) (time.Duration, error) {
 	}
 	days, hours, withDays := strings.Cut(parts[0], ".")
 	if !withDays {
-		days, hours = "0", parts[0]
+		days = "0"
+		hours = parts[0]
 	}
 	seconds, fraction, withFraction := strings.Cut(parts[2], ".")
 	total := span{text: s}
@@ -54,9 +55,11 @@ func Parse(s string) (time.Duration, error) {
 // Format writes d as "HH:MM:SS", with any number of hours, and with a fraction only if there is one. Parse(Format(d))
 // is d again, except for a negative d: it begins with "-", which Parse refuses.
 func Format(d time.Duration) string {
-	sign, n := "", uint64(d)
+	sign := ""
+	n := uint64(d)
 	if d < 0 {
-		sign, n = "-", -n
+		sign = "-"
+		n = -n
 	}
 	text := fmt.Sprintf("%s%02d:%02d:%02d", sign, n/uint64(time.Hour), n/uint64(time.Minute)%60, n/uint64(time.Second)%60)
 	if rest := n % uint64(time.Second); rest != 0 {

@@ -30,7 +30,8 @@ func CommitPage(repository string) string {
 		if len(parts) != 4 {
 			return ""
 		}
-		host, path = "dev.azure.com", parts[1]+"/"+parts[2]+"/_git/"+parts[3]
+		host = "dev.azure.com"
+		path = parts[1] + "/" + parts[2] + "/_git/" + parts[3]
 	}
 	return "https://" + host + "/" + path + separator + placeholder
 }

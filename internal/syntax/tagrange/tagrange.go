@@ -67,7 +67,8 @@ func (r Range) Highest(tags iter.Seq[string]) string {
 
 // Compare orders two tags by their versions. It returns 0 if one of them is no version.
 func Compare(a, b string) int {
-	x, y := version(a), version(b)
+	x := version(a)
+	y := version(b)
 	if x == nil || y == nil {
 		return 0
 	}

@@ -61,7 +61,8 @@ func lineOf(err *yaml.LoadError, content []byte) int {
 		return 1 + bytes.Count(content[:min(err.Mark.Index, len(content))], newline)
 	}
 	lines := bytes.Split(bytes.TrimRight(content, " \r\n"), newline)
-	begun, stopped := err.ContextMark.Line, err.Mark.Line
+	begun := err.ContextMark.Line
+	stopped := err.Mark.Line
 	if begun < 1 || begun > len(lines) {
 		return min(stopped, len(lines))
 	}

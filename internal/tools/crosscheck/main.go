@@ -46,7 +46,8 @@ func (f importerFunc) Import(path string) (*types.Package, error) { return f(pat
 // check returns the type errors in the command in dir, and in the packages of its module that it imports.
 func check(dir, system string) error {
 	list := exec.Command("go", "list", "-deps", "-json=ImportPath,Dir,GoFiles,ImportMap,Module", ".")
-	list.Dir, list.Stderr = dir, os.Stderr
+	list.Dir = dir
+	list.Stderr = os.Stderr
 	list.Env = append(os.Environ(), "GOOS="+system, "GOARCH=amd64", "CGO_ENABLED=0")
 	out, err := list.Output()
 	if err != nil {

@@ -15,7 +15,9 @@ import (
 
 // at is a call from one second to another.
 func at(from, to int, c history.Call) history.Call {
-	c.Environment, c.Called, c.Returned = "production", time.Duration(from)*time.Second, time.Duration(to)*time.Second
+	c.Environment = "production"
+	c.Called = time.Duration(from) * time.Second
+	c.Returned = time.Duration(to) * time.Second
 	if c.Outcome == "" {
 		c.Outcome = history.OK
 	}
@@ -161,7 +163,8 @@ func TestManyReadsAtOnce(t *testing.T) {
 }
 
 func TestAnImpossibleHistoryIsDrawn(t *testing.T) {
-	v, e := &Verdict{}, &Evidence{Dir: t.TempDir()}
+	v := &Verdict{}
+	e := &Evidence{Dir: t.TempDir()}
 	calls := []history.Call{at(1, 2, sees("", 5)), at(3, 4, sees("", 4))}
 	v.order(e, "environment production", environmentModel(), operations(calls, sometime, everything))
 	if len(v.Findings) != 1 || v.Findings[0].Promise != "I8" || len(v.Pictures) != 1 || !strings.HasPrefix(v.Pictures[0], e.Dir) {
@@ -203,7 +206,8 @@ func TestRates(t *testing.T) {
 	if len(v.Findings) > 0 {
 		t.Errorf("%v", v.Findings)
 	}
-	e.Calls, e.Polls = e.Calls[:4], nil
+	e.Calls = e.Calls[:4]
+	e.Polls = nil
 	rates(v, e)
 	if len(v.Findings) != 2 {
 		t.Errorf("%v", v.Findings)

@@ -20,7 +20,8 @@ func environmentModel() porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return environmentState{} },
 		Step: func(state, input, _ any) (bool, any) {
-			s, c := state.(environmentState), input.(history.Call)
+			s := state.(environmentState)
+			c := input.(history.Call)
 			switch c.Kind {
 			case history.Pause:
 				s.pause = c.Reason
@@ -30,7 +31,8 @@ func environmentModel() porcupine.Model {
 				if c.Seen.Pause != s.pause || c.Seen.Sequence < s.sequence || c.Seen.Activation < s.activation {
 					return false, s
 				}
-				s.sequence, s.activation = c.Seen.Sequence, c.Seen.Activation
+				s.sequence = c.Seen.Sequence
+				s.activation = c.Seen.Activation
 			}
 			return true, s
 		},

@@ -38,7 +38,8 @@ func acknowledged(v *Verdict, e *Evidence) {
 		if c.RequestID == "" {
 			continue
 		}
-		kept, times := state.Request(c.RequestID), recorded[c.RequestID][primary[c.Kind]]
+		kept := state.Request(c.RequestID)
+		times := recorded[c.RequestID][primary[c.Kind]]
 		executed := kept != nil && kept.Result.Refusal == nil
 		lacksAudit := always[c.Kind] && times == 0
 		reportedAsFailed := c.Outcome == history.Refused || c.Outcome == history.NotExecuted
@@ -60,8 +61,10 @@ func acknowledged(v *Verdict, e *Evidence) {
 // sessions checks I8 and I9 by the indexes of the answers: a read that begins after another call was answered shows
 // at least the same index.
 func sessions(v *Verdict, e *Evidence) {
-	returns, calls := byReturn(e.Calls), byCall(e.Calls)
-	newest, next := history.Call{}, 0
+	returns := byReturn(e.Calls)
+	calls := byCall(e.Calls)
+	newest := history.Call{}
+	next := 0
 	for _, c := range calls {
 		for ; next < len(returns) && returns[next].Returned < c.Called; next++ {
 			if r := returns[next]; r.Outcome == history.OK && r.AppliedIndex > newest.AppliedIndex {

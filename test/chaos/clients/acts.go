@@ -48,7 +48,8 @@ func (w *worker) reject(ctx context.Context) error {
 		return nil
 	}
 	call := w.begin(history.Reject, d.GetEnvironment())
-	call.Deployment, call.Reason = d.GetId(), "not today"
+	call.Deployment = d.GetId()
+	call.Reason = "not today"
 	w.change(ctx, call, func(ctx context.Context) (uint64, error) {
 		answer, err := w.all.Deployments().RejectDeployment(ctx, &pb.RejectDeploymentRequest{
 			RequestId: call.RequestID, Id: d.GetId(), Approver: w.name, Reason: call.Reason,
@@ -104,7 +105,9 @@ func (w *worker) read(ctx context.Context) error {
 	i := w.random.IntN(len(w.single))
 	call := history.Call{Client: w.number, Kind: history.ReadEnvironment, Environment: w.environment(), Node: w.Nodes[i].ID}
 	if id := w.known.any(w.random); id != "" && w.random.IntN(3) == 0 {
-		call.Kind, call.Deployment, call.Environment = history.ReadDeployment, id, ""
+		call.Kind = history.ReadDeployment
+		call.Deployment = id
+		call.Environment = ""
 	}
 	call.Called = time.Since(w.Begun)
 	w.reads.TryGo(func() error { // if maxReads are under way, this read is left out
@@ -122,7 +125,8 @@ func (w *worker) answered(ctx context.Context, i int, call history.Call) {
 	call.Returned = time.Since(w.Begun)
 	call.Outcome = history.OK
 	if err != nil {
-		call.Outcome, call.Error = history.NotExecuted, err.Error()
+		call.Outcome = history.NotExecuted
+		call.Error = err.Error()
 	}
 	w.Calls.Write(call)
 }
@@ -139,7 +143,8 @@ func (w *worker) look(ctx context.Context, i int, call *history.Call) error {
 	}
 	answer, err := w.single[i].Deployments().GetDeployment(ctx, &pb.GetDeploymentRequest{Id: call.Deployment})
 	d := answer.GetDeployment()
-	call.AppliedIndex, call.Environment = answer.GetAppliedIndex(), d.GetEnvironment()
+	call.AppliedIndex = answer.GetAppliedIndex()
+	call.Environment = d.GetEnvironment()
 	call.Seen = &history.Seen{State: d.GetState().String(), Steps: len(d.GetStateHistory())}
 	for _, step := range d.GetStateHistory() {
 		if step.GetTo() == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL {

@@ -186,7 +186,8 @@ func (w *worker) attempt(ctx context.Context, call *history.Call, ask func(ctx c
 	bounded, cancel := context.WithTimeout(ctx, callWithin)
 	defer cancel()
 	applied, err := ask(bounded)
-	call.AppliedIndex, call.Error = applied, ""
+	call.AppliedIndex = applied
+	call.Error = ""
 	call.Returned = time.Since(w.Begun)
 	call.Outcome = OutcomeOf(err)
 	if err != nil {

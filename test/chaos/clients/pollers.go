@@ -69,9 +69,11 @@ func (p *poller) ask(ctx context.Context, asker *http.Client, seen *history.Poll
 	}
 	defer answer.Body.Close()
 	_, err = io.Copy(io.Discard, answer.Body)
-	seen.Status, seen.Digest = answer.StatusCode, answer.Header.Get("Honua-Digest")
+	seen.Status = answer.StatusCode
+	seen.Digest = answer.Header.Get("Honua-Digest")
 	if err != nil {
-		seen.Error, seen.Digest = "cut off", ""
+		seen.Error = "cut off"
+		seen.Digest = ""
 	}
 }
 
@@ -79,7 +81,8 @@ func (p *poller) ask(ctx context.Context, asker *http.Client, seen *history.Poll
 func (p *poller) note(seen *history.Poll) {
 	last := p.last[seen.Environment]
 	if last != nil && last.Digest == seen.Digest && last.Status == seen.Status && last.Error == seen.Error {
-		last.To, last.Count = seen.To, last.Count+1
+		last.To = seen.To
+		last.Count = last.Count + 1
 		return
 	}
 	if last != nil {

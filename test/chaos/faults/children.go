@@ -39,7 +39,8 @@ func (d *Doer) killChild(ctx context.Context, a *history.Applied) error {
 	for harness.Pause(ctx, harness.ScanInterval) {
 		for _, n := range nodes {
 			if d.killChildOf(n, a.Variant) {
-				a.Hit, a.Done = []string{n.ID}, true
+				a.Hit = []string{n.ID}
+				a.Done = true
 				return nil
 			}
 		}

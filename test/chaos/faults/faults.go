@@ -206,7 +206,8 @@ func (d *Doer) hold(i int, a *history.Applied) {
 	if leader, term := d.Leader(); leader == i {
 		a.Term = term
 	}
-	a.Hit, a.Done = append(a.Hit, d.Cluster.Nodes[i].ID), true
+	a.Hit = append(a.Hit, d.Cluster.Nodes[i].ID)
+	a.Done = true
 }
 
 // chooseAll holds and returns every node that runs and that no fault holds.

@@ -58,7 +58,8 @@ func (d *Doer) endInWindow(ctx context.Context, a *history.Applied, window strin
 		return nil
 	}) == nil
 	if !reached && os.Remove(failpointFile(n)) == nil {
-		a.Done, a.Note = false, "not reached"
+		a.Done = false
+		a.Note = "not reached"
 		return nil
 	}
 	if !reached { // it took the file, so it is ending now
@@ -66,7 +67,8 @@ func (d *Doer) endInWindow(ctx context.Context, a *history.Applied, window strin
 	}
 	content, err := os.ReadFile(failpointFile(n) + ".reached")
 	if lines := strings.Fields(string(content)); err != nil || lines[len(lines)-1] != window {
-		a.Done, a.Note = false, fmt.Sprintf("it ended in another way: %v", err)
+		a.Done = false
+		a.Note = fmt.Sprintf("it ended in another way: %v", err)
 	}
 	if a.Variant == "power" {
 		err := d.Disks[n.ID].CutPower()
@@ -104,7 +106,8 @@ func (d *Doer) misset(ctx context.Context, a *history.Applied) error {
 	if err != nil {
 		return err
 	}
-	a.Hit, a.Done = []string{n.ID}, true
+	a.Hit = []string{n.ID}
+	a.Done = true
 	if err := d.Clocks.Of(n).Set(off); err != nil {
 		return err
 	}

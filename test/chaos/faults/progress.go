@@ -141,7 +141,8 @@ func (d *Doer) remove(ctx context.Context, a *history.Applied) error {
 		return err
 	}
 	defer d.release(i)
-	n, other := d.Cluster.Nodes[i], d.Cluster.Nodes[(i+1)%len(d.Cluster.Nodes)]
+	n := d.Cluster.Nodes[i]
+	other := d.Cluster.Nodes[(i+1)%len(d.Cluster.Nodes)]
 	layers := "/environments/" + d.Environment + "/ogc/collections"
 	earlier, err := awaitStatus(ctx, n, layers, http.StatusOK)
 	if err != nil {

@@ -71,7 +71,8 @@ func (d *Doer) disturb(ctx context.Context, a *history.Applied) error {
 			target = leader
 		}
 	}
-	a.Hit, a.Done = []string{d.Cluster.Nodes[target].ID}, true
+	a.Hit = []string{d.Cluster.Nodes[target].ID}
+	a.Done = true
 	if a.Kind == schedule.Delay {
 		delay := latency(a.Variant)
 		d.wires.hold(a.Number, map[int]relay.Latency{target: delay})

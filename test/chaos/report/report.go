@@ -29,7 +29,8 @@ type Sum struct {
 // Add counts a round.
 func (s *Sum) Add(e *check.Evidence, v *check.Verdict) {
 	if s.Done == nil {
-		s.Done, s.Ways = map[string]int{}, map[string]int{}
+		s.Done = map[string]int{}
+		s.Ways = map[string]int{}
 		s.Tried = map[schedule.Kind]int{}
 	}
 	s.Seeds = append(s.Seeds, e.Round.Seed)

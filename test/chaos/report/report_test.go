@@ -54,14 +54,17 @@ func TestLineAndCoverage(t *testing.T) {
 	if want := []string{"pause", "window after-vote"}; !slices.Equal(missing, want) {
 		t.Errorf("missing are %v, not %v", missing, want)
 	}
-	if want, missed := []schedule.Kind{schedule.Pause}, s.NeverHit(schedule.Pause, schedule.Window, schedule.Child); !slices.Equal(missed, want) {
+	want := []schedule.Kind{schedule.Pause}
+	if missed := s.NeverHit(schedule.Pause, schedule.Window, schedule.Child); !slices.Equal(missed, want) {
 		t.Errorf("%v never hit, not %v", missed, want)
 	}
 	least := map[schedule.Kind]int{schedule.Kill: 4, schedule.Leader: 4, schedule.Window: 3, schedule.Pause: 1}
-	if want, few := []schedule.Kind{schedule.Pause, schedule.Window}, s.TooFew(least); !slices.Equal(few, want) {
+	want = []schedule.Kind{schedule.Pause, schedule.Window}
+	if few := s.TooFew(least); !slices.Equal(few, want) {
 		t.Errorf("too few are %v, not %v", few, want)
 	}
-	if want, few := "pause 0 of 1, window 2 of 3", s.Shortfall(least); few != want {
+	want = "pause 0 of 1, window 2 of 3"
+	if few := s.Shortfall(least); few != want {
 		t.Errorf("the shortfall is %q, not %q", few, want)
 	}
 	if got := s.Coverage(); !strings.HasPrefix(got, "      2  power one\n      2  window before-vote\n") {

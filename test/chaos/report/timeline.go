@@ -118,9 +118,11 @@ func (d *drawing) served(e *check.Evidence, environment string, n *check.Node) {
 		if p.Node != n.ID || p.Environment != environment {
 			continue
 		}
-		colour, label := "#ccc", ""
+		colour := "#ccc"
+		label := ""
 		if p.Digest != "" {
-			colour, label = "#"+p.Digest[:6], fmt.Sprint(indexes[p.Digest])
+			colour = "#" + p.Digest[:6]
+			label = fmt.Sprint(indexes[p.Digest])
 		}
 		d.bar(y, p.From, p.To, colour, label, fmt.Sprintf("%d answers: %.8s (activation %s) %s, status %d, %s to %s", p.Count, p.Digest, label, p.Error, p.Status, p.From, p.To))
 	}

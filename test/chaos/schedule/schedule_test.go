@@ -26,7 +26,8 @@ func TestSchedules(t *testing.T) {
 		if len(faults) < 20 {
 			t.Fatalf("seed %d: %d faults in three minutes", seed, len(faults))
 		}
-		seen, peak := map[Kind]int{}, 0
+		seen := map[Kind]int{}
+		peak := 0
 		for i, f := range faults {
 			seen[f.Kind]++
 			overlapping := 0

@@ -71,7 +71,10 @@ func TestLimitsAndErasureOfTheReleasedBuildKeepTheirEffect(t *testing.T) {
 	if len(parcels) != 6 {
 		t.Fatalf("parcels has %d captures, want 6", len(parcels))
 	}
-	waiting, rejected, earlier, removed := parcels[0], parcels[1], parcels[3], parcels[4]
+	waiting := parcels[0]
+	rejected := parcels[1]
+	earlier := parcels[3]
+	removed := parcels[4]
 	if reasons := strings.Join(waiting.Reasons, "; "); !strings.Contains(reasons, "the limit is 2 %") {
 		t.Errorf("the waiting capture does not name the layer's limit: %s", reasons)
 	}

@@ -37,7 +37,8 @@ func TestDataFilesDifferFromTheLastReleaseOnlyAsIntended(t *testing.T) {
 	}
 	explained := maps.Clone(before)
 	for _, d := range intended() {
-		keys, want := regexp.MustCompile("^(?:"+d.keys+")$"), regexp.MustCompile(d.want)
+		keys := regexp.MustCompile("^(?:" + d.keys + ")$")
+		want := regexp.MustCompile(d.want)
 		used := false
 		for key := range allKeys(before, after) {
 			if !keys.MatchString(key) {
@@ -71,7 +72,8 @@ func layerID(r region, extension string) string { return r.name + "-" + extensio
 // writeSamples returns a folder with a file for each layer, and one with a file for each layer and damage.
 func writeSamples(t *testing.T) (clean, damaged string) {
 	t.Helper()
-	clean, damaged = t.TempDir(), t.TempDir()
+	clean = t.TempDir()
+	damaged = t.TempDir()
 	for _, r := range regions() {
 		for _, extension := range extensions() {
 			name := layerID(r, extension) + "." + extension

@@ -64,7 +64,8 @@ func build(t *testing.T, source string) string {
 		{"build", "-buildvcs=false", "-o", "client", "."},
 	} {
 		command := exec.CommandContext(t.Context(), "go", args...)
-		command.Dir, command.Env = dir, append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
+		command.Dir = dir
+		command.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		if out, err := command.CombinedOutput(); err != nil {
 			t.Fatalf("go %s: %v\n%s", args[0], err, out)
 		}

@@ -21,14 +21,16 @@ func TestSnapshotsPassBetweenBuilds(t *testing.T) {
 			settings["Logging"] = harness.Section{"LogLevel": harness.Section{"Default": "Debug"}} // for Raft's own messages
 		},
 	})
-	old, current := c.Nodes[0], c.Nodes[1]
+	old := c.Nodes[0]
+	current := c.Nodes[1]
 	current.Stop()
 	current.Use(harness.Binary(t))
 	current.Start()
 	current.AwaitReady()
 
 	for _, pair := range [][2]*harness.Node{{old, current}, {current, old}} {
-		leader, follower := pair[0], pair[1]
+		leader := pair[0]
+		follower := pair[1]
 		c.TransferLeader(leader)
 		follower.Stop()
 		installs := strings.Count(follower.Log(), installed)

@@ -82,7 +82,8 @@ func (s *Surface) command(t testing.TB, path string) {
 		if i+1 < len(at) {
 			end = at[i+1][0]
 		}
-		name, section := help[heading[2]:heading[3]], help[heading[1]:end]
+		name := help[heading[2]:heading[3]]
+		section := help[heading[1]:end]
 		switch name {
 		case "Flags", "Global Flags":
 			for _, f := range flagLine.FindAllStringSubmatch(section, -1) {

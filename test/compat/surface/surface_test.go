@@ -25,7 +25,8 @@ var record []byte
 //
 // There is one exception: the released command line checks the snapshots that it saves, and refuses the newer format.
 func TestNothingDisappears(t *testing.T) {
-	current, before := harness.Binary(t), released.Binary(t, released.Newest)
+	current := harness.Binary(t)
+	before := released.Binary(t, released.Newest)
 	for _, test := range []struct{ name, server, commandLine string }{
 		{"current build", current, current},
 		{"released command line, current cluster", current, before},

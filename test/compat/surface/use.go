@@ -64,7 +64,8 @@ func (u *user) words(line string) []string {
 
 // offline runs the commands that need no cluster.
 func (u *user) offline() {
-	u.names["REPOSITORY"], u.names["SETTINGS"] = u.c.Repo.Dir, u.c.Nodes[0].SettingsFile()
+	u.names["REPOSITORY"] = u.c.Repo.Dir
+	u.names["SETTINGS"] = u.c.Nodes[0].SettingsFile()
 	u.names["FIRST"] = u.c.Repo.Commits()[0]
 	u.c.Repo.AddLayer("production", "rivers")
 	for _, line := range []string{

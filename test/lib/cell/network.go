@@ -172,7 +172,8 @@ func openDevice() (*os.File, error) {
 // Command returns a command that runs the given one on a node's host.
 func (n *Network) Command(i int, command *exec.Cmd) *exec.Cmd {
 	inside := exec.Command("ip", append([]string{"netns", "exec", name(i)}, command.Args...)...)
-	inside.Env, inside.Dir = command.Env, command.Dir
+	inside.Env = command.Env
+	inside.Dir = command.Dir
 	return inside
 }
 

@@ -114,7 +114,8 @@ func Inject(pid int, fault Fault, directory string) (*Injection, error) {
 // read reads the messages of strace until it ends.
 func (i *Injection) read(messages io.Reader, attached chan<- struct{}) {
 	defer close(i.ended)
-	lines, open := bufio.NewScanner(messages), true
+	lines := bufio.NewScanner(messages)
+	open := true
 	for lines.Scan() {
 		i.mu.Lock()
 		fmt.Fprintln(&i.messages, lines.Text())

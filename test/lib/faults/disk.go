@@ -130,7 +130,10 @@ func (d *Disk) MakeRoom() error {
 // Written returns the bytes that have reached the block device, including the file system's metadata and journal.
 func (d *Disk) Written() (int64, error) {
 	// These are defined in the kernel's Documentation/block/stat.rst.
-	const sectorsWritten, sectorBytes = 6, 512
+	const (
+		sectorsWritten = 6
+		sectorBytes    = 512
+	)
 	var mounted unix.Stat_t
 	if err := unix.Stat(d.Path, &mounted); err != nil {
 		return 0, err

@@ -41,7 +41,8 @@ func put(path, content string, sync bool) error {
 // What was synced survives a power loss, and what was not does not.
 func TestPowerLoss(t *testing.T) {
 	d := newDisk(t)
-	kept, lost := filepath.Join(d.Path, "kept"), filepath.Join(d.Path, "lost")
+	kept := filepath.Join(d.Path, "kept")
+	lost := filepath.Join(d.Path, "lost")
 	for path, sync := range map[string]bool{kept: true, lost: false} {
 		if err := put(path, "content", sync); err != nil {
 			t.Fatal(err)
@@ -154,7 +155,10 @@ func TestInjectedFault(t *testing.T) {
 	if err := shell.Start(); err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _, _ = in.Close(), shell.Wait() }()
+	defer func() {
+		_ = in.Close()
+		_ = shell.Wait()
+	}()
 	ask := func() string {
 		t.Helper()
 		answer := make([]byte, 16)

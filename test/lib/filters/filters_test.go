@@ -219,14 +219,18 @@ func TestPolygonFilterReadsOnlyParcelsOnItsEdge(t *testing.T) {
 	const side = 100
 	var rows []filters.Row
 	for i := range side * side {
-		x, y := float64(i%side)/10, float64(i/side)/10
+		x := float64(i%side) / 10
+		y := float64(i/side) / 10
 		shape := fmt.Sprintf("POLYGON((%[1]v %[2]v,%[3]v %[2]v,%[3]v %[4]v,%[1]v %[2]v))", x+0.02, y+0.02, x+0.08, y+0.08)
 		rows = append(rows, filters.Row{ID: i + 1, Shape: shape})
 	}
 	source := filters.Written(t, "places.geojson", filters.GeoJSON(t, rows))
 	defer source.Close()
 	// The diagonal passes through the parcels whose column and row add up to 99.
-	const triangle, below = "S_INTERSECTS(geom,POLYGON((0 0,%v 0,0 %[1]v,0 0)))", side * (side + 1) / 2
+	const (
+		triangle = "S_INTERSECTS(geom,POLYGON((0 0,%v 0,0 %[1]v,0 0)))"
+		below    = side * (side + 1) / 2
+	)
 	for prefix, want := range map[string]int{"": below, "NOT": side*side - below} {
 		run := 0.0
 		allocations := testing.AllocsPerRun(1, func() {

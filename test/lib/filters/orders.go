@@ -113,7 +113,8 @@ func CheckOrders(t *testing.T, name string, source registry.Source) {
 			}
 		}
 		q := geo.Query{Limit: 2, Sort: o.Keys(), Where: Parsed(t, "date > DATE('2000-01-01')")}
-		if got, want := Walk(t, source, q), strings.Join(left, " "); got != want {
+		want := strings.Join(left, " ")
+		if got := Walk(t, source, q); got != want {
 			t.Errorf("%s: %s with a filter: %s, not %s", name, o.By, got, want)
 		}
 		// An offset counts all features, also those without a value.

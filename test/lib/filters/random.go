@@ -14,7 +14,8 @@ func same(text string) Both { return Both{text, text} }
 // Random returns a random filter with shapes on an integer grid.
 func Random(r *rand.Rand, depth int) Both {
 	if depth > 0 && r.IntN(3) > 0 {
-		left, right := Random(r, depth-1), Random(r, depth-1)
+		left := Random(r, depth-1)
+		right := Random(r, depth-1)
 		format := pick(r, "(%s AND %s)", "(%s OR %s)", "(NOT %s)")
 		joined := func(left, right string) string {
 			if strings.Count(format, "%s") == 1 {
@@ -29,7 +30,9 @@ func Random(r *rand.Rand, depth int) Both {
 		return pick(r, "'Zürich'", "'zürich'", "'Ärzte'", "''", "'a'", "'it''s'", "'z'", "'~'")
 	}
 	number := func() string { return pick(r, "-3", "0", "0.1", "0.5", "1.25", "5", "5.5", "26.75", "5000000000") }
-	one, other, not := text(), text(), pick(r, "", "NOT ")
+	one := text()
+	other := text()
+	not := pick(r, "", "NOT ")
 	// Texts are compared by code point, whatever the collation of the column is.
 	const name = `name COLLATE "C"`
 	switch r.IntN(14) {
@@ -64,12 +67,15 @@ func Random(r *rand.Rand, depth int) Both {
 // meeting returns a condition that compares the features' shapes with a random
 // one on the grid.
 func meeting(r *rand.Rand) Both {
-	x, y, size := r.IntN(12)-5, r.IntN(12)-5, r.IntN(5)+1
+	x := r.IntN(12) - 5
+	y := r.IntN(12) - 5
+	size := r.IntN(5) + 1
 	point := func() string { return fmt.Sprintf("%d %d", r.IntN(12)-5, r.IntN(12)-5) }
 	area := pick(r, "POINT("+point()+")", fmt.Sprintf("LINESTRING(%d %d,%s,%s)", x, y, point(), point()), triangle(x, y, size), "")
 	shape := area
 	if area == "" {
-		east, north := x+size-1, y+r.IntN(5)
+		east := x + size - 1
+		north := y + r.IntN(5)
 		area = fmt.Sprintf("BBOX(%d,%d,%d,%d)", x, y, east, north)
 		// A box without a width or a height is a line or a point.
 		switch {
@@ -98,7 +104,9 @@ func RandomRows(r *rand.Rand, count int) []Row {
 		return options[r.IntN(len(options))]
 	}
 	for id := range count {
-		x, y, size := r.IntN(12)-5, r.IntN(12)-5, r.IntN(6)+1
+		x := r.IntN(12) - 5
+		y := r.IntN(12) - 5
+		size := r.IntN(6) + 1
 		rows = append(rows, Row{
 			ID: id + 1, Name: value("Zürich", "zürich", "ZÜRICH", "Ärzte", "", "a", "b", "it's", "100%", `a_b\c`, "~"),
 			Count: value(-3, 0, 1, 5, 6, 5000000000), Share: value(-0.5, 0.1, 0.5, 1.25, 5.0, 26.75), Open: value(true, false),

@@ -208,7 +208,8 @@ func checkColumns(t *testing.T, name string, source registry.Source, layer *mode
 func checkUnlisted(t *testing.T, name string, source registry.Source, whole *model.Layer, columns []model.Property, hidden model.Property, filter string) {
 	t.Helper()
 	layer := *whole
-	layer.Filter, layer.Properties = filter, slices.DeleteFunc(slices.Clone(columns), func(p model.Property) bool { return p.Name == hidden.Name })
+	layer.Filter = filter
+	layer.Properties = slices.DeleteFunc(slices.Clone(columns), func(p model.Property) bool { return p.Name == hidden.Name })
 	all, ok := source.(interface {
 		registry.Describer
 		registry.Selector

@@ -51,7 +51,8 @@ func fillOdd(t *testing.T, path string) {
 
 // A layer's own filter hides the same features on pages and at their own addresses, whatever the file contains.
 func TestFiltersHideTheSameEverywhere(t *testing.T) {
-	dir, log := t.TempDir(), slog.New(slog.DiscardHandler)
+	dir := t.TempDir()
+	log := slog.New(slog.DiscardHandler)
 	if err := os.WriteFile(filepath.Join(dir, "odd.geojson"), []byte(odd), 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -131,7 +131,8 @@ func floatValue(v float64) any {
 // next, because Arrow may reuse the memory of a byte array that it has returned.
 func read[T any](batch func(int64, []T, []int16, []int16) (int64, int, error), rows int64, convert func(T) any) ([]any, error) {
 	all := make([]any, rows)
-	value, level := make([]T, 1), make([]int16, 1)
+	value := make([]T, 1)
+	level := make([]int16, 1)
 	for row := range all {
 		levels, values, err := batch(1, value, level, nil)
 		if err != nil {

@@ -36,7 +36,8 @@ func (s *Server) Without(capabilities, needs []string) {
 					return
 				}
 			}
-			r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(request)), int64(len(request))
+			r.Body = io.NopCloser(bytes.NewReader(request))
+			r.ContentLength = int64(len(request))
 			normal.ServeHTTP(w, r)
 		})
 	}

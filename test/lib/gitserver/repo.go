@@ -130,7 +130,8 @@ func (r *Repo) Commit(c Change) string {
 	}
 	fmt.Fprintf(&raw, "author %s %d +0000\n", c.Author, c.Time.Unix())
 	fmt.Fprintf(&raw, "committer %s %d +0000\n", c.Committer, c.Time.Unix())
-	header, rest := raw.String(), "\n"+c.Message
+	header := raw.String()
+	rest := "\n" + c.Message
 	if c.Sign != nil {
 		signature := strings.TrimRight(c.Sign([]byte(header+rest)), "\n")
 		header += "gpgsig " + strings.ReplaceAll(signature, "\n", "\n ") + "\n"

@@ -107,7 +107,8 @@ func (s *Server) Reset() {
 func (s *Server) RequireLogin(username, password string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.username, s.password = username, password
+	s.username = username
+	s.password = password
 }
 
 // SpeakVersion0 makes the server ignore the client's wish for protocol version 2.

@@ -58,7 +58,8 @@ func HoldObject(name string, held func(), release <-chan struct{}) Behaviour {
 				return
 			}
 		}
-		r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(request)), int64(len(request))
+		r.Body = io.NopCloser(bytes.NewReader(request))
+		r.ContentLength = int64(len(request))
 		normal.ServeHTTP(w, r)
 	}
 }

@@ -78,7 +78,8 @@ func NewSSH(t testing.TB) *SSH {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.listener, s.Address = listener, listener.Addr().String()
+	s.listener = listener
+	s.Address = listener.Addr().String()
 	line := knownhosts.Line([]string{s.Address}, host.PublicKey()) + "\n"
 	if err := os.WriteFile(s.KnownHosts, []byte(line), 0o600); err != nil {
 		t.Fatal(err)
@@ -210,7 +211,8 @@ func (s *SSH) run(channel ssh.Channel, line string, environment []string) int {
 	}
 	cmd := exec.Command("git", "-c", "safe.directory=*", "upload-pack", path)
 	cmd.Env = append(os.Environ(), environment...)
-	cmd.Stdout, cmd.Stderr = channel, channel.Stderr()
+	cmd.Stdout = channel
+	cmd.Stderr = channel.Stderr()
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return 1

@@ -10,7 +10,8 @@ func (c *Cluster) Rotate(nodes ...*Node) {
 		}
 	}
 	for i := range len(nodes) - 1 {
-		a, b := nodes[i], nodes[i+1]
+		a := nodes[i]
+		b := nodes[i+1]
 		a.HTTP, a.GRPC, a.Raft, a.Gossip, b.HTTP, b.GRPC, b.Raft, b.Gossip = b.HTTP, b.GRPC, b.Raft, b.Gossip, a.HTTP, a.GRPC, a.Raft, a.Gossip
 		a.conn, b.conn = b.conn, a.conn
 	}

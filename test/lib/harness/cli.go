@@ -70,7 +70,8 @@ func runProgram(t testing.TB, program string, env []string, args ...string) Resu
 	command := exec.CommandContext(ctx, program, args...)
 	command.Env = append(append(os.Environ(), "NO_COLOR=1"), env...)
 	var out, complaints bytes.Buffer
-	command.Stdout, command.Stderr = &out, &complaints
+	command.Stdout = &out
+	command.Stderr = &complaints
 	began := time.Now()
 	err := command.Run()
 	r := Result{Args: args, Out: out.String(), Err: complaints.String(), Code: command.ProcessState.ExitCode(), Took: time.Since(began)}

@@ -37,7 +37,8 @@ func StartProcess(command *exec.Cmd, output string) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	command.Stdout, command.Stderr = file, file
+	command.Stdout = file
+	command.Stderr = file
 	command.SysProcAttr = processAttributes()
 	p := &Process{ended: make(chan struct{})}
 	started := make(chan error, 1)

@@ -57,13 +57,15 @@ func CheckJournal(journal []node.Entry, environment string, committed []*pb.Acti
 		if a.GetIndex() <= previous {
 			errs = append(errs, fmt.Errorf("I4: activation %d was decided after %d", a.GetIndex(), previous))
 		}
-		decided[a.GetIndex()], previous = a, a.GetIndex()
+		decided[a.GetIndex()] = a
+		previous = a.GetIndex()
 	}
 	type key struct {
 		incarnation string
 		epoch       uint64
 	}
-	last, announced := map[key]uint64{}, map[key]uint64{}
+	last := map[key]uint64{}
+	announced := map[key]uint64{}
 	for i, entry := range journal {
 		if entry.Environment != environment {
 			continue
@@ -116,7 +118,9 @@ func (c *Cluster) CheckJournals(environment string) {
 			c.t.Errorf("%s: %d journal lines, %d activations", n.ID, len(journal), len(committed))
 			continue
 		}
-		if end, active := lastOf(journal, environment), committed[len(committed)-1]; end.ActivationIndex != active.GetIndex() || end.Phase == node.Intent {
+		end := lastOf(journal, environment)
+		active := committed[len(committed)-1]
+		if end.ActivationIndex != active.GetIndex() || end.Phase == node.Intent {
 			c.t.Errorf("%s: the journal ends with %+v, active is %d", n.ID, end, active.GetIndex())
 		}
 	}

@@ -38,7 +38,8 @@ func (c *Cluster) startReader() {
 	r := &reader{cluster: c, scheme: "http://"}
 	var anonymous *tls.Config
 	if c.options.Secure {
-		anonymous, r.scheme = c.TLS(Credentials{}), "https://"
+		anonymous = c.TLS(Credentials{})
+		r.scheme = "https://"
 	}
 	r.client = &http.Client{Transport: &http.Transport{TLSClientConfig: anonymous}, Timeout: requestWithin}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -82,7 +83,8 @@ func (r *reader) readUntilStopped(n *Node, environment string) {
 	var layers *layerReads
 	for ; r.ctx.Err() == nil; Pause(r.ctx, readEvery) {
 		if current := n.current(); current != process {
-			process, layers = current, &layerReads{}
+			process = current
+			layers = &layerReads{}
 		}
 		if process != nil && process.undisturbed() {
 			r.readNext(n, process, "/environments/"+environment+"/ogc/collections", layers)

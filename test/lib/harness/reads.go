@@ -52,7 +52,8 @@ func (l *layerReads) next() (id string, ok bool) {
 	if l.roundIsOver() {
 		return "", false
 	}
-	id, l.round = l.round[0], l.round[1:]
+	id = l.round[0]
+	l.round = l.round[1:]
 	return id, true
 }
 

@@ -9,7 +9,9 @@ import (
 
 // I37
 func TestWhichFailedReadsAreAnOutage(t *testing.T) {
-	v1, v2, v3 := read{code: 200, digest: "v1"}, read{code: 200, digest: "v2"}, read{code: 200, digest: "v3"}
+	v1 := read{code: 200, digest: "v1"}
+	v2 := read{code: 200, digest: "v2"}
+	v3 := read{code: 200, digest: "v3"}
 	for _, test := range []struct {
 		name    string
 		reads   []read

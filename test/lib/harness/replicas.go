@@ -29,7 +29,9 @@ func (c *Cluster) NewReplica(slot int, adjust ...func(settings Section)) *Node {
 	n.tls = c.TLS(c.admin)
 	settings := c.settings(n)
 	cluster := settings["Cluster"].(Section)
-	cluster["Voter"], cluster["Ephemeral"], cluster["BootstrapExpect"] = false, true, 1
+	cluster["Voter"] = false
+	cluster["Ephemeral"] = true
+	cluster["BootstrapExpect"] = 1
 	for _, change := range adjust {
 		change(settings)
 	}

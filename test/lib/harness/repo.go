@@ -218,7 +218,8 @@ func (r *Repo) must(err error) {
 // Hide moves the repository to another place, where it can still be committed to. back moves it back.
 func (r *Repo) Hide() (back func()) {
 	r.t.Helper()
-	place, hidden := r.Dir, r.Dir+".hidden"
+	place := r.Dir
+	hidden := r.Dir + ".hidden"
 	r.must(os.Rename(place, hidden))
 	r.Dir = hidden
 	return func() {
@@ -231,7 +232,8 @@ func (r *Repo) Hide() (back func()) {
 // Empty replaces the repository by one without commits. fill brings the old one back.
 func (r *Repo) Empty() (fill func()) {
 	r.t.Helper()
-	place, kept := filepath.Join(r.Dir, ".git"), r.Dir+".git.kept"
+	place := filepath.Join(r.Dir, ".git")
+	kept := r.Dir + ".git.kept"
 	r.must(os.Rename(place, kept))
 	r.Git("init", "-q", "-b", "main")
 	return func() {

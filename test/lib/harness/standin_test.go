@@ -16,7 +16,9 @@ func TestOutsideReportsAndCleansUp(t *testing.T) {
 		inner = s
 		s.Cleanup(func() { order = append(order, "first") })
 		s.Cleanup(func() { order = append(order, "second"); s.Error("late") })
-		if first, second := s.TempDir(), s.TempDir(); first == second {
+		first := s.TempDir()
+		second := s.TempDir()
+		if first == second {
 			t.Errorf("%s was given twice", first)
 		}
 		s.Errorf("problem %d", 1)

@@ -54,7 +54,8 @@ func (d *Disk) Used() (bytes int64) {
 func (d *Disk) Corrupt(path, content string) bool {
 	file := d.names[path]
 	if file != nil {
-		file.data, file.synced = []byte(content), []byte(content)
+		file.data = []byte(content)
+		file.synced = []byte(content)
 	}
 	return file != nil
 }
@@ -74,7 +75,8 @@ func (d *Disk) LosePower(random *rand.Rand) {
 			survivors[path] = file.torn(random)
 		}
 	}
-	d.names, d.synced = survivors, maps.Clone(survivors)
+	d.names = survivors
+	d.synced = maps.Clone(survivors)
 }
 
 func (n *inode) torn(random *rand.Rand) *inode {

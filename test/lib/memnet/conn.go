@@ -24,7 +24,8 @@ type conn struct {
 }
 
 func (n *Network) connect(from, to, port string) (dialed, accepted *conn) {
-	there, back := newStream(), newStream()
+	there := newStream()
+	back := newStream()
 	dialed = &conn{net: n, in: back, out: there, from: from, to: to, port: port}
 	accepted = &conn{net: n, in: there, out: back, from: to, to: from, port: port, accepted: true}
 	n.mu.Lock()

@@ -230,7 +230,8 @@ func (h *Host) dial(ctx context.Context, space, address string) (net.Conn, error
 	case <-l.done:
 	default:
 	}
-	_, _ = mine.Close(), theirs.Close()
+	_ = mine.Close()
+	_ = theirs.Close()
 	return nil, fmt.Errorf("%w: %s", ErrRefused, address)
 }
 

@@ -42,7 +42,8 @@ func (b Block) Commands() (commands []string) {
 	for line := range strings.Lines(b.Text) {
 		line = strings.TrimRight(line, "\n")
 		if command, is := strings.CutPrefix(line, "$ "); is {
-			commands, going = append(commands, command), true
+			commands = append(commands, command)
+			going = true
 		} else if going {
 			commands[len(commands)-1] += "\n" + line
 		}
@@ -156,15 +157,18 @@ var (
 
 func parse(page, text string) (blocks []Block) {
 	var open *Block
-	indentation, blank := "", true
+	indentation := ""
+	blank := true
 	for number, line := range strings.Split(text, "\n") {
 		m := fence.FindStringSubmatch(line)
 		switch {
 		case m != nil && open != nil && !open.Indented:
-			blocks, open = append(blocks, *open), nil
+			blocks = append(blocks, *open)
+			open = nil
 		case m != nil:
 			blocks = appendOpen(blocks, open)
-			open, indentation = &Block{Page: page, Line: number + 1, Info: strings.TrimSpace(m[2])}, m[1]
+			open = &Block{Page: page, Line: number + 1, Info: strings.TrimSpace(m[2])}
+			indentation = m[1]
 		case open != nil && !open.Indented:
 			open.Text += strings.TrimPrefix(line, indentation) + "\n"
 		case indented.MatchString(line) && (open != nil || blank):
@@ -173,7 +177,8 @@ func parse(page, text string) (blocks []Block) {
 			}
 			open.Text += strings.TrimSpace(line) + "\n"
 		default:
-			blocks, open = appendOpen(blocks, open), nil
+			blocks = appendOpen(blocks, open)
+			open = nil
 		}
 		blank = strings.TrimSpace(line) == ""
 	}

@@ -61,7 +61,8 @@ func (s *Shell) Run(t testing.TB, command string) (string, error) {
 	t.Helper()
 	shell := s.Command(t.Context(), command)
 	var out bytes.Buffer
-	shell.Stdout, shell.Stderr = &out, &out
+	shell.Stdout = &out
+	shell.Stderr = &out
 	err := shell.Run()
 	if m := outcome.FindStringSubmatch(command); m != nil && err != nil && strconv.Itoa(shell.ProcessState.ExitCode()) == m[1] {
 		err = nil

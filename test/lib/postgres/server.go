@@ -156,11 +156,13 @@ func (s *Server) Start(ctx context.Context) error {
 	// Nobody needs the data after a crash, so fsync is off.
 	s.process = s.command(context.WithoutCancel(ctx), "postgres", "-D", s.data(), "-p", strconv.Itoa(s.Port), "-k", s.Dir,
 		"-c", "listen_addresses=127.0.0.1", "-c", "fsync=off", "-c", "max_connections=100", "-c", "jit=off")
-	s.process.Stdout, s.process.Stderr = log, log
+	s.process.Stdout = log
+	s.process.Stderr = log
 	if err := s.process.Start(); err != nil {
 		return err
 	}
-	process, ended := s.process, make(chan struct{})
+	process := s.process
+	ended := make(chan struct{})
 	s.ended = ended
 	go func() {
 		_ = process.Wait() // the reason is in the server's log

@@ -21,7 +21,8 @@ func TestComparisons(t *testing.T) {
 		`id: "d2"`: false, `problems: "b"`: false, `gate { environment: "test" }`: false, `signature {}`: false,
 		`nodes {}`: false, `nodes {} nodes { staged: true }`: false,
 	} {
-		has, equal := &recorder{TB: t}, &recorder{TB: t}
+		has := &recorder{TB: t}
+		equal := &recorder{TB: t}
 		Has(has, got, "%s", text)
 		Equal(equal, got, "%s", text)
 		if has.failed == want || equal.failed == (text == whole) {

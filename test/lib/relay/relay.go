@@ -19,7 +19,8 @@ const (
 	// queued is how many packets wait on the way from one host to another before more are dropped.
 	queued = 4096
 	// destination is where an IPv4 packet's destination address is, headerSize how long its header is at least.
-	destination, headerSize = 16, 20
+	destination = 16
+	headerSize  = 20
 )
 
 // Latency is how long packets of a host are held back, each way: Base, and up to Jitter more.

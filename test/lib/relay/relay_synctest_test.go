@@ -34,15 +34,18 @@ func (d *device) Close() error { close(d.end); return nil }
 
 func toward(to [4]byte, mark byte) []byte {
 	p := make([]byte, headerSize+1)
-	p[0], p[headerSize] = 0x45, mark
+	p[0] = 0x45
+	p[headerSize] = mark
 	copy(p[destination:], to[:])
 	return p
 }
 
 func TestRelayHoldsBackInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, b := [4]byte{10, 0, 0, 1}, [4]byte{10, 0, 0, 2}
-		left, right := newDevice(), newDevice()
+		a := [4]byte{10, 0, 0, 1}
+		b := [4]byte{10, 0, 0, 2}
+		left := newDevice()
+		right := newDevice()
 		r := New(map[[4]byte]io.ReadWriteCloser{a: left, b: right}, 1)
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan struct{})
@@ -68,7 +71,9 @@ func TestRelayHoldsBackInOrder(t *testing.T) {
 		r.Hold(a, Latency{Base: time.Millisecond, Jitter: time.Millisecond})
 		begun = time.Now()
 		right.out <- toward(a, 5)
-		if got, took := <-left.in, time.Since(begun); got[headerSize] != 5 || took < time.Millisecond || took >= 2*time.Millisecond {
+		got := <-left.in
+		took := time.Since(begun)
+		if got[headerSize] != 5 || took < time.Millisecond || took >= 2*time.Millisecond {
 			t.Errorf("%v after %s", got, took)
 		}
 		r.Exempt(b)

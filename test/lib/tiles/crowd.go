@@ -63,7 +63,8 @@ func CheckCrowd(t *testing.T, geometryType string, draw func(matrix, row, column
 		}
 		return
 	}
-	tiles, deepest := 0, 0
+	tiles := 0
+	deepest := 0
 	var descend func(matrix, row, column int, above map[int]bool)
 	descend = func(matrix, row, column int, above map[int]bool) {
 		var here []Place
@@ -75,7 +76,8 @@ func CheckCrowd(t *testing.T, geometryType string, draw func(matrix, row, column
 		if len(here) == 0 {
 			return
 		}
-		tiles, deepest = tiles+1, max(deepest, matrix)
+		tiles = tiles + 1
+		deepest = max(deepest, matrix)
 		found := shown(matrix, row, column, "")
 		for _, place := range here {
 			if above[place.ID] && !found[place.ID] {

@@ -58,7 +58,8 @@ func renderRings(rings [][]orb.Point) *Rendering {
 	scanlines := make([][]crossing, extent)
 	for _, ring := range rings {
 		for i := 1; i < len(ring); i++ {
-			top, bottom := ring[i-1], ring[i]
+			top := ring[i-1]
+			bottom := ring[i]
 			winding := 1
 			if top[1] > bottom[1] {
 				top, bottom = bottom, top
@@ -97,10 +98,12 @@ func renderLines(lines [][]orb.Point) *Rendering {
 	painted := new([pixels][pixels]bool)
 	for _, line := range lines {
 		for i := 1; i < len(line); i++ {
-			dx, dy := line[i][0]-line[i-1][0], line[i][1]-line[i-1][1]
+			dx := line[i][0] - line[i-1][0]
+			dy := line[i][1] - line[i-1][1]
 			steps := math.Floor(math.Hypot(dx, dy)/2) + 1
 			for step := 0.0; step <= steps; step++ {
-				x, y := int(line[i-1][0]+dx*step/steps), int(line[i-1][1]+dy*step/steps)
+				x := int(line[i-1][0] + dx*step/steps)
+				y := int(line[i-1][1] + dy*step/steps)
 				if min(x, y) >= 0 && max(x, y) < extent && !painted[y/pixel][x/pixel] {
 					painted[y/pixel][x/pixel] = true
 					r.paint(x, y, 1)

@@ -137,7 +137,8 @@ func numbers(t testing.TB, packed []byte) []uint64 {
 		if n < 0 {
 			t.Fatalf("no vector tile: %v", protowire.ParseError(n))
 		}
-		all, packed = append(all, v), packed[n:]
+		all = append(all, v)
+		packed = packed[n:]
 	}
 	return all
 }
@@ -147,7 +148,8 @@ func paths(t testing.TB, commands []uint64) [][][2]int64 {
 	var all [][][2]int64
 	var x, y int64
 	for i := 0; i < len(commands); {
-		command, count := commands[i]&7, int(commands[i]>>3)
+		command := commands[i] & 7
+		count := int(commands[i] >> 3)
 		i++
 		if command == 7 {
 			last := &all[len(all)-1]
@@ -158,7 +160,8 @@ func paths(t testing.TB, commands []uint64) [][][2]int64 {
 			if i+1 >= len(commands) {
 				t.Fatal("a geometry that is cut off")
 			}
-			x, y = x+protowire.DecodeZigZag(commands[i]), y+protowire.DecodeZigZag(commands[i+1])
+			x = x + protowire.DecodeZigZag(commands[i])
+			y = y + protowire.DecodeZigZag(commands[i+1])
 			i += 2
 			if command == 1 {
 				all = append(all, nil)

@@ -16,7 +16,10 @@ import (
 
 // The centre of every town, as a share of the map from its north-western corner. It is a third into its tile at every zoom
 // level from 7 on, so that no level has the town on a tile's border.
-const centreX, centreY = (67 + 1.0/3) / 128, (44 + 1.0/3) / 128
+const (
+	centreX = (67 + 1.0/3) / 128
+	centreY = (44 + 1.0/3) / 128
+)
 
 // Town is a synthetic layer. The id of a feature is its index plus one.
 type Town struct {
@@ -40,15 +43,20 @@ func Towns(count int) []*Town {
 
 // add adds a feature in metres from the centre. The town is rotated, so that nothing lines up with pixels.
 func (t *Town) add(path ...orb.Point) {
-	const world, precision = 40_075_016.686, 1e7
+	const (
+		world     = 40_075_016.686
+		precision = 1e7
+	)
 	sin, cos := math.Sincos(0.3)
 	if t.GeometryType == "Polygon" {
 		path = append(path, path[0])
 	}
 	degrees := make([]orb.Point, len(path))
 	for i, p := range path {
-		x, y := centreX+(p[0]*cos-p[1]*sin)/world, centreY-(p[0]*sin+p[1]*cos)/world
-		lon, lat := x*360-180, math.Atan(math.Sinh(math.Pi*(1-2*y)))*180/math.Pi
+		x := centreX + (p[0]*cos-p[1]*sin)/world
+		y := centreY - (p[0]*sin+p[1]*cos)/world
+		lon := x*360 - 180
+		lat := math.Atan(math.Sinh(math.Pi*(1-2*y))) * 180 / math.Pi
 		degrees[i] = orb.Point{math.Round(lon*precision) / precision, math.Round(lat*precision) / precision}
 	}
 	t.paths = append(t.paths, degrees)
@@ -91,8 +99,10 @@ func buildings(count int) *Town {
 	for _, row := range lattice(2*count, 40, 0) {
 		for _, corner := range row {
 			if random.IntN(2) == 0 {
-				x, y := corner[0]+8*random.Float64(), corner[1]+8*random.Float64()
-				east, north := x+10+15*random.Float64(), y+10+15*random.Float64()
+				x := corner[0] + 8*random.Float64()
+				y := corner[1] + 8*random.Float64()
+				east := x + 10 + 15*random.Float64()
+				north := y + 10 + 15*random.Float64()
 				t.add(orb.Point{x, y}, orb.Point{east, y}, orb.Point{east, north}, orb.Point{x, north})
 			}
 		}
@@ -147,7 +157,8 @@ func (t *Town) Zoom() int {
 	for _, path := range t.paths {
 		bound = bound.Union(orb.LineString(path).Bound())
 	}
-	west, east := bound.Min[0]/360+0.5, bound.Max[0]/360+0.5
+	west := bound.Min[0]/360 + 0.5
+	east := bound.Max[0]/360 + 0.5
 	for zoom := 1; ; zoom++ {
 		_, column := CentreTile(zoom)
 		if int(math.Ldexp(west, zoom)) != column || int(math.Ldexp(east, zoom)) != column {

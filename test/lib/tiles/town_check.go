@@ -82,7 +82,8 @@ func checkFeatures(features []Feature, truth [][]orb.Point) error {
 			return fmt.Errorf("feature %d is misplaced at %v", id, at)
 		}
 	}
-	near, missing := 0, 0
+	near := 0
+	missing := 0
 	for i, path := range truth {
 		if path != nil {
 			near++
@@ -137,7 +138,8 @@ func checkProportion(features []Feature, truth [][]orb.Point) error {
 		}
 		return math.Abs(planar.Area(orb.Ring(path)))
 	}
-	got, want := map[bool]float64{}, map[bool]float64{}
+	got := map[bool]float64{}
+	want := map[bool]float64{}
 	for _, f := range features {
 		for _, path := range f.Paths {
 			got[f.Tags["use"] == "commercial"] += measure(pointsOf(path))

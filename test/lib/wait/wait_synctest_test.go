@@ -28,7 +28,8 @@ func TestWaitsFailAtTheLimit(t *testing.T) {
 	} {
 		for _, needed := range []time.Duration{time.Second, 2 * Limit} {
 			synctest.Test(t, func(t *testing.T) {
-				recorder, done := &fatalRecorder{TB: t}, make(chan struct{})
+				recorder := &fatalRecorder{TB: t}
+				done := make(chan struct{})
 				go func() {
 					defer close(done)
 					wait(recorder, needed)

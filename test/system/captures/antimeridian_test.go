@@ -87,9 +87,11 @@ func TestProjectedShapesAreFoundWhereTheyLie(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed.Get(t), uint64(srid)))
 		c := placeCheck{scenario: m, conn: conn, srid: srid}
 		for range 60 {
-			west, south := math.Remainder(165+30*random.Float64(), 360), lat-8+16*random.Float64()
+			west := math.Remainder(165+30*random.Float64(), 360)
+			south := lat - 8 + 16*random.Float64()
 			if math.Abs(lat) == 90 {
-				west, south = 360*random.Float64()-180, math.Copysign(82+7.5*random.Float64(), lat)
+				west = 360*random.Float64() - 180
+				south = math.Copysign(82+7.5*random.Float64(), lat)
 			}
 			c.checkBox(west, south, min(180, west+2*random.Float64()), south+0.5*random.Float64())
 			if math.Abs(south) < 85 {
@@ -145,7 +147,12 @@ func (c *placeCheck) checkBox(west, south, east, north float64) {
 }
 
 func (c *placeCheck) checkTile(lon, lat float64) {
-	const zoom, count, slack = 7, 1 << 7, 10_000 // a tile has a margin
+	// a tile has a margin
+	const (
+		zoom  = 7
+		count = 1 << 7
+		slack = 10_000
+	)
 	column := int((lon + 180) / 360 * count)
 	row := int((1 - math.Asinh(math.Tan(lat*math.Pi/180))/math.Pi) / 2 * count)
 	area := fmt.Sprintf("ST_Segmentize(ST_TileEnvelope(%d, %d, %d), 10000)", zoom, column, row)
@@ -183,9 +190,12 @@ func (c *placeCheck) checkExtents(lat float64) {
 	for _, layer := range c.layers() {
 		extent := c.answer(layer[0], layer[1], "").(map[string]any)["extent"].(map[string]any)
 		box := extent["spatial"].(map[string]any)["bbox"].([]any)[0].([]any)
-		west, east := 180.0, 180.0 // around a pole
+		// around a pole
+		west := 180.0
+		east := 180.0
 		if math.Abs(lat) < 90 {
-			west, east = -175, -175
+			west = -175
+			east = -175
 			if box[0].(float64) < 160 || box[2].(float64) > -160 {
 				c.T.Errorf("the extent of %s is %v, want a narrow one across the antimeridian", layer, box)
 			}

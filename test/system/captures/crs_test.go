@@ -169,7 +169,8 @@ func TestCaptureReturnsTheTablesOwnCoordinates(t *testing.T) {
 
 		// The edges of this box are so close to the points 10 and 30 that any conversion would lose one.
 		const margin = 1e-8
-		from, to := stored[9], stored[29]
+		from := stored[9]
+		to := stored[29]
 		box := fmt.Sprintf("%.9f,%.9f,%.9f,%.9f",
 			min(from[0], to[0])-margin, min(from[1], to[1])-margin, max(from[0], to[0])+margin, max(from[1], to[1])+margin)
 		page := "/items?limit=100&crs=" + own

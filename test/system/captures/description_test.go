@@ -83,7 +83,8 @@ func TestDescribedLayersAgreeWithSQL(t *testing.T) {
 		m.awaitBody("/ogc/collections/"+id+"/items/1?crs="+utm, "[500716.")
 	}
 
-	api, copies := "http://"+m.Nodes[0].HTTP+"/ogc", t.TempDir()
+	api := "http://" + m.Nodes[0].HTTP + "/ogc"
+	copies := t.TempDir()
 	runProgram(t, "/usr/bin/python3", "../../../api/ogc/testdata/qgis_copy.py", api, copies, "file", "captured", "live")
 	for id := range sources {
 		for _, dataset := range []string{"OAPIF:" + api, filepath.Join(copies, id+".gpkg")} {

@@ -165,7 +165,8 @@ func compareTables(t *testing.T, parquet, geoPackage table) {
 	// Honua writes integer feature ids to the GeoPackage's fid column. Ids of other types go to an extra column after
 	// the properties, even if that duplicates a property. The extra column is the sixth from the end, because
 	// read_layer.py appends the geometry and four bbox columns.
-	fid, last := geoPackage.Columns[0], geoPackage.Columns[len(geoPackage.Columns)-6]
+	fid := geoPackage.Columns[0]
+	last := geoPackage.Columns[len(geoPackage.Columns)-6]
 	matched := map[string]bool{fid.Name: true, last.Name: last.Name == "id" || last.Name == "id_2"}
 	var others []column
 	for i, c := range parquet.Columns {
@@ -238,9 +239,11 @@ func checkMetadata(t *testing.T, file table) {
 	for i, side := range []string{"xmin", "ymin", "xmax", "ymax"} {
 		covering[side] = []any{"bbox", side}
 		c := file.Columns[len(file.Columns)-4+i]
-		extreme, pick := math.Inf(1), math.Min
+		extreme := math.Inf(1)
+		pick := math.Min
 		if i >= 2 {
-			extreme, pick = math.Inf(-1), math.Max
+			extreme = math.Inf(-1)
+			pick = math.Max
 		}
 		for _, value := range c.Values {
 			if isNumber(value) {

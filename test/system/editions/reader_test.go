@@ -99,7 +99,8 @@ func (r *reader) ask(ctx context.Context, method, target string, headers ...stri
 	}
 	err = harness.Await(ctx, harness.StartWithin, func() error {
 		r.turn++
-		at.Scheme, at.Host = "http", r.hosts[r.turn%len(r.hosts)]
+		at.Scheme = "http"
+		at.Host = r.hosts[r.turn%len(r.hosts)]
 		answer, err = send(ctx, method, at.String(), headers)
 		if err == nil && answer.Code >= http.StatusBadGateway {
 			return fmt.Errorf("%s: %d %s", at, answer.Code, answer.Body)

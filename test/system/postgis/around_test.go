@@ -24,7 +24,8 @@ CREATE INDEX ON tokyo USING gist (geom)`)
 	source := d.open()
 	for table, srid := range map[string]int{"places": 4326, "indexed": 4326, "round": 4326, "metres": geo.WebMercator, "nad83": 4269, "tokyo": 4301} {
 		layer := filters.Layer()
-		layer.Table, layer.SRID = table, srid
+		layer.Table = table
+		layer.SRID = srid
 		filters.CheckAround(t, table, source, layer)
 		extent, err := source.(registry.Bounded).Extent(t.Context(), layer)
 		if err != nil || extent == nil {
@@ -42,7 +43,8 @@ CREATE TABLE indexed AS SELECT * FROM places; ALTER TABLE indexed ADD PRIMARY KE
 	source := d.open()
 	for _, table := range []string{"places", "indexed"} {
 		layer := filters.Layer()
-		layer.Table, layer.SRID = table, zealand
+		layer.Table = table
+		layer.SRID = zealand
 		filters.CheckZealand(t, table, source, layer, [2]float64{178, 182})
 	}
 }

@@ -36,7 +36,8 @@ func BenchmarkItems(b *testing.B) {
 				client := &http.Client{Transport: &http.Transport{DisableCompression: true}}
 				defer client.CloseIdleConnections()
 				for p.Next() {
-					west, south := rand.Float64()*(360-load.size)-180, rand.Float64()*(180-load.size)-90
+					west := rand.Float64()*(360-load.size) - 180
+					south := rand.Float64()*(180-load.size) - 90
 					s.fetch(client, fmt.Sprintf("limit=%d&offset=%d&bbox=%.4f,%.4f,%.4f,%.4f", load.limit,
 						rand.IntN(load.offset), west, south, west+load.size, south+load.size))
 				}

@@ -52,12 +52,18 @@ func TestStagingChecks(t *testing.T) {
 		"schema not usable":  {*with(func(l *model.Layer) { l.Table = "other.cities" }), []string{"table", "SELECT"}},
 		"missing geometry":   {*with(func(l *model.Layer) { l.GeometryColumn = "geometry" }), []string{"geometryColumn", `"geometry"`}},
 		"no geometry":        {*with(func(l *model.Layer) { l.Table = "public.plain" }), []string{"geometryColumn", "found", "text", "expected geometry"}},
-		"geography":          {*with(func(l *model.Layer) { l.Table, l.Properties = "public.round", nil }), nil},
-		"in another schema":  {*with(func(l *model.Layer) { l.Table = "elsewhere" }), []string{"table", `did you mean "other.elsewhere"`}},
-		"geometry type":      {*with(func(l *model.Layer) { l.GeometryType = "MultiPolygon" }), []string{"geometryType", "geometry(Point,4326)", "expected MultiPolygon"}},
-		"several parts":      {model.Layer{Table: "parts", GeometryColumn: "geom", GeometryType: "LineString", SRID: 4326}, nil},
-		"SRID":               {*with(func(l *model.Layer) { l.SRID = 3857 }), []string{"srid", "found 4326", "expected 3857"}},
-		"unknown system":     {*with(func(l *model.Layer) { l.Table, l.SRID = "public.strange", 990001 }), []string{"", "990001"}},
+		"geography": {*with(func(l *model.Layer) {
+			l.Table = "public.round"
+			l.Properties = nil
+		}), nil},
+		"in another schema": {*with(func(l *model.Layer) { l.Table = "elsewhere" }), []string{"table", `did you mean "other.elsewhere"`}},
+		"geometry type":     {*with(func(l *model.Layer) { l.GeometryType = "MultiPolygon" }), []string{"geometryType", "geometry(Point,4326)", "expected MultiPolygon"}},
+		"several parts":     {model.Layer{Table: "parts", GeometryColumn: "geom", GeometryType: "LineString", SRID: 4326}, nil},
+		"SRID":              {*with(func(l *model.Layer) { l.SRID = 3857 }), []string{"srid", "found 4326", "expected 3857"}},
+		"unknown system": {*with(func(l *model.Layer) {
+			l.Table = "public.strange"
+			l.SRID = 990001
+		}), []string{"", "990001"}},
 		"types of the rows": {model.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Point", SRID: 3857, IDColumn: "code"},
 			[]string{"geometryType", "found LineString", "expected Point"}},
 		"SRID of the rows": {model.Layer{Table: "loose", GeometryColumn: "geom", GeometryType: "Geometry", SRID: 4326, IDColumn: "code"},
@@ -77,7 +83,9 @@ func TestStagingChecks(t *testing.T) {
 	}
 	t.Run("all problems at once", func(t *testing.T) {
 		layer := citiesLayer(property("nothing", "string"), property("name", "boolean"))
-		layer.SRID, layer.GeometryType, layer.IDColumn = 25832, "Polygon", "gid"
+		layer.SRID = 25832
+		layer.GeometryType = "Polygon"
+		layer.IDColumn = "gid"
 		findings, err := source.Check(t.Context(), layer)
 		if err != nil || len(findings) != 5 {
 			t.Errorf("%v, %v", findings, err)
@@ -149,7 +157,10 @@ func checkOtherSchema(t *testing.T, d *database) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	layer := with(func(l *model.Layer) { l.Table, l.GeometryType = "cities", "Polygon" })
+	layer := with(func(l *model.Layer) {
+		l.Table = "cities"
+		l.GeometryType = "Polygon"
+	})
 	checkFinding(t, source, layer, nil)
 	for box, want := range map[geo.BBox]int{{MinX: 3, MinY: 0, MaxX: 4, MaxY: 1}: 1, {MinX: 0, MinY: 3, MaxX: 1, MaxY: 4}: 0} {
 		if got, _ := ask(t, source, layer, geo.Query{BBox: &box, CRS: geo.CRS{SRID: 3857}}); len(got) != want {

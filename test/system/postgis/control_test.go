@@ -21,7 +21,10 @@ import (
 // fill the queue.
 func occupy(t *testing.T, layer *registry.Layer) {
 	t.Helper()
-	const connections, queue = 8, 1000
+	const (
+		connections = 8
+		queue       = 1000
+	)
 	ctx, cancel := context.WithCancel(t.Context())
 	var readers sync.WaitGroup
 	t.Cleanup(func() {

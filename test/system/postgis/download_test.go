@@ -215,7 +215,8 @@ func TestDownloadsLeaveAConnectionForOtherReaders(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	begun, finish := make(chan struct{}, 2), make(chan struct{})
+	begun := make(chan struct{}, 2)
+	finish := make(chan struct{})
 	var downloads sync.WaitGroup
 	for _, table := range []string{"towns", "villages"} {
 		downloads.Go(func() {

@@ -77,7 +77,8 @@ func TestRandomFilters(t *testing.T) {
 	const filtersEach = 500
 	rounds := max(1, *randomFilters/filtersEach)
 	r := rand.New(rand.NewPCG(21, 65))
-	asked, some := 0, 0
+	asked := 0
+	some := 0
 	for round := range rounds {
 		rows := filters.RandomRows(r, 40)
 		table := fmt.Sprint("places", round)

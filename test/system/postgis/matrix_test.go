@@ -134,7 +134,8 @@ func checkRows(t *testing.T, s *serving, d *database, table string) {
 		filter("CASEI(name) LIKE CASEI('kÖ%')"):     "name = 'Köln'",
 		filter("S_INTERSECTS(geom, BBOX(0,0,9,9))"): "false",
 	} {
-		if got, want := s.pages("/ogc/collections/"+table+"/items?limit=1&"+query), psql(condition); !slices.Equal(got, want) {
+		got := s.pages("/ogc/collections/" + table + "/items?limit=1&" + query)
+		if want := psql(condition); !slices.Equal(got, want) {
 			t.Errorf("%s?%s has %q, psql %q", table, query, got, want)
 		}
 	}

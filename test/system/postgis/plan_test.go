@@ -242,7 +242,8 @@ UPDATE homes SET name = 'shelter', status = 'secret' WHERE status <> 'open'`)
 		{listsPhone, open, `"idColumn": "phone"`},
 	}
 	for _, active := range []string{homesLayer("homes", "homes", listsName, open), homesLayer("homes", "homes", `"access": "private"`)} {
-		a, b := newPlanner(t, one.connection(), active), newPlanner(t, other.connection(), active)
+		a := newPlanner(t, one.connection(), active)
+		b := newPlanner(t, other.connection(), active)
 		for _, keys := range attempts {
 			for _, commit := range [][]string{
 				{homesLayer("homes", "homes", keys...)},
@@ -250,7 +251,9 @@ UPDATE homes SET name = 'shelter', status = 'secret' WHERE status <> 'open'`)
 				{strings.Replace(homesLayer("homes", "homes", keys...), `"geom"`, `"door"`, 1)},
 				{active, homesLayer("probe", "homes", keys...)},
 			} {
-				if first, second := planText(t, a.plan(commit...)), planText(t, b.plan(commit...)); first != second {
+				first := planText(t, a.plan(commit...))
+				second := planText(t, b.plan(commit...))
+				if first != second {
 					t.Errorf("%s tells the databases apart:\n%s\n%s", commit, first, second)
 				}
 			}

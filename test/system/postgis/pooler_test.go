@@ -46,7 +46,8 @@ func startPooler(t *testing.T, d *database, mode, more string) string {
 		pooler.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 	}
 	var log strings.Builder
-	pooler.Stdout, pooler.Stderr = &log, &log
+	pooler.Stdout = &log
+	pooler.Stderr = &log
 	if err := pooler.Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -219,7 +219,9 @@ CREATE TABLE public.late (id int PRIMARY KEY, geom geometry(Geometry, 4326));
 INSERT INTO public.late VALUES (1, 'SRID=4326;POINT(1 1)'), (2, 'SRID=4326;CIRCULARSTRING(0 0,1 1,2 0)')`)
 	source := d.open()
 	for table, layer := range map[string]*model.Layer{"curves": {GeometryType: "Polygon", SRID: 25832}, "late": {GeometryType: "Geometry", SRID: 4326}} {
-		layer.ID, layer.Table, layer.GeometryColumn = table, table, "geom"
+		layer.ID = table
+		layer.Table = table
+		layer.GeometryColumn = "geom"
 		findings, err := source.Check(t.Context(), layer)
 		if err != nil || len(findings) != 0 {
 			t.Errorf("%s: %v, %v", table, findings, err)

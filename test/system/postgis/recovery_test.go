@@ -33,7 +33,8 @@ func TestGoodRowsKeepTheirGeometryAndFaultsClearAtTheNextProbe(t *testing.T) {
 		}
 		d.run(fmt.Sprintf("CREATE TABLE %s AS SELECT id, %s AS geom FROM generate_series(1, %d) id; ALTER TABLE %[1]s ADD PRIMARY KEY (id)",
 			table, point(test.good), test.rows))
-		source, layer := d.open(), layerOfPoints(table, test.srid)
+		source := d.open()
+		layer := layerOfPoints(table, test.srid)
 		expect := func(step string, withGeometry int, fault bool) {
 			t.Helper()
 			findings, err := source.(registry.Prober).Probe(t.Context(), layer)

@@ -180,7 +180,8 @@ func TestNewPrimaryKeyIsNotPublished(t *testing.T) {
 func TestTableIsDescribedAsItIsNow(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, postgres.ForTest(t), "described", "CREATE TABLE t (id int PRIMARY KEY, geom geometry(Point, 4326))")
-	source, layer := d.open(), layerOfPoints("t", 4326)
+	source := d.open()
+	layer := layerOfPoints("t", 4326)
 	layer.IDColumn = ""
 	ask(t, source, layer, geo.Query{})
 	d.run("ALTER TABLE t DROP CONSTRAINT t_pkey, ADD phone text PRIMARY KEY, ENABLE ROW LEVEL SECURITY")

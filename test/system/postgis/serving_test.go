@@ -104,7 +104,10 @@ type featurePage struct {
 // its header names (I6). Each swap waits for two answers since the last one: the first may still have the older
 // version, the second has the new one.
 func TestSwapsUnderLoad(t *testing.T) {
-	const clients, swaps = 100, 200
+	const (
+		clients = 100
+		swaps   = 200
+	)
 	d := newDatabase(t, postgres.ForTest(t), "swaps", `
 		CREATE TABLE public.cities (id serial PRIMARY KEY, geom geometry(Point, 4326), odd text, even text);
 		INSERT INTO public.cities (geom, odd, even) SELECT ST_SetSRID(ST_Point(i, i), 4326), 'odd', 'even' FROM generate_series(1, 80) i`)

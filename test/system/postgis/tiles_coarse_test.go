@@ -47,7 +47,8 @@ func TestCoarseTilesMatchExactOnes(t *testing.T) {
 				continue
 			}
 			for i := range exact {
-				want, got := boundInTile(exact[i]), boundInTile(coarse[i])
+				want := boundInTile(exact[i])
+				got := boundInTile(coarse[i])
 				if !want.Pad(1).Union(got).Equal(want.Pad(1)) || !got.Pad(1).Union(want).Equal(got.Pad(1)) {
 					t.Errorf("EPSG:%d at zoom %d: got %v, want %v", srid, zoom, coarse[i], exact[i])
 				}
@@ -89,7 +90,8 @@ func TestLowZoomTileReadsFewValuesAndConvertsNoRows(t *testing.T) {
 		CREATE FUNCTION ST_Transform(g geometry, srid int) RETURNS geometry LANGUAGE plpgsql IMMUTABLE AS
 		'BEGIN ASSERT ST_SRID(g) <> 25832 OR ST_NPoints(g) = 1; RETURN original(g, srid); END'`)
 	for _, key := range []string{"id", "code"} {
-		table, view := shapesOf("plots", 25832), shapesOf("streamed", 25832)
+		table := shapesOf("plots", 25832)
+		view := shapesOf("streamed", 25832)
 		table.IDColumn = key
 		view.IDColumn = key
 		want := featuresIn(t, source, view, tile)

@@ -148,13 +148,15 @@ func TestTilesOfPointsInMemory(t *testing.T) {
 		}
 		for tile.Matrix = range 3 {
 			for number := range 1 << (2 * tile.Matrix) {
-				tile.Row, tile.Column = number>>tile.Matrix, number&(1<<tile.Matrix-1)
+				tile.Row = number >> tile.Matrix
+				tile.Column = number & (1<<tile.Matrix - 1)
 				alone, err := source.(registry.Tiler).Tile(t.Context(), layer, tile)
 				if err != nil {
 					t.Fatal(err)
 				}
 				together, _ := loaded.Tile(tile)
-				if want, got := idsIn(t, alone), idsIn(t, together); !slices.Equal(want, got) || (len(got) == 0 && tile.Matrix == 0) {
+				want := idsIn(t, alone)
+				if got := idsIn(t, together); !slices.Equal(want, got) || (len(got) == 0 && tile.Matrix == 0) {
 					t.Errorf("%+v: %d features, not %d", tile, len(got), len(want))
 				}
 				for _, f := range tiles.Decode(t, together).Features {
@@ -213,7 +215,8 @@ func TestVeryCrowdedTile(t *testing.T) {
 		t.Fatal(err)
 	}
 	features := tiles.Decode(t, drawn).Features
-	places, lone := map[[2]int64]bool{}, false
+	places := map[[2]int64]bool{}
+	lone := false
 	for _, f := range features {
 		places[f.Paths[0][0]] = true
 		lone = lone || f.ID == 0

@@ -20,7 +20,8 @@ import (
 func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }
 
 const (
-	staging, production = "staging", "production"
+	staging    = "staging"
+	production = "production"
 	// announcedWithin covers the minute after which a lock is a fault, the minute until its notification, and a busy machine.
 	announcedWithin = 5 * time.Minute
 )

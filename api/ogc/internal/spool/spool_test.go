@@ -41,7 +41,8 @@ func TestWhereAResponseIsHeld(t *testing.T) {
 			written := 0
 			for part := range slices.Chunk(response, 10_000) {
 				n, err := b.Write(part)
-				written, failure = written+n, err
+				written = written + n
+				failure = err
 				if err != nil {
 					break
 				}
@@ -61,7 +62,8 @@ func TestWhereAResponseIsHeld(t *testing.T) {
 
 func TestOrderStaysWhenMemoryBecomesFree(t *testing.T) {
 	pool := newPool(t, 2, mib, mib)
-	first, second := pool.NewBuffer("a"), pool.NewBuffer("b")
+	first := pool.NewBuffer("a")
+	second := pool.NewBuffer("b")
 	defer second.Close()
 	_, _ = first.Write([]byte("x"))
 	_, _ = second.Write([]byte("1"))

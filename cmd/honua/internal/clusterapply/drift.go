@@ -147,7 +147,8 @@ func ComparedFiles(archive *nodearchive.Archive) []string {
 // otherDigests returns the Git files and extra files in which the directory differs from the node's last archive. If the
 // node has no record of that, its installed files stand in.
 func (d drift) otherDigests(node Node) (names []string) {
-	offered, received := node.Archive.Digests(), d.installed.Digests
+	offered := node.Archive.Digests()
+	received := d.installed.Digests
 	all := maps.Clone(offered)
 	maps.Copy(all, received)
 	if received == nil {

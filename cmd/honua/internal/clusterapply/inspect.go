@@ -43,7 +43,8 @@ type fileInfo struct {
 // inspect returns the report of a host. names has the files of an archive whose digests are wanted.
 func inspect(ctx context.Context, target runner, names []string) (Host, error) {
 	layout := nodearchive.Layout{}
-	raftLog, incarnation := layout.Var("cluster/raft.db"), layout.Var("cluster/incarnation")
+	raftLog := layout.Var("cluster/raft.db")
+	incarnation := layout.Var("cluster/incarnation")
 	names = slices.Compact(slices.Sorted(slices.Values(append(slices.Clone(names), nodearchive.Environment))))
 	paths := []string{
 		systemdMarker, installer.LocalBinary, installer.LocalUnit, installer.PackagedBinary, installer.PackagedUnit, binaryDirectory,

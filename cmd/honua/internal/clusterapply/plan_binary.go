@@ -70,7 +70,8 @@ func (p *planner) binaryToInstall(node Node) *Binary {
 	if p.Request.Upgrade != nil {
 		return p.upgradeFor(node)
 	}
-	host, own := node.Host, p.Request.Own
+	host := node.Host
+	own := p.Request.Own
 	versions := p.clusterVersions()
 	if !p.clusterExists() {
 		versions = []string{own.Version}
@@ -162,7 +163,8 @@ func (p *planner) planUploads() {
 }
 
 func (p *planner) installerFor(node Node, next *Binary) installerSource {
-	host, own := node.Host, p.Request.Own
+	host := node.Host
+	own := p.Request.Own
 	switch {
 	case next != nil && next.PerformsSteps:
 		return installerSource{path: installer.UploadedBinary}

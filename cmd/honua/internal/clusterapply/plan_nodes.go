@@ -43,7 +43,8 @@ func (p *planner) unlistedMembers() []view.Server {
 
 // planUnlessRunning handles every node but a running member, for which it returns true. Guards come first.
 func (p *planner) planUnlessRunning(node Node) (running bool) {
-	name, host := node.name(), node.Host
+	name := node.name()
+	host := node.Host
 	d, managed := p.drifts[name]
 	switch {
 	case host.Unreachable != "":
@@ -148,7 +149,8 @@ func (p *planner) repairsUnit(node Node) bool {
 
 // reportUnit reports a unit that the run leaves disabled or edited.
 func (p *planner) reportUnit(node Node) {
-	name, host := node.name(), node.Host
+	name := node.name()
+	host := node.Host
 	if host.Disabled && !p.named(node) {
 		p.skip("unit_disabled", name, "its systemd unit is disabled, so it would not start after a reboot. Enable it with: %s", p.command(name))
 	}

@@ -514,7 +514,10 @@ func TestPlanNamesTheVariablesThatAHostLoses(t *testing.T) {
 }
 
 func TestPlanDoesNotLockOutItsCaller(t *testing.T) {
-	const refused, restarts = "conflict locks_out_caller", "restart n3[restart]; restart n2[restart]; restart n1[restart]"
+	const (
+		refused  = "conflict locks_out_caller"
+		restarts = "restart n3[restart]; restart n2[restart]; restart n1[restart]"
+	)
 	const lockedOut = `, "Auth": {"Identities": {"Alice": {"Roles": ["admin@staging"]}}}`
 	as := func(caller Caller, settings string) func(*site) {
 		return func(s *site) { s.Caller = caller; s.edit(settings) }

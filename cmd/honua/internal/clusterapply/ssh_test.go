@@ -215,7 +215,8 @@ func TestStalledUploadLosesItsLockAndItsFile(t *testing.T) {
 func TestUploadLeavesOnlyACompleteBinary(t *testing.T) {
 	h := newLocalHost(t)
 	m := h.locked().machines["n1"]
-	binary, target := h.binary(), h.path("honua.upload")
+	binary := h.binary()
+	target := h.path("honua.upload")
 
 	h.standIn("cat", "head -c 10; echo No space left on device >&2; exit 1")
 	err := m.upload(t.Context(), binary, target)

@@ -101,7 +101,8 @@ func TestNodeThatWasNeverListedIsRenewed(t *testing.T) {
 func TestRemovedNodeLeavesAndCanReturnWithItsKey(t *testing.T) {
 	path, contexts := newDirectory(t)
 	dir := open(t, path)
-	node, key := dir.Node("c"), must(dir.read("c.key"))
+	node := dir.Node("c")
+	key := must(dir.read("c.key"))
 	check(t, dir.RemoveNode("c", contexts))
 	if left := must(filepath.Glob(filepath.Join(path, "c.*"))); len(left) > 0 || strings.Contains(addresses(contexts), node.Host) {
 		t.Errorf("left %v, and the addresses %s", left, addresses(contexts))
@@ -135,7 +136,8 @@ func TestInvalidNodesFileIsRefused(t *testing.T) {
 
 func TestOnlyANewDirectoryIsUnused(t *testing.T) {
 	path, _ := newDirectory(t)
-	dir, now := open(t, path), time.Now()
+	dir := open(t, path)
+	now := time.Now()
 	if !dir.Unused(now) || dir.Unused(now.AddDate(0, 1, 0)) {
 		t.Error("the directory is not unused now, or its copy still is in a month")
 	}

@@ -16,7 +16,8 @@ func TestBeginCARotationCanBeRepeated(t *testing.T) {
 	path, _ := newDirectory(t)
 	dir := open(t, path)
 	old := must(dir.read(nodearchive.CA))
-	first, second := must(dir.BeginCARotation(time.Now())), must(dir.BeginCARotation(time.Now()))
+	first := must(dir.BeginCARotation(time.Now()))
+	second := must(dir.BeginCARotation(time.Now()))
 	next, switched := dir.NextCA()
 	if !first || second || switched || !bytes.Equal(must(dir.read(nodearchive.CA)), slices.Concat(old, next)) {
 		t.Errorf("created: %v, then %v; switched: %v; ca.pem:\n%s", first, second, switched, must(dir.read(nodearchive.CA)))
@@ -26,7 +27,8 @@ func TestBeginCARotationCanBeRepeated(t *testing.T) {
 func TestOpenCompletesAnInterruptedSwitch(t *testing.T) {
 	path, _ := newDirectory(t)
 	dir := open(t, path)
-	old, oldKey := must(dir.read(nodearchive.CA)), must(dir.read("a.key"))
+	old := must(dir.read(nodearchive.CA))
+	oldKey := must(dir.read("a.key"))
 	must(dir.BeginCARotation(time.Now()))
 	next, _ := dir.NextCA()
 	check(t, dir.writeCertificate("ca", slices.Concat(next, old)))

@@ -34,7 +34,8 @@ func (c *Cluster) awaitFirstDeployment(ctx context.Context, environment string, 
 		return err
 	}
 	defer cluster.Close()
-	approved, reported := "", ""
+	approved := ""
+	reported := ""
 	for {
 		err := connection.Each(cluster.WatchEnvironments(ctx, &pb.WatchEnvironmentsRequest{Name: environment}), func(m *pb.WatchEnvironmentsResponse) error {
 			d := m.GetEnvironment().GetCurrentDeployment()

@@ -15,7 +15,8 @@ import (
 
 func TestDevFollowsTheBranchOfALinkedWorkingTree(t *testing.T) {
 	t.Setenv(envFakeNode, "ready")
-	first, linked := t.TempDir(), t.TempDir()
+	first := t.TempDir()
+	linked := t.TempDir()
 	git := func(dir string, args ...string) string {
 		out, err := exec.Command("git", append([]string{"-C", dir}, args...)...).CombinedOutput()
 		if err != nil {

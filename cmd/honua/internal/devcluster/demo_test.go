@@ -28,15 +28,27 @@ func TestDemoNeedsItsOwnExample(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, change := range map[string]func(*Options){
-		"--repo":    func(o *Options) { o.Demo, o.Repo = true, "." },
-		"--postgis": func(o *Options) { o.Demo, o.PostGIS = true, true },
-		"--dir":     func(o *Options) { o.Demo, o.Dir = true, plain },
+		"--repo": func(o *Options) {
+			o.Demo = true
+			o.Repo = "."
+		},
+		"--postgis": func(o *Options) {
+			o.Demo = true
+			o.PostGIS = true
+		},
+		"--dir": func(o *Options) {
+			o.Demo = true
+			o.Dir = plain
+		},
 	} {
 		if _, err := layoutWith(t, t.TempDir(), change); err == nil || !strings.Contains(err.Error(), name) || !strings.Contains(err.Error(), "--demo") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	layout, err := layoutWith(t, t.TempDir(), func(o *Options) { o.Demo, o.Environments = true, []string{"production"} })
+	layout, err := layoutWith(t, t.TempDir(), func(o *Options) {
+		o.Demo = true
+		o.Environments = []string{"production"}
+	})
 	if err != nil || !slices.Equal(layout.environments, []string{"production"}) {
 		t.Errorf("%q, %v", layout.environments, err)
 	}

@@ -79,7 +79,8 @@ func (b *lockedBuffer) String() string {
 func freePorts(t *testing.T, o Options) Options {
 	t.Helper()
 	ports := harness.TakePorts(t)
-	o.BasePort, o.BaseHTTP = ports.Base(), ports.HTTP()
+	o.BasePort = ports.Base()
+	o.BaseHTTP = ports.HTTP()
 	return o
 }
 

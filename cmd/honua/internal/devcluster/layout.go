@@ -102,7 +102,8 @@ func layNodes(dir string, o Options) ([]Node, error) {
 	var nodes []Node
 	taken := map[string]bool{}
 	for i := range o.Nodes {
-		id, base := "node"+strconv.Itoa(i+1), o.BasePort+portsPerNode*i
+		id := "node" + strconv.Itoa(i+1)
+		base := o.BasePort + portsPerNode*i
 		node := Node{
 			id: id, dir: filepath.Join(dir, id), http: loopbackPort(o.BaseHTTP + i),
 			grpc: loopbackPort(base), raft: loopbackPort(base + raftOffset), gossip: loopbackPort(base + gossipOffset),

@@ -83,14 +83,16 @@ func NewLayout(o Options, changed func(flag string) bool) (Layout, error) {
 			return Layout{}, fmt.Errorf("--repo %s is not a Git working tree, or a configuration in one; 'honua init' creates one", o.Repo)
 		}
 		branch, _ := gitsync.CheckedOutBranch(layout.repo)
-		layout.ownRepo, layout.branch = false, cmp.Or(branch, newrepo.Branch)
+		layout.ownRepo = false
+		layout.branch = cmp.Or(branch, newrepo.Branch)
 	}
 	layout.nodes, err = layNodes(dir, o)
 	if err != nil {
 		return Layout{}, err
 	}
 	layout.record = record{Nodes: o.Nodes, BaseHTTP: o.BaseHTTP, BasePort: o.BasePort, Scaffolded: layout.scaffolded}
-	layout.record.Demo, layout.record.DemoStarted = demo, earlier.DemoStarted
+	layout.record.Demo = demo
+	layout.record.DemoStarted = earlier.DemoStarted
 	layout.record.Environments = layout.environments
 	return layout, nil
 }

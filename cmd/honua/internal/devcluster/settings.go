@@ -37,7 +37,8 @@ func (l Layout) settings(node Node) section {
 		for _, name := range l.environments {
 			environments[name] = section{"Branch": l.branch}
 		}
-		gitOps["Environments"], api["DefaultEnvironment"] = environments, l.environments[0]
+		gitOps["Environments"] = environments
+		api["DefaultEnvironment"] = l.environments[0]
 	}
 	settings := section{
 		"GitOps":   gitOps,

@@ -59,7 +59,8 @@ func (v *supervisor) once(ctx context.Context) string {
 		return err.Error()
 	}
 	command := exec.CommandContext(ctx, v.executable, "server", "--config", v.node.configFile(), "--dev")
-	command.Stdout, command.Stderr = log, log
+	command.Stdout = log
+	command.Stderr = log
 	// When the context ends, the process is asked to stop. It is killed if it does not stop in time.
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
 	command.WaitDelay = stopWithin

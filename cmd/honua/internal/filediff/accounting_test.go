@@ -126,12 +126,14 @@ func renumbersUnchanged(before, after []place) bool {
 func TestEachChangeIsCountedOrNamed(t *testing.T) {
 	seed.Run(t, 30, func(t *testing.T, random *rand.Rand) {
 		r := newRepository(t)
-		old, next := map[string]string{}, map[string]string{}
+		old := map[string]string{}
+		next := map[string]string{}
 		want := map[string]counts{}
 		var wantSkipped []string
 		wantOthers := 0
 		for _, kind := range fileKinds(t) {
-			before, after := map[string][]place{}, map[string][]place{}
+			before := map[string][]place{}
+			after := map[string][]place{}
 			changes := false
 			for _, table := range kind.tables {
 				before[table] = places(10 + random.IntN(20))
@@ -205,7 +207,11 @@ func TestNoChangesIsSaidOnlyIfNothingIsLeftOut(t *testing.T) {
 func TestOnlyBrokenMapDataIsAnError(t *testing.T) {
 	r := newRepository(t)
 	r.commit(nil)
-	const fails, skipped, compared = "error", "skipped", "compared"
+	const (
+		fails    = "error"
+		skipped  = "skipped"
+		compared = "compared"
+	)
 	for name, test := range map[string]struct{ content, want, says string }{
 		"a.geojson":     {`{"type":"FeatureCollection",` + "\n" + `"features":[,]}`, fails, "line 2"},
 		"b.json":        {"[\n" + `{"lat":52.1,"lon":4.1},` + "\n]", fails, "line 3, column 1: invalid character ']'"},

@@ -43,7 +43,8 @@ func (s *side) geometrySource() geometrySource {
 	if s.index == nil {
 		return geometrySource{}
 	}
-	stated, detected := s.source.Options, s.index.Detected()
+	stated := s.source.Options
+	detected := s.index.Detected()
 	return geometrySource{cmp.Or(stated.X, detected["x"]), cmp.Or(stated.Y, detected["y"]), cmp.Or(stated.WKT, detected["wkt"])}
 }
 
@@ -51,7 +52,8 @@ func (s *side) geometrySource() geometrySource {
 // geometrySource of the other files in the folder, then the old version's, then the new version's. It warns if none fits
 // both versions.
 func (c *comparison) readAlike(ctx context.Context) {
-	old, next := c.before.geometrySource(), c.after.geometrySource()
+	old := c.before.geometrySource()
+	next := c.after.geometrySource()
 	if inFolder := c.pairOrderInFolder(ctx, cmp.Or(next, old)); inFolder != (geometrySource{}) {
 		if c.readBothFrom(ctx, inFolder) {
 			return

@@ -90,7 +90,8 @@ func (c *comparison) findTable(ctx context.Context, s *side, name, status string
 
 // read imports both sides in the way in which one layer would read them.
 func (c *comparison) read(ctx context.Context) {
-	before, after := c.before, c.after
+	before := c.before
+	after := c.after
 	before.read(ctx, c.options.Options)
 	after.read(ctx, c.options.Options)
 	if before.index != nil || after.index != nil || !c.isMeant {

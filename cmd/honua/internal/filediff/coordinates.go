@@ -28,7 +28,8 @@ func (s *side) coordinateMembers() []string {
 		return nil
 	}
 	source := s.geometrySource()
-	x, y := source.x, source.y
+	x := source.x
+	y := source.y
 	if x == "" {
 		return nil
 	}

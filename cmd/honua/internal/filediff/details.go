@@ -85,7 +85,8 @@ func (f Feature) details(wide bool) string {
 // would hide any later differences.
 func (v Value) innerChanges(depth int) (changes []Value) {
 	const maxDepth = 8
-	before, after := children(v.Before), children(v.After)
+	before := children(v.Before)
+	after := children(v.After)
 	isLong := max(len(v.Before), len(v.After)) > maxCharacters
 	if !isLong || depth == maxDepth || len(before) == 0 || len(after) == 0 || v.Before[0] != v.After[0] {
 		return []Value{v}
@@ -93,7 +94,8 @@ func (v Value) innerChanges(depth int) (changes []Value) {
 	if v.Before[0] == '[' && len(before) != len(after) { // the indexes have shifted, so elements cannot be matched
 		return []Value{v}
 	}
-	was, is := map[string][]byte{}, map[string][]byte{}
+	was := map[string][]byte{}
+	is := map[string][]byte{}
 	for _, c := range before {
 		was[c.name] = c.value
 	}
@@ -137,7 +139,8 @@ func valueText(value []byte, wide bool) string {
 }
 
 func changeText(before, after []byte, wide bool) string {
-	was, is := readable(before), readable(after)
+	was := readable(before)
+	is := readable(after)
 	if !wide {
 		was, is = excerpts([]rune(was), []rune(is))
 	}

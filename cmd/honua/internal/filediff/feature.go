@@ -48,7 +48,8 @@ func newFeature(d compare.Difference, nameColumn string) Feature {
 		f.Geometry = describeGeometry(d.Geometry)
 	}
 	if len(d.Columns) > 0 {
-		was, is := byName(earlier), byName(values)
+		was := byName(earlier)
+		is := byName(values)
 		for _, column := range d.Columns {
 			f.Values = append(f.Values, Value{column, was[column], is[column]})
 		}

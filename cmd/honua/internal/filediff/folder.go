@@ -117,7 +117,10 @@ func largestChanges(files []*File) (features []Feature, unlisted int) {
 // mergeWarnings returns the distinct warnings of the given files. Each is prefixed with the names of the files that it
 // applies to.
 func mergeWarnings(files []*File) (warnings []string) {
-	const maxWarnings, maxNames = 10, 3
+	const (
+		maxWarnings = 10
+		maxNames    = 3
+	)
 	names := map[string][]string{}
 	for _, f := range files {
 		for _, warning := range f.Warnings {

@@ -93,7 +93,8 @@ func TestGrowingASmallLayerRaisesNoOutliers(t *testing.T) {
 }
 
 func TestExpectedSignIsShownButDoesNotFail(t *testing.T) {
-	old, next := asCSV(places(40)), asCSV(append(places(20), place{name: "Lost"}))
+	old := asCSV(places(40))
+	next := asCSV(append(places(20), place{name: "Lost"}))
 	report := diffTexts(t, "a.csv", old, next, Options{Expected: []string{model.SignCountDropped}})
 	expect(t, report, "(count-dropped, expected)", "(outliers)")
 	if !report.HasSigns() {
@@ -111,15 +112,21 @@ func TestMessagesAdviseOnlyFlagsThatHelp(t *testing.T) {
 		// fix sets the flags that the message advises. It is nil if no flag helps.
 		fix func(*Options)
 	}{
-		"dump.json":       {`[{"type":"header"},{"type":"table","data":[{"lat":"52.1234","lon":"4.1234"}]}]`, nil},
-		"keyed.json":      {`{"a":[4.1234,52.1234,"A"],"b":[4.2345,52.2345,"B"],"c":[4.3456,52.3456,"C"]}`, nil},
-		"rows.json":       {`[["A",4.1234,52.1234]]`, nil},
-		"headerless.csv":  {"A,4.1234,52.1234\nB,4.2345,52.2345\n", nil},
-		"prices.csv":      {"ticket,price\nday,7\n", nil},
-		"stops.yaml":      {"- name: A\n  lat: 52.1234\n  lon: 4.1234\n", nil},
-		"other-names.csv": {"name,e,n\nA,4.1234,52.1234\n", func(o *Options) { o.X, o.Y = "e", "n" }},
-		"other-keys.json": {`{"stops":[{"e":4.1234,"n":52.1234}]}`, func(o *Options) { o.X, o.Y = "e", "n" }},
-		"stops.dat":       {"name;lon;lat\nA;4.1234;52.1234\n", func(o *Options) { o.Type = "CSV" }},
+		"dump.json":      {`[{"type":"header"},{"type":"table","data":[{"lat":"52.1234","lon":"4.1234"}]}]`, nil},
+		"keyed.json":     {`{"a":[4.1234,52.1234,"A"],"b":[4.2345,52.2345,"B"],"c":[4.3456,52.3456,"C"]}`, nil},
+		"rows.json":      {`[["A",4.1234,52.1234]]`, nil},
+		"headerless.csv": {"A,4.1234,52.1234\nB,4.2345,52.2345\n", nil},
+		"prices.csv":     {"ticket,price\nday,7\n", nil},
+		"stops.yaml":     {"- name: A\n  lat: 52.1234\n  lon: 4.1234\n", nil},
+		"other-names.csv": {"name,e,n\nA,4.1234,52.1234\n", func(o *Options) {
+			o.X = "e"
+			o.Y = "n"
+		}},
+		"other-keys.json": {`{"stops":[{"e":4.1234,"n":52.1234}]}`, func(o *Options) {
+			o.X = "e"
+			o.Y = "n"
+		}},
+		"stops.dat": {"name;lon;lat\nA;4.1234;52.1234\n", func(o *Options) { o.Type = "CSV" }},
 	} {
 		message := strings.Join(diffTexts(t, name, "", test.content, Options{}).Errors(), "")
 		if message == "" || strings.Contains(message, "--") != (test.fix != nil) {

@@ -108,7 +108,8 @@ func (c clone) filtered(ctx context.Context, names []string) (map[string]bool, e
 	err := c.run(ctx, strings.NewReader(strings.Join(names, "\x00")), &out, "check-attr", "-z", "--stdin", "filter")
 	filtered := map[string]bool{}
 	for fields := strings.Split(out.String(), "\x00"); len(fields) >= 3; fields = fields[3:] {
-		name, value := fields[0], fields[2]
+		name := fields[0]
+		value := fields[2]
 		filtered[name] = value != "unspecified" && value != "unset"
 	}
 	return filtered, err

@@ -35,7 +35,8 @@ func (s *staged) lists(o Options) (lists jsonfile.Lists) {
 // listRecords finds the lists of records in the old and the new version of a JSON file. It returns each list as a table
 // whose name is the list's JSON path.
 func (c *comparison) listRecords(ctx context.Context, old, next *staged) (oldTables, newTables []reader.Table) {
-	oldLists, newLists := old.lists(c.options), next.lists(c.options)
+	oldLists := old.lists(c.options)
+	newLists := next.lists(c.options)
 	if c.isOneRecord(ctx, oldLists, newLists) {
 		for _, lists := range []*jsonfile.Lists{&oldLists, &newLists} {
 			if lists.MayBeRecord {

@@ -69,7 +69,8 @@ func (c *comparison) compareLeftovers(review *compare.Review) []OtherChange {
 	pairs := review.Pairs()
 	for before, after := range pairs.MatchedRows() {
 		differences := remainder.Diff(c.before.remainder.OfFeature(before), c.after.remainder.OfFeature(after))
-		was, is := c.before.index.Geometry(before), c.after.index.Geometry(after)
+		was := c.before.index.Geometry(before)
+		is := c.after.index.Geometry(after)
 		if len(differences) == 0 && bytes.Equal(was, is) {
 			continue
 		}

@@ -75,7 +75,10 @@ func oddTemplates(ordinary []place) []template {
 	const header = `"name":"{{Stops|Halts}}","bbox":[4,52,{{5|6|exempt}},53],"metadata":{"generated":{{1767225600000|1767312000000|exempt}},` +
 		`"opens":"{{2031-04-01|2033-10-01}}","licence":{"id":"{{CC0|ODbL}}"},"tags":["a","{{b|c}}"]},"timeStamp":"{{2026-12-29T10:00:00Z|2026-12-30T09:30:01+01:00|exempt}}",`
 	records := func(form string) string { return each(ordinary, form, ",") }
-	const axes, pair = `{"name":%q,"lon":%.4f,"lat":%.4f}`, `{"name":%q,"location":"%.4[3]f, %.4[2]f"}`
+	const (
+		axes = `{"name":%q,"lon":%.4f,"lat":%.4f}`
+		pair = `{"name":%q,"location":"%.4[3]f, %.4[2]f"}`
+	)
 	return []template{
 		{"a.geojson", `{"type":"FeatureCollection",` + header + `"features":[` + features + `]}`},
 		{"sorted.geojson", `{` + header + `"features":[` + features + `],"type":"FeatureCollection"}`},
@@ -146,7 +149,8 @@ func randomValue(random *rand.Rand, depth int) (value *any, changes []func()) {
 		*value = versions[0]
 		return value, []func(){func() { *value = versions[1] }}
 	}
-	object, array := map[string]any{}, []any{}
+	object := map[string]any{}
+	array := []any{}
 	for i := range 1 + random.IntN(3) {
 		inner, innerChanges := randomValue(random, depth-1)
 		object[fmt.Sprint("member", i)] = inner
@@ -225,7 +229,8 @@ func TestNoValueOfAShapefileChangesInSilence(t *testing.T) {
 		_, err := fmt.Sscan(text, &day, &measure, &name, &licence, &spatialIndex)
 		must(t, err)
 		files := asShapefile("stops", []place{{name, 4.1, 52.1}})
-		shp, dbf := []byte(files["stops.shp"]), []byte(files["stops.dbf"])
+		shp := []byte(files["stops.shp"])
+		dbf := []byte(files["stops.dbf"])
 		const pointWithMeasure = 21
 		shp = binary.LittleEndian.AppendUint64(shp, math.Float64bits(measure))
 		binary.BigEndian.PutUint32(shp[24:], uint32(len(shp)/2))

@@ -187,7 +187,8 @@ func (f *File) countsClause() string {
 // describeSizes says in parentheses how large the changes of a kind are, if they have a size. It sorts them.
 func describeSizes(kind pairing.GeometryKind, sizes []float64) string {
 	slices.Sort(sizes)
-	median, largest := sizes[(len(sizes)-1)/2], sizes[len(sizes)-1]
+	median := sizes[(len(sizes)-1)/2]
+	largest := sizes[len(sizes)-1]
 	switch kind {
 	case pairing.HeightChange:
 		return " (by up to " + formatHeight(largest) + ")"

@@ -36,7 +36,8 @@ func TestSummaryCallsGeometryChangesWhatTheyAre(t *testing.T) {
 func TestFlaggedAndLargestChangesComeFirst(t *testing.T) {
 	var old, next []string
 	for i := range 40 {
-		name, lon := fmt.Sprint("Area ", i), 4.000004+float64(i)/100
+		name := fmt.Sprint("Area ", i)
+		lon := 4.000004 + float64(i)/100
 		area := func(decimals int, top float64) string {
 			return shape(name, "Polygon", fmt.Sprintf("[[[%.*f,52],[%.*f,52],[%.*f,%v],[%.*f,52]]]",
 				decimals, lon, decimals, lon+0.005, decimals, lon+0.005, top, decimals, lon))

@@ -176,7 +176,8 @@ func (c *comparison) listTables(ctx context.Context, old, next *staged) ([]table
 			c.report.skip(c.name(), t.Name, t.Unreadable)
 		}
 	}
-	oldNames, newNames := readableNames(oldTables), readableNames(newTables)
+	oldNames := readableNames(oldTables)
+	newNames := readableNames(newTables)
 	// A version lists no tables if it is damaged, or if all its lists of records are empty. Then it is read under the
 	// names of the other one.
 	sameFormat := old.format(c.options) == next.format(c.options)

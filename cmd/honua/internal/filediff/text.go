@@ -57,7 +57,8 @@ func (f *File) text(wide bool) string {
 		lines = append(lines, "  Warning: "+warning)
 	}
 	details := f.details(wide)
-	labelWidth, nameWidth := len("changed"), 0
+	labelWidth := len("changed")
+	nameWidth := 0
 	for _, d := range details {
 		labelWidth = max(labelWidth, len(d.label))
 		nameWidth = max(nameWidth, utf8.RuneCountInString(d.name))

@@ -96,7 +96,10 @@ var mapWords = lazyregexp.New(`\b(lat|latitude)["']?\s*[:=]\s*["']?-?\d|\bcoordi
 
 // hint looks for coordinates in the main file.
 func (s *staged) hint() (found hint) {
-	const maxBytes, maxWordBytes = 4 << 20, 32 << 10
+	const (
+		maxBytes     = 4 << 20
+		maxWordBytes = 32 << 10
+	)
 	if !s.exists() {
 		return noHint
 	}
@@ -126,7 +129,10 @@ var (
 
 // embedsData reports whether source code contains GeoJSON, or more coordinates than the centre and the bounds of a map.
 func embedsData(code []byte) bool {
-	const minNumbers, maxBytesPerNumber = 7, 500
+	const (
+		minNumbers        = 7
+		maxBytesPerNumber = 500
+	)
 	needed := max(minNumbers, len(code)/maxBytesPerNumber)
 	return literalGeometry().Match(code) || len(preciseNumber().FindAllIndex(code, needed)) == needed
 }

@@ -24,7 +24,8 @@ type view struct {
 // stage fills stagingFolder with the files that change, and with links to all others. The paths in the settings and the
 // variables lead there, so a check sees what the node will see.
 func (in *installer) stage() (view, error) {
-	etc, staging := in.layout.Etc("")+"/", in.layout.Etc(stagingFolder)+"/"
+	etc := in.layout.Etc("") + "/"
+	staging := in.layout.Etc(stagingFolder) + "/"
 	if err := os.RemoveAll(staging); err != nil {
 		return view{}, err
 	}

@@ -148,7 +148,8 @@ func (e *Editor) prepareFile(ctx context.Context, d *draft, argument string) (so
 		d.DataSource = d.ID + "." + strconv.Itoa(n)
 	}
 	source, err = parseSource(e.environments[0], d, files)
-	d.Type, d.FileOptions = source.Type, source.Options
+	d.Type = source.Type
+	d.FileOptions = source.Options
 	return source, err
 }
 
@@ -181,7 +182,8 @@ func (e *Editor) environmentsWith(source string) []string {
 
 // name sets the id and title of the layer, and its service.
 func (e *Editor) name(d *draft, name string) error {
-	d.Title, d.ID = cmp.Or(d.Title, titleOf(cmp.Or(d.ID, name))), cmp.Or(d.ID, idOf(name))
+	d.Title = cmp.Or(d.Title, titleOf(cmp.Or(d.ID, name)))
+	d.ID = cmp.Or(d.ID, idOf(name))
 	if !model.ValidID(d.ID) {
 		return errors.New("name the layer with --id: letters and digits of ASCII, '.', '_' and '-', beginning with a letter or a digit")
 	}
@@ -225,8 +227,13 @@ func (e *Editor) complete(ctx context.Context, d *draft, source model.DataSource
 	if len(d.Columns) == 0 {
 		found.leaveOutRowNumbers()
 	}
-	d.Table, d.GeometryColumn, d.IDColumn, d.SRID = layer.Table, layer.GeometryColumn, layer.IDColumn, layer.SRID
-	d.geometryType, d.properties, d.detected = layer.GeometryType, layer.Properties, found.options
+	d.Table = layer.Table
+	d.GeometryColumn = layer.GeometryColumn
+	d.IDColumn = layer.IDColumn
+	d.SRID = layer.SRID
+	d.geometryType = layer.GeometryType
+	d.properties = layer.Properties
+	d.detected = found.options
 	omitsFileID := source.Path != "" && layer.IDColumn != "" && layer.OmitsColumn(layer.IDColumn)
 	if !strings.Contains(source.Path, "*") && !omitsFileID {
 		return found, found.publicID()

@@ -222,7 +222,8 @@ func matchTables(tables []registry.ListedTable, pattern string) []registry.Liste
 		return regexp.MustCompile("(?s)^" + strings.ReplaceAll(quoted, `\*`, ".*") + "$")
 	}
 	wanted := model.TableNames(pattern)[0]
-	schema, name := compile(wanted.Schema), compile(wanted.Table)
+	schema := compile(wanted.Schema)
+	name := compile(wanted.Table)
 	return slices.DeleteFunc(slices.Clone(tables), func(t registry.ListedTable) bool {
 		inSchema := schema.MatchString(t.Schema) || (wanted.Schema == "" && t.OnSearchPath)
 		return !inSchema || !name.MatchString(t.Name)

@@ -27,7 +27,8 @@ func guessesTypes(source model.DataSource) bool {
 
 // doubtfulDates returns the sparse columns whose few values are all dates. The next one may be "1998" or "spring".
 func doubtfulDates(x *index.Index) (doubtful []string) {
-	names, needed := columnsOfType(x.Columns(), "date", "datetime"), enoughDates(x)
+	names := columnsOfType(x.Columns(), "date", "datetime")
+	needed := enoughDates(x)
 	counts := make([]int, len(names))
 	x.ScanColumns(names, func(column int, _ []byte) bool {
 		counts[column]++
@@ -59,7 +60,8 @@ func findDateFormats(x *index.Index) map[string][]string {
 		layouts[format], _ = dateformat.Layout(format) // they are valid
 	}
 	names := columnsOfType(x.Columns(), "string")
-	formats, counts := make([][]string, len(names)), make([]int, len(names))
+	formats := make([][]string, len(names))
+	counts := make([]int, len(names))
 	x.ScanColumns(names, func(column int, value []byte) bool {
 		text := bytes.TrimSpace(rawjson.Plain(value))
 		if cell.IsMissing(text) {

@@ -69,7 +69,8 @@ func TestTimeZoneAppliesToTimesThatNameNone(t *testing.T) {
 		written, err := os.ReadFile(filepath.Join(r.dir, file))
 		r.must(err)
 		r.write(file, strings.Replace(string(written), "type: datetime", "type: datetime, timeZone: Europe/Berlin", 1))
-		if got, want := r.column("wells", "v"), "2030-06-01T19:00:00+02:00 2030-01-01T19:00:00+01:00 2030-06-01T19:00:00Z"; got != want {
+		want := "2030-06-01T19:00:00+02:00 2030-01-01T19:00:00+01:00 2030-06-01T19:00:00Z"
+		if got := r.column("wells", "v"); got != want {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
 	}

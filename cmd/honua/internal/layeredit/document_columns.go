@@ -201,7 +201,8 @@ func (d *yamlDocument) setInColumn(layer, column, key, value string) ([]byte, er
 // setInFlow sets or removes a key of a column entry that is written in YAML flow style, such as
 // { name: built, type: date }. It inserts a new key after the entry's "type" key.
 func (d *yamlDocument) setInFlow(mapping *yaml.Node, key, value string) ([]byte, error) {
-	old, kind := yamlMember(mapping, key), yamlMember(mapping, "type", "dataType")
+	old := yamlMember(mapping, key)
+	kind := yamlMember(mapping, "type", "dataType")
 	at := slices.Index(mapping.Content, old)
 	switch {
 	case at < 0 && value == "":

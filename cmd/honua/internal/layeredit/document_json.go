@@ -125,7 +125,8 @@ func appendElement(list *hujson.Array, value hujson.Literal) {
 		element.BeforeExtra = indentOf(list.Elements[n-1].BeforeExtra)
 		if element.BeforeExtra[0] == '\n' {
 			comments, rest := splitComments(list.AfterExtra)
-			element.BeforeExtra, list.AfterExtra = slices.Concat(comments, element.BeforeExtra), rest
+			element.BeforeExtra = slices.Concat(comments, element.BeforeExtra)
+			list.AfterExtra = rest
 		}
 	}
 	list.Elements = append(list.Elements, element)
@@ -145,6 +146,7 @@ func removeElement(list *hujson.Array, i int) {
 	list.Elements = slices.Delete(list.Elements, i, i+1)
 	if i > 0 && i == len(list.Elements) { // blanks after the last value would keep its comma
 		last := &list.Elements[i-1]
-		list.AfterExtra, last.AfterExtra = slices.Concat(last.AfterExtra, list.AfterExtra), nil
+		list.AfterExtra = slices.Concat(last.AfterExtra, list.AfterExtra)
+		last.AfterExtra = nil
 	}
 }

@@ -73,7 +73,8 @@ func (d *jsonDocument) move(id, to string) ([]byte, error) {
 		return nil, errNotEditable
 	}
 	layer := layers.Elements[at]
-	layer.BeforeExtra, layer.AfterExtra = nil, nil
+	layer.BeforeExtra = nil
+	layer.AfterExtra = nil
 	text := hujson.Literal(layer.Pack())
 	removeElement(layers, at)
 	at = slices.IndexFunc(services.Elements, func(v hujson.Value) bool { return strings.EqualFold(jsonText(jsonMember(&v, "id")), to) })

@@ -52,7 +52,9 @@ func (d *yamlDocument) editColumns(id string, edit columnEdit) ([]byte, error) {
 	list := yamlMember(layer, key)
 	list.Content = slices.DeleteFunc(list.Content, func(item *yaml.Node) bool {
 		name := yamlMember(item, "name").Value
-		if kind, node := edit.retyped[name], yamlMember(item, "type", "dataType"); kind != "" {
+		kind := edit.retyped[name]
+		node := yamlMember(item, "type", "dataType")
+		if kind != "" {
 			d.replaceScalar(node, kind)
 		}
 		for number := item.Line; edit.removed[name] && number <= lastLine(item); number++ {
@@ -66,24 +68,31 @@ func (d *yamlDocument) editColumns(id string, edit columnEdit) ([]byte, error) {
 // extend adds items to a list of a mapping, and makes the list if it is missing.
 func (d *yamlDocument) extend(mapping *yaml.Node, key string, items []string) error {
 	list := yamlMember(mapping, key)
-	after, head, dash := lastLine(list), "", strings.Repeat(" ", max(list.Column-1, 0))+"- "
+	after := lastLine(list)
+	head := ""
+	dash := strings.Repeat(" ", max(list.Column-1, 0)) + "- "
 	switch {
 	case isShared(list), list.Kind == 0 && yamlMember(mapping, "<<").Kind != 0:
 		return errNotEditable
 	case list.Kind == 0:
 		indent := strings.Repeat(" ", mapping.Column-1)
-		after, head, dash = lastLine(mapping), indent+key+":\n", indent+"  - "
+		after = lastLine(mapping)
+		head = indent + key + ":\n"
+		dash = indent + "  - "
 		mapping.Content = append(mapping.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: key}, list)
 	case list.Kind != yaml.SequenceNode && list.Tag != "!!null":
 		return errNotEditable
 	}
-	list.Kind, list.Tag, list.Value = yaml.SequenceNode, "", ""
+	list.Kind = yaml.SequenceNode
+	list.Tag = ""
+	list.Value = ""
 	for _, item := range items {
 		var parsed yaml.Node
 		if err := yaml.Unmarshal([]byte(item), &parsed); err != nil {
 			return err
 		}
-		list.Content, head = append(list.Content, parsed.Content[0]), head+dash+item+"\n"
+		list.Content = append(list.Content, parsed.Content[0])
+		head = head + dash + item + "\n"
 	}
 	d.change(after, func(line string) string { return line + head })
 	return nil

@@ -47,7 +47,8 @@ func (d *yamlDocument) setMember(mapping *yaml.Node, key, value string) ([]byte,
 	if isShared(old) || (value == "" && yamlMember(mapping, "<<").Kind != 0) {
 		return nil, errNotEditable
 	}
-	at, text := slices.Index(mapping.Content, old), scalarOf(key, value)
+	at := slices.Index(mapping.Content, old)
+	text := scalarOf(key, value)
 	var parsed yaml.Node
 	if err := yaml.Unmarshal([]byte(text), &parsed); err != nil {
 		return nil, err
@@ -82,7 +83,8 @@ func (d *yamlDocument) move(id, to string) ([]byte, error) {
 	if err != nil || service == nil || service.Anchor != "" {
 		return nil, errNotEditable
 	}
-	services, layers := yamlMember(d.tree.Content[0], "services"), yamlMember(service, layerList)
+	services := yamlMember(d.tree.Content[0], "services")
+	layers := yamlMember(service, layerList)
 	at := slices.IndexFunc(services.Content, func(n *yaml.Node) bool { return strings.EqualFold(yamlMember(n, "id").Value, to) })
 	onlyWrapsLayer := len(layers.Content) == 1 && len(service.Content) == 4
 	if at < 0 && onlyWrapsLayer {
@@ -93,14 +95,16 @@ func (d *yamlDocument) move(id, to string) ([]byte, error) {
 		if err := yaml.Unmarshal([]byte("id: "+scalar(to)+"\ntitle: "+scalar(titleOf(to))+"\nlayers: []"), &parsed); err != nil {
 			return nil, err
 		}
-		at, services.Content = len(services.Content), append(services.Content, parsed.Content[0])
+		at = len(services.Content)
+		services.Content = append(services.Content, parsed.Content[0])
 	}
 	target := yamlMember(services.Content[at], layerList)
 	if target.Kind != yaml.SequenceNode || target.Anchor != "" || layers.Anchor != "" {
 		return nil, errNotEditable
 	}
 	layers.Content = slices.DeleteFunc(layers.Content, func(n *yaml.Node) bool { return n == layer })
-	target.Content, target.Style = append(target.Content, layer), 0
+	target.Content = append(target.Content, layer)
+	target.Style = 0
 	return d.text()
 }
 

@@ -63,7 +63,8 @@ type layerChange struct {
 // layerChanges compares every layer of every environment, sorted by both.
 func (e *Editor) layerChanges(next configuration) (changes []layerChange) {
 	for _, environment := range e.valid() {
-		before, after := servedLayers(e.models[environment]), servedLayers(next.models[environment])
+		before := servedLayers(e.models[environment])
+		after := servedLayers(next.models[environment])
 		all := maps.Clone(before)
 		maps.Copy(all, after)
 		for _, key := range slices.Sorted(maps.Keys(all)) {
@@ -82,7 +83,8 @@ func (c layerChange) sentences() (sentences []string) {
 	case c.after == nil:
 		return []string{"it is no longer served"}
 	}
-	was, is := c.before.layer, c.after.layer
+	was := c.before.layer
+	is := c.after.layer
 	for _, setting := range changesOf(settingsOf(was, c.before.source), settingsOf(is, c.after.source)) {
 		sentences = append(sentences, setting.String())
 	}

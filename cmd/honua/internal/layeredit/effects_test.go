@@ -52,7 +52,8 @@ func tangledRepository(t *testing.T, random *rand.Rand) *repository {
 
 // files returns the whole working tree.
 func (r *repository) files() map[string]string {
-	files, tree := map[string]string{}, os.DirFS(r.dir)
+	files := map[string]string{}
+	tree := os.DirFS(r.dir)
 	r.must(fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err

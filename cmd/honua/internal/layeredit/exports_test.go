@@ -50,7 +50,8 @@ func (s *sheet) edit(random *rand.Rand) {
 	case 1:
 		row["routes"] = pick(random, "101,102", "101 102", "N7", "007")
 	case 2:
-		s.rows[0]["parcel"], row["parcel"] = "12.1", "12.10"
+		s.rows[0]["parcel"] = "12.1"
+		row["parcel"] = "12.10"
 	case 3:
 		row["people"] = pick(random, 2000.0, 12_500, 1_234_567)
 	case 4:
@@ -70,7 +71,8 @@ func (s *sheet) export(t *testing.T, random *rand.Rand) (file, declared string, 
 	grouped := random.IntN(2) == 0
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
-	w.Comma, w.UseCRLF = rune(locale[0][0]), random.IntN(2) == 0
+	w.Comma = rune(locale[0][0])
+	w.UseCRLF = random.IntN(2) == 0
 	for _, row := range s.rows {
 		var cells []string
 		for _, name := range s.names {
@@ -107,7 +109,8 @@ func (s *sheet) expect(t *testing.T, served []map[string]any, texts [][]string) 
 	}
 	for i, row := range s.rows {
 		for j, name := range s.names {
-			got, text := served[i][name], texts[i][j]
+			got := served[i][name]
+			text := texts[i][j]
 			number, isNumber := got.(float64)
 			verbatim := isNumber && strconv.FormatFloat(number, 'f', -1, 64) == text && row[name] == text
 			if got != text && got != row[name] && !verbatim {
@@ -126,7 +129,8 @@ func TestSecondExport(t *testing.T) {
 	for round := range *exports {
 		t.Run(fmt.Sprint(round), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(base, round))
-			r, s := newRepository(t), &sheet{names: []string{"name", "zip", "routes", "parcel", "people", "depth", "lat", "lon"}}
+			r := newRepository(t)
+			s := &sheet{names: []string{"name", "zip", "routes", "parcel", "people", "depth", "lat", "lon"}}
 			for range 2 + random.IntN(4) {
 				s.addRow(random)
 			}

@@ -16,7 +16,8 @@ import (
 
 // openCounting returns an editor, and the number of imports that it has begun.
 func (r *repository) openCounting() (*Editor, *int) {
-	e, imports := r.open(), new(0)
+	e := r.open()
+	imports := new(0)
 	e.indexes = dataset.NewCache(dataset.Config{Locate: e.tree.Locate, NewRemainder: func(dataset.Spec) *remainder.Set {
 		*imports++
 		return nil

@@ -85,7 +85,8 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	if cmp.Or(source.Options.Encoding, x.CodePage()) != "" {
 		found.samples = sampleWords(x)
 	}
-	layer.Table, layer.SRID = cmp.Or(layer.Table, found.options["table"]), cmp.Or(layer.SRID, x.SRID())
+	layer.Table = cmp.Or(layer.Table, found.options["table"])
+	layer.SRID = cmp.Or(layer.SRID, x.SRID())
 	layer.GeometryType = cmp.Or(layer.GeometryType, x.GeometryType())
 	found.Discovery = registry.Discovery{Layer: layer, Columns: slices.Clone(x.Columns()), Count: x.Len(), Extent: x.Extent(), Findings: x.Check(&layer)}
 	found.leaveOutHidden(x.HiddenColumns())

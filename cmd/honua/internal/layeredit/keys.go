@@ -176,7 +176,8 @@ func (s *valueSurvey) add(id []byte) {
 func surveyValues(x *index.Index, column string) valueSurvey {
 	const sample = 1000 // most columns repeat a value early, and need not be read to their end
 	seen := map[string]bool{}
-	fromZero, fromOne := true, true
+	fromZero := true
+	fromOne := true
 	s := valueSurvey{haveDigits: true, areUUIDs: true}
 	for i := range x.Len() {
 		id := rawjson.Plain(x.GivenID(column, i))
@@ -187,9 +188,11 @@ func surveyValues(x *index.Index, column string) valueSurvey {
 			seen[string(id)] = true
 			s.add(id)
 		}
-		fromZero, fromOne = fromZero && string(id) == strconv.Itoa(i), fromOne && string(id) == strconv.Itoa(i+1)
+		fromZero = fromZero && string(id) == strconv.Itoa(i)
+		fromOne = fromOne && string(id) == strconv.Itoa(i+1)
 	}
-	s.unique, s.countsUp = x.IDs(column).Unique(), fromZero || fromOne
+	s.unique = x.IDs(column).Unique()
+	s.countsUp = fromZero || fromOne
 	return s
 }
 

@@ -31,7 +31,8 @@ type Listed struct {
 // List returns the layers that the environments serve, sorted by id. A layer that differs between environments has an entry
 // for each of its forms.
 func (e *Editor) List() []Listed {
-	list, byID := []Listed{}, map[string][]int{}
+	list := []Listed{}
+	byID := map[string][]int{}
 	for _, environment := range e.environments {
 		model := e.models[environment]
 		for _, service := range model.Services {
@@ -43,7 +44,8 @@ func (e *Editor) List() []Listed {
 					return reflect.DeepEqual(one, other)
 				})
 				if at < 0 {
-					at, byID[one.ID] = len(byID[one.ID]), append(byID[one.ID], len(list))
+					at = len(byID[one.ID])
+					byID[one.ID] = append(byID[one.ID], len(list))
 					list = append(list, one)
 				}
 				entry := &list[byID[one.ID][at]]

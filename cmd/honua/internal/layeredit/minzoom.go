@@ -14,7 +14,8 @@ const (
 	// maxTileRows is the number of rows that a tile at the suggested level reads, if they are spread evenly.
 	maxTileRows = 50_000
 	// townZoom is suggested if the extent is unknown, and streetZoom at most.
-	townZoom, streetZoom = 10, 16
+	townZoom   = 10
+	streetZoom = 16
 )
 
 // minZoomAdvice suggests a minZoom for a live table, unless it is small. extent is in WGS 84, and may be nil.

@@ -68,7 +68,8 @@ func (e *Editor) firstIgnored(ctx context.Context, files []model.DataFile) strin
 		paths.WriteString("./" + file.Path + "\x00")
 	}
 	git := exec.CommandContext(ctx, "git", "-c", "core.fsmonitor=", "check-ignore", "--stdin", "-z")
-	git.Dir, git.Stdin = e.dir, &paths
+	git.Dir = e.dir
+	git.Stdin = &paths
 	out, _ := git.Output() // it fails if none is ignored; and without Git, nobody commits from here
 	first, _, _ := strings.Cut(string(out), "\x00")
 	return strings.TrimPrefix(first, "./")

@@ -6,7 +6,10 @@ import (
 )
 
 func TestAddWritesTheNameThatGitCommits(t *testing.T) {
-	const decomposed, composed = "Gru\u0308n/alt/Ba\u0308ume.csv", "Gr\u00fcn/alt/B\u00e4ume.csv"
+	const (
+		decomposed = "Gru\u0308n/alt/Ba\u0308ume.csv"
+		composed   = "Gr\u00fcn/alt/B\u00e4ume.csv"
+	)
 	for setting, want := range map[string]string{"true": composed, "false": decomposed} {
 		r := newRepository(t)
 		r.must(exec.CommandContext(t.Context(), "git", "init", r.dir).Run())

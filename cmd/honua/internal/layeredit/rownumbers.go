@@ -108,7 +108,8 @@ func almostKey(x *index.Index, subjects []string) (name string, gaps int) {
 			}
 		}
 		if own := x.Len() - len(distinct); own > 0 && own < gaps {
-			name, gaps = column.Name, own
+			name = column.Name
+			gaps = own
 		}
 	}
 	return name, gaps

@@ -12,7 +12,10 @@ import (
 // sampleWords returns a few words as they will be served, so that people can judge the encoding. Each
 // has a character beyond ASCII that those before it lack.
 func sampleWords(x *index.Index) (samples []string) {
-	const maxSamples, maxWordBytes = 8, 60
+	const (
+		maxSamples   = 8
+		maxWordBytes = 60
+	)
 	shown := map[rune]bool{}
 	isNew := func(r rune) bool { return r >= utf8.RuneSelf && !shown[r] }
 	add := func(text string) {

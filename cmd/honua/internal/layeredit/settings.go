@@ -113,10 +113,15 @@ func (e *Editor) replaceData(ctx context.Context, s *subject) (err error) {
 
 // inspectWith reads the data with some settings, and without the listed columns.
 func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings) (model.DataSource, inspection, error) {
-	layer, source := s.layer, s.source
-	layer.Properties, layer.DataSource = nil, source.ID
+	layer := s.layer
+	source := s.source
+	layer.Properties = nil
+	layer.DataSource = source.ID
 	layer.Time = nil // its columns may have other names and types now
-	layer.Table, layer.GeometryColumn, layer.GeometryType, layer.IDColumn = settings["table"], settings["geometryColumn"], settings["geometryType"], settings["idColumn"]
+	layer.Table = settings["table"]
+	layer.GeometryColumn = settings["geometryColumn"]
+	layer.GeometryType = settings["geometryType"]
+	layer.IDColumn = settings["idColumn"]
 	layer.SRID, _ = strconv.Atoi(settings["srid"]) // 0 if it is left out
 	if source.Path != "" {
 		d := &draft{path: settings["path"], Options: Options{
@@ -181,7 +186,8 @@ func (e *Editor) settle(ctx context.Context, s *subject, wanted Settings) (model
 	if err != nil {
 		return source, found, nil, err
 	}
-	settings, read := wanted.without(), settingsOf(found.Layer, source)
+	settings := wanted.without()
+	read := settingsOf(found.Layer, source)
 	for _, key := range append(sourceKeys(), "datasource", "table", "geometryColumn", "srid") {
 		settings[key] = read[key]
 	}

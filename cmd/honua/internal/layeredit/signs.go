@@ -57,7 +57,8 @@ func wasUTF8(words []string, codePage string) bool {
 }
 
 func axesError(fit projection.Fit, srid int, x, y string) error {
-	x, y = shell.QuoteIfNeeded(x), shell.QuoteIfNeeded(y)
+	x = shell.QuoteIfNeeded(x)
+	y = shell.QuoteIfNeeded(y)
 	remedy := "check --srid"
 	if fit == projection.FitsSwapped {
 		remedy = fmt.Sprintf("add --x %s --y %s", y, x)

@@ -90,7 +90,8 @@ func replaceFile(root *os.Root, name string, content []byte) error {
 	if err := root.MkdirAll(path.Dir(name), 0o755); err != nil {
 		return err
 	}
-	mode, temporary := fs.FileMode(0o644), name+".honua-new"
+	mode := fs.FileMode(0o644)
+	temporary := name + ".honua-new"
 	if info, err := root.Stat(name); err == nil {
 		mode = info.Mode().Perm()
 	}

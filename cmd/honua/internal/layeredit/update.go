@@ -109,7 +109,8 @@ func (e *Editor) prepareUpdate(ctx context.Context, environment string, layer mo
 		settings["idColumn"] = renamed
 		wanted["idColumn"] = renamed
 	}
-	u, unlisted := &update{subject: s}, found
+	u := &update{subject: s}
+	unlisted := found
 	found, u.columns, err = e.compare(ctx, source, found, layer.Properties, columns.Add, renames)
 	if err != nil {
 		return nil, err
@@ -127,7 +128,8 @@ func (e *Editor) prepareUpdate(ctx context.Context, environment string, layer mo
 	}
 	u.newSource = source
 	u.found = found
-	u.changes, u.result = changesOf(s.before, settings), found.result(layer.Pos.File)
+	u.changes = changesOf(s.before, settings)
+	u.result = found.result(layer.Pos.File)
 	for _, c := range u.changes {
 		u.result.Changes = append(u.result.Changes, c.String())
 		keepsIDs := c.to != "" && renames[c.from] == c.to
@@ -267,7 +269,9 @@ func (e *Editor) compare(
 		if len(listed) > 0 { // else it is published already, with the detected type
 			column = found.forListing(column)
 		}
-		layer.Properties, edit.added, edit.sentences = append(layer.Properties, column), append(edit.added, column), append(edit.sentences, name+" is added")
+		layer.Properties = append(layer.Properties, column)
+		edit.added = append(edit.added, column)
+		edit.sentences = append(edit.sentences, name+" is added")
 	}
 	if len(listed) > 0 && len(layer.Properties) == 0 {
 		return found, edit, fmt.Errorf("none of the listed columns is left, and an empty list would publish all; name one of %q with --column", model.PropertyNames(found.Columns))

@@ -34,7 +34,8 @@ func (e *Editor) fitColumns(ctx context.Context, source model.DataSource, found 
 			continue
 		}
 		detected, _ := found.column(p.Name)
-		fitting, now := found.forListing(detected), &fitted[i]
+		fitting := found.forListing(detected)
+		now := &fitted[i]
 		now.Type = fitting.Type
 		now.Epoch = fitting.Epoch
 		now.Format = fitting.Format

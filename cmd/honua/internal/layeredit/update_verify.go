@@ -11,7 +11,8 @@ import (
 // verifyUpdates refuses the updates of one layer if they do not take effect, or if any environment gains a layer, loses
 // one, or makes one public unasked.
 func (e *Editor) verifyUpdates(after configuration, updates []*update) error {
-	from, to := updates[0].layer.ID, updates[0].result.ID
+	from := updates[0].layer.ID
+	to := updates[0].result.ID
 	for _, c := range e.layerChanges(after) {
 		if !strings.EqualFold(from, to) && isRenamed(e.models[c.environment], after.models[c.environment], from, to) {
 			if strings.EqualFold(c.id, from) {

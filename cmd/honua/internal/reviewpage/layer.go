@@ -85,7 +85,8 @@ func (l *layer) addChanges(ctx context.Context, sample compare.Differences, room
 	isEdit := func(d compare.Difference) bool {
 		return d.Change != compare.Changed || slices.ContainsFunc(d.Columns, func(column string) bool { return !rewritten[column] })
 	}
-	edits, coarse := 0, false
+	edits := 0
+	coarse := false
 	chosen := make([]json.RawMessage, len(sample.Features))
 	for _, i := range byPriority(sample.Features, isEdit) {
 		d := sample.Features[i]

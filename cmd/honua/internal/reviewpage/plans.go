@@ -56,7 +56,8 @@ func (p *Page) addWithoutMap(id, reason string) {
 // restrictedLayers returns the lower-case ids of the layers that begin or cease to show what another layer withholds, as
 // when a private layer is renamed and made public.
 func restrictedLayers(before, after *model.Model) map[string]bool {
-	old, next := before.Grants(), after.Grants()
+	old := before.Grants()
+	next := after.Grants()
 	restricted := map[string]bool{}
 	for _, gain := range slices.Concat(exposure.NewChange(old, next, nil).Gains(), exposure.NewChange(next, old, nil).Gains()) {
 		if gain.Private != nil || gain.Withholder != nil {
@@ -85,12 +86,14 @@ func readsOtherCoordinates(p plans.DataPair) bool {
 	if p.OldSource == nil || p.NewSource == nil || p.OldSource.Type != p.NewSource.Type {
 		return false
 	}
-	old, next := p.OldSource.Options, p.NewSource.Options
+	old := p.OldSource.Options
+	next := p.NewSource.Options
 	return old.X != next.X || old.Y != next.Y || old.WKT != next.WKT || old.Records != next.Records
 }
 
 func (p *Page) addPair(ctx context.Context, indexes *dataset.Cache, pair plans.DataPair, remaining int) (err error) {
-	before, after := compare.ReviewSide{Layer: pair.Before}, compare.ReviewSide{Layer: pair.After}
+	before := compare.ReviewSide{Layer: pair.Before}
+	after := compare.ReviewSide{Layer: pair.After}
 	if pair.Before != nil {
 		before.Index, err = indexes.Open(ctx, dataset.SpecOf(*pair.OldSource, pair.Before))
 		if err != nil {

@@ -58,7 +58,10 @@ func simplified(ctx context.Context, geometry []byte, limit int) []byte {
 // thinLongPaths simplifies the long lines and rings of a shape piece by piece, and reports whether it has any. Douglas and
 // Peucker's method takes quadratic time for the staircase around the cells of a raster.
 func thinLongPaths(shape orb.Geometry, degrees float64) (_ orb.Geometry, found bool) {
-	const longPath, piece = 2048, 64
+	const (
+		longPath = 2048
+		piece    = 64
+	)
 	switch g := shape.(type) {
 	case orb.LineString:
 		if len(g) <= longPath {

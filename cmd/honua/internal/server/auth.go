@@ -48,7 +48,8 @@ func (srv *Server) authenticator() (admin.Authenticator, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.OIDC, c.Sessions = srv.issuer, srv.openSessions(c.Groups)
+		c.OIDC = srv.issuer
+		c.Sessions = srv.openSessions(c.Groups)
 		srv.sessions = c.Sessions
 	}
 	c.Workloads, err = workloads(srv.config.Auth.Workloads, srv.clock.Latest, c.Logger)

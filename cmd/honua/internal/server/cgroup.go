@@ -65,9 +65,11 @@ func cgroupLimits(root fs.FS) map[string]int64 {
 	for line := range strings.Lines(string(groups)) {
 		_, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
 		controllers, group, _ := strings.Cut(rest, ":")
-		mount, names := "sys/fs/cgroup", []string{"memory.max", "memory.high"}
+		mount := "sys/fs/cgroup"
+		names := []string{"memory.max", "memory.high"}
 		if slices.Contains(strings.Split(controllers, ","), "memory") {
-			mount, names = "sys/fs/cgroup/memory", []string{"memory.limit_in_bytes"}
+			mount = "sys/fs/cgroup/memory"
+			names = []string{"memory.limit_in_bytes"}
 		} else if controllers != "" {
 			continue
 		}

@@ -40,16 +40,19 @@ func (srv *Server) openConsole() (web.Console, error) {
 		c.Joining = srv.credentials.joining
 	}
 	if srv.issuer != nil && srv.config.Auth.OIDC.ClientID != "" {
-		c.SignIn, c.Sessions = srv.issuer.SignIn(srv.config.Auth.OIDC.ClientID, srv.config.Auth.OIDC.ClientSecret.Expand), srv.sessions
+		c.SignIn = srv.issuer.SignIn(srv.config.Auth.OIDC.ClientID, srv.config.Auth.OIDC.ClientSecret.Expand)
+		c.Sessions = srv.sessions
 	}
 	if srv.config.Auth.ReadersOnly && !srv.config.AuthEnabled() {
 		c.ReaderToken = srv.config.Auth.AdminToken.Expand
 	}
 	switch srv.config.UI.Preview {
 	case "viewers":
-		c.Preview, c.PreviewRole = srv.node, admin.Viewer
+		c.Preview = srv.node
+		c.PreviewRole = admin.Viewer
 	case "approvers":
-		c.Preview, c.PreviewRole = srv.node, admin.Approver
+		c.Preview = srv.node
+		c.PreviewRole = admin.Approver
 	}
 	made, err := console.New(c)
 	if err != nil {

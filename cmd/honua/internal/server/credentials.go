@@ -121,7 +121,8 @@ func (c *credentialStore) save(connected, stops bool) {
 		c.leaderSeen.Store(c.now().UnixMilli())
 		lag = max(c.limit/20, contactInterval).Milliseconds()
 	}
-	state, seen := c.State(), c.leaderSeen.Load()
+	state := c.State()
+	seen := c.leaderSeen.Load()
 	same := c.saved != nil && c.saved.SameCredentials(state) && c.saved.Meta().ClusterID == state.Meta().ClusterID
 	now := c.clock.LowerBound()
 	timeIsDue := seen-c.savedSeen > lag || (stops && now > c.savedTime) || expiresBetween(state, c.savedTime, now)
@@ -135,12 +136,15 @@ func (c *credentialStore) save(connected, stops bool) {
 		err = c.files.WriteRecord(c.path, credentialRecord{LeaderSeen: seen, Snapshot: snapshot.Bytes(), ClusterTime: now})
 	}
 	if err == nil {
-		c.saved, c.savedSeen, c.failing = state, seen, false
+		c.saved = state
+		c.savedSeen = seen
+		c.failing = false
 		c.savedTime = now
 		return
 	}
 	if !same { // a revoked token must not come back at the next start
-		c.saved, err = nil, errors.Join(err, c.files.Remove(c.path))
+		c.saved = nil
+		err = errors.Join(err, c.files.Remove(c.path))
 	}
 	if !c.failing {
 		c.logger.Warn("the tokens cannot be stored for a start without a leader", "error", err)

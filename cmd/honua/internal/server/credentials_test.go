@@ -21,7 +21,9 @@ func (fullDisk) CreateTemp(string, string) (string, durable.File, error) {
 }
 
 func TestCredentialsOutliveTheProcess(t *testing.T) {
-	cluster, path, now := admintest.New(t), filepath.Join(t.TempDir(), "credentials.json"), admintest.Epoch
+	cluster := admintest.New(t)
+	path := filepath.Join(t.TempDir(), "credentials.json")
+	now := admintest.Epoch
 	open := func(store *fsm.Store, disk durable.FS, connected bool) *credentialStore {
 		c := &credentialStore{
 			store: store, files: durable.Files{FS: disk}, path: path, logger: slog.New(slog.DiscardHandler), limit: time.Hour,

@@ -79,7 +79,8 @@ type raftView struct {
 func (srv *Server) raftView() raftView {
 	view := raftView{Status: srv.cluster.Status(), Stats: srv.cluster.Stats(), Members: srv.cluster.Members()}
 	if view.Status.Fatal != nil {
-		view.Fatal, view.Status.Fatal = view.Status.Fatal.Error(), nil
+		view.Fatal = view.Status.Fatal.Error()
+		view.Status.Fatal = nil
 	}
 	return view
 }

@@ -31,7 +31,8 @@ func (srv *Server) defaultIsConfigured() bool {
 func (srv *Server) openDefaultEnvironment() {
 	var stored string
 	err := srv.files().ReadRecord(srv.defaultEnvironmentPath(), &stored)
-	name, names := stored, srv.environments()
+	name := stored
+	names := srv.environments()
 	switch {
 	case srv.defaultIsConfigured():
 		name = names[0]
@@ -71,7 +72,8 @@ func (srv *Server) defaultOfEarlierRelease() string {
 // environmentsAt returns the environments that the settings had when they had a digest. It returns nil unless they have only
 // gained environments since, and those are among the first ten by name.
 func (f *fileSettings) environmentsAt(digest string) []*pb.EnvironmentValue {
-	all, earlier := f.value.GetEnvironments(), proto.CloneOf(f.value)
+	all := f.value.GetEnvironments()
+	earlier := proto.CloneOf(f.value)
 	for added := range 1 << min(len(all), 10) { // one bit for each environment
 		earlier.Environments = nil
 		for i, e := range all {
@@ -127,7 +129,8 @@ func (srv *Server) defaultEnvironment() string {
 
 // defaultWarnings says if a new node would serve another environment at /ogc than this one, or if that was removed.
 func (srv *Server) defaultWarnings() []string {
-	own, shared := srv.defaultEnvironment(), srv.cluster.Store().State().DefaultEnvironment()
+	own := srv.defaultEnvironment()
+	shared := srv.cluster.Store().State().DefaultEnvironment()
 	const remedy = ": set Api.DefaultEnvironment on every node"
 	switch {
 	case srv.defaultIsConfigured():

@@ -15,7 +15,8 @@ func TestNodeAndImportFitTheCgroup(t *testing.T) {
 		{4096, 2816, 1024},
 		{8192, 6144, 1024},
 	} {
-		node, child := nodeMemory(want.cgroup<<20)>>20, importMemory(want.cgroup<<20)>>20
+		node := nodeMemory(want.cgroup<<20) >> 20
+		child := importMemory(want.cgroup<<20) >> 20
 		if node != want.node || child != want.child || node+child >= want.cgroup {
 			t.Errorf("of %d MiB, the node gets %d and an import %d; want %d and %d", want.cgroup, node, child, want.node, want.child)
 		}

@@ -27,7 +27,8 @@ func (srv *Server) ownSettings() map[string]string {
 // there is an AdminToken, because it may be replaced on one node after the
 // other.
 func authDigests(c *config.Config) map[string]string {
-	digests, jobs := map[string]string{}, map[string]any{}
+	digests := map[string]string{}
+	jobs := map[string]any{}
 	for name, w := range c.Auth.Workloads {
 		jobs[name] = []any{w.Issuer, w.Audience, w.Claims, sorted(w.Roles)}
 	}

@@ -20,7 +20,9 @@ func TestDigestsOfAuth(t *testing.T) {
 	same.Auth.AdminToken = "${file:/two}"
 	same.Auth.Identities = map[string]config.Access{"AL": {Roles: []string{"admin"}}, "grace": {Roles: []string{"approver@production", "viewer"}}}
 	same.Auth.OIDC.Algorithms = []string{"RS256", "ES256"}
-	if a, b := authDigests(base()), authDigests(same); !maps.Equal(a, b) {
+	a := authDigests(base())
+	b := authDigests(same)
+	if !maps.Equal(a, b) {
 		t.Errorf("%v and %v", a, b)
 	}
 	off := false
@@ -32,7 +34,8 @@ func TestDigestsOfAuth(t *testing.T) {
 	} {
 		other := base()
 		change(other)
-		before, after := authDigests(base()), authDigests(other)
+		before := authDigests(base())
+		after := authDigests(other)
 		for k := range before {
 			if differs := before[k] != after[k]; differs != (k == key) {
 				t.Errorf("%s changed: %s differs: %v", key, k, differs)

@@ -41,7 +41,8 @@ func (p *peerFiles) get(ctx context.Context) map[string]map[string]string {
 		}
 	}
 	asking.Wait()
-	p.asked, p.answers = time.Now(), map[string]map[string]string{}
+	p.asked = time.Now()
+	p.answers = map[string]map[string]string{}
 	for i, member := range status.Servers {
 		if member.ID != status.NodeID {
 			p.answers[member.ID] = files[i]

@@ -41,9 +41,11 @@ func TestNodeServesItsRepositoryUntilItIsStopped(t *testing.T) {
 // oneNode returns the settings of a cluster of one node that deploys the sample repository, and the address of its layers.
 func oneNode(t *testing.T) (settings *config.Config, process Process, collections string) {
 	t.Helper()
-	dir, ports := t.TempDir(), harness.TakePorts(t)
+	dir := t.TempDir()
+	ports := harness.TakePorts(t)
 	at := func(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
-	repository, data := filepath.Join(dir, "repository"), filepath.Join(dir, "data")
+	repository := filepath.Join(dir, "repository")
+	data := filepath.Join(dir, "data")
 	if _, err := newrepo.Create(repository, newrepo.Author{Name: "grace", Email: "grace@localhost"}, scaffold.Files); err != nil {
 		t.Fatal(err)
 	}
@@ -134,7 +136,9 @@ func TestConnectionsWithinTheFileLimit(t *testing.T) {
 			t.Errorf("%d files: %+v", files, got)
 		}
 	}
-	web, nodes, side := boundsWithin(1024, 6, limits), boundsWithin(1024, 2, limits), boundsWithin(1024, 1, limits)
+	web := boundsWithin(1024, 6, limits)
+	nodes := boundsWithin(1024, 2, limits)
+	side := boundsWithin(1024, 1, limits)
 	if all := 2*web.Total + nodes.Total + 2*side.Total; all > 1024-ownFiles {
 		t.Errorf("they may need %d files", all)
 	}

@@ -62,7 +62,9 @@ func (srv *Server) keepSessionKey(ctx context.Context, term uint64) {
 	}
 	store := srv.cluster.Store()
 	for ctx.Err() == nil {
-		changed, state, wait := store.Changed(), store.State(), sessionKeyCheck
+		changed := store.Changed()
+		state := store.State()
+		wait := sessionKeyCheck
 		if state.NeedsSessionKey(srv.clock.Now().UnixMilli()) {
 			key := make([]byte, fsm.SessionKeyBytes)
 			_, _ = rand.Read(key) // it never fails

@@ -35,7 +35,8 @@ func TestExactlyTheSharedClassIsReplicated(t *testing.T) {
 	changed := map[config.Class]int{}
 	for _, entry := range config.Reference() {
 		variable := strings.ReplaceAll(placeholder.ReplaceAllString(entry.Key, "production"), ".", "__")
-		valid, differs := false, false
+		valid := false
+		differs := false
 		for _, sample := range samples {
 			if after := replicated(variable + "=" + sample); after != nil {
 				valid = true

@@ -69,7 +69,10 @@ func (f *fileSettings) withoutNotifications() (*fileSettings, error) {
 // inThirdFormat returns the settings without the keys that need the fourth format.
 func (f *fileSettings) inThirdFormat() (*fileSettings, error) {
 	value := proto.CloneOf(f.value)
-	value.Directory, value.MaxDataFileBytes, value.MaxMirrorBytes, value.MaxHistoryBytes = "", 0, 0, 0
+	value.Directory = ""
+	value.MaxDataFileBytes = 0
+	value.MaxMirrorBytes = 0
+	value.MaxHistoryBytes = 0
 	for _, e := range value.GetEnvironments() {
 		if len(e.GetPolicy().GetAfter().GetFeeds()) == 0 {
 			continue
@@ -110,7 +113,8 @@ func removeEvents(value *pb.SettingsValue, remove func(event string) bool) {
 // withoutGates returns the settings without what needs the third format: some keys of policies, and the limit for data
 // files. Their digest differs, so that the full settings take effect once that format is enabled.
 func (f *fileSettings) withoutGates() (*fileSettings, error) {
-	value, changed := proto.CloneOf(f.value), f.value.GetMaxDataBytes() != 0
+	value := proto.CloneOf(f.value)
+	changed := f.value.GetMaxDataBytes() != 0
 	value.MaxDataBytes = 0
 	for _, e := range value.GetEnvironments() {
 		p, err := policy.FromNormalised(e.GetPolicy().GetCanonical())

@@ -67,7 +67,8 @@ type nodeSummary struct {
 }
 
 func summarise(s *fsm.State) stateSummary {
-	meta, hash := s.Meta(), s.Hash()
+	meta := s.Meta()
+	hash := s.Hash()
 	deployments, _, requests := s.Counts()
 	summary := stateSummary{
 		Format: meta.Format, ClusterID: meta.ClusterID, ClusterName: meta.ClusterName, Epoch: meta.Epoch, Index: meta.Index, Term: meta.Term,

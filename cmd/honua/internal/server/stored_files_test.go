@@ -12,8 +12,11 @@ import (
 )
 
 func TestStoredAmongFiles(t *testing.T) {
-	root, stored, other := t.TempDir(), strings.Repeat("a", 64), strings.Repeat("b", 64)
-	data, link := filepath.Join(root, node.DataFolder), filepath.Join(t.TempDir(), "link")
+	root := t.TempDir()
+	stored := strings.Repeat("a", 64)
+	other := strings.Repeat("b", 64)
+	data := filepath.Join(root, node.DataFolder)
+	link := filepath.Join(t.TempDir(), "link")
 	err := errors.Join(os.Mkdir(data, 0o700), os.Mkdir(data+"2", 0o700), os.WriteFile(filepath.Join(data, stored), nil, 0o600), os.Symlink(data, link))
 	if err != nil {
 		t.Fatal(err)

@@ -22,7 +22,8 @@ func TestWaitsForTheDisk(t *testing.T) {
 		settings := &config.Config{}
 		settings.Cluster.DataDirectory = gone
 		s := &supervisor{config: settings, process: Process{Logger: logger}}
-		ended, done := errors.New("the process ends"), make(chan error, 1)
+		ended := errors.New("the process ends")
+		done := make(chan error, 1)
 		go func() {
 			time.Sleep(10 * roomInterval)
 			done <- ended

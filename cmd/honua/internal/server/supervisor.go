@@ -53,7 +53,8 @@ func (s *supervisor) begin(ctx context.Context) error {
 		if failed != nil { // such as on a disk that has nothing to be served
 			return err
 		}
-		first, err = aside, nil
+		first = aside
+		err = nil
 	}
 	if err != nil {
 		return err

@@ -16,7 +16,8 @@ const waitingLogPause = time.Second
 
 // logWaiting logs why each deployment waits, and again when that changes. Operators filter their logs for GitWatcher.
 func (srv *Server) logWaiting(ctx context.Context) error {
-	store, logger := srv.cluster.Store(), srv.component("reconciler")
+	store := srv.cluster.Store()
+	logger := srv.component("reconciler")
 	logged := map[string]string{}
 	for clock.Tick(ctx, waitingLogPause) {
 		if !srv.cluster.Status().CaughtUp {

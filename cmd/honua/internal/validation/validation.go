@@ -38,8 +38,10 @@ type Problem struct {
 
 // Check checks an environment's files, and the policy file of the repository.
 func Check(version *checkout.Version) Result {
-	reading, parsed := version.Reading, version.Parse()
-	m, problems := parsed.Model, parsed.Problems
+	reading := version.Reading
+	parsed := version.Parse()
+	m := parsed.Model
+	problems := parsed.Problems
 	if reading.Policy != nil {
 		rules, more := policy.Parse(policy.File, reading.Policy)
 		problems = append(problems, more...)
@@ -55,7 +57,8 @@ func Check(version *checkout.Version) Result {
 	}
 	v := Result{Environment: version.Environment, Valid: !model.HasErrors(problems)}
 	if m != nil {
-		v.Services, v.Layers = len(m.Services), m.LayerCount()
+		v.Services = len(m.Services)
+		v.Layers = m.LayerCount()
 	}
 	v.Problems = Problems(problems)
 	return v

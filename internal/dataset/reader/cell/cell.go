@@ -103,11 +103,17 @@ func Date(text []byte) (time.Time, bool) {
 	var year, month, day int
 	switch {
 	case len(text) == 10 && text[4] == text[7] && (text[4] == '-' || text[4] == '/'):
-		year, month, day = digits(text[:4]), digits(text[5:7]), digits(text[8:])
+		year = digits(text[:4])
+		month = digits(text[5:7])
+		day = digits(text[8:])
 	case len(text) == 10 && text[2] == '.' && text[5] == '.':
-		year, month, day = digits(text[6:]), digits(text[3:5]), digits(text[:2])
+		year = digits(text[6:])
+		month = digits(text[3:5])
+		day = digits(text[:2])
 	case len(text) == 8:
-		year, month, day = digits(text[:4]), digits(text[4:6]), digits(text[6:])
+		year = digits(text[:4])
+		month = digits(text[4:6])
+		day = digits(text[6:])
 	}
 	if year < 1 || month < 1 || month > 12 {
 		return time.Time{}, false
@@ -148,7 +154,8 @@ func AppendString[Text string | []byte](out []byte, text Text) []byte {
 		if c >= ' ' && c != '"' && c != '\\' {
 			continue
 		}
-		out, done = append(out, text[done:i]...), i+1
+		out = append(out, text[done:i]...)
+		done = i + 1
 		if short := strings.IndexByte("\"\\\n\r\t", c); short >= 0 {
 			out = append(out, '\\', `"\nrt`[short])
 		} else {

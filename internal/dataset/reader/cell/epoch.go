@@ -11,7 +11,10 @@ import (
 // EpochTime reads a number of seconds or milliseconds since 1970. `unit` is model.EpochSeconds or model.EpochMilliseconds.
 // EpochTime returns false if the text is not a number, or if the time is outside the years 1 to 9999.
 func EpochTime(text []byte, unit string) (time.Time, bool) {
-	const firstMilli, lastMilli = -62_135_596_800_000, 253_402_300_799_999
+	const (
+		firstMilli = -62_135_596_800_000
+		lastMilli  = 253_402_300_799_999
+	)
 	milliseconds, err := strconv.ParseFloat(string(text), 64)
 	if unit == model.EpochSeconds {
 		milliseconds *= 1000

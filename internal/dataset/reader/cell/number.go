@@ -58,36 +58,48 @@ func AppendDecimal(out, text []byte, mark byte) ([]byte, bool) {
 
 // appendDigits is AppendNumber without rounding.
 func appendDigits(out, text []byte, mark byte) (_ []byte, _ Form, hasExponent bool) {
-	begin, form, plus := len(out), Valid|Whole, false
+	begin := len(out)
+	form := Valid | Whole
+	plus := false
 	switch {
 	case len(text) == 0:
 		return out, 0, false
 	case text[0] == '-':
-		out, text = append(out, '-'), text[1:]
+		out = append(out, '-')
+		text = text[1:]
 	case text[0] == '+':
-		plus, text = true, text[1:]
+		plus = true
+		text = text[1:]
 	case text[0] == "−"[0] && bytes.HasPrefix(text, []byte("−")):
-		out, text = append(out, '-'), text[len("−"):]
+		out = append(out, '-')
+		text = text[len("−"):]
 	}
 	count := countDigits(text)
-	whole, text := text[:count], text[count:]
+	whole := text[:count]
+	text = text[count:]
 	for len(whole) > 1 && whole[0] == '0' {
-		whole, form = whole[1:], form|Code
+		whole = whole[1:]
+		form = form | Code
 	}
 	out = append(out, whole...)
 	if count == 0 {
 		out = append(out, '0')
 	} else if count <= 3 && form&Code == 0 && whole[0] != '0' {
 		for n := separator(text, mark); n > 0 && countDigits(text[n:]) == 3; n = separator(text, mark) {
-			out, text, form = append(out, text[n:n+3]...), text[n+3:], form|Grouped
+			out = append(out, text[n:n+3]...)
+			text = text[n+3:]
+			form = form | Grouped
 		}
 	}
 	if len(text) > 0 && text[0] == mark {
 		n := countDigits(text[1:])
 		if fraction := bytes.TrimRight(text[1:1+n], "0"); len(fraction) > 0 {
-			out, form = append(append(out, '.'), fraction...), form&^Whole
+			out = append(append(out, '.'), fraction...)
+			form = form &^ Whole
 		}
-		text, count, form = text[1+n:], count+n, form|Decimal
+		text = text[1+n:]
+		count = count + n
+		form = form | Decimal
 	}
 	if count == 0 || (len(text) > 0 && !isExponent(text)) {
 		return out[:begin], 0, false

@@ -139,10 +139,12 @@ func (t *table) findCollisions(ctx context.Context, numeric []*column) (map[*col
 		column int
 		number float64
 	}
-	decimals, collisions := map[value]int{}, map[*column]int{}
+	decimals := map[value]int{}
+	collisions := map[*column]int{}
 	var scratch []byte
 	_, err := t.eachRow(ctx, nil, func(r row) error {
-		cells, line := r.Cells, r.Line
+		cells := r.Cells
+		line := r.Line
 		for _, c := range suspects {
 			text := bytes.TrimSpace(cells[c.index])
 			length := len(fractionOf(text))

@@ -88,7 +88,8 @@ func (c *column) observe(text []byte, stated CellType, line int) {
 	if !c.notDateTime {
 		const dateLength = len("2030-12-31") // 20301231 is more often a number
 		_, ok := cell.DateTime(text)
-		c.notDateTime, c.notDate = !ok || len(text) < dateLength, c.notDate || len(text) != dateLength
+		c.notDateTime = !ok || len(text) < dateLength
+		c.notDate = c.notDate || len(text) != dateLength
 	}
 }
 
@@ -100,7 +101,8 @@ func (c *column) decide(fileMark, delimiter byte, strict bool, warn func(reader.
 	fileSaysComma := c.point.fits() && c.comma.fits() && fileMark == ','
 	commaFitsBetter := !c.point.fits() && (c.comma.fits() || c.comma.failedLine > c.point.failedLine)
 	if fileSaysComma || commaFitsBetter {
-		chosen, c.mark = c.comma, ','
+		chosen = c.comma
+		c.mark = ','
 	}
 	// An ambiguous value has thousands only if the file agrees: one 1,5 that somebody typed must not turn 1.234 into 1234. Among
 	// semicolons, points in other columns prove little, because coordinates are often pasted in.

@@ -233,12 +233,15 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			leaveOutFailures(&f, properties, cells)
 		}
 		for _, c := range properties {
-			text, mark := cells[c.index], c.mark
+			text := cells[c.index]
+			mark := c.mark
 			switch { // a bad coordinate costs its geometry, and not the file
 			case c.index == t.at.x && c.kind == "number":
-				text, mark = x.JSON, '.'
+				text = x.JSON
+				mark = '.'
 			case c.index == t.at.y && c.kind == "number":
-				text, mark = y.JSON, '.'
+				text = y.JSON
+				mark = '.'
 			}
 			var fits bool
 			f.Properties, fits = t.appendValue(append(f.Properties, c.key...), c.kind, text, mark)

@@ -68,7 +68,8 @@ func (t *table) chooseLocation(names, declared []string) error {
 	}
 	slices.SortStableFunc(found, func(a, b location) int { return cmp.Compare(t.rank(a), t.rank(b)) })
 	if len(found) > 1 {
-		first, second := found[0].describe(names), found[1].describe(names)
+		first := found[0].describe(names)
+		second := found[1].describe(names)
 		if t.rank(found[0]) == t.rank(found[1]) && !t.in.ForReview {
 			return fmt.Errorf("line %d: the geometry can be in %s, or in %s; %s", t.line, first, second, options)
 		}
@@ -81,7 +82,8 @@ func (t *table) chooseLocation(names, declared []string) error {
 	if t.at.wkt >= 0 {
 		t.detected["wkt"] = names[t.at.wkt]
 	} else {
-		t.detected["x"], t.detected["y"] = names[t.at.x], names[t.at.y]
+		t.detected["x"] = names[t.at.x]
+		t.detected["y"] = names[t.at.y]
 	}
 	return nil
 }
@@ -94,7 +96,8 @@ func (t *table) optionsMayHelp() bool {
 	}
 	numeric := map[int]bool{}
 	var c locate.Coordinate
-	for s, n := t.rows(t.delimiter), 0; n <= t.above+sampleRows && s.Scan(); n++ { // errors are reported by the survey
+	s := t.rows(t.delimiter)
+	for n := 0; n <= t.above+sampleRows && s.Scan(); n++ { // errors are reported by the survey
 		r := s.Row()
 		for i, text := range r.Cells {
 			if _, _, isPair := locate.SplitPair(text); isPair && r.Line > t.line {
@@ -155,12 +158,15 @@ func find(names []string, name string) int {
 
 // geometryColumns returns the columns whose first values are geometries, and empty ones that are called so.
 func (t *table) geometryColumns() (found []location) {
-	geometries, filled := make([]bool, len(t.names)), make([]bool, len(t.names))
-	for s, n := t.rows(t.delimiter), 0; n <= t.above+sampleRows && s.Scan(); n++ { // the survey reports errors
+	geometries := make([]bool, len(t.names))
+	filled := make([]bool, len(t.names))
+	s := t.rows(t.delimiter)
+	for n := 0; n <= t.above+sampleRows && s.Scan(); n++ { // the survey reports errors
 		r := s.Row()
 		for i, text := range r.Cells[:min(len(r.Cells), len(t.names))] {
 			if r.Line > t.line && !cell.IsMissing(text) {
-				geometries[i], filled[i] = geometries[i] || locate.IsGeometry(text), true
+				geometries[i] = geometries[i] || locate.IsGeometry(text)
+				filled[i] = true
 			}
 		}
 	}

@@ -22,7 +22,8 @@ func (t *table) isPair(cells [][]byte) bool {
 func (t *table) pairColumns() (found []location) {
 	votes := make([]int, len(t.names))
 	var x, y locate.Coordinate
-	for s, n := t.rows(t.delimiter), 0; n <= t.above+sampleRows && s.Scan(); n++ { // the survey reports errors
+	s := t.rows(t.delimiter)
+	for n := 0; n <= t.above+sampleRows && s.Scan(); n++ { // the survey reports errors
 		r := s.Row()
 		for i, text := range r.Cells[:min(len(r.Cells), len(t.names))] {
 			if r.Line <= t.line || cell.IsMissing(bytes.TrimSpace(text)) {

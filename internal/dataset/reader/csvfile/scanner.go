@@ -31,7 +31,9 @@ type scanner struct {
 
 func newScanner(from io.Reader, delimiter byte, bufferSize int) *scanner {
 	s := &scanner{from: from, delimiter: delimiter, buffer: make([]byte, bufferSize)}
-	s.ends[delimiter], s.ends['\r'], s.ends['\n'] = true, true, true
+	s.ends[delimiter] = true
+	s.ends['\r'] = true
+	s.ends['\n'] = true
 	return s
 }
 
@@ -82,8 +84,10 @@ func (s *scanner) fill() {
 
 // split takes one row from the buffer. It returns false if it needs more text, or after an error.
 func (s *scanner) split() bool {
-	s.cells, s.unescaped = s.cells[:0], s.unescaped[:0]
-	text, lines := s.rest, 1
+	s.cells = s.cells[:0]
+	s.unescaped = s.unescaped[:0]
+	text := s.rest
+	lines := 1
 	for len(s.cells) < maxCells {
 		end := s.blanks(text)
 		if end < len(text) && text[end] == '"' {
@@ -91,7 +95,9 @@ func (s *scanner) split() bool {
 			if n == 0 {
 				return false
 			}
-			s.cells, end, lines = append(s.cells, value), end+n, lines+bytes.Count(value, []byte{'\n'})
+			s.cells = append(s.cells, value)
+			end = end + n
+			lines = lines + bytes.Count(value, []byte{'\n'})
 		} else {
 			end = s.plain(text)
 			s.cells = append(s.cells, text[:end])
@@ -106,7 +112,8 @@ func (s *scanner) split() bool {
 		case len(text) > 1 && text[0] == '\r' && text[1] == '\n':
 			text = text[1:]
 		}
-		s.rest, s.linesDone = text[min(1, len(text)):], s.linesDone+lines
+		s.rest = text[min(1, len(text)):]
+		s.linesDone = s.linesDone + lines
 		return true
 	}
 	s.err = fmt.Errorf("line %d has more than %d cells", s.line, maxCells)
@@ -133,7 +140,8 @@ func (s *scanner) plain(text []byte) int {
 
 // quoted reads a cell that begins with a quote. Its length is 0 if more text is needed, or after an error.
 func (s *scanner) quoted(text []byte, line int) (value []byte, length int) {
-	end, escaped := 1, false
+	end := 1
+	escaped := false
 	for {
 		n := bytes.IndexByte(text[end:], '"')
 		if n < 0 {
@@ -146,9 +154,11 @@ func (s *scanner) quoted(text []byte, line int) (value []byte, length int) {
 		if end == len(text) || text[end] != '"' {
 			break
 		}
-		end, escaped = end+1, true
+		end = end + 1
+		escaped = true
 	}
-	value, length = text[1:end-1], end+s.blanks(text[end:])
+	value = text[1 : end-1]
+	length = end + s.blanks(text[end:])
 	if length < len(text) && !s.ends[text[length]] {
 		length = s.plain(text)
 		if length >= end { // like "The Rock" Cafe

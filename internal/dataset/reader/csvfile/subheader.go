@@ -33,7 +33,8 @@ func (t *table) skipSubheaders() {
 		for i, text := range r.Cells[:min(len(r.Cells), len(row))] {
 			row[i] = bytes.Clone(bytes.TrimSpace(text[:min(len(text), 100)]))
 		}
-		rows, lines = append(rows, row), append(lines, r.Line)
+		rows = append(rows, row)
+		lines = append(lines, r.Line)
 	}
 	for i := 0; i < min(len(rows), maxSubheaders) && t.isSubheader(rows[i], rows[i+1:]); i++ {
 		t.headerEnd = lines[i]

@@ -18,7 +18,10 @@ import (
 // tally counts rows, and remembers the line of the first.
 type tally struct{ count, line int }
 
-func (t *tally) add(line int) { t.count, t.line = t.count+1, cmp.Or(t.line, line) }
+func (t *tally) add(line int) {
+	t.count = t.count + 1
+	t.line = cmp.Or(t.line, line)
+}
 
 func (t *tally) String() string {
 	if t.count == 1 {
@@ -41,7 +44,8 @@ func (t *table) survey(ctx context.Context) error {
 	var total tally
 	unchecked := t.hasStoredCodePage()
 	odd, err := t.eachRow(ctx, nil, func(r row) error {
-		cells, line := r.Cells, r.Line
+		cells := r.Cells
+		line := r.Line
 		for i := range t.columns {
 			if unchecked && bytes.Contains(cells[i], []byte("\ufffd")) {
 				return reader.EncodingError(&charset.Error{Place: fmt.Sprintf("line %d", line), Encoding: t.encoding})
@@ -117,7 +121,9 @@ func (t *table) surveyPosition(s *survey, cells [][]byte, line int) {
 		case '.':
 			s.commas--
 		}
-		if x, y := math.Abs(s.x.Value), math.Abs(s.y.Value); x > 360 || y > 90 {
+		x := math.Abs(s.x.Value)
+		y := math.Abs(s.y.Value)
+		if x > 360 || y > 90 {
 			s.outside.add(line)
 			if x <= 90 && y <= 180 {
 				s.swapped.add(line)
@@ -148,7 +154,8 @@ func (t *table) findMark(commas int) error {
 	case commas < 0:
 		t.mark = '.'
 	case t.projected && t.at.wkt < 0:
-		x, y := &t.columns[t.at.x], &t.columns[t.at.y]
+		x := &t.columns[t.at.x]
+		y := &t.columns[t.at.y]
 		t.mark = cmp.Or(x.provenMark(), y.provenMark())
 		if t.mark == 0 && x.point.fits() && x.ambiguousLine > 0 {
 			return fmt.Errorf("line %d: the separator in column %q can stand before thousands or decimals; save coordinates without separators of thousands",

@@ -95,12 +95,14 @@ func (f *Files) Read(ctx context.Context, in reader.Input, out reader.Sink) erro
 func (t *table) emit(ctx context.Context, db *sql.DB, size int64, out reader.Sink) error {
 	values := make([]value, len(t.columns)+1)
 	// The plus hides the declared type from the driver, which would otherwise parse dates.
-	selected, targets := []string{"+" + stored.Quote(t.geometry)}, []any{&values[0]}
+	selected := []string{"+" + stored.Quote(t.geometry)}
+	targets := []any{&values[0]}
 	if t.geometry == "" {
 		selected[0] = "NULL"
 	}
 	for i, c := range t.columns {
-		selected, targets = append(selected, "+"+stored.Quote(c.written)), append(targets, &values[i+1])
+		selected = append(selected, "+"+stored.Quote(c.written))
+		targets = append(targets, &values[i+1])
 	}
 	rows, err := db.QueryContext(ctx, "SELECT "+strings.Join(selected, ", ")+" FROM "+stored.Quote(t.name)+" NOT INDEXED") //nolint:gosec // the names are quoted
 	if err != nil {
@@ -148,7 +150,8 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 		}
 	}
 	for i := range t.columns {
-		c, v := &t.columns[i], row[i+1].any
+		c := &t.columns[i]
+		v := row[i+1].any
 		if id, whole := v.(int64); whole && c.isKey {
 			f.ID = strconv.AppendInt(f.ID, id, 10)
 		}
@@ -158,7 +161,8 @@ func (t *table) fill(f *reader.Feature, row []value, number int64) error {
 			out = cell.AppendString(out, text)
 			continue
 		}
-		begin, kind := len(out), c.stored
+		begin := len(out)
+		kind := c.stored
 		if !isText && strings.HasPrefix(c.kind, "date") { // SQLite also stores times as numbers
 			kind = c.kind
 		}

@@ -37,10 +37,12 @@ const recordsAdvice = "set the type of the data source (--type) to JSON"
 
 // arrayAdvice names the command that converts an array of features, or of records as APIs return them. GDAL reads neither.
 func arrayAdvice(name string, array []byte) string {
-	ending, program := ".csv", `-r '(map(keys_unsorted) | add | unique) as $k | $k, (.[] | [.[$k[]] | if type == "object" or type == "array" then tojson else . end]) | @csv'`
+	ending := ".csv"
+	program := `-r '(map(keys_unsorted) | add | unique) as $k | $k, (.[] | [.[$k[]] | if type == "object" or type == "array" then tojson else . end]) | @csv'`
 	for first := range rawjson.Elements(array) {
 		if first[0] == '{' && string(rawjson.Member(first, "type")) == `"Feature"` {
-			ending, program = "-converted.geojson", `'{type: "FeatureCollection", features: .}'`
+			ending = "-converted.geojson"
+			program = `'{type: "FeatureCollection", features: .}'`
 		}
 		break
 	}
@@ -75,7 +77,8 @@ func position(file reader.File, offset int64, buffer []byte) (line, column int) 
 	text := io.LimitReader(textOf(file), offset+1)
 	for {
 		n, err := text.Read(buffer)
-		line, column = line+bytes.Count(buffer[:n], []byte("\n")), column+n
+		line = line + bytes.Count(buffer[:n], []byte("\n"))
+		column = column + n
 		if at := bytes.LastIndexByte(buffer[:n], '\n'); at >= 0 {
 			column = n - at - 1
 		}

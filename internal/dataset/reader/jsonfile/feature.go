@@ -73,10 +73,12 @@ func featureOf(element []byte, dialect model.Dialect) reader.Feature {
 		}
 	}
 	if f.Properties != nil && f.Properties[0] != '{' {
-		f.Properties, f.Flaws = nil, append(f.Flaws, "properties: neither an object nor null")
+		f.Properties = nil
+		f.Flaws = append(f.Flaws, "properties: neither an object nor null")
 	}
 	if f.ID != nil && !rawjson.IsString(f.ID) && !rawjson.IsNumber(f.ID) {
-		f.ID, f.Flaws = nil, append(f.Flaws, "id: neither a string nor a number")
+		f.ID = nil
+		f.Flaws = append(f.Flaws, "id: neither a string nor a number")
 	}
 	return f
 }

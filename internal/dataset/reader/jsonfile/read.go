@@ -96,7 +96,8 @@ type document struct {
 
 // read goes through the file once.
 func (d *document) read() error {
-	d.scanner, d.skipped = scanner{in: textOf(d.file), window: d.buffer[:0]}, false
+	d.scanner = scanner{in: textOf(d.file), window: d.buffer[:0]}
+	d.skipped = false
 	if first := d.token(); first != '{' {
 		d.value(0)
 		if d.token() != end {
@@ -144,7 +145,8 @@ func headerOf(object []byte) (h header) {
 		case "crs":
 			h.crs = value
 		case "features":
-			h.features, h.lists = value, h.lists+1
+			h.features = value
+			h.lists = h.lists + 1
 		}
 	}
 	return h
@@ -152,7 +154,8 @@ func headerOf(object []byte) (h header) {
 
 // features reads the array of features, and leaves an empty one in its place.
 func (d *document) features() {
-	start, known := len(d.out), d.root
+	start := len(d.out)
+	known := d.root
 	if known == nil && bytes.Count(d.out, []byte(crsMark)) == d.marks {
 		known = append(d.out, "[]}"...)
 	}
@@ -161,7 +164,8 @@ func (d *document) features() {
 		d.stop(fmt.Errorf("%w: \"features\" twice", ErrFormat))
 		return
 	}
-	d.crs, d.skipped = bytes.Clone(h.crs), string(h.kind) != `"FeatureCollection"`
+	d.crs = bytes.Clone(h.crs)
+	d.skipped = string(h.kind) != `"FeatureCollection"`
 	for more := d.open(']'); more; more = d.next(']') {
 		d.out = d.out[:start]
 		d.value(2)
@@ -179,7 +183,8 @@ func (d *document) sequence() {
 	if d.begun { // the first one was a collection
 		d.unexpected("after top-level value")
 	}
-	d.crs, d.skipped = nil, false
+	d.crs = nil
+	d.skipped = false
 	for d.emit(d.out); d.token() == '{'; d.emit(d.out) {
 		d.out = d.out[:0]
 		d.value(0)
@@ -254,7 +259,9 @@ func (d *document) emit(element []byte) {
 
 // search returns how often a text has a mark, and the offset of the first one.
 func search(text io.Reader, mark string, buffer []byte) (count int, first int64, err error) {
-	for kept, passed := 0, int64(0); ; {
+	kept := 0
+	passed := int64(0)
+	for {
 		n, err := text.Read(buffer[kept:])
 		part := buffer[:kept+n]
 		if at := bytes.Index(part, []byte(mark)); at >= 0 {

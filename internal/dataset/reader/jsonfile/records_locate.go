@@ -181,7 +181,8 @@ func (s *sample) mayHavePositions() bool {
 	// An object in which more than maxPairMembers keys hold a coordinate pair is probably not a record. It is more likely
 	// a map from names to points, such as {"a": [4.1, 52.3], "b": [4.2, 52.4], "c": [4.3, 52.5]}.
 	const maxPairMembers = 2
-	coordinates, pairs := 0, 0
+	coordinates := 0
+	pairs := 0
 	for _, m := range s.members {
 		if m.geometries > 0 {
 			return true
@@ -209,7 +210,8 @@ func (s *sample) detect() {
 		}
 	}
 	for _, axes := range locate.FindAxes(paths) {
-		x, y := s.members[axes.X], s.members[axes.Y]
+		x := s.members[axes.X]
+		y := s.members[axes.Y]
 		// Many files have an x and a y that are pixels.
 		plausible := axes.Degrees || s.projected || x.fractions+y.fractions > 0
 		if x.coordinates == 0 || y.coordinates == 0 || !plausible {
@@ -346,7 +348,8 @@ func (s *sample) settleAxes(at location, o reader.Options) (location, error) {
 	eastFirst, err := locate.PairSample{Pairs: m.pairs(), BeyondPole: m.beyondPole}.Order(path, s.projected)
 	at.eastFirst = eastFirst
 	if o.WKT == "" {
-		at.wkt, at.pair = "", path
+		at.wkt = ""
+		at.pair = path
 		at.x, at.y = locate.PairOptions(path, eastFirst)
 	}
 	return at, err

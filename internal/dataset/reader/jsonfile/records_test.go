@@ -29,7 +29,10 @@ func recordCases() map[string]recordCase {
 	type o = reader.Options
 	const stop = `{"n":1,"lon":4.5,"lat":52}`
 	const point = `Point [4.5,52] `
-	const axes, inStops = "map[x:lon y:lat]", "map[records:stops x:lon y:lat]"
+	const (
+		axes    = "map[x:lon y:lat]"
+		inStops = "map[records:stops x:lon y:lat]"
+	)
 	stored := o{Dialect: dialects.StatedAxes - 1}
 	return map[string]recordCase{
 		"array":             {"[ " + stop + " ]", o{}, point + stop, axes, ""},
@@ -90,7 +93,9 @@ func TestReadRecords(t *testing.T) {
 			for i, properties := range got.Properties {
 				features = append(features, strings.TrimSpace(got.IDs[i]+" "+got.Geometries[i]+" "+properties))
 			}
-			if text, detected := strings.Join(features, "|"), fmt.Sprint(got.Detected); text != c.features || detected != c.detected {
+			text := strings.Join(features, "|")
+			detected := fmt.Sprint(got.Detected)
+			if text != c.features || detected != c.detected {
 				t.Errorf("got %s with %s, want %s with %s", text, detected, c.features, c.detected)
 			}
 		})
@@ -104,7 +109,8 @@ func TestRecordsBeyondTheSampleAreReadAndChecked(t *testing.T) {
 		elements = append(elements, fmt.Sprintf(`{"lon":4.%d,"lat":52}`, i+1))
 		members = append(members, fmt.Sprintf(`"%d":%s`, i, elements[i]))
 	}
-	list, object := "["+strings.Join(elements, ",\n")+"]", "{"+strings.Join(members, ",\n")+"}"
+	list := "[" + strings.Join(elements, ",\n") + "]"
+	object := "{" + strings.Join(members, ",\n") + "}"
 	for _, text := range []string{list, object, strings.Join(elements, "\n"), `{"a":` + list + `,"z":1}`, `{"a":` + object + `,"z":1}`} {
 		if got := readText(t, text, reader.Options{}); len(got.Properties) != count || got.Err != nil {
 			t.Errorf("%.20s: got %d records: %v", text, len(got.Properties), got.Err)

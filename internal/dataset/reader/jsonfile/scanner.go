@@ -52,7 +52,8 @@ func (s *scanner) refill() int {
 	}
 	s.passed += int64(len(s.window))
 	n, err := io.ReadAtLeast(s.in, s.window[:cap(s.window)], 1)
-	s.window, s.at = s.window[:n], 0
+	s.window = s.window[:n]
+	s.at = 0
 	if n > 0 {
 		return int(s.window[0])
 	}
@@ -64,7 +65,8 @@ func (s *scanner) refill() int {
 
 func (s *scanner) stop(err error) {
 	if s.err == nil && err != nil {
-		s.err, s.at = err, len(s.window)
+		s.err = err
+		s.at = len(s.window)
 	}
 }
 
@@ -243,11 +245,13 @@ func (s *scanner) number() {
 func (s *scanner) digits() {
 	before := len(s.out)
 	for {
-		rest, n := s.window[s.at:], 0
+		rest := s.window[s.at:]
+		n := 0
 		for n < len(rest) && rest[n]-'0' <= 9 {
 			n++
 		}
-		s.out, s.at = append(s.out, rest[:n]...), s.at+n
+		s.out = append(s.out, rest[:n]...)
+		s.at = s.at + n
 		if n < len(rest) || s.refill() == end {
 			break
 		}
@@ -261,11 +265,13 @@ func (s *scanner) text() {
 	begin := len(s.out)
 	var union byte // of all bytes: its highest bit tells whether one of them is not ASCII
 	for s.take(); s.err == nil; {
-		rest, n := s.window[s.at:], 0
+		rest := s.window[s.at:]
+		n := 0
 		for ; n < len(rest) && rest[n] != '"' && rest[n] != '\\' && rest[n] >= ' '; n++ {
 			union |= rest[n]
 		}
-		s.out, s.at = append(s.out, rest[:n]...), s.at+n
+		s.out = append(s.out, rest[:n]...)
+		s.at = s.at + n
 		c := s.peek()
 		switch {
 		case c == '"':

@@ -52,9 +52,11 @@ func (c *Coordinate) Read(text []byte, mark byte, hemispheres string) {
 			return
 		}
 	}
-	c.JSON, c.Mark = c.JSON[:0], 0
+	c.JSON = c.JSON[:0]
+	c.Mark = 0
 	if value, ok := angle(text, hemispheres); ok && mark == 0 {
-		c.Value, c.JSON = value, cell.AppendFloat(c.JSON, value)
+		c.Value = value
+		c.JSON = cell.AppendFloat(c.JSON, value)
 	}
 }
 

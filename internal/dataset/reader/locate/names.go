@@ -44,7 +44,8 @@ func FindAxes(names []string) (found []Axes) {
 		axis      axis
 		qualifier string
 	}
-	keys, columns := make([]key, len(names)), map[key][]int{}
+	keys := make([]key, len(names))
+	columns := map[key][]int{}
 	for i, name := range names {
 		for _, word := range words(name) {
 			if a := axisOf(word); a != noAxis {

@@ -12,7 +12,8 @@ import (
 
 // StatedPair reports whether the options x and y name the two coordinates in one column, as geo.0 and geo.1 do.
 func StatedPair(x, y string) (column string, eastFirst, ok bool) {
-	xPart, yPart := path.Ext(x), path.Ext(y)
+	xPart := path.Ext(x)
+	yPart := path.Ext(y)
 	column = strings.TrimSuffix(x, xPart)
 	ok = (xPart+yPart == ".0.1" || xPart+yPart == ".1.0") && strings.EqualFold(column+yPart, y)
 	return column, xPart == ".0", ok
@@ -55,11 +56,14 @@ func (s *PairSample) Add(first, second float64) {
 // Order says which coordinate comes first in a column whose name does not. The values settle that only if most of them rule
 // out one order, because a few may be mistyped. The error names both orders.
 func (s PairSample) Order(column string, projected bool) (eastFirst bool, err error) {
-	firstIsEast, secondIsEast := 2*s.BeyondPole[0] > s.Pairs, 2*s.BeyondPole[1] > s.Pairs
-	east, north := "longitude", "latitude"
+	firstIsEast := 2*s.BeyondPole[0] > s.Pairs
+	secondIsEast := 2*s.BeyondPole[1] > s.Pairs
+	east := "longitude"
+	north := "latitude"
 	switch {
 	case projected:
-		east, north = "easting", "northing"
+		east = "easting"
+		north = "northing"
 	case firstIsEast && secondIsEast:
 		return false, reader.NoGeometryError(fmt.Sprintf("the numbers in %.100q are not degrees; %s", column, setSRID))
 	case firstIsEast || secondIsEast:

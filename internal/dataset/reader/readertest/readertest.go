@@ -73,7 +73,8 @@ func (r *Result) Begin(schema reader.Schema) error {
 		}
 		seen[strings.ToLower(column.Name)] = true
 	}
-	r.Schema, r.begun = schema, true
+	r.Schema = schema
+	r.begun = true
 	return nil
 }
 
@@ -91,7 +92,9 @@ func (r *Result) Add(f *reader.Feature) error {
 		}
 		geometry = strings.Replace(strings.TrimSuffix(strings.TrimPrefix(string(text), `{"type":"`), "}"), `","coordinates":`, " ", 1)
 	}
-	r.IDs, r.Properties, r.Geometries = append(r.IDs, string(f.ID)), append(r.Properties, string(f.Properties)), append(r.Geometries, geometry)
+	r.IDs = append(r.IDs, string(f.ID))
+	r.Properties = append(r.Properties, string(f.Properties))
+	r.Geometries = append(r.Geometries, geometry)
 	for _, flaw := range f.Flaws {
 		r.Warn(reader.Warning{Message: fmt.Sprintf("line %d: %s", f.Line, flaw)})
 	}

@@ -59,7 +59,8 @@ func findDeclaration(p parts, language byte) (declaration, error) {
 	name, err := p.text(".cpg")
 	if number, found := strings.CutPrefix(strings.ToUpper(name), "LDID/"); found {
 		parsed, _ := strconv.ParseUint(number, 10, 8) // 0 names no code page
-		name, language = "", byte(parsed)
+		name = ""
+		language = byte(parsed)
 	}
 	if !slices.Contains([]string{"", "system", "ansi", "oem"}, strings.ToLower(name)) {
 		return declaration{page: charset.NameOfPage(name), place: "the .cpg", inCPG: true}, err

@@ -20,8 +20,11 @@ const (
 
 // The types of well-known binary, and what is added to them.
 const (
-	wkbPoint, wkbLine, wkbPolygon = 1, 2, 3
-	wkbMulti, wkbHeights          = 3, 1000
+	wkbPoint   = 1
+	wkbLine    = 2
+	wkbPolygon = 3
+	wkbMulti   = 3
+	wkbHeights = 1000
 )
 
 var errShape = errors.New("its shape is damaged")
@@ -88,7 +91,9 @@ func (c *converter) appendWKB(out, shape []byte) ([]byte, error) {
 
 // parse finds the positions and parts of a shape, and returns its type without heights and measures.
 func (c *converter) parse(shape []byte) (kind int64, err error) {
-	c.xy, c.z, c.spans = nil, nil, c.spans[:0]
+	c.xy = nil
+	c.z = nil
+	c.spans = c.spans[:0]
 	c.unread = nil
 	size := int64(len(shape))
 	number := func(at int64) int64 {
@@ -107,11 +112,16 @@ func (c *converter) parse(shape []byte) (kind int64, err error) {
 	case code >= multiPatch:
 		return 0, errShape
 	case kind == point:
-		count, begin, heightRange = 1, 4, 0
+		count = 1
+		begin = 4
+		heightRange = 0
 	case kind == multiPoint:
-		count, begin = number(36), 40
+		count = number(36)
+		begin = 40
 	case kind == polyLine, kind == polygon:
-		parts, count, begin = number(36), number(40), 44+4*number(36)
+		parts = number(36)
+		count = number(40)
+		begin = 44 + 4*number(36)
 		if count > 0 && (parts == 0 || number(44) != 0) {
 			return 0, errShape
 		}
@@ -127,7 +137,8 @@ func (c *converter) parse(shape []byte) (kind int64, err error) {
 		c.z = shape[end+heightRange:][:8*count]
 	}
 	for i := range parts {
-		first, next := number(44+4*i), count
+		first := number(44 + 4*i)
+		next := count
 		if i+1 < parts {
 			next = number(48 + 4*i)
 		}

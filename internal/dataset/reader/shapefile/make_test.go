@@ -33,7 +33,8 @@ func shape(kind int, parts ...[]float64) []byte {
 	var begins []uint32
 	var xy []float64
 	for _, part := range parts {
-		begins, xy = append(begins, uint32(len(xy)/2)), append(xy, part...)
+		begins = append(begins, uint32(len(xy)/2))
+		xy = append(xy, part...)
 	}
 	return little(kind, [4]float64{}, len(parts), len(xy)/2, begins, xy)
 }

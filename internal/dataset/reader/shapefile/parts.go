@@ -16,8 +16,9 @@ import (
 
 // An archive may unpack to maxRatio times its size, within these bounds. Tables with wide, blank columns reach 1 to 200.
 const (
-	maxRatio                 = 500
-	minUnpacked, maxUnpacked = 16 << 20, 4 << 30
+	maxRatio    = 500
+	minUnpacked = 16 << 20
+	maxUnpacked = 4 << 30
 )
 
 // part is one file of a Shapefile.

@@ -40,7 +40,8 @@ func (c *converter) nestRings() error {
 	steps := stepsPerPosition * int64(len(c.xy)/16)
 	for _, i := range holes {
 		hole := &c.spans[i]
-		around, steps = around[:0], steps-int64(len(bySize))
+		around = around[:0]
+		steps = steps - int64(len(bySize))
 		for _, shell := range bySize {
 			if bound := c.spans[shell].bound; bound.Contains(hole.bound.Min) && bound.Contains(hole.bound.Max) {
 				around = append(around, shell)
@@ -70,7 +71,8 @@ func (c *converter) measure(ring *span) {
 	for i := ring.begin + 1; i < ring.end; i++ {
 		p := pointAt(c.xy, i)
 		ring.area += float64((p[0]-origin[0])*(previous[1]-origin[1])) - float64((previous[0]-origin[0])*(p[1]-origin[1]))
-		ring.bound, previous = ring.bound.Extend(p), p
+		ring.bound = ring.bound.Extend(p)
+		previous = p
 	}
 }
 
@@ -80,7 +82,9 @@ func (c *converter) contains(shell, hole *span, steps *int64) bool {
 	votes := 0
 	for third := range 3 {
 		*steps -= int64(shell.end - shell.begin)
-		p, a, inside := pointAt(c.xy, hole.begin+third*(hole.end-hole.begin)/3), pointAt(c.xy, shell.end-1), false
+		p := pointAt(c.xy, hole.begin+third*(hole.end-hole.begin)/3)
+		a := pointAt(c.xy, shell.end-1)
+		inside := false
 		for i := shell.begin; i < shell.end; i++ {
 			b := pointAt(c.xy, i)
 			if b == p {

@@ -70,7 +70,10 @@ func TestFilesLooseAndPacked(t *testing.T) {
 	strictWith := func(encoding string) o { return o{Dialect: model.Dialect(5), Encoding: encoding} }
 	newest := func(encoding string) o { return o{Dialect: dialects.Newest, Encoding: encoding} }
 	declares := func(page, text string) func(files) {
-		return func(f files) { f[".dbf"], f[".cpg"] = dbf('C', text, "b"), []byte(page) }
+		return func(f files) {
+			f[".dbf"] = dbf('C', text, "b")
+			f[".cpg"] = []byte(page)
+		}
 	}
 	integer := map[string]string{"v": "integer"}
 	korean := values('C', "\xbc\xad\xbf\xef", "b")
@@ -100,16 +103,24 @@ func TestFilesLooseAndPacked(t *testing.T) {
 		"huge shape":       {func(f files) { delete(f, ".shx"); f[".shp"][104] = 0xff }, o{}, "", "error: larger than 64 MiB"},
 		"solids":           {func(f files) { f[".shp"][32] = 31 }, o{}, "", "error: ogr2ogr"},
 		"unmarked":         {korean, newest(""), "", "error: row 1 of the .dbf is not UTF-8"},
-		"language byte":    {func(f files) { korean(f); f[".dbf"][29], f[".cpg"] = 78, []byte("System") }, o{}, `"서울" 1,2 "b" 3,4`, ""},
-		"code page":        {func(f files) { korean(f); f[".dbf"][29], f[".cpg"] = 3, []byte("ANSI 949\r\n") }, o{}, `"서울" 1,2 "b" 3,4`, ""},
-		"option":           {func(f files) { korean(f); f[".cpg"] = []byte("UTF-8") }, o{Encoding: "euc-kr"}, `"서울" 1,2 "b" 3,4`, ""},
-		"cut character":    {values('C', "서울시", "b"), o{}, `"서울" 1,2 "b" 3,4`, ""},
-		"western":          {values('C', "Old Caf\xe9", ""), o{}, `"Old Café" 1,2 null 3,4`, "windows-1252"},
-		"numbers":          {values('N', "   -1.50", "********"), o{}, "-1.5 1,2 null 3,4", ""},
-		"dates":            {values('D', "20300102", "00000000"), o{}, `"2030-01-02" 1,2 null 3,4`, ""},
-		"bad date":         {values('D', "20301302", ""), o{}, "null 1,2 null 3,4", "is no date"},
-		"booleans":         {values('L', "T", "?"), o{}, "true 1,2 null 3,4", ""},
-		"listed":           {values('N', "7", ""), o{Types: map[string]string{"v": "string"}}, `"7" 1,2 null 3,4`, ""},
+		"language byte": {func(f files) {
+			korean(f)
+			f[".dbf"][29] = 78
+			f[".cpg"] = []byte("System")
+		}, o{}, `"서울" 1,2 "b" 3,4`, ""},
+		"code page": {func(f files) {
+			korean(f)
+			f[".dbf"][29] = 3
+			f[".cpg"] = []byte("ANSI 949\r\n")
+		}, o{}, `"서울" 1,2 "b" 3,4`, ""},
+		"option":        {func(f files) { korean(f); f[".cpg"] = []byte("UTF-8") }, o{Encoding: "euc-kr"}, `"서울" 1,2 "b" 3,4`, ""},
+		"cut character": {values('C', "서울시", "b"), o{}, `"서울" 1,2 "b" 3,4`, ""},
+		"western":       {values('C', "Old Caf\xe9", ""), o{}, `"Old Café" 1,2 null 3,4`, "windows-1252"},
+		"numbers":       {values('N', "   -1.50", "********"), o{}, "-1.5 1,2 null 3,4", ""},
+		"dates":         {values('D', "20300102", "00000000"), o{}, `"2030-01-02" 1,2 null 3,4`, ""},
+		"bad date":      {values('D', "20301302", ""), o{}, "null 1,2 null 3,4", "is no date"},
+		"booleans":      {values('L', "T", "?"), o{}, "true 1,2 null 3,4", ""},
+		"listed":        {values('N', "7", ""), o{Types: map[string]string{"v": "string"}}, `"7" 1,2 null 3,4`, ""},
 
 		"code as integer":        {values('C', "7", "01067"), o{Dialect: model.Dialect(5), Types: integer}, "", "error: row 2: the value of"},
 		"code in 0.4.0":          {values('C', "7", "01067"), o{Dialect: model.Dialect(4), Types: integer}, "7 1,2 1067 3,4", ""},

@@ -95,7 +95,8 @@ func (s *shapes) next() ([]byte, error) {
 		return nil, corruptPartError(".shp", err)
 	}
 	size := byteCount(s.entry[4:])
-	s.offset, s.unread = s.offset+8+size, s.unread-8-size
+	s.offset = s.offset + 8 + size
+	s.unread = s.unread - 8 - size
 	switch {
 	case s.index != nil && indexed != size && indexed != size+8, s.unread < 0 && s.offset <= s.part.size: // some programs count the header too
 		return nil, fmt.Errorf("shape %d is not where the .shx says; commit all files of one export, or if they are, convert them with %s", s.number, s.source.Command())

@@ -83,7 +83,9 @@ var formatToken = lazyregexp.New(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|am/pm|
 // parseFormat reads the first section of a format, which is that for positive numbers.
 func parseFormat(format string) (f numberFormat) {
 	var code []rune
-	zeros, isQuantity, hasMonthOrMinute := 0, false, false
+	zeros := 0
+	isQuantity := false
+	hasMonthOrMinute := false
 	for _, token := range formatToken().FindAllString(format, -1) {
 		if token == ";" {
 			break

@@ -16,8 +16,9 @@ import (
 // The limits are checked against the sizes that the archive states, before anything is unpacked. archive/zip fails if a part
 // exceeds its stated size. Real workbooks unpack to about ten times their size.
 const (
-	maxRatio                 = 200
-	minUnpacked, maxUnpacked = 16 << 20, 2 << 30
+	maxRatio    = 200
+	minUnpacked = 16 << 20
+	maxUnpacked = 2 << 30
 	// maxLoaded limits each part that is held in memory.
 	maxLoaded = 256 << 20
 )

@@ -105,7 +105,8 @@ func TestChoiceOfTheSheet(t *testing.T) {
 	sheet := func(name string, hidden bool) workbook.Sheet {
 		return workbook.Sheet{Name: name, Hidden: hidden, Rows: withValues(name).Sheets[0].Rows}
 	}
-	notes, empty := workbook.Sheet{Name: "Notes", Rows: [][]any{{"About these data"}}}, workbook.Sheet{Name: "Sheet3"}
+	notes := workbook.Sheet{Name: "Notes", Rows: [][]any{{"About these data"}}}
+	empty := workbook.Sheet{Name: "Sheet3"}
 	for _, test := range []struct {
 		sheets            []workbook.Sheet
 		table, want, says string

@@ -107,7 +107,8 @@ func (l *lab) expectOnDisk(want string) {
 
 func TestBuildOutlastsItsFirstClientAndServesAll(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, a := newLab(t, 0), &source{letter: "a"}
+		l := newLab(t, 0)
+		a := &source{letter: "a"}
 		impatient, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
 		if _, err := l.Stat(impatient, a.file()); !errors.Is(err, context.DeadlineExceeded) {
@@ -127,7 +128,9 @@ func TestBuildOutlastsItsFirstClientAndServesAll(t *testing.T) {
 func TestEvictionKeepsRecentFilesAndAllChecksums(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, 2*fileBytes)
-		a, b, c := &source{letter: "a"}, &source{letter: "b"}, &source{letter: "c"}
+		a := &source{letter: "a"}
+		b := &source{letter: "b"}
+		c := &source{letter: "c"}
 		for _, s := range []*source{a, b, a, c} {
 			l.read(s)
 			time.Sleep(time.Second)
@@ -143,7 +146,9 @@ func TestEvictionKeepsRecentFilesAndAllChecksums(t *testing.T) {
 
 func TestFilesThatAreBeingSentCountForTheBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, a, b := newLab(t, fileBytes), &source{letter: "a"}, &source{letter: "b"}
+		l := newLab(t, fileBytes)
+		a := &source{letter: "a"}
+		b := &source{letter: "b"}
 		sending := l.open(a, nil)
 		a.ended.Store(true)
 		if _, err := l.Open(t.Context(), b.file(), nil); !errors.Is(err, ErrNoRoom) {
@@ -158,7 +163,8 @@ func TestFilesThatAreBeingSentCountForTheBudget(t *testing.T) {
 
 func TestFileThatCannotFitEvictsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, large := newLab(t, 2*fileBytes), &source{letter: "ll"}
+		l := newLab(t, 2*fileBytes)
+		large := &source{letter: "ll"}
 		defer l.open(&source{letter: "s"}, nil).Close()
 		l.read(&source{letter: "i"})
 		if _, err := l.Stat(t.Context(), large.file()); !errors.Is(err, ErrNoRoom) {
@@ -185,7 +191,8 @@ func TestFailuresAreRemembered(t *testing.T) {
 		admission.ErrBusy:       {1, 2, 3},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			l, a := newLab(t, 0), &source{letter: "a", failure: failure}
+			l := newLab(t, 0)
+			a := &source{letter: "a", failure: failure}
 			for i, pause := range []time.Duration{0, 5 * time.Second, time.Hour} {
 				time.Sleep(pause)
 				if _, err := l.Stat(t.Context(), a.file()); !errors.Is(err, failure) || a.builds.Load() != want[i] {
@@ -200,7 +207,9 @@ func TestFailuresAreRemembered(t *testing.T) {
 func TestEraseEndsBuildsAndTransfersOfEndedEditionsOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, 0)
-		kept, sent, building := &source{letter: "k"}, &source{letter: "s"}, &source{letter: "b"}
+		kept := &source{letter: "k"}
+		sent := &source{letter: "s"}
+		building := &source{letter: "b"}
 		other := l.open(kept, func() { t.Error("the transfer of a current file was aborted") })
 		defer other.Close()
 		aborted := make(chan struct{})
@@ -233,7 +242,8 @@ func TestEraseEndsBuildsAndTransfersOfEndedEditionsOnly(t *testing.T) {
 // No time passes, and no build is cancelled, so only Erase itself can delete the file.
 func TestEraseDeletesAnIdleFileBeforeItReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, a := newLab(t, 0), &source{letter: "a"}
+		l := newLab(t, 0)
+		a := &source{letter: "a"}
 		l.read(a)
 		synctest.Wait()
 		a.ended.Store(true)
@@ -246,7 +256,8 @@ func TestEraseDeletesAnIdleFileBeforeItReturns(t *testing.T) {
 
 func TestEraseReportsAFileThatStaysOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, a := newLab(t, 0), &source{letter: "a"}
+		l := newLab(t, 0)
+		a := &source{letter: "a"}
 		defer l.open(a, func() {}).Close()
 		a.ended.Store(true)
 		if err := l.Erase(t.Context()); err == nil {
@@ -257,7 +268,8 @@ func TestEraseReportsAFileThatStaysOpen(t *testing.T) {
 
 func TestLostFilesAreBuiltAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, a := newLab(t, fileBytes), &source{letter: "a"}
+		l := newLab(t, fileBytes)
+		a := &source{letter: "a"}
 		l.read(a)
 		New(l.config) // a new cache deletes the files that it finds
 		l.expectOnDisk("")

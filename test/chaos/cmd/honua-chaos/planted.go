@@ -28,7 +28,9 @@ func findDefects(ctx context.Context, args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	s.seed, s.round, s.nodes = *seed, *length, 3
+	s.seed = *seed
+	s.round = *length
+	s.nodes = 3
 	missed := 0
 	for _, d := range defects.All() {
 		if !strings.Contains(d.Name, *pattern) || ctx.Err() != nil {
@@ -63,7 +65,8 @@ func (s settings) look(ctx context.Context, d defects.Defect, rounds int) (bool,
 		}
 		return found != "", err
 	}
-	s.planted, s.kinds = d.Name, d.Faults
+	s.planted = d.Name
+	s.kinds = d.Faults
 	end, err := s.prepare(ctx)
 	if err != nil {
 		return false, err

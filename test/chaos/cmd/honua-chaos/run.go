@@ -60,7 +60,8 @@ func parse(args []string) (s settings, err error) {
 	if err := flags.Parse(args); err != nil {
 		return s, err
 	}
-	s.length, s.round = time.Duration(*minutes*float64(time.Minute)), *round
+	s.length = time.Duration(*minutes * float64(time.Minute))
+	s.round = *round
 	s.kinds, err = schedule.ParseKinds(*list)
 	if err != nil {
 		return s, err
@@ -96,7 +97,8 @@ func runRounds(ctx context.Context, args []string) error {
 	defer end()
 	var sum report.Sum
 	var errs []error
-	seed, spent := s.seed, time.Duration(0)
+	seed := s.seed
+	spent := time.Duration(0)
 	for ctx.Err() == nil {
 		length, kinds := s.next(spent, &sum)
 		if length == 0 {
@@ -113,7 +115,8 @@ func runRounds(ctx context.Context, args []string) error {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("seed %d: %w", seed, err))
 		}
-		seed, spent = seed+1, spent+length
+		seed = seed + 1
+		spent = spent + length
 	}
 	fmt.Println(sum.Line())
 	fmt.Print(sum.Coverage())

@@ -92,7 +92,8 @@ becomes the current one.`,
 		Example: "  honua context add production node1,node2,node3 --ca ca.pem --cert admin.pem --key admin.key\n  honua context add dev 127.0.0.1:7700",
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(_ *cobra.Command, args []string) error {
-			name, options := args[0], s.Flags.WithEnvironment(s.Env)
+			name := args[0]
+			options := s.Flags.WithEnvironment(s.Env)
 			if len(args) > 1 {
 				options.Address = args[1]
 			}

@@ -86,7 +86,8 @@ func loginContext(s *cli.Session, name string) (string, *connection.Context, err
 		if known.Cert+known.Token != "" {
 			return "", nil, fmt.Errorf("the context %s has a %s, which a sign-in would replace: honua login %s --name OTHER", name, known.Credential(), o.Address)
 		}
-		c.CA, c.Login = cmp.Or(c.CA, known.CA), known.Login
+		c.CA = cmp.Or(c.CA, known.CA)
+		c.Login = known.Login
 	}
 	return name, c, connection.CheckContextName(name)
 }
@@ -114,7 +115,8 @@ func logIn(ctx context.Context, s *cli.Session, flags loginFlags) error {
 	who, err := getIdentity(ctx, s)
 	if err == nil {
 		err = connection.NewStore(s.Env).Update(func(all *connection.Contexts) error {
-			all.Current, all.ByName[name] = name, saved
+			all.Current = name
+			all.ByName[name] = saved
 			return nil
 		})
 	}

@@ -77,7 +77,8 @@ func createToken(ctx context.Context, s *cli.Session, request *pb.CreateTokenReq
 	if err != nil {
 		return err
 	}
-	request.Hash, request.RequestId = hash[:], client.NewRequestID(time.Now())
+	request.Hash = hash[:]
+	request.RequestId = client.NewRequestID(time.Now())
 	answer, err := pb.NewTokenServiceClient(s).CreateToken(ctx, request)
 	if err != nil {
 		return err

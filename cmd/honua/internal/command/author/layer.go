@@ -245,7 +245,8 @@ func printLayers(w io.Writer, answer layersView, updated bool) error {
 	var out strings.Builder
 	row := func(label string, values ...string) { printRow(&out, label, values...) }
 	for i, layer := range answer.Layers {
-		verb, features := "Added", english.Plural(layer.Features, "feature", "")
+		verb := "Added"
+		features := english.Plural(layer.Features, "feature", "")
 		if updated && len(layer.Changes) > 0 {
 			verb = "Updated"
 		} else if updated {

@@ -79,7 +79,8 @@ staging, at one revision. Policies are not compared.`,
 
 func (o *planFlags) run(cmd *cobra.Command, s *cli.Session, args []string) error {
 	ctx := cmd.Context()
-	dir, other := directoryOf(args), ""
+	dir := directoryOf(args)
+	other := ""
 	if o.between.set {
 		dir, other = o.between.split(args)
 	}
@@ -140,7 +141,9 @@ func (b *between) String() string { return b.environment }
 func (b *between) Type() string { return "string" }
 
 func (b *between) Set(environment string) error {
-	b.set, b.environment, b.argumentIndex = true, environment, b.count()
+	b.set = true
+	b.environment = environment
+	b.argumentIndex = b.count()
 	return nil
 }
 
@@ -284,13 +287,16 @@ func (p planner) readRevision(ctx context.Context, name, environment string) (pl
 		return found, nil
 	}
 	parsed := version.Parse()
-	model, problems := parsed.Model, parsed.Problems
+	model := parsed.Model
+	problems := parsed.Problems
 	rules, more := normalisedPolicy(environment, reading.Policy)
 	problems = append(problems, more...)
 	if err := refuseRevision(p.session, environment, name, problems); err != nil {
 		return planning.Version{}, err
 	}
-	found.Model, found.Policy, found.Exposures = model, rules, p.local.Exposures(ctx, name, version, model)
+	found.Model = model
+	found.Policy = rules
+	found.Exposures = p.local.Exposures(ctx, name, version, model)
 	if reading.Policy != nil {
 		found.PolicyFile, _ = policy.Parse(policy.File, reading.Policy) // its problems were reported above
 	}

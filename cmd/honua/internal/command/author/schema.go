@@ -47,7 +47,8 @@ environment. A schema cannot express every rule; honua validate checks them all.
 		ValidArgs: names,
 		RunE: func(_ *cobra.Command, args []string) error {
 			schema := schemas()[args[0]]()
-			schema["$schema"], schema["title"] = parser.SchemaDraft, fmt.Sprintf("Honua GitOps: %s", args[0])
+			schema["$schema"] = parser.SchemaDraft
+			schema["title"] = fmt.Sprintf("Honua GitOps: %s", args[0])
 			return cli.WriteJSON(s.Out, schema)
 		},
 	}

@@ -90,7 +90,8 @@ func validateAll(ctx context.Context, s *cli.Session, job validator) error {
 	for _, environment := range environments {
 		v, err := job.run(ctx, environment)
 		if rejected, ok := rejection(environment, err); ok {
-			v, err = rejected, nil
+			v = rejected
+			err = nil
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", terminal.Sanitize(environment), err)
@@ -126,7 +127,8 @@ func (job validator) run(ctx context.Context, environment string) (validation.Re
 	if err != nil {
 		return validation.Result{}, err
 	}
-	v.Valid, v.Unchecked = !model.HasErrors(found), unchecked
+	v.Valid = !model.HasErrors(found)
+	v.Unchecked = unchecked
 	found = append(found, job.local.Exposures(ctx, job.revision, version, version.Parse().Model)...)
 	v.Problems = append(v.Problems, validation.Problems(found)...)
 	return v, nil

@@ -136,13 +136,15 @@ func (askingTLS) ServerConfig() *tls.Config { return nil }
 func (t askingTLS) ClientConfig(string) *tls.Config { return t.client.Clone() }
 
 func recoverCluster(s *cli.Session, settings *config.Config, logger *slog.Logger, yes bool) error {
-	id, directory := settings.Cluster.NodeID, settings.Cluster.DataDirectory
+	id := settings.Cluster.NodeID
+	directory := settings.Cluster.DataDirectory
 	plan, err := cluster.PlanRecovery(id, directory, logger)
 	if err != nil {
 		return err
 	}
 	id = plan.NodeID // the node keeps its id when its host is renamed
-	address, lost := settings.Cluster.RaftAddress, []string{}
+	address := settings.Cluster.RaftAddress
+	lost := []string{}
 	for _, server := range plan.Before {
 		if server.ID == id {
 			address = server.Address

@@ -159,7 +159,8 @@ func (r *rolling) runCommand(ctx context.Context, server *view.Server) error {
 	r.touched = append(r.touched, server.ID)
 	command := cli.ShellCommand(ctx, r.command)
 	command.Env = append(os.Environ(), "HONUA_NODE="+server.ID, "HONUA_HOST="+host)
-	command.Stdout, command.Stderr = r.session.Out, r.session.Err
+	command.Stdout = r.session.Out
+	command.Stderr = r.session.Err
 	if err := command.Run(); err != nil {
 		return fmt.Errorf("the command that restarts it: %w", err)
 	}

@@ -34,7 +34,10 @@ func TestRollingRestartDecidesByVotesAndLog(t *testing.T) {
 		"cannot rejoin": {func(s *pb.Server) { s.Replication = "silent" }, "respond to the leader", true},
 		"empty disk":    {func(s *pb.Server) { s.Voter = false }, "no vote", true},
 		"not reported":  {func(s *pb.Server) { s.Replication = "" }, "caught up", true},
-		"dead":          {func(s *pb.Server) { s.StartedMs, s.Replication = 0, "behind" }, "does not respond", true},
+		"dead": {func(s *pb.Server) {
+			s.StartedMs = 0
+			s.Replication = "behind"
+		}, "does not respond", true},
 	} {
 		now := observed(test.change)
 		if got := fmt.Sprint(checkRejoined(before, now)); !strings.Contains(got, test.problem) {

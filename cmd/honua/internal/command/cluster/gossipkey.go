@@ -75,9 +75,11 @@ func newGossipKeyListCommand(s *cli.Session) *cobra.Command {
 }
 
 func newGossipKeyStepCommand(s *cli.Session, step, short, long string) *cobra.Command {
-	use, args := step+" FINGERPRINT|KEY|-", cobra.ExactArgs(1)
+	use := step + " FINGERPRINT|KEY|-"
+	args := cobra.ExactArgs(1)
 	if step == "install" {
-		use, args = step+" [KEY|-]", cobra.MaximumNArgs(1)
+		use = step + " [KEY|-]"
+		args = cobra.MaximumNArgs(1)
 	}
 	var dir string
 	command := &cobra.Command{

@@ -24,7 +24,8 @@ func actAsOwner(path string) error {
 	if !ok || owner.Uid == 0 || os.Geteuid() != 0 {
 		return nil
 	}
-	user, group := int(owner.Uid), int(owner.Gid)
+	user := int(owner.Uid)
+	group := int(owner.Gid)
 	if err := errors.Join(syscall.Setgroups([]int{group}), syscall.Setgid(group), syscall.Setuid(user)); err != nil {
 		return fmt.Errorf("%s belongs to user %d, whom this process cannot become: run the command as that user: %w", path, user, err)
 	}

@@ -44,7 +44,8 @@ A policy in the repository replaces the whole policy of the settings. The values
 func settingsInForce(ctx context.Context, s *cli.Session, consistency pb.Consistency) (inForce view.Settings, err error) {
 	answer, err := pb.NewSettingsServiceClient(s).GetSettings(ctx, &pb.GetSettingsRequest{Consistency: consistency})
 	inForce = view.NewSettings(answer.GetSettings())
-	inForce.FileDigest, inForce.AppliedIndex = answer.GetFileDigest(), answer.GetAppliedIndex()
+	inForce.FileDigest = answer.GetFileDigest()
+	inForce.AppliedIndex = answer.GetAppliedIndex()
 	return inForce, err
 }
 

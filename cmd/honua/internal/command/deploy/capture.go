@@ -85,7 +85,9 @@ func printCapturedTables(w io.Writer, tables []view.CapturedTable) error {
 	out := cli.NewTable(w, "ENVIRONMENT", "TABLE", "LAYERS", "PUBLISHED", "ROWS", "WAITING", "LAST READ")
 	var notes []string
 	for _, t := range tables {
-		published, rows, waiting := "", "", ""
+		published := ""
+		rows := ""
+		waiting := ""
 		if t.Published != nil {
 			published = t.Published.ID
 			rows = cli.Number(t.Published.Rows)

@@ -212,7 +212,8 @@ func decideCapture(ctx context.Context, s *cli.Session, write *cli.WriteFlags, c
 }
 
 func followCapture(ctx context.Context, s *cli.Session, c *pb.Capture) (*pb.Capture, error) {
-	id, environment := c.GetId(), c.GetEnvironment()
+	id := c.GetId()
+	environment := c.GetEnvironment()
 	err := followTables(ctx, s, environment, func(ctx context.Context, now *pb.ListCapturedTablesResponse) (bool, error) {
 		answer, err := getCapture(ctx, s, id, cli.ReadFlags{})
 		c = answer.GetCapture()

@@ -93,7 +93,8 @@ func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice
 		return nil
 	}
 	if first != nil {
-		request.Id, request.ExpectedCommit = first.GetId(), first.GetCommit()
+		request.Id = first.GetId()
+		request.ExpectedCommit = first.GetCommit()
 		if choice.commit == "" && choice.plan == "" { // the plan was confirmed at a terminal
 			request.ExpectedPlanId = first.GetPlanId()
 		}

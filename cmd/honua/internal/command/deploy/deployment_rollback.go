@@ -206,7 +206,8 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 	defer cancel()
 	display := s.NewProgress()
 	var last *pb.Environment
-	target, state := answer.GetTargetId(), ""
+	target := answer.GetTargetId()
+	state := ""
 	err := watchEnvironment(bounded, s, environment, func(m *pb.WatchEnvironmentsResponse) error {
 		e := m.GetEnvironment()
 		last = e

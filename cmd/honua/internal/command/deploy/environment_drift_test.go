@@ -16,7 +16,8 @@ func TestDriftNamesWhatDiffers(t *testing.T) {
 		t.Errorf("%+v", d)
 	}
 	drifted := clean
-	drifted.SyncStatus, drifted.LatestCommit = "OutOfSync", "0123456789"
+	drifted.SyncStatus = "OutOfSync"
+	drifted.LatestCommit = "0123456789"
 	n1.Findings = []view.DriftFinding{
 		{Kind: "source", Object: "cities", Message: "gone"},
 		{Kind: "file", Object: "/state/production.json", Message: "edited", Corrected: true},
@@ -39,7 +40,9 @@ func TestDriftNamesWhatDiffers(t *testing.T) {
 func TestDriftSaysWhyGitIsAhead(t *testing.T) {
 	ahead := view.Environment{SyncStatus: "OutOfSync", LatestCommit: "0123456789", DeployedCommit: "abcdef0123"}
 	const base = "Git asks for 0123456, deployed is abcdef0"
-	paused, held, waiting := ahead, ahead, ahead
+	paused := ahead
+	held := ahead
+	waiting := ahead
 	paused.Pause = &view.Pause{Reason: "census", Actor: "ada"}
 	held.Holds = []view.Hold{{Commit: "other", Reason: "no"}, {Commit: ahead.LatestCommit, Reason: "rolled back"}}
 	waiting.CurrentDeployment = &view.Deployment{ID: "production-1", Commit: ahead.LatestCommit, State: "AwaitingApproval"}

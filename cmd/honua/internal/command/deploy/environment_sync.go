@@ -114,7 +114,8 @@ func untilSynced(ctx context.Context, s *cli.Session, name string, answer *pb.Sy
 		return nil
 	})
 	if errors.Is(context.Cause(watching), errQuiet) {
-		end.result, end.message = syncHeld, heldText(end.environment)
+		end.result = syncHeld
+		end.message = heldText(end.environment)
 		return end, nil
 	}
 	return end, cli.WatchError(ctx, s, err, end.message)

@@ -32,7 +32,8 @@ const (
 // syncOutcome returns the outcome of a sync from the state of the environment. The sync has ended when the requested
 // poll has ended, and nothing is being deployed.
 func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
-	current, latest := e.GetCurrentDeployment(), e.GetLatestCommit()
+	current := e.GetCurrentDeployment()
+	latest := e.GetLatestCommit()
 	switch {
 	case polled < asked && e.GetPlanning() != nil:
 		return syncRunning, e.GetPlanning().GetDescription()

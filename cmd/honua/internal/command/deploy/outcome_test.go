@@ -12,7 +12,8 @@ func TestSyncOutcome(t *testing.T) {
 	}
 	waiting := func(commit, code, words string) *pb.Deployment {
 		d := deployment(commit, pb.DeploymentState_DEPLOYMENT_STATE_PENDING)
-		d.WaitingCode, d.WaitingFor = code, words
+		d.WaitingCode = code
+		d.WaitingFor = words
 		return d
 	}
 	tests := []struct {

@@ -104,7 +104,8 @@ func getOverview(ctx context.Context, s *cli.Session, read cli.ReadFlags) (overv
 		}
 	}
 	o.Cluster = view.NewClusterStatus(status)
-	o.Environments, o.Freeze = list.Environments, list.Freeze
+	o.Environments = list.Environments
+	o.Freeze = list.Freeze
 	o.RetiredEnvironments = list.RetiredEnvironments
 	for _, e := range o.Environments {
 		o.addWaiting(e)

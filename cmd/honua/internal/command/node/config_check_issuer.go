@@ -14,7 +14,8 @@ import (
 // checkWorkloads adds to a report which issuers of jobs do not show their keys.
 func checkWorkloads(ctx context.Context, file string, c *config.Config, to *doctor.Report) {
 	for _, name := range slices.Sorted(maps.Keys(c.Auth.Workloads)) {
-		w, key := c.Auth.Workloads[name], "Auth.Workloads."+name
+		w := c.Auth.Workloads[name]
+		key := "Auth.Workloads." + name
 		authorities, fileErr := auth.Authorities(w.CAFile)
 		issuer, err := auth.NewOIDC(auth.OIDCConfig{
 			Issuer: w.Issuer, Audience: w.Audience, Algorithms: auth.OIDCAlgorithms(), IdentityClaim: "sub", Authorities: authorities, KeysFile: w.KeysFile,
