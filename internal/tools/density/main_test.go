@@ -35,6 +35,23 @@ func TestRules(t *testing.T) {
 		"_ = a && b || c":                    mixedOperators,
 		"g(func() bool { return a&&b||c })":  mixedOperators,
 		"switch { case a && (b && c || d):}": mixedOperators,
+		"a, b := f()":                        "",
+		"var a, b = f()":                     "",
+		"var a, b int":                       "",
+		"a, b = b, a":                        "",
+		"s[i], s[j] = s[j], s[i]":            "",
+		"a, b = b, a%b":                      "",
+		"p.a, p.b, p.c = p.b, p.c, p.a":      "",
+		"a, b = x, y":                        parallel,
+		"a, b := f(), g()":                   parallel,
+		"var a, b = x, y":                    parallel,
+		"const a, b = 1, 2":                  parallel,
+		"a, b = a+1, b+1":                    parallel,
+		"a, b = p.b, p.a":                    parallel,
+		"a, b, c = b, a, 0":                  parallel,
+		"old, p.a = p.a, nil":                parallel,
+		"if a, b := f(), g(); a != b {}":     parallel,
+		"for i, j := 0, n; i < j; i++ {}":    parallel,
 	} {
 		reports, err := checkTree(fstest.MapFS{"a.go": source(statement)})
 		if err != nil {
