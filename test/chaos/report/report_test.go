@@ -63,9 +63,9 @@ func TestLineAndCoverage(t *testing.T) {
 	if few := s.TooFew(least); !slices.Equal(few, want) {
 		t.Errorf("too few are %v, not %v", few, want)
 	}
-	want = "pause 0 of 1, window 2 of 3"
-	if few := s.Shortfall(least); few != want {
-		t.Errorf("the shortfall is %q, not %q", few, want)
+	const shortfall = "pause 0 of 1, window 2 of 3"
+	if few := s.Shortfall(least); few != shortfall {
+		t.Errorf("the shortfall is %q, not %q", few, shortfall)
 	}
 	if got := s.Coverage(); !strings.HasPrefix(got, "      2  power one\n      2  window before-vote\n") {
 		t.Error(got)
