@@ -200,8 +200,7 @@ func (c *wiredCluster) forward(to, from net.Conn, answered *atomic.Bool, fromSer
 			_ = from.SetReadDeadline(time.Now().Add(idleAfter))
 		}
 		n, err := from.Read(buffer)
-		var timeout net.Error
-		if errors.As(err, &timeout) && timeout.Timeout() {
+		if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
 			if c.closesIdle.Load() && answered.Load() && serverTurns > handshakeTurns {
 				c.closedIdle.Add(1)
 				return

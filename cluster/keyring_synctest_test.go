@@ -23,7 +23,7 @@ func TestStepsOfARotation(t *testing.T) {
 	old := KeyFingerprint([]byte("the old key"))
 	fresh := KeyFingerprint([]byte("the new key"))
 	has := func(id, primary string, all ...string) NodeKeys {
-		return NodeKeys{NodeID: id, Keys: Keys{Primary: primary, All: all}}
+		return NodeKeys{NodeID: id, Primary: primary, All: all}
 	}
 	for name, test := range map[string]struct {
 		change KeyChange

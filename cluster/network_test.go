@@ -193,8 +193,8 @@ func raftAccepts(t *testing.T, address string, config *tls.Config) bool {
 		t.Fatal(err)
 	}
 	_, err = conn.Read(make([]byte, 1))
-	var timeout net.Error
-	return errors.As(err, &timeout) && timeout.Timeout()
+	timeout, ok := errors.AsType[net.Error](err)
+	return ok && timeout.Timeout()
 }
 
 func TestOldTLSIsRefused(t *testing.T) {

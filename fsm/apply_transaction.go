@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"strings"
+
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -114,15 +116,15 @@ func result(env *Environment, deploymentID string) Result {
 
 // environmentNames lists the existing environments for an error message.
 func (c *change) environmentNames() string {
-	names := ""
+	var names strings.Builder
 	for i, e := range c.meta.Settings.Environments {
 		if i > 0 {
-			names += ", "
+			names.WriteString(", ")
 		}
-		names += e.Name
+		names.WriteString(e.Name)
 	}
-	if names == "" {
+	if names.String() == "" {
 		return "none"
 	}
-	return names
+	return names.String()
 }

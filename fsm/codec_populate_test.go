@@ -69,8 +69,8 @@ func populate(v reflect.Value, s source) {
 	case reflect.Int64:
 		v.SetInt(int64(s.number(1<<64 - 2)))
 	case reflect.Struct:
-		for i := range v.NumField() {
-			field := v.Field(i)
+		for _, field := range v.Fields() {
+			field := field
 			populate(reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem(), s) // also if it is unexported
 		}
 	case reflect.Array:

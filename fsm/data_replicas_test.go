@@ -83,7 +83,7 @@ func TestFilesForWhichNoMajorityHasRoom(t *testing.T) {
 		l := storeLab(t, 100)
 		l.ok(l.lead(&pb.RegisterNode{NodeId: "d", Incarnation: "d1"}))
 		l.ok(l.reserve("production", "x", "roads", "wells"))
-		for _, id := range strings.Fields(full) {
+		for id := range strings.FieldsSeq(full) {
 			l.ok(l.lead(&pb.RecordData{NodeId: id, Incarnation: id + "1", Index: l.index, NoRoom: []string{l.dataFile("wells").SHA256}}))
 		}
 		refusal := l.state.NoRoomFor(referencesTo("unknown", "roads", "wells"), threeVoters())

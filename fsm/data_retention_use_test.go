@@ -7,7 +7,7 @@ import (
 
 func TestWhichDeploymentsAreInUse(t *testing.T) {
 	env := &Environment{Active: &Active{DeploymentID: "a"}, Operation: &Operation{DeploymentID: "b", TargetID: "c"}, LastCompletedID: "d", CurrentID: "e", Waiting: []string{"f"}}
-	for _, id := range strings.Fields("a b c d e f g") {
+	for id := range strings.FieldsSeq("a b c d e f g") {
 		if inUse(env, id) != (id != "g") || inUse(&Environment{}, id) {
 			t.Error(id)
 		}

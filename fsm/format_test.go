@@ -101,9 +101,8 @@ func TestReplayFormatIsRaisedWhenAllKnowIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var fatal *fsm.FatalError
 	_, _, err = fsm.Apply(l.state, fsm.Entry{Index: l.index + 1, Term: l.term, Data: data})
-	if !errors.As(err, &fatal) || !strings.Contains(err.Error(), "upgrade this node") {
+	if _, ok := errors.AsType[*fsm.FatalError](err); !ok || !strings.Contains(err.Error(), "upgrade this node") {
 		t.Fatalf("a build that does not know the format says %v", err)
 	}
 	if fsm.FormatVersion == firstFormat {

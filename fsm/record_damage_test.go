@@ -24,8 +24,8 @@ func incomplete(deployments []string, contents ...string) *change {
 }
 
 func refusedAs(err error, reason string) bool {
-	var refusal *Refusal
-	return errors.As(err, &refusal) && refusal.Reason == reason
+	refusal, ok := errors.AsType[*Refusal](err)
+	return ok && refusal.Reason == reason
 }
 
 func TestMissingRecordsEndNoNode(t *testing.T) {

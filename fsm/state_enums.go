@@ -1,5 +1,7 @@
 package fsm
 
+import "slices"
+
 // DeploymentState is the state of a deployment.
 type DeploymentState uint8
 
@@ -128,10 +130,5 @@ var transitions = map[DeploymentState][]DeploymentState{
 }
 
 func mayLeave(from, to DeploymentState) bool {
-	for _, s := range transitions[from] {
-		if s == to {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(transitions[from], to)
 }

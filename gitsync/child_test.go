@@ -43,8 +43,7 @@ func TestChildReturnsTheSameResults(t *testing.T) {
 	files := map[string]gitserver.File{"environments/production/link": {Mode: "120000", Content: "x"}}
 	bad := s.repo.Commit(gitserver.Change{Files: files})
 	_, err := s.open(s.fileURL(), inChild(t)).Read(t.Context(), Request{Commit: bad, Environment: "production"})
-	var rejected *RejectedTreeError
-	if !errors.As(err, &rejected) || rejected.Path != "environments/production/link" {
+	if rejected, ok := errors.AsType[*RejectedTreeError](err); !ok || rejected.Path != "environments/production/link" {
 		t.Errorf("%v", err)
 	}
 }

@@ -192,8 +192,8 @@ func TestRejectedTrees(t *testing.T) {
 				c.Limits.MaxFiles = 20
 			})
 			_, err := m.Read(t.Context(), Request{Commit: sha, Environment: "production"})
-			var rejected *RejectedTreeError
-			if !errors.As(err, &rejected) || KindOf(err) != Content {
+			rejected, ok := errors.AsType[*RejectedTreeError](err)
+			if !ok || KindOf(err) != Content {
 				t.Fatalf("got %v, want a rejected tree", err)
 			}
 			if c.path != "" && rejected.Path != c.path {

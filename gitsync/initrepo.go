@@ -46,7 +46,7 @@ func InitRepository(dir string, first FirstCommit) (commit string, err error) {
 		}
 	}
 	repository, err := git.PlainInitWithOptions(dir, &git.PlainInitOptions{
-		InitOptions: git.InitOptions{DefaultBranch: plumbing.NewBranchReferenceName(first.Branch)},
+		DefaultBranch: plumbing.NewBranchReferenceName(first.Branch),
 	})
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", ErrStorage, err)

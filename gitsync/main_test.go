@@ -3,6 +3,7 @@ package gitsync
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"testing"
@@ -105,9 +106,7 @@ func sample(more map[string]string) map[string]gitserver.File {
 		".gitops/deployment-policy.yaml":            "production:\n  requiresApproval: true\n",
 		"environments/production/layers/roads.json": `{}`,
 	}
-	for path, content := range more {
-		files[path] = content
-	}
+	maps.Copy(files, more)
 	return gitserver.Texts(files)
 }
 

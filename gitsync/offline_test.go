@@ -209,8 +209,7 @@ func TestMisnamedPolicyIsRefused(t *testing.T) {
 		_, onDisk := readLocal(t.Context(), dir, Request{Environment: "production"}, Limits{})
 		_, inGit := readLocal(t.Context(), dir, Request{Commit: "HEAD", Environment: "production"}, Limits{})
 		for where, err := range map[string]error{"files": onDisk, "commit": inGit} {
-			var rejected *RejectedTreeError
-			if !errors.As(err, &rejected) || rejected.Path != ".gitops/"+name || !strings.Contains(rejected.Reason, "deployment-policy.yaml") {
+			if rejected, ok := errors.AsType[*RejectedTreeError](err); !ok || rejected.Path != ".gitops/"+name || !strings.Contains(rejected.Reason, "deployment-policy.yaml") {
 				t.Errorf("%s, %s: %v", name, where, err)
 			}
 		}

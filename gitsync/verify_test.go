@@ -146,7 +146,7 @@ func TestLongHistoryIsNotVerified(t *testing.T) {
 	line.fresh = line.fresh[:1]
 	line.truncated = true
 	line.fresh[0] = sha
-	asked := checking{Verification: Verification{Mode: VerifyRequired, EveryCommit: true}, keys: keyFiles(t, "", "grace@example.com "+grace.line(), "")}
+	asked := checking{Mode: VerifyRequired, EveryCommit: true, keys: keyFiles(t, "", "grace@example.com "+grace.line(), "")}
 	if err := r.verify(t.Context(), store, line, asked); err != nil || r.Signature.Status != SignatureUnread {
 		t.Errorf("%+v, %v", r.Signature, err)
 	}
@@ -168,7 +168,7 @@ func TestVerifiedCommitsAreLimited(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer store.Close()
-	asked := checking{Verification: Verification{Mode: VerifyRequired, EveryCommit: true}, keys: keyFiles(t, "", "grace@example.com "+grace.line(), "")}
+	asked := checking{Mode: VerifyRequired, EveryCommit: true, keys: keyFiles(t, "", "grace@example.com "+grace.line(), "")}
 	for behind, want := range map[int]SignatureStatus{maxVerified - 1: SignatureGood, maxVerified: SignatureUnread} {
 		r := &Reading{Commit: CommitInfo{SHA: head}}
 		line := lineage{relation: FastForward, fresh: slices.Repeat([]string{earlier}, behind)}

@@ -154,7 +154,7 @@ func (c *core) stream(service any, s grpc.ServerStream, info *grpc.StreamServerI
 	if err != nil {
 		return err
 	}
-	filtered := &filteredStream{admittedStream: admittedStream{ServerStream: s, ctx: admitted}, core: c, authorizedBy: before.Index()}
+	filtered := &filteredStream{ServerStream: s, ctx: admitted, core: c, authorizedBy: before.Index()}
 	// A restore replaces the tokens, and its caller must learn that it has succeeded.
 	filtered.changes = info.FullMethod == pb.ClusterService_RestoreSnapshot_FullMethodName
 	return handle(service, filtered)

@@ -72,8 +72,7 @@ func TestTheChainIsVerified(t *testing.T) {
 func TestAnExportThatFellBehindGetsAnError(t *testing.T) {
 	state := cutState(t)
 	_, err := auditFrom(state, 1, true)
-	var failed *problem
-	if !errors.As(err, &failed) || failures[failed.failure].code != codes.OutOfRange {
+	if failed, ok := errors.AsType[*problem](err); !ok || failures[failed.failure].code != codes.OutOfRange {
 		t.Errorf("got %v", err)
 	}
 	if _, err := auditFrom(state, state.FirstAudit()-1, true); err != nil {

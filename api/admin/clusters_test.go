@@ -180,7 +180,7 @@ func TestDifferencesBetweenNodes(t *testing.T) {
 		"n4": {OwnSettings: map[string]string{"Auth.Identities": "b", "Auth.Oidc": "other", "Auth.New": "x"}, NowMs: epoch.Add(2 * time.Second).UnixMilli()},
 		"n5": {},
 	}
-	core := &clusters{core: &core{Config: Config{ClusterTime: func() time.Time { return epoch }}}}
+	core := &clusters{core: &core{ClusterTime: func() time.Time { return epoch }}}
 	for id, want := range map[string]string{
 		"n1": "", "n2": "its clock is 1h0m0s from that of the other voters: let all nodes follow NTP",
 		"n3": "its Auth.Identities is not that of n1, so that they let in different people: make the settings files equal and restart it; its clock is -3s from that of the other voters: let all nodes follow NTP",
@@ -210,7 +210,7 @@ func comparisonOfClocks(voters, replicas []time.Duration) comparison {
 		status.Servers = append(status.Servers, RaftServer{ID: id, Voter: i < len(voters)})
 		responses[id] = &pb.GetNodeStatusResponse{NowMs: epoch.Add(offset).UnixMilli()}
 	}
-	return (&clusters{core: &core{Config: Config{ClusterTime: func() time.Time { return epoch }}}}).comparison(responses, status)
+	return (&clusters{core: &core{ClusterTime: func() time.Time { return epoch }}}).comparison(responses, status)
 }
 
 func TestStatusNamesTheWrongClock(t *testing.T) {
@@ -389,7 +389,7 @@ func (e *election) Status() (s Status) {
 }
 
 func TestTransferWaitsForALeaderOfALaterTerm(t *testing.T) {
-	s := &clusters{core: &core{Config: Config{Membership: &election{states: []Status{{Term: 1, LeaderID: "n1"}, {Term: 2}, {Term: 2, LeaderID: "n3"}}}}}}
+	s := &clusters{core: &core{Membership: &election{states: []Status{{Term: 1, LeaderID: "n1"}, {Term: 2}, {Term: 2, LeaderID: "n3"}}}}}
 	synctest.Test(t, func(t *testing.T) {
 		if got := s.awaitLeader(t.Context(), 1); got.LeaderID != "n3" {
 			t.Errorf("%+v", got)

@@ -108,8 +108,7 @@ func (s *clusters) recordKeyChange(ctx context.Context, operation, fingerprint s
 
 // keyChangeFailed says what is missing. The outcome is never unknown, because every step may be repeated.
 func (s *clusters) keyChangeFailed(err error) error {
-	var p *problem
-	if known := s.recognise(err); errors.As(known, &p) && known != nil {
+	if p, ok := errors.AsType[*problem](s.recognise(err)); ok {
 		return p
 	}
 	return &problem{failure: Precondition, reason: "gossip_key", message: err.Error() + "; the step may be repeated"}

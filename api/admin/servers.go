@@ -71,7 +71,7 @@ func (s *clusters) inspect(ctx context.Context, status Status) (responses map[st
 			response, err := s.Nodes.NodeStatus(bounded, member.ID)
 			mu.Lock()
 			defer mu.Unlock()
-			if reason := AsideError(""); errors.As(err, &reason) {
+			if reason, ok := errors.AsType[AsideError](err); ok {
 				degraded[member.ID] = reason
 				return
 			}

@@ -27,7 +27,7 @@ func TestFilesWithFeaturesAreNotShown(t *testing.T) {
 }
 
 func TestStatusOfOtherEnvironmentsIsHidden(t *testing.T) {
-	c := &core{Config: Config{Store: admintest.New(t).Store()}}
+	c := &core{Store: admintest.New(t).Store()}
 	lines := []string{"production: theirs", "in production it is theirs", "development: ours"}
 	status := &pb.GetStatusResponse{Servers: []*pb.Server{{
 		Warnings: lines, Serves: []*pb.ServedBy{{Environment: "production", Message: "theirs"}, {Environment: "development", Message: "ours"}},

@@ -81,7 +81,7 @@ func TestWatchReplaysTheEventsOfDeletedDeployments(t *testing.T) {
 	a.node.Call(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: settings}}})
 	var want []uint64
 	var last uint64
-	for _, word := range strings.Split("abcdefghijklmn", "") {
+	for word := range strings.SplitSeq("abcdefghijklmn", "") {
 		a.node.Deploy(word)
 		var events []uint64
 		events, last = deploymentEvents(a.node.Store().State(), last)

@@ -142,8 +142,8 @@ func TestOutcomes(t *testing.T) {
 			}})
 			c := newTestClient(t, Config{Addresses: []string{node.address}})
 			_, err := c.Deployments().ApproveDeployment(withDeadline(t, 300*time.Millisecond), &pb.ApproveDeploymentRequest{RequestId: "id-1"})
-			var failure *Error
-			if !errors.As(err, &failure) {
+			failure, ok := errors.AsType[*Error](err)
+			if !ok {
 				t.Fatalf("%T is not an *Error", err)
 			}
 			if !errors.Is(err, test.reason) || failure.Outcome != test.outcome || failure.RequestID != "id-1" {
@@ -160,8 +160,7 @@ func TestChangesWithoutAnIDAreNotRepeated(t *testing.T) {
 	node := startNode(t, &fakeNode{})
 	c := newTestClient(t, Config{Addresses: []string{node.address}})
 	_, err := c.Cluster().TransferLeadership(withDeadline(t, 5*time.Second), &pb.TransferLeadershipRequest{})
-	var failure *Error
-	if !errors.As(err, &failure) || failure.Outcome != Unknown {
+	if failure, ok := errors.AsType[*Error](err); !ok || failure.Outcome != Unknown {
 		t.Fatalf("%v", err)
 	}
 	if calls, _ := node.seen(); calls != 1 {
@@ -186,8 +185,7 @@ func TestFollowsTheLeaderHint(t *testing.T) {
 func TestGivesUpWhenNoNodeAnswers(t *testing.T) {
 	c := newTestClient(t, Config{Addresses: []string{testports.Address(t), testports.Address(t)}, GiveUp: 50 * time.Millisecond})
 	_, err := c.Deployments().ApproveDeployment(withDeadline(t, 10*time.Second), &pb.ApproveDeploymentRequest{})
-	var failure *Error
-	if !errors.Is(err, ErrUnreachable) || !errors.As(err, &failure) || failure.Outcome != NotExecuted {
+	if failure, ok := errors.AsType[*Error](err); !errors.Is(err, ErrUnreachable) || !ok || failure.Outcome != NotExecuted {
 		t.Fatalf("%v", err)
 	}
 }
@@ -223,8 +221,7 @@ func TestCanceledByTheCaller(t *testing.T) {
 		cancel()
 	}()
 	_, err := c.Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{})
-	var failure *Error
-	if !errors.Is(err, ErrCanceled) || !errors.As(err, &failure) || failure.Outcome != Unknown {
+	if failure, ok := errors.AsType[*Error](err); !errors.Is(err, ErrCanceled) || !ok || failure.Outcome != Unknown {
 		t.Fatalf("%v", err)
 	}
 }
@@ -267,8 +264,7 @@ func TestReadsHaveNoOutcome(t *testing.T) {
 	})
 	c := newTestClient(t, Config{Addresses: []string{node.address}})
 	_, err := c.Deployments().ListDeployments(withDeadline(t, 5*time.Second), &pb.ListDeploymentsRequest{})
-	var failure *Error
-	if !errors.As(err, &failure) || !errors.Is(err, ErrRefused) || failure.Outcome != NotExecuted {
+	if failure, ok := errors.AsType[*Error](err); !ok || !errors.Is(err, ErrRefused) || failure.Outcome != NotExecuted {
 		t.Errorf("of a read: %v", err)
 	}
 	if judged := judge(refused); judged != open || !judged.refused() {

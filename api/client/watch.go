@@ -115,7 +115,7 @@ func resume[M indexed](ctx context.Context, c *Client, after cursor, open opener
 			return &Error{Method: "Watch", Reason: reason, Cause: err}
 		}
 		permanent := errors.Is(err, ErrRefused) || errors.Is(err, ErrClosed)
-		if unopened := (*Error)(nil); errors.As(err, &unopened) && (!heard || permanent) {
+		if _, ok := errors.AsType[*Error](err); ok && (!heard || permanent) {
 			return err
 		}
 		if after != began || broken.IsZero() {

@@ -67,7 +67,7 @@ func (s *suite) selected(c collection, filter string, more ...string) string {
 func (s *suite) apart(c collection, one, other string) {
 	s.Helper()
 	others := strings.Fields(s.selected(c, other))
-	for _, id := range strings.Fields(s.selected(c, one)) {
+	for id := range strings.FieldsSeq(s.selected(c, one)) {
 		if c.ID != "odd id/ä" && slices.Contains(others, id) { // skipped because its ids contain spaces
 			s.Errorf("%s: %s and %s both select %s", c.ID, one, other, id)
 		}

@@ -28,7 +28,7 @@ func TestRefusedParameters(t *testing.T) {
 func TestSortingByManyProperties(t *testing.T) {
 	layer := &model.Layer{}
 	names := []string{}
-	for _, letter := range strings.Split("abcdefghi", "") {
+	for letter := range strings.SplitSeq("abcdefghi", "") {
 		layer.Properties = append(layer.Properties, model.Property{Name: letter, Type: "string"})
 		names = append(names, letter)
 	}

@@ -123,7 +123,7 @@ func (h *Handler) body(w http.ResponseWriter, r *http.Request, name string) ([]b
 		return body, nil
 	}
 	o := refusal(name, http.StatusBadRequest, resultMalformed, errBody)
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
+	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		o = refusal(name, http.StatusRequestEntityTooLarge, resultTooLarge, errTooBig)
 	}
 	return nil, &o

@@ -9,6 +9,7 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -77,9 +78,7 @@ type delivery struct {
 // with returns the delivery with other headers. An empty value removes the header.
 func (d delivery) with(headers ...string) delivery {
 	changed := delivery{method: d.method, body: d.body, from: d.from, header: map[string]string{}}
-	for name, value := range d.header {
-		changed.header[name] = value
-	}
+	maps.Copy(changed.header, d.header)
 	for i := 0; i < len(headers); i += 2 {
 		changed.header[headers[i]] = headers[i+1]
 		if headers[i+1] == "" {

@@ -114,7 +114,7 @@ func checkStandard(r unverifiedDelivery, secret string) error {
 	good := false
 	for _, key := range standardKeys(secret) {
 		wanted := sum(key, []byte(id), []byte("."), []byte(stamp), []byte("."), r.body)
-		for _, one := range strings.Fields(signatures) {
+		for one := range strings.FieldsSeq(signatures) {
 			version, encoded, _ := strings.Cut(one, ",")
 			given, err := base64.StdEncoding.DecodeString(encoded)
 			matches := version == "v1" && err == nil && hmac.Equal(given, wanted)

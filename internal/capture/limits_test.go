@@ -95,7 +95,7 @@ func TestCountsAreEstimatedFromThePlan(t *testing.T) {
 			}},
 		},
 	} {
-		line := plans.Change{Item: plans.Item{ID: "Homes", Data: test.data}}
+		line := plans.Change{ID: "Homes", Data: test.data}
 		plan, err := plans.Encode(plans.Plan{Risk: model.RiskLow, Modified: []plans.Change{line}})
 		if err != nil {
 			t.Fatal(err)

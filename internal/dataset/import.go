@@ -147,7 +147,7 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 		}
 	}
 	err = w.Close()
-	if unusable := index.UnusableError(""); !errors.As(err, &unusable) {
+	if _, unusable := errors.AsType[index.UnusableError](err); !unusable {
 		return err
 	}
 	if j.Spec.Type == fileformat.GeoJSON {
@@ -239,7 +239,7 @@ func unreadable(path string, err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return &FileError{Path: path, Reason: "it does not exist on this node"}
 	}
-	if pathErr := (*fs.PathError)(nil); errors.As(err, &pathErr) {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		err = pathErr.Err
 	}
 	return &FileError{Path: path, Reason: err.Error()}

@@ -78,7 +78,7 @@ func SpecOf(source model.DataSource, layer *model.Layer) Spec {
 func specWithoutEpochs(source model.DataSource, layer *model.Layer) Spec {
 	spec := Spec{Type: source.Type, Files: FilesOf(&source), FileColumn: source.Options.FileColumn, IDColumn: layer.IDColumn}
 	if source.Type == fileformat.Capture {
-		return Spec{Options: reader.Options{Dialect: source.Dialect}, Type: spec.Type, Files: spec.Files, View: capturefile.ViewOf(layer)}
+		return Spec{Dialect: source.Dialect, Type: spec.Type, Files: spec.Files, View: capturefile.ViewOf(layer)}
 	}
 	if source.Type == model.TypeGeoJSON {
 		spec.Dialect = max(source.Dialect, dialects.DataFiles)

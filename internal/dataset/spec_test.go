@@ -5,7 +5,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
@@ -20,9 +19,8 @@ func TestSpecHasTheOptionsOfSourceAndLayer(t *testing.T) {
 	source.Options.Encoding = "latin1"
 	source.Options.FileColumn = "file"
 	layer := &model.Layer{Table: "t", IDColumn: "id", GeometryColumn: "shape", SRID: 25832, Properties: []model.Property{{Name: "n", Type: "integer"}}}
-	want := Spec{Type: "CSV", Files: []model.DataFile{file}, FileColumn: "file", IDColumn: "id", Options: reader.Options{
-		Dialect: model.Dialect(4), X: "x", Y: "y", WKT: "wkt", Delimiter: ";", Encoding: "latin1", Table: "t", GeometryColumn: "shape", SRID: 25832, Types: map[string]string{"n": "integer"},
-	}}
+	want := Spec{Type: "CSV", Files: []model.DataFile{file}, FileColumn: "file", IDColumn: "id",
+		Dialect: model.Dialect(4), X: "x", Y: "y", WKT: "wkt", Delimiter: ";", Encoding: "latin1", Table: "t", GeometryColumn: "shape", SRID: 25832, Types: map[string]string{"n": "integer"}}
 	if got := SpecOf(source, layer); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v", got)
 	}

@@ -22,7 +22,7 @@ func load(cache *Cache, file File, problems *problems) (doc *document, ok bool) 
 	doc = &document{file: file.Path, content: file.Content, problems: problems}
 	if len(file.Content) > maxFile {
 		problems.add(model.Problem{
-			Position: model.Position{File: file.Path}, Code: model.CodeTooLarge,
+			File: file.Path, Code: model.CodeTooLarge,
 			Message: fmt.Sprintf("is %d bytes; at most %d are read", len(file.Content), maxFile),
 		})
 		return nil, false

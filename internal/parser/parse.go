@@ -157,7 +157,7 @@ func (p *parser) index(files []File) {
 	p.data = make(map[string]model.DataFile, 2*len(files)) // usually each has a data file
 	for _, file := range files {
 		if _, twice := p.files[file.Path]; twice {
-			p.problems.add(model.Problem{Position: model.Position{File: file.Path}, Message: "the file is given twice", Code: model.CodeInvalid})
+			p.problems.add(model.Problem{File: file.Path, Message: "the file is given twice", Code: model.CodeInvalid})
 		}
 		p.files[file.Path] = file
 	}
@@ -221,7 +221,7 @@ func (p *parser) checkCommonMetadata() {
 		return
 	}
 	p.problems.add(model.Problem{
-		Position: model.Position{File: name}, Severity: model.Warning, Code: model.CodeNoEffect,
+		File: name, Severity: model.Warning, Code: model.CodeNoEffect,
 		Message: "is not read, because each environment has its own metadata; move catalog there, and include shared layers from there",
 	})
 }
@@ -239,7 +239,7 @@ func (p *parser) checkNames() {
 			_, found := p.files[spelling]
 			if found && first != "" {
 				p.problems.add(model.Problem{
-					Position: model.Position{File: spelling}, Code: model.CodeDuplicateID,
+					File: spelling, Code: model.CodeDuplicateID,
 					Message: "says the same as " + first + "; keep one of the two files",
 				})
 			} else if found {
@@ -249,7 +249,7 @@ func (p *parser) checkNames() {
 	}
 	for path := range p.files {
 		if right := known[model.Fold(path)]; right != "" && right != path {
-			p.problems.add(model.Problem{Position: model.Position{File: path}, Code: model.CodeInvalid, Message: "is not read under this name; rename it to " + right})
+			p.problems.add(model.Problem{File: path, Code: model.CodeInvalid, Message: "is not read under this name; rename it to " + right})
 		}
 	}
 }

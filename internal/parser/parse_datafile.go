@@ -28,7 +28,7 @@ func (p *parser) other(file model.DataFile) {
 func (p *parser) indexData(data []model.DataFile) {
 	for _, file := range data {
 		if _, twice := p.data[file.Path]; twice {
-			p.problems.add(model.Problem{Position: model.Position{File: file.Path}, Message: "the file is given twice", Code: model.CodeInvalid})
+			p.problems.add(model.Problem{File: file.Path, Message: "the file is given twice", Code: model.CodeInvalid})
 			continue
 		}
 		switch {

@@ -72,7 +72,7 @@ func (p *parser) warnOfEnding(name string, wanted *glob.Set) {
 	stem := strings.TrimSuffix(name, path.Ext(name))
 	if isYAML(model.Fold(name)) && (wanted.Match(stem+".yaml") || wanted.Match(stem+".yml")) {
 		p.problems.add(model.Problem{
-			Position: model.Position{File: name}, Severity: model.Warning, Code: model.CodeNoEffect, Message: "is not read, because include names files with another ending",
+			File: name, Severity: model.Warning, Code: model.CodeNoEffect, Message: "is not read, because include names files with another ending",
 		})
 	}
 }

@@ -187,7 +187,7 @@ func (p *parser) reference(v value) string {
 	case !p.missing:
 		p.missing = true
 		p.problems.add(model.Problem{
-			Position: model.Position{File: path}, Code: model.CodeMissing,
+			File: path, Code: model.CodeMissing,
 			Message: "the file is missing, but " + v.position().String() + " names the data source " + excerpt.Quote(id),
 		})
 	}

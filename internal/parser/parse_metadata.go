@@ -16,7 +16,7 @@ func (p *parser) openMetadata() {
 	root, present, ok := p.open(MetadataPath(p.model.Environment))
 	if !present {
 		p.problems.add(model.Problem{
-			Position: model.Position{File: MetadataPath(p.model.Environment)}, Message: "the file is required, but missing", Code: model.CodeMissing,
+			File: MetadataPath(p.model.Environment), Message: "the file is required, but missing", Code: model.CodeMissing,
 		})
 	}
 	if !ok {

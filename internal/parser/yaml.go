@@ -66,8 +66,8 @@ func convertYAML(content []byte) ([]byte, []mark, *yamlError) {
 			return c.out.Bytes(), c.marks, nil
 		}
 	}
-	var known *yamlError
-	if !errors.As(err, &known) {
+	known, ok := errors.AsType[*yamlError](err)
+	if !ok {
 		known = &yamlError{line: 1, column: 1, message: err.Error()}
 	}
 	return nil, nil, known

@@ -28,10 +28,8 @@ func newDueCase() *dueCase {
 	}}
 	return &dueCase{
 		on: on, table: &tracked{last: on, started: minute(70), served: "c1"}, now: minute(20),
-		tableState: tableState{
-			record:    &fsm.CapturedTable{ReadAt: minute(10).UnixMilli()},
-			published: &fsm.Capture{ID: "c1", PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capture.Read{})},
-		},
+		record:    &fsm.CapturedTable{ReadAt: minute(10).UnixMilli()},
+		published: &fsm.Capture{ID: "c1", PublishedAt: minute(10).UnixMilli(), Scope: on.Scope(capture.Read{})},
 	}
 }
 

@@ -207,7 +207,7 @@ func newOracle(db *database) *oracle {
 	}
 	for _, env := range environments() {
 		for _, id := range layerIDs() {
-			m.layers = append(m.layers, &layerHistory{layerKey: layerKey{env, id}, view: view{absent: true}, gone: map[rowKey]bool{}})
+			m.layers = append(m.layers, &layerHistory{layerKey: layerKey{env, id}, absent: true, gone: map[rowKey]bool{}})
 		}
 	}
 	return m

@@ -25,8 +25,8 @@ func TestCommandHasAllOfACandidate(t *testing.T) {
 		reading: &gitsync.Reading{
 			Commit: gitsync.CommitInfo{SHA: "c2", Author: "Ann", AuthorEmail: "ann@example.org", Message: "subject\n\nbody", Time: time.UnixMilli(5000)},
 			Contributions: []gitsync.Contribution{
-				{Contributor: gitsync.Contributor{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author}},
-				{Contributor: gitsync.Contributor{Name: "Di", Email: "di@example.org", Role: gitsync.CoAuthor}},
+				{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author},
+				{Name: "Di", Email: "di@example.org", Role: gitsync.CoAuthor},
 			},
 			ContributionsUnknown: true, ChangedFiles: 7, RelevantFiles: 3,
 			Relation: gitsync.Rewritten, RewrittenAway: []gitsync.CommitInfo{{SHA: "lost", Message: "its subject\nits body"}},
@@ -166,7 +166,7 @@ func TestProblemsOfARecordAreLimited(t *testing.T) {
 func TestCommandNamesTheCommitOfEachContributor(t *testing.T) {
 	var m pb.CreateDeployment
 	contributors(&m, &gitsync.Reading{
-		Contributions:        []gitsync.Contribution{{Contributor: gitsync.Contributor{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author}, Commit: "c1"}},
+		Contributions:        []gitsync.Contribution{{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author, Commit: "c1"}},
 		ContributionsUnknown: true,
 	})
 	prototest.Equal(t, &m, `contributors { name: "Ann" email: "ann@example.org" role: "author" commit: "c1" } contributors_unknown: true`)

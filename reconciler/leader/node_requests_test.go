@@ -32,7 +32,7 @@ func (early) Verify(context.Context, *pb.VerifyRequest, ...grpc.CallOption) (*pb
 // No request is sent for an operation that has ended, and "not yet" is not a result.
 func TestRequestsWithoutAUsableResponseFail(t *testing.T) {
 	r := newRig(t)
-	term := &controlLoop{Config: Config{Store: r.store, Nodes: early{}, Tracer: tracing.None()}, decider: NewDecider()}
+	term := &controlLoop{Store: r.store, Nodes: early{}, Tracer: tracing.None(), decider: NewDecider()}
 	if _, err := term.callNode(t.Context(), Question{Environment: "prod", Operation: 1, Node: "a"}); !errors.Is(err, errNoResponse) {
 		t.Errorf("the operation has ended: %v", err)
 	}

@@ -32,7 +32,7 @@ func TestFailedComparisonOfReadingsIsRetriedAfterABackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", utcTime, ""))
 		data := &unreachableData{localData: localData{r.blobs}}
-		loop := &controlLoop{Config: Config{Store: r.store, Data: data, Comparer: new(compare.Comparer), Now: time.Now}, readings: r.readings}
+		loop := &controlLoop{Store: r.store, Data: data, Comparer: new(compare.Comparer), Now: time.Now, readings: r.readings}
 		go loop.compareReadings(t.Context())
 		resultAfter := func(pause time.Duration) *pb.OldReading {
 			time.Sleep(pause)

@@ -50,7 +50,7 @@ func (r *reviewRig) read(request gitsync.Request) (*gitsync.Reading, error) {
 		reading.Relation = gitsync.Rewritten
 	}
 	for _, commit := range r.branch[deployed+1 : max(deployed, slices.Index(r.branch, request.Commit))+1] {
-		reading.Contributions = append(reading.Contributions, gitsync.Contribution{Contributor: gitsync.Contributor{Name: commit, Email: commit, Role: "author"}, Commit: commit})
+		reading.Contributions = append(reading.Contributions, gitsync.Contribution{Name: commit, Email: commit, Role: "author", Commit: commit})
 	}
 	return reading, nil
 }

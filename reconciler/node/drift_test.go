@@ -252,7 +252,7 @@ func TestDriftOfAnUnknownEnvironment(t *testing.T) {
 // The drift of an earlier activation is not recorded for the present one.
 func TestDriftOfAnEarlierActivationIsDropped(t *testing.T) {
 	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{})}
-	n.note("production", serving{Entry: Entry{ActivationIndex: 4}})
+	n.note("production", serving{ActivationIndex: 4})
 	if n.recordDrift(Serving{Environment: "production", ActivationIndex: 3}, []Drift{{Kind: DriftSource, Object: "roads"}}) {
 		t.Error("the drift of activation 3 was put down to activation 4")
 	}
@@ -287,7 +287,7 @@ func TestEditedFilesOfOtherEnvironments(t *testing.T) {
 func TestDriftIsReportedOnce(t *testing.T) {
 	var log strings.Builder
 	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{}), meter: newDriftMeter(), config: Config{Logger: slog.New(slog.NewTextHandler(&log, nil)), Now: time.Now}}
-	n.note("production", serving{Entry: Entry{ActivationIndex: 4}})
+	n.note("production", serving{ActivationIndex: 4})
 	served := Serving{Environment: "production", ActivationIndex: 4}
 	broken := inspection{complete: true, drift: []Drift{{Kind: DriftSource, Object: "roads", Message: "gone"}}}
 	for _, step := range []struct {

@@ -299,7 +299,7 @@ func TestConfigNeedsItsParts(t *testing.T) {
 
 func TestReachedComparesActivations(t *testing.T) {
 	n := &Node{serves: map[string]serving{}, advanced: make(chan struct{})}
-	n.note("production", serving{Entry: Entry{Epoch: 2, ActivationIndex: 4}})
+	n.note("production", serving{Epoch: 2, ActivationIndex: 4})
 	for request, want := range map[*pb.VerifyRequest]bool{
 		{Environment: "production", ActivationIndex: 4}: true, {Environment: "production", ActivationIndex: 5}: false, {Environment: "other"}: false,
 	} {
@@ -316,7 +316,7 @@ func TestReachedComparesActivations(t *testing.T) {
 // told of it, because it could not record that.
 func TestStatusOfUnknownEnvironments(t *testing.T) {
 	_, n := deployed(t)
-	n.note("forgotten", serving{Entry: Entry{ActivationIndex: 4}})
+	n.note("forgotten", serving{ActivationIndex: 4})
 	response, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{})
 	if err != nil || len(response.GetServes()) != 1 || response.GetServes()[0].GetEnvironment() != labEnvironment {
 		t.Errorf("%v, %v", response.GetServes(), err)

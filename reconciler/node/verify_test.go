@@ -62,7 +62,7 @@ func TestStatusHasAllThatTheNodeKnows(t *testing.T) {
 	l.catchUp(n)
 	digest := l.environment().Active.Digest
 	for _, problem := range []string{"", "it is broken"} {
-		n.note(labEnvironment, serving{Entry: Entry{Epoch: 2, ActivationIndex: 3, Digest: digest}, problem: problem})
+		n.note(labEnvironment, serving{Epoch: 2, ActivationIndex: 3, Digest: digest, problem: problem})
 		got, err := n.GetNodeStatus(t.Context(), &pb.GetNodeStatusRequest{})
 		prototest.Has(t, got, `node_id: "n1" incarnation: "i1" version: "v1" applied_index: %d state_hash_index: %[1]d now_ms: 5 started_ms: 5
 			raft_address: "raft" grpc_address: "grpc" http_address: "http" gossip_address: "gossip" settings_digest: "digest" settings: "file"

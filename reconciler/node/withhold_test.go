@@ -100,7 +100,7 @@ func TestLaggingNodeWithholdsADataFileUnlessNothingWasRemovedFromIt(t *testing.T
 		return encoded
 	}
 	change := func(file string, summary *datachange.Summary) commit {
-		return commit{file, encode(plans.Plan{Modified: []plans.Change{{Item: plans.Item{ID: "roads", Data: summary}}}})}
+		return commit{file, encode(plans.Plan{Modified: []plans.Change{{ID: "roads", Data: summary}}})}
 	}
 	grown := change("grown", &datachange.Summary{Added: 1})
 	shrunk := change("shrunk", &datachange.Summary{Removed: 1})

@@ -51,7 +51,7 @@ func TestMessagesCountFeatures(t *testing.T) {
 // I19: a message has the columns, values, migrations and warnings of the plan.
 func TestMessagesSayWhatThePlanSays(t *testing.T) {
 	plan := plans.Plan{
-		Modified:   []plans.Change{{Item: plans.Item{Kind: plans.KindLayer, ID: "wells", Detail: "publishes the column phone"}}},
+		Modified:   []plans.Change{{Kind: plans.KindLayer, ID: "wells", Detail: "publishes the column phone"}},
 		Added:      []plans.Item{{Kind: plans.KindSetting, ID: "Ogc.MaxLimit", Detail: "10000 -> 50"}},
 		Migrations: []string{"pg needs the column phone in the table wells"}, Warnings: []string{"one", "two"},
 	}

@@ -73,10 +73,11 @@ func (s *sender) mail(ctx context.Context, to *fsm.Notification, m *message) err
 	accepted := 0
 	for _, recipient := range recipients {
 		err := client.Rcpt(recipient.Address)
+		_, answered := errors.AsType[*textproto.Error](err)
 		switch {
 		case err == nil:
 			accepted++
-		case !errors.As(err, new(*textproto.Error)):
+		case !answered:
 			return mailProblem("a recipient", err)
 		default:
 			refused = mailProblem("a recipient", err)
@@ -94,7 +95,8 @@ func (s *sender) mail(ctx context.Context, to *fsm.Notification, m *message) err
 	}
 	if err := content.Close(); err != nil {
 		f := mailProblem("the message", err)
-		f.unsure = !errors.As(err, new(*textproto.Error)) // the server has the whole mail, and did not say whether it takes it
+		_, answered := errors.AsType[*textproto.Error](err)
+		f.unsure = !answered // the server has the whole mail, and did not say whether it takes it
 		return f
 	}
 	_ = client.Quit() // it was accepted: what the server says now changes nothing
@@ -180,8 +182,8 @@ func greet(client *smtp.Client, name string) error {
 	client.Text.StartResponse(id)
 	_, _, err = client.Text.ReadResponse(250)
 	client.Text.EndResponse(id)
-	var answer *textproto.Error
-	knowsOnlyHELO := errors.As(err, &answer) && (answer.Code == 500 || answer.Code == 502)
+	answer, answered := errors.AsType[*textproto.Error](err)
+	knowsOnlyHELO := answered && (answer.Code == 500 || answer.Code == 502)
 	if err != nil && !knowsOnlyHELO {
 		return err
 	}
@@ -199,12 +201,12 @@ var enhancedCode = regexp.MustCompile(`^[245]\.\d{1,3}\.\d{1,3}\b`)
 // mailProblem names what the server refused. It shows only the codes of the answer, because the text may contain
 // addresses.
 func mailProblem(what string, err error) *failure {
-	var answer *textproto.Error
-	var known *failure
+	known, isKnown := errors.AsType[*failure](err)
+	answer, isAnswer := errors.AsType[*textproto.Error](err)
 	switch {
-	case errors.As(err, &known):
+	case isKnown:
 		return known
-	case !errors.As(err, &answer):
+	case !isAnswer:
 		return failed("%s", connectionProblem(err))
 	}
 	f := failed("its server refuses %s with code %d", what, answer.Code)

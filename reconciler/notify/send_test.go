@@ -72,8 +72,8 @@ func (r *rig) send(target string) string {
 func (r *rig) fails(target string) *failure {
 	r.t.Helper()
 	_, err := newSender(r.config).send(r.t.Context(), r.Store().State(), target, r.undelivered(target)[:1])
-	var f *failure
-	if !errors.As(err, &f) {
+	f, ok := errors.AsType[*failure](err)
+	if !ok {
 		r.t.Fatalf("%s takes the message: %v", target, err)
 	}
 	return f

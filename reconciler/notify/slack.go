@@ -124,7 +124,7 @@ func (s *sender) postSlack(ctx context.Context, to *fsm.Notification, m *message
 		TS      string `json:"ts"`
 	}
 	if err := s.slackCall(ctx, to, method, formatted, &answer); err != nil {
-		if f := new(failure); reference != "" && errors.As(err, &f) {
+		if f, ok := errors.AsType[*failure](err); ok && reference != "" {
 			f.unsure = false // the same edit twice is as good as once
 		}
 		return "", err

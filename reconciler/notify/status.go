@@ -202,8 +202,8 @@ func (s *sender) setStatus(ctx context.Context, state *fsm.State, to *fsm.Notifi
 		return failed("the status cannot be written")
 	}
 	answer, err = s.call(ctx, request{method: http.MethodPost, address: base + host.create(path, e.Commit), header: header, body: body})
-	var refused *failure
-	if !errors.As(err, &refused) {
+	refused, ok := errors.AsType[*failure](err)
+	if !ok {
 		return err
 	}
 	switch {

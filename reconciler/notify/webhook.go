@@ -128,7 +128,7 @@ func known(ms int64) *time.Time {
 // is being replaced, receivers can then check either the old or the new one.
 func sign(secrets, id, at string, body []byte) (string, error) {
 	var signatures []string
-	for _, secret := range strings.Fields(secrets) {
+	for secret := range strings.FieldsSeq(secrets) {
 		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, "whsec_"))
 		if err != nil || len(key) == 0 {
 			return "", failed("Secret is not a key in base64, as Standard Webhooks needs it: generate one with openssl rand -base64 32")

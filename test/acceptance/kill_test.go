@@ -59,7 +59,7 @@ func TestLeaderIsKilledAgainAndAgain(t *testing.T) {
 	s := &storm{Cluster: harness.Start(t, harness.Options{}), t: t, random: seed(t), restarts: map[*harness.Node]time.Time{}}
 	defer wait.Done(t, s.hints.Wait)
 	observer := harness.Observe(t.Context(), development, s.Nodes...)
-	for kills := 0; kills < leaderKills; kills++ {
+	for range leaderKills {
 		leader := s.awaitLeader()
 		if s.random.IntN(2) == 0 {
 			s.rage(between(s.random, 0, 900*time.Millisecond))

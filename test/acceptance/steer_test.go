@@ -2,6 +2,7 @@ package acceptance
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -18,9 +19,7 @@ func startOne(t *testing.T, environment string, adjust harness.Section) *harness
 	return harness.Start(t, harness.Options{
 		Nodes: 1, Environments: []string{environment}, PollSeconds: 3600, Unready: true,
 		Adjust: func(_ *harness.Node, settings harness.Section) {
-			for key, value := range adjust {
-				settings["GitOps"].(harness.Section)[key] = value
-			}
+			maps.Copy(settings["GitOps"].(harness.Section), adjust)
 		},
 	})
 }

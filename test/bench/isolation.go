@@ -160,11 +160,12 @@ func (r *isolationRun) commit() {
 	const closures = `{"id": "closures", "title": "Closures", "datasource": "closures", "idColumn": "id", "geometryType": "Point", "srid": 4326}`
 	const closureSource = `{"id": "closures", "type": "CSV", "path": "data/closures.csv"}`
 	rows := func(marker int) string {
-		text := "id,name,lon,lat\n"
+		var text strings.Builder
+		text.WriteString("id,name,lon,lat\n")
 		for id := range 20 {
-			text += fmt.Sprintf("%d,Street %[1]d,8.%[1]d,50\n", id+1)
+			fmt.Fprintf(&text, "%d,Street %[1]d,8.%[1]d,50\n", id+1)
 		}
-		return text + fmt.Sprintf("%d,Bridge %[1]d,8.5,50.5\n", marker)
+		return text.String() + fmt.Sprintf("%d,Bridge %[1]d,8.5,50.5\n", marker)
 	}
 	bulk := "environments/" + bulkEnvironment
 	urgent := "environments/" + urgentEnvironment

@@ -1,6 +1,7 @@
 package hostile
 
 import (
+	"maps"
 	"path/filepath"
 	"testing"
 
@@ -66,9 +67,7 @@ func (s *Site) Files(more map[string]gitserver.File) map[string]gitserver.File {
 		folder + "metadata.json":                       {Content: metadata(s.commits)},
 		"environments/" + Neighbour + "/metadata.json": {Content: metadata(s.commits)},
 	}
-	for path, file := range more {
-		files[path] = file
-	}
+	maps.Copy(files, more)
 	return files
 }
 

@@ -98,7 +98,7 @@ type incident struct {
 
 // newIncident returns a cluster whose readers have had v1 and v2, and now get v3. It has just been backed up.
 func newIncident(t *testing.T, s setup, api *statusNode) *incident {
-	i := &incident{operator: operator{rules: s}, state: fsm.New(), now: 1_790_000_000_000, api: api}
+	i := &incident{rules: s, state: fsm.New(), now: 1_790_000_000_000, api: api}
 	i.blobs = must(blobstore.Open(blobstore.Config{Directory: filepath.Join(t.TempDir(), "data")}))
 	settings := &pb.SettingsValue{
 		PollIntervalMs: 30_000, HistoryLimit: s.historyLimit, Environments: []*pb.EnvironmentValue{setup{}.environment(production)},

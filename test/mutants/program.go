@@ -49,8 +49,7 @@ func listPackages(ctx context.Context, patterns []string) ([]pkg, error) {
 
 // explained adds what a command wrote to its standard error.
 func explained(err error) error {
-	var exit *exec.ExitError
-	if errors.As(err, &exit) && len(exit.Stderr) > 0 {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && len(exit.Stderr) > 0 {
 		return fmt.Errorf("%w\n%s", err, exit.Stderr)
 	}
 	return err

@@ -43,7 +43,7 @@ func (t *trial) baseline(ctx context.Context, only string, report func(problem s
 			return
 		}
 		t.took[tests[i]] = took
-		for _, line := range strings.Fields(string(reached)) {
+		for line := range strings.FieldsSeq(string(reached)) {
 			if n, err := strconv.Atoi(line); err == nil && !slices.Contains(t.reaching[n], tests[i]) {
 				t.reaching[n] = append(t.reaching[n], tests[i])
 			}

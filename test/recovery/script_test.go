@@ -151,8 +151,7 @@ func TestRollingRestartScriptRefuses(t *testing.T) {
 		"have the command install the ": {"--honua", "true", "--binary", "bash", "--command", "true"},
 	} {
 		done := runScript(t, c, t.TempDir(), args...)
-		var exit *exec.ExitError
-		if !errors.As(done.err, &exit) || exit.ExitCode() != 1 || !strings.Contains(done.out, "rolling-restart.sh: ") || !strings.Contains(done.out, want) {
+		if exit, ok := errors.AsType[*exec.ExitError](done.err); !ok || exit.ExitCode() != 1 || !strings.Contains(done.out, "rolling-restart.sh: ") || !strings.Contains(done.out, want) {
 			t.Errorf("%v: %v\n%s", args, done.err, done.out)
 		}
 	}

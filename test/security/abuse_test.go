@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"sync"
 	"syscall"
@@ -63,8 +64,8 @@ func (a *abuser) one(ctx context.Context, port, address string) {
 }
 
 func isTimeout(err error) bool {
-	var e net.Error
-	return errors.As(err, &e) && e.Timeout()
+	e, ok := errors.AsType[net.Error](err)
+	return ok && e.Timeout()
 }
 
 func (a *abuser) count(port string, closed bool) {
@@ -81,9 +82,7 @@ func (a *abuser) counts() (opened int, closed map[string]int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	closed = map[string]int{}
-	for port, n := range a.closed {
-		closed[port] = n
-	}
+	maps.Copy(closed, a.closed)
 	return a.opened, closed
 }
 

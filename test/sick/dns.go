@@ -80,7 +80,7 @@ func (s *Site) serveDNS(conn net.PacketConn) {
 
 func (s *Site) resolve(query dnsmessage.Message) *dnsmessage.Message {
 	response := &dnsmessage.Message{
-		Header:    dnsmessage.Header{ID: query.ID, Response: true, Authoritative: true, RCode: dnsmessage.RCodeNameError},
+		ID: query.ID, Response: true, Authoritative: true, RCode: dnsmessage.RCodeNameError,
 		Questions: query.Questions,
 	}
 	question := query.Questions[0]

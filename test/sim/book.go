@@ -70,13 +70,11 @@ func newBook(w *world) *book {
 	state := fsm.New()
 	return &book{
 		w: w, states: []*fsm.State{state}, hashes: map[uint64][32]byte{}, results: []fsm.Result{{}},
-		memory: memory{
-			executions: map[string]execution{}, records: map[string]string{}, votes: map[string][]vote{},
-			overrides: map[string]bool{}, completed: map[string]bool{}, begun: map[uint64]bool{}, awaiting: map[string]int64{},
-			trials: map[string]trials{}, policies: map[string]policyModel{}, gateDecided: map[string]int64{},
-			rollbackExpires: map[string]int64{},
-		},
-		activations: map[string][]activation{}, performed: map[string]activation{}, heads: map[string]bool{}, polls: map[string]int{},
+		executions: map[string]execution{}, records: map[string]string{}, votes: map[string][]vote{},
+		overrides: map[string]bool{}, completed: map[string]bool{}, begun: map[uint64]bool{}, awaiting: map[string]int64{},
+		trials: map[string]trials{}, policies: map[string]policyModel{}, gateDecided: map[string]int64{},
+		rollbackExpires: map[string]int64{},
+		activations:     map[string][]activation{}, performed: map[string]activation{}, heads: map[string]bool{}, polls: map[string]int{},
 		questions: headQuestions{asked: map[branchAt]bool{}, answered: map[branchAt]bool{}},
 	}
 }
@@ -164,9 +162,9 @@ func (b *book) wasHead(c *commit) {
 // activated returns a committed activation.
 func (b *book) activated(environment string, epoch, index uint64) (activation, bool) {
 	list := b.activations[environment]
-	for i := len(list) - 1; i >= 0; i-- {
-		if list[i].epoch == epoch && list[i].index == index {
-			return list[i], true
+	for _, l := range slices.Backward(list) {
+		if l.epoch == epoch && l.index == index {
+			return l, true
 		}
 	}
 	return activation{}, false
@@ -212,8 +210,8 @@ func (b *book) check() {
 
 func (b *book) servable(environment, digest string) bool {
 	list := b.activations[environment]
-	for i := len(list) - 1; i >= 0; i-- {
-		if list[i].digest == digest {
+	for _, l := range slices.Backward(list) {
+		if l.digest == digest {
 			return true
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/gitsync"
 )
@@ -228,13 +229,13 @@ func (w *world) pushed(b *branch, how string) {
 	if !w.trace.on {
 		return
 	}
-	names := ""
+	var names strings.Builder
 	for _, name := range environmentNames {
 		if v := c.variants[name]; v != nil {
-			names += fmt.Sprintf(" %s=%s(%.7s)", name, v.name, v.digest)
+			fmt.Fprintf(&names, " %s=%s(%.7s)", name, v.name, v.digest)
 		}
 	}
-	w.say("%s of %s on %s:%s", how, c.sha[:7], b.name, names)
+	w.say("%s of %s on %s:%s", how, c.sha[:7], b.name, names.String())
 }
 
 // breakVersion commits a version that fails the checks.

@@ -157,7 +157,7 @@ func (g *git) contributions(n int, deployed, environment string) []gitsync.Contr
 		}
 		seen[c.author] = true
 		found = append(found, gitsync.Contribution{
-			Contributor: gitsync.Contributor{Name: c.author, Email: c.author + "@example.org", Role: gitsync.Author}, Commit: c.sha,
+			Name: c.author, Email: c.author + "@example.org", Role: gitsync.Author, Commit: c.sha,
 		})
 	}
 	return found

@@ -121,9 +121,10 @@ func layersOf(environment string, i int) map[string]string {
 
 func plain(environment string, i int) *variant {
 	// The text grows, so that the versions have one to five chunks.
-	title := fmt.Sprintf("%s %d", environment, i)
+	var title strings.Builder
+	fmt.Fprintf(&title, "%s %d", environment, i)
 	for n := range i {
-		title += fmt.Sprintf(" %x", versioncodec.Digest(fmt.Appendf(nil, "%d/%d", i, n))[:24])
+		fmt.Fprintf(&title, " %x", versioncodec.Digest(fmt.Appendf(nil, "%d/%d", i, n))[:24])
 	}
 	var layers []string
 	for _, name := range layerNames {
@@ -137,7 +138,7 @@ func plain(environment string, i int) *variant {
 	}
 	return &variant{
 		name:  fmt.Sprintf("v%d", i),
-		files: []gitsync.File{sources, metadataFile(environment, fmt.Sprintf(`{"services": [{"id": "maps", "title": "Maps", "layers": [%s]}], "x-title": %q}`, strings.Join(layers, ", "), title))},
+		files: []gitsync.File{sources, metadataFile(environment, fmt.Sprintf(`{"services": [{"id": "maps", "title": "Maps", "layers": [%s]}], "x-title": %q}`, strings.Join(layers, ", "), title.String()))},
 	}
 }
 

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"github.com/honua-io/honua-gitops/fsm"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -265,10 +267,8 @@ func (t *transition) deployment(id string) {
 	if before == fsm.Applying && supersededAfterReturning(is) {
 		return
 	}
-	for _, allowed := range transitions[before] {
-		if allowed == is.State {
-			return
-		}
+	if slices.Contains(transitions[before], is.State) {
+		return
 	}
 	t.broken("states", "deployment %s went from %s to %s", id, before, is.State)
 }

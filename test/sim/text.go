@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"strings"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -31,11 +32,12 @@ func detail(p *pb.Payload) string {
 		return c.StoreBackup.GetUploadId()
 	case *pb.Payload_ObserveNode:
 		m := c.ObserveNode
-		text := fmt.Sprintf("%s available %t", m.GetNodeId(), m.GetAvailable())
+		var text strings.Builder
+		fmt.Fprintf(&text, "%s available %t", m.GetNodeId(), m.GetAvailable())
 		for _, s := range m.GetServes() {
-			text += fmt.Sprintf(" %s=%d", s.GetEnvironment(), s.GetActivationIndex())
+			fmt.Fprintf(&text, " %s=%d", s.GetEnvironment(), s.GetActivationIndex())
 		}
-		return text
+		return text.String()
 	default:
 		text := fmt.Sprint(p)
 		if len(text) > 220 {

@@ -45,8 +45,7 @@ func TestHaltedNodeAppliesNothing(t *testing.T) {
 			bad := clustertest.Entry(t, 2, clustertest.Poll())
 			damage(bad)
 			got := a.Apply(bad).(Outcome)
-			var fatal *fsm.FatalError
-			if !errors.As(got.Err, &fatal) || fatal.Index != 2 || !errors.Is(got.Err, failure.ErrHalted) {
+			if fatal, ok := errors.AsType[*fsm.FatalError](got.Err); !ok || fatal.Index != 2 || !errors.Is(got.Err, failure.ErrHalted) {
 				t.Fatalf("%v", got.Err)
 			}
 			select {

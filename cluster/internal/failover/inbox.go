@@ -116,7 +116,7 @@ func (i *Inbox) TimeoutNow(ctx context.Context, unchanged func() bool) bool {
 	if !i.send(ctx.Done(), localRequest(nil)) || !unchanged() {
 		return false
 	}
-	return i.send(ctx.Done(), localRequest(&raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}))
+	return i.send(ctx.Done(), localRequest(&raft.TimeoutNowRequest{ProtocolVersion: raft.ProtocolVersionMax}))
 }
 
 // localRequest returns a request whose response nobody reads.

@@ -58,9 +58,9 @@ func (m *Manager) startElectionAt(ctx context.Context, r *raft.Raft, successor r
 	if !m.cfg.Group.HasEntry(successor.ID, r.LastIndex()) { // read again, because an entry may have left just before the limit was set
 		return errSuccessorLags
 	}
-	request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
+	request := &raft.TimeoutNowRequest{
 		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(m.cfg.Group.Self()), Addr: []byte(m.cfg.Self().Candidate()),
-	}}
+	}
 	err := m.cfg.Tasks.Do(ctx, func() error {
 		return m.cfg.Group.Transport().TimeoutNow(successor.ID, successor.Address, request, &raft.TimeoutNowResponse{})
 	})

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/hashicorp/raft"
@@ -39,11 +40,11 @@ func TestSizesAgainstModel(t *testing.T) {
 			limit := random.Int64N(12)
 			var between, fromEnd int64
 			var newest uint64
-			for i := len(model) - 1; i >= 0; i-- {
+			for i, m := range slices.Backward(model) {
 				if index := first + uint64(i); after < index && index <= last {
-					between += model[i]
+					between += m
 				}
-				fromEnd += model[i]
+				fromEnd += m
 				if fromEnd <= limit {
 					newest++
 				}

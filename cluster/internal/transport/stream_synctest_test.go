@@ -105,7 +105,7 @@ func letIn(t *testing.T, s *streamLayer, peer *tls.Conn) {
 	if err := peer.HandshakeContext(t.Context()); err != nil {
 		t.Fatalf("a peer is kept out: %v", err)
 	}
-	if _, err := clientHandshake(peer, "a", party{Identity: peerconn.Identity{Cluster: "ours", Node: "b"}}); err != nil {
+	if _, err := clientHandshake(peer, "a", party{Cluster: "ours", Node: "b"}); err != nil {
 		t.Fatalf("a peer is not welcome: %v", err)
 	}
 	if _, err := s.Accept(); err != nil {

@@ -99,8 +99,8 @@ func KindOf(err error) Kind {
 
 // Known reports whether an error wraps one of these.
 func Known(err error) bool {
-	var f *failure
-	return errors.As(err, &f)
+	_, ok := errors.AsType[*failure](err)
+	return ok
 }
 
 // WaitError is ErrUnavailable with a Retry-After.

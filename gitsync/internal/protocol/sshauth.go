@@ -82,14 +82,14 @@ func (a *sshAuth) close() {
 
 // explain says why a handshake failed. The library's errors have no types, so it checks how far the handshake got.
 func (a *sshAuth) explain(err error) error {
-	var netError net.Error
+	_, isNetError := errors.AsType[net.Error](err)
 	switch {
 	case knownhosts.IsHostKeyChanged(a.host):
 		return fmt.Errorf("%w: the key of %s (%s) is not the one that known_hosts lists: the server has a new key, or someone is in between; "+
 			"compare it with what the server's owner publishes before you replace the line", failure.ErrHostKey, a.address, a.shown)
 	case a.host != nil:
 		return fmt.Errorf("%w: %s is not in known_hosts; add it with: ssh-keyscan -p PORT HOST, after comparing its fingerprint", failure.ErrHostKey, a.address)
-	case errors.As(err, &netError) || !a.checked:
+	case isNetError || !a.checked:
 		return fmt.Errorf("%w: %w", failure.ErrUnavailable, err)
 	}
 	return fmt.Errorf("%w: %w", failure.ErrAuth, err)
@@ -171,8 +171,7 @@ func readKey(file, passphrase string) (ssh.Signer, error) {
 		return nil, err
 	}
 	signer, err := ssh.ParsePrivateKey(data)
-	var locked *ssh.PassphraseMissingError
-	if errors.As(err, &locked) && passphrase != "" {
+	if _, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok && passphrase != "" {
 		return ssh.ParsePrivateKeyWithPassphrase(data, []byte(passphrase))
 	}
 	return signer, err

@@ -126,13 +126,13 @@ func (s *objectFolder) open(at objectLocation, limit int64) (stream, error) {
 
 // storeError tells a store that cannot be read at all from one whose content is wrong.
 func storeError(hash plumbing.Hash, err error) error {
-	var system *os.PathError
+	_, isSystem := errors.AsType[*os.PathError](err)
 	switch {
 	case errors.Is(err, ErrTooLarge), failure.Known(err):
 		return err
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%w: %s", failure.ErrMissingObject, hash)
-	case errors.As(err, &system):
+	case isSystem:
 		return fmt.Errorf("%w: %w", failure.ErrStorage, err)
 	}
 	return fmt.Errorf("%w: %s: %w", failure.ErrDamaged, hash, err)

@@ -27,13 +27,13 @@ var ErrFull = fmt.Errorf("%w: the mirror would be larger than GitOps.Limits.MaxM
 func StorePack(ctx context.Context, path string, stream io.Reader, limits PackLimits) error {
 	watched := &watchedReader{from: stream, left: math.MaxInt64} // tells the errors of the server from those of the disk
 	err := writePack(ctx, filepath.Join(path, "objects", "pack"), watched, limits)
-	var system *os.PathError
+	_, isSystem := errors.AsType[*os.PathError](err)
 	switch {
 	case watched.err != nil:
 		return watched.err
 	case err == nil || ctx.Err() != nil || failure.Known(err):
 		return err
-	case errors.As(err, &system):
+	case isSystem:
 		return fmt.Errorf("%w: %w", failure.ErrStorage, err)
 	}
 	return fmt.Errorf("%w: pack: %w", failure.ErrGarbage, err)

@@ -15,11 +15,11 @@ import (
 // findings returns what staging would find, given a view or the error of opening it. Trouble of this machine is no finding:
 // the commit is not to blame for it.
 func findings(v *view, err error) (found []geo.Finding) {
-	var filter *cql.Error
+	filter, isFilter := errors.AsType[*cql.Error](err)
 	switch {
 	case errors.Is(err, dataset.ErrInvalid):
 		return []geo.Finding{{Field: "datasource", Code: geo.CodeSourceUnavailable, Message: err.Error()}}
-	case errors.As(err, &filter):
+	case isFilter:
 		return []geo.Finding{{Field: "filter", Code: geo.CodeFilter, Message: fmt.Sprintf("the filter cannot be read: %v", filter)}}
 	case v == nil:
 		return nil

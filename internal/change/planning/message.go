@@ -3,7 +3,6 @@ package planning
 import (
 	"fmt"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/honua-io/honua-gitops/internal/change/plans"
@@ -124,7 +123,7 @@ func known(count *int) *uint64 {
 	if count == nil {
 		return nil
 	}
-	return proto.Uint64(uint64(*count))
+	return new(uint64(*count))
 }
 
 func changeKey(kind, id string) string { return kind + "\x00" + id }

@@ -162,7 +162,7 @@ func (r Request) adoptsPolicy() bool {
 func (r Request) addAdoptedPolicy(plan *plans.Plan) {
 	values := r.policyChanges()
 	plan.Modified = append(plan.Modified, plans.Change{
-		Item:   plans.Item{Kind: plans.KindPolicy, ID: r.Environment, File: policy.File},
+		Kind: plans.KindPolicy, ID: r.Environment, File: policy.File,
 		Fields: []string{values[0].Field}, Values: values,
 	})
 	settingsUnknown := len(r.Fallback) == 0 // as in an offline plan

@@ -11,7 +11,7 @@ import (
 func TestConfigurationWarningsAreComparedByCodeAndField(t *testing.T) {
 	unknown := func(file string, line int, field string) model.Problem {
 		return model.Problem{
-			Position: model.Position{File: file, Line: line, Column: 5}, Field: field,
+			File: file, Line: line, Column: 5, Field: field,
 			Severity: model.Warning, Code: model.CodeUnknownProperty, Message: "is unknown",
 		}
 	}

@@ -171,7 +171,7 @@ func TestWriteMarkdownIsBounded(t *testing.T) {
 func TestPolicyChangedRaisesTheRisk(t *testing.T) {
 	plan := Diff(mustParse(t, largeFiles(10)), mustParse(t, largeFiles(10)))
 	plan.AddPolicy("production", ".gitops/deployment-policy.yaml", nil)
-	want := []Change{{Item: Item{Kind: KindPolicy, ID: "production", File: ".gitops/deployment-policy.yaml"}, Fields: []string{"content"}}}
+	want := []Change{{Kind: KindPolicy, ID: "production", File: ".gitops/deployment-policy.yaml", Fields: []string{"content"}}}
 	if diff := cmp.Diff(want, plan.Modified); diff != "" || plan.Risk != model.RiskHigh || len(plan.RiskReasons) != 1 {
 		t.Errorf("risk %v because of %q, modified (-want +got):\n%s", plan.Risk, plan.RiskReasons, diff)
 	}

@@ -119,7 +119,7 @@ func TestColumnsInWords(t *testing.T) {
 		Changed: 100, Edited: 13, Before: new(100), Compared: true,
 		Columns: &datachange.ColumnChanges{Changed: map[string]int{"a": 1, "b": 13, "c": 2, "d": 9, "e": 1, "guid": 100, "stamp": 95}},
 	}
-	plan := Plan{Risk: model.RiskLow, Modified: []Change{{Item: Item{Kind: KindLayer, ID: "streets", Data: &change}}}}
+	plan := Plan{Risk: model.RiskLow, Modified: []Change{{Kind: KindLayer, ID: "streets", Data: &change}}}
 	var text, wide strings.Builder
 	if err := errors.Join(WriteText(&text, plan), (TextFormat{Wide: true}).Write(&wide, plan)); err != nil {
 		t.Fatal(err)

@@ -80,11 +80,12 @@ func markdownVerdict(w *bytes.Buffer, p Plan) {
 		fmt.Fprintf(w, "\n%s\n", hint)
 	}
 	markdownList(w, strings.TrimSuffix(suggestionsTitle, ":"), p.Suggestions, func(s Suggestion) string {
-		text := code(s.Place)
+		var text strings.Builder
+		text.WriteString(code(s.Place))
 		for _, line := range slices.Concat(s.Lines, s.Notes) {
-			text += "\n  - " + code(line)
+			text.WriteString("\n  - " + code(line))
 		}
-		return text
+		return text.String()
 	})
 }
 

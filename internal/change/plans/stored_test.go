@@ -72,7 +72,7 @@ func TestPlansWithManyColumns(t *testing.T) {
 		names = append(names, fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i))))
 	}
 	columns := &datachange.ColumnChanges{Added: names}
-	plan := Plan{Risk: model.RiskHigh, Modified: []Change{{Item: Item{Data: &datachange.Summary{Columns: columns}}}}}
+	plan := Plan{Risk: model.RiskHigh, Modified: []Change{{Data: &datachange.Summary{Columns: columns}}}}
 	if stored, err := Encode(plan); err != nil || len(stored) > maxPlan || len(plan.Modified[0].Data.Columns.Added) != len(names) {
 		t.Errorf("%d bytes, %v", len(stored), err)
 	}

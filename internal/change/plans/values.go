@@ -122,14 +122,12 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 		if l.CRS != nil {
 			fields["crs"] = crsText(l.CRS)
 		}
-		for name, value := range map[string]string{
+		maps.Copy(fields, map[string]string{
 			"id": l.ID, "service": l.Service, "title": l.Title, "description": l.Description, "datasource": l.DataSource, "table": l.Table,
 			"geometryColumn": l.GeometryColumn, "geometryType": l.GeometryType, "srid": strconv.Itoa(l.SRID), "idColumn": l.IDColumn,
 			"filter": l.Filter, "bbox": strings.Trim(fmt.Sprint(l.BBox), "[]"),
 			"license": l.Terms.License.String(), "attribution": l.Terms.Attribution,
-		} {
-			fields[name] = value
-		}
+		})
 	case KindService:
 		if s, found := x.services[model.Fold(item.ID)]; found {
 			extras(s.Extra)

@@ -155,6 +155,6 @@ func (r *reader) syntax(err error, content []byte) {
 
 func (r *reader) add(line, column int, path, code, message string) {
 	r.problems = append(r.problems, model.Problem{
-		Position: model.Position{File: r.file, Line: line, Column: column}, Field: path, Message: message, Code: code,
+		File: r.file, Line: line, Column: column, Field: path, Message: message, Code: code,
 	})
 }

@@ -53,13 +53,13 @@ func FileError(path string, err error) error {
 
 // reason returns the cause without the path, which is already in the message.
 func reason(err error) string {
-	var pathErr *fs.PathError
+	pathErr, isPathErr := errors.AsType[*fs.PathError](err)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return "it does not exist"
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF):
 		return "it shrank while it was read"
-	case errors.As(err, &pathErr):
+	case isPathErr:
 		return pathErr.Err.Error()
 	}
 	return err.Error()

@@ -136,7 +136,7 @@ func isUndefined(named reader.System) bool {
 }
 
 func causeOf(err error) string {
-	if unsupported := (*projection.UnsupportedError)(nil); errors.As(err, &unsupported) {
+	if unsupported, ok := errors.AsType[*projection.UnsupportedError](err); ok {
 		return unsupported.Cause
 	}
 	return err.Error()

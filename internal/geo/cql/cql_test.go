@@ -259,8 +259,7 @@ func FuzzParse(f *testing.F) {
 		for _, parse := range []func(string, Schema) (*Filter, error){ParseText, ParseJSON} {
 			filter, err := parse(text, schema())
 			if err != nil {
-				var where *Error
-				if !errors.As(err, &where) || where.Character < 1 || where.Character > utf8.RuneCountInString(text)+1 {
+				if where, ok := errors.AsType[*Error](err); !ok || where.Character < 1 || where.Character > utf8.RuneCountInString(text)+1 {
 					t.Fatalf("%q: %v", text, err)
 				}
 				continue

@@ -106,7 +106,7 @@ func (p *jsonParser) next() int {
 func (p *jsonParser) malformed(err error) error {
 	// How Token reports a truncated text depends on the version of Go. Decode always returns io.ErrUnexpectedEOF.
 	truncated := errors.Is(json.NewDecoder(strings.NewReader(p.text)).Decode(new(json.RawMessage)), io.ErrUnexpectedEOF)
-	if syntax := (*json.SyntaxError)(nil); errors.As(err, &syntax) && !truncated {
+	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && !truncated {
 		return p.errorf(p.next(), "this is no JSON: %s", syntax.Error())
 	}
 	return p.errorf(len(p.text), "the JSON ends too early")

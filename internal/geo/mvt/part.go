@@ -70,7 +70,7 @@ func (l *partList) add(p *part, owner feature) {
 	for i, path := range paths {
 		paths[i] = l.points.clone(path)
 	}
-	l.push(&ownedPart{part: part{kind: p.kind, paths: paths, bound: p.bound}, owner: owner})
+	l.push(&ownedPart{kind: p.kind, paths: paths, bound: p.bound, owner: owner})
 }
 
 func (l *partList) push(p *ownedPart) {

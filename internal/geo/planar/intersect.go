@@ -3,6 +3,8 @@
 package planar
 
 import (
+	"slices"
+
 	"github.com/paulmach/orb"
 	"github.com/paulmach/orb/planar"
 )
@@ -29,12 +31,7 @@ func Intersects(geometry orb.Geometry, b orb.Bound) bool {
 }
 
 func anyOf[T any](items []T, holds func(T) bool) bool {
-	for _, item := range items {
-		if holds(item) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(items, holds)
 }
 
 // polygonIntersects checks whether a ring intersects the box. If none does, the box is completely inside or

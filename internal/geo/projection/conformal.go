@@ -1,5 +1,7 @@
 package projection
 
+import "slices"
+
 import "math"
 
 // transverseMercator uses Krüger's series to the sixth order (Karney, Transverse Mercator with an accuracy of a few
@@ -16,8 +18,8 @@ func newTransverseMercator(l ellipsoid, d definition) *transverseMercator {
 	n := l.third()
 	series := func(first int, c ...float64) float64 { // c[0] n^first + c[1] n^(first+1) + …
 		sum := 0.0
-		for i := len(c) - 1; i >= 0; i-- {
-			sum = sum*n + c[i]
+		for _, v := range slices.Backward(c) {
+			sum = sum*n + v
 		}
 		return sum * math.Pow(n, float64(first))
 	}

@@ -64,10 +64,8 @@ func parseNode(text string, depth int) (*node, string, error) {
 // part returns the first part with one of the keywords, or an empty one if there is none.
 func (n *node) part(keywords ...string) *node {
 	for _, part := range n.parts {
-		for _, keyword := range keywords {
-			if part.keyword == keyword {
-				return part
-			}
+		if slices.Contains(keywords, part.keyword) {
+			return part
 		}
 	}
 	return &node{}

@@ -9,7 +9,7 @@ import (
 // Bound returns the box around a geometry, or false if that is empty or malformed. Unlike Decode, it allocates nothing unless
 // there are curves.
 func Bound(geometry []byte) (orb.Bound, bool) {
-	b := bounder{reader: reader{rest: geometry}, box: EmptyBound()}
+	b := bounder{rest: geometry, box: EmptyBound()}
 	b.geometry(0)
 	if b.curved {
 		lines, err := linear(geometry)

@@ -46,7 +46,7 @@ type vertex struct{ x, y, z float64 }
 
 // linear returns a geometry in which curves are replaced by lines, without measures.
 func linear(geometry []byte) ([]byte, error) {
-	l := linearizer{reader: reader{rest: geometry}, out: make([]byte, 0, 4*len(geometry))}
+	l := linearizer{rest: geometry, out: make([]byte, 0, 4*len(geometry))}
 	l.geometry(0)
 	if l.err == nil && len(l.rest) > 0 {
 		l.fail("%d bytes after its end", len(l.rest))

@@ -26,7 +26,7 @@ type Options struct {
 // AppendGeoJSON adds a geometry as a GeoJSON geometry object. An empty point, which GeoJSON cannot show, becomes
 // null, and is left out of a collection. The error wraps ErrMalformed; the caller must then discard the output.
 func AppendGeoJSON(out, geometry []byte, o Options) ([]byte, error) {
-	w := writer{reader: reader{rest: geometry}, options: o, out: out, west: math.Inf(1), east: math.Inf(-1)}
+	w := writer{rest: geometry, options: o, out: out, west: math.Inf(1), east: math.Inf(-1)}
 	w.geometry(0)
 	if w.curved { // convert curves to lines and begin again
 		lines, err := linear(geometry)

@@ -17,9 +17,8 @@ func step(before, removed, added int) Change {
 		return &Load{Features: features, Located: features, Extent: &Box{10, 50, 12, 52}}
 	}
 	after := before - removed + added
-	return Change{Published: true, Counts: Counts{
-		Before: before, After: after, Removed: removed, Added: added, Compared: true, StableIDs: true, From: at(before), To: at(after),
-	}}
+	return Change{Published: true,
+		Before: before, After: after, Removed: removed, Added: added, Compared: true, StableIDs: true, From: at(before), To: at(after)}
 }
 
 func waiting(c Change) Change {

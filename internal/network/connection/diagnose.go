@@ -68,31 +68,29 @@ func (c Target) greet(ctx context.Context, address string) string {
 
 // explain says in words what is wrong with a certificate, and what to do; "" for other errors.
 func (c Target) explain(address, name string, err error) string {
-	var (
-		invalid   x509.CertificateInvalidError
-		unknownCA x509.UnknownAuthorityError
-		host      x509.HostnameError
-		record    tls.RecordHeaderError
-		alert     tls.AlertError
-		operation *net.OpError
-	)
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	unknownCA, isUnknownCA := errors.AsType[x509.UnknownAuthorityError](err)
+	host, isWrongHost := errors.AsType[x509.HostnameError](err)
+	_, isPlaintext := errors.AsType[tls.RecordHeaderError](err)
+	_, isAlert := errors.AsType[tls.AlertError](err)
+	operation, isOperation := errors.AsType[*net.OpError](err)
 	switch {
-	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+	case isInvalid && invalid.Reason == x509.Expired:
 		return fmt.Sprintf("the certificate of the node at %s is valid from %s to %s: renew it with honua tls renew, "+
 			"and replace its file on that node with honua node install; nothing has to be restarted",
 			address, date(invalid.Cert.NotBefore), date(invalid.Cert.NotAfter))
-	case errors.As(err, &unknownCA):
+	case isUnknownCA:
 		issuer := "another CA"
 		if unknownCA.Cert != nil {
 			issuer = fmt.Sprintf("the CA %q", unknownCA.Cert.Issuer.CommonName)
 		}
 		return fmt.Sprintf("the certificate of the node at %s was issued by %s, which is not trusted here: name its file with --ca or HONUA_CA", address, issuer)
-	case errors.As(err, &host):
+	case isWrongHost:
 		return fmt.Sprintf("the certificate of the node at %s has the names %s, and not %s: use one of them as the host, or issue a certificate for this name with honua tls server",
 			address, strings.Join(namesIn(host.Certificate), ", "), name)
-	case errors.As(err, &record):
+	case isPlaintext:
 		return fmt.Sprintf("the node at %s has no TLS: leave out --ca, --cert and --key, and HONUA_CA, HONUA_CERT and HONUA_KEY", address)
-	case errors.As(err, &alert), errors.As(err, &operation) && operation.Op == "remote error":
+	case isAlert, isOperation && operation.Op == "remote error":
 		if notice := c.CertificateNotice(); notice != "" {
 			return "your own " + strings.TrimPrefix(notice, "the ") + ": issue a new one with honua tls client, or with honua tls renew for an admin"
 		}

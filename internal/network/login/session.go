@@ -121,7 +121,7 @@ func (s *Session) Renew(ctx context.Context) error {
 		EndpointParams: url.Values{"grant_type": {"refresh_token"}, "refresh_token": {s.Refresh}},
 	}
 	answer, err := renewal.Token(ctx)
-	if refused := (*oauth2.RetrieveError)(nil); errors.As(err, &refused) && EndsSession(refused) {
+	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok && EndsSession(refused) {
 		s.Token = ""
 		s.Refresh = ""
 		s.Expires = time.Time{}
@@ -164,8 +164,8 @@ func (s *Session) Revoke(ctx context.Context) error {
 
 // describe shortens the library's error, which quotes the whole answer.
 func describe(err error) error {
-	var refused *oauth2.RetrieveError
-	if !errors.As(err, &refused) {
+	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
+	if !ok {
 		return err
 	}
 	return refusal(cmp.Or(refused.ErrorCode, refused.Response.Status), refused.ErrorDescription)

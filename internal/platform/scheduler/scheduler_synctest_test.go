@@ -38,7 +38,7 @@ func inLab(t *testing.T, config Config, test func(*lab)) {
 func (l *lab) submit(name string, priority Priority, class Class, memory int64) {
 	environment, _, _ := strings.Cut(name, "/")
 	ctx, cancel := context.WithCancel(WithRequester(l.t.Context(), Requester{Environment: environment, Priority: priority}))
-	job := &labJob{Job: Job{Class: class, Memory: memory}, finish: make(chan struct{}), cancel: cancel, result: make(chan error, 1)}
+	job := &labJob{Class: class, Memory: memory, finish: make(chan struct{}), cancel: cancel, result: make(chan error, 1)}
 	l.jobs[name] = job
 	go func() {
 		job.result <- l.Run(ctx, &job.Job, func(ctx context.Context) error {

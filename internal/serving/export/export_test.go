@@ -174,8 +174,7 @@ func made(t *testing.T, l Layer, features ...string) func(query string) string {
 			}
 		}
 		closed := g.Close(t.Context())
-		var misfit *Misfit
-		if errors.As(err, &misfit) && try < 9 {
+		if misfit, ok := errors.AsType[*Misfit](err); ok && try < 9 {
 			l = l.Adapted(misfit)
 			continue
 		}

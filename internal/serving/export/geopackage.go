@@ -446,8 +446,8 @@ func (g *GeoPackage) failed(err error) error {
 }
 
 func hasCode(err error, code int) bool {
-	var refusal *sqlite.Error
-	return errors.As(err, &refusal) && refusal.Code()&0xff == code
+	refusal, ok := errors.AsType[*sqlite.Error](err)
+	return ok && refusal.Code()&0xff == code
 }
 
 // commonType returns the narrowest type of a column that holds geometries of two types. Single geometries can be promoted

@@ -129,7 +129,7 @@ func TestUnitsOfOtherSystems(t *testing.T) {
 		{3857, "[9,48]", "found a position in features[0], and only such positions; EPSG:3857 has metres or feet", true},
 	} {
 		var features []string
-		for _, point := range strings.Fields(test.points) {
+		for point := range strings.FieldsSeq(test.points) {
 			features = append(features, `{"type":"Feature","id":`+strconv.Itoa(len(features)+1)+`,"geometry":{"type":"Point","coordinates":`+point+`},"properties":{}}`)
 		}
 		d, _ := testDriver(t, map[string]string{"f.geojson": strings.Replace(collection(features...), `"features"`, fmt.Sprintf(`"crs":{"type":"name","properties":{"name":"EPSG:%d"}},"features"`, test.code), 1)})

@@ -67,7 +67,7 @@ func (d *Driver) indexes() *dataset.Cache {
 
 // unavailable turns the error of an import into that of a source.
 func unavailable(err error) error {
-	if file := (*dataset.FileError)(nil); errors.As(err, &file) {
+	if file, ok := errors.AsType[*dataset.FileError](err); ok {
 		return fmt.Errorf("%s: %w: %s", file.Path, geo.ErrUnavailable, file.Reason)
 	}
 	return fmt.Errorf("%w: %w", geo.ErrUnavailable, err)

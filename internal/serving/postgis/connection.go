@@ -185,8 +185,8 @@ func userSettings(config *pgxpool.Config) []string {
 
 // refusesSettings recognizes PgBouncer's error for settings that it does not keep.
 func refusesSettings(err error) bool {
-	var answer *pgconn.PgError
-	return errors.As(err, &answer) && strings.Contains(strings.ToLower(answer.Message), "unsupported startup parameter")
+	answer, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && strings.Contains(strings.ToLower(answer.Message), "unsupported startup parameter")
 }
 
 // settingsApplied selects "on" if the session has the settings that setLocal would repeat; $1 and $2 are the timeouts. No

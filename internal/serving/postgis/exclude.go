@@ -21,8 +21,8 @@ const notConvertible = "the database cannot convert it: it lies outside the area
 // isUnconvertible reports whether a statement failed because of a geometry. If the database does not know a reference
 // system, no single row is the cause.
 func isUnconvertible(err error) bool {
-	var answer *pgconn.PgError
-	return errors.As(err, &answer) && answer.Code == codeInternal && !strings.Contains(answer.Message, "spatial_ref_sys")
+	answer, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && answer.Code == codeInternal && !strings.Contains(answer.Message, "spatial_ref_sys")
 }
 
 // searchBatch is the number of rows that are searched together.

@@ -182,6 +182,6 @@ func (p *mapping) inDegrees(ctx context.Context, q rowQuerier, points []orb.Poin
 
 // isRefused reports whether the server refused a statement but kept the connection.
 func isRefused(err error) bool {
-	var refusal *pgconn.PgError
-	return errors.As(err, &refusal) && !isAboutSession(refusal)
+	refusal, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && !isAboutSession(refusal)
 }

@@ -74,8 +74,7 @@ func failed(ctx context.Context, where string, err error) error {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
-	var answer *pgconn.PgError
-	if errors.As(err, &answer) && !isAboutSession(answer) {
+	if answer, ok := errors.AsType[*pgconn.PgError](err); ok && !isAboutSession(answer) {
 		return refused{answer}
 	}
 	return newConnectionError(geo.ErrUnavailable, where, err)
@@ -136,7 +135,7 @@ func isForeign(answer *pgconn.PgError) bool {
 // connectReason explains why a connection failed. It does not use the text of pgx, which quotes user, database
 // and host.
 func connectReason(err error) string {
-	if answer := (*pgconn.PgError)(nil); errors.As(err, &answer) {
+	if answer, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return refusal(answer.Code)
 	}
 	// An answer of one host says more than the silence of another.
@@ -156,14 +155,12 @@ func connectReason(err error) string {
 	case strings.Contains(text, "authentication method requirement"):
 		return "the server did not use an authentication method that Require Auth allows"
 	}
-	var (
-		unknownHost *net.DNSError
-		unknownCA   x509.UnknownAuthorityError
-		wrongHost   x509.HostnameError
-		invalid     x509.CertificateInvalidError
-	)
+	_, unknownHost := errors.AsType[*net.DNSError](err)
+	_, unknownCA := errors.AsType[x509.UnknownAuthorityError](err)
+	_, wrongHost := errors.AsType[x509.HostnameError](err)
+	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
 	switch {
-	case errors.As(err, &unknownHost):
+	case unknownHost:
 		return "the host's name is not known"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
@@ -171,11 +168,11 @@ func connectReason(err error) string {
 		return "there is no such socket"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
 		return "there is no route to the host"
-	case errors.As(err, &unknownCA):
+	case unknownCA:
 		return "the server's certificate was issued by an unknown CA (Root Certificate or sslrootcert names a trusted one)"
-	case errors.As(err, &wrongHost):
+	case wrongHost:
 		return "the server's certificate is for another host"
-	case errors.As(err, &invalid):
+	case invalid:
 		return "the server's certificate is not valid"
 	case isTimeout(err):
 		return "no answer in time"
@@ -210,8 +207,8 @@ func refusal(code string) string {
 // isFull reports whether a connection was refused because there are too many. PgBouncer has no code for that,
 // only a message.
 func isFull(err error) bool {
-	var answer *pgconn.PgError
-	return errors.As(err, &answer) && (answer.Code == codeTooMany || strings.Contains(answer.Message, "no more connections allowed"))
+	answer, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (answer.Code == codeTooMany || strings.Contains(answer.Message, "no more connections allowed"))
 }
 
 // isBroken reports whether a statement may have failed because its connection was already broken.
@@ -236,20 +233,15 @@ func isDataException(err error) bool {
 func isLocked(err error) bool { return hasCode(err, codeLocked) }
 
 func hasCode(err error, codes ...string) bool {
-	var answer *pgconn.PgError
-	if !errors.As(err, &answer) {
+	answer, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
 		return false
 	}
-	for _, code := range codes {
-		if answer.Code == code {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(codes, answer.Code)
 }
 
 // isStalePlan reports whether a prepared statement no longer fits its table. Other errors have the same code.
 func isStalePlan(err error) bool {
-	var answer *pgconn.PgError
-	return errors.As(err, &answer) && answer.Code == codeStalePlan && answer.Routine == "RevalidateCachedQuery"
+	answer, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && answer.Code == codeStalePlan && answer.Routine == "RevalidateCachedQuery"
 }

@@ -40,7 +40,8 @@ func (s *source) stateAt(ctx context.Context, conn *session) (string, error) {
 	st.add(selectState)
 	st.results = []int16{textFormat}
 	state, err := s.first(ctx, conn, st)
-	if ctx.Err() != nil || (!errors.As(err, &refused{}) && !hasCode(err, codeNotSupported)) {
+	_, denied := errors.AsType[refused](err)
+	if ctx.Err() != nil || (!denied && !hasCode(err, codeNotSupported)) {
 		return string(state), err
 	}
 	if s.stateRefusedUntil.Swap(new(time.Now().Add(s.config.RefreshInterval))) == nil {

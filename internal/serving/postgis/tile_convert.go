@@ -44,7 +44,7 @@ func newConverter(srid int, worldWidth float64, zoom int) *converter {
 	fromDegrees, _ := projection.Between(geo.WGS84, srid)
 	return &converter{
 		toDegrees: toDegrees, fromDegrees: fromDegrees, cellsPerUnit: cellsAroundWorld / worldWidth,
-		linearCell: linearCell{cell: orb.Point{math.NaN()}}, cells: map[orb.Point]linearCell{},
+		cell: orb.Point{math.NaN()}, cells: map[orb.Point]linearCell{},
 	}
 }
 

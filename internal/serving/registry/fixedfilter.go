@@ -77,7 +77,7 @@ func filterFinding(err error) geo.Finding {
 // checkFilter reports a fixed filter that cannot be read. It returns an error if the source cannot be read.
 func (l *Layer) checkFilter(ctx context.Context) ([]geo.Finding, error) {
 	_, err := l.fixedFilter(ctx)
-	if wrong := (*cql.Error)(nil); errors.As(err, &wrong) {
+	if wrong, ok := errors.AsType[*cql.Error](err); ok {
 		return []geo.Finding{filterFinding(wrong)}, nil
 	}
 	return nil, err

@@ -1,6 +1,7 @@
 package sqlite
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/geo"
@@ -112,8 +113,8 @@ func (c *conditions) beside(r *reader, sortKey []any, before bool) {
 	}
 	condition := stored.Quote(r.mapping.id.name) + sign
 	args := []any{id}
-	for i := len(r.terms) - 1; i >= 0; i-- { // from the last term to the first: either this term decides, or those after it
-		t := r.terms[i]
+	for i, t := range slices.Backward(r.terms) { // from the last term to the first: either this term decides, or those after it
+
 		value := sortKey[i]
 		if value == nil {
 			condition = "(" + t.sql + " IS NULL AND " + condition + ")"

@@ -127,8 +127,12 @@ func isLocked(err error) bool {
 		sqliteBusy  = 5
 		primaryCode = 0xff
 	)
-	var coded interface{ Code() int }
-	return errors.As(err, &coded) && coded.Code()&primaryCode == sqliteBusy
+	type codedError interface {
+		error
+		Code() int
+	}
+	coded, ok := errors.AsType[codedError](err)
+	return ok && coded.Code()&primaryCode == sqliteBusy
 }
 
 // Check compares a layer with the file that is on disk now.

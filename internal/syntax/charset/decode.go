@@ -75,8 +75,8 @@ func Validate(file *io.SectionReader, declared string) error {
 			return &Error{Place: placeOf(line, part[:valid]), Encoding: UTF8, Word: WordAt(part, valid)}
 		}
 		// Decoders have no other way to report a byte that their encoding lacks.
-		if replaced := bytes.Index(part, []byte("\ufffd")); isCodePage && replaced >= 0 {
-			return &Error{Place: placeOf(line, part[:replaced]), Encoding: named.Name}
+		if before, _, ok := bytes.Cut(part, []byte("\ufffd")); isCodePage && ok {
+			return &Error{Place: placeOf(line, before), Encoding: named.Name}
 		}
 		line += bytes.Count(part, []byte{'\n'})
 	}

@@ -15,7 +15,7 @@ const (
 
 // fault lasts from one second to another.
 func fault(kind schedule.Kind, from, to time.Duration, hit ...string) history.Applied {
-	return history.Applied{Fault: schedule.Fault{Kind: kind}, Hit: hit, Done: true, From: from * time.Second, To: to * time.Second}
+	return history.Applied{Kind: kind, Hit: hit, Done: true, From: from * time.Second, To: to * time.Second}
 }
 
 // roundWith returns a round of three voters, in which failureIndex was written between the seconds 30 and 33.

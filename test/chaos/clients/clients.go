@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -197,13 +198,13 @@ func (w *worker) attempt(ctx context.Context, call *history.Call, ask func(ctx c
 
 // OutcomeOf returns the outcome of a change according to its error.
 func OutcomeOf(err error) history.Outcome {
-	var failure *client.Error
+	failure, isFailure := errors.AsType[*client.Error](err)
 	switch {
 	case err == nil:
 		return history.OK
 	case errors.Is(err, client.ErrRefused):
 		return history.Refused
-	case errors.As(err, &failure) && failure.Outcome == client.NotExecuted:
+	case isFailure && failure.Outcome == client.NotExecuted:
 		return history.NotExecuted
 	default:
 		return history.Unknown
@@ -222,10 +223,8 @@ const keptIDs = 6
 func (k *known) add(id string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for _, other := range k.ids {
-		if other == id {
-			return
-		}
+	if slices.Contains(k.ids, id) {
+		return
 	}
 	k.ids = append(k.ids, id)
 	if len(k.ids) > keptIDs {

@@ -242,7 +242,7 @@ func (d *Doer) Supervise(ctx context.Context) error {
 			}
 			now := time.Since(d.Begun)
 			d.Applied.Write(history.Applied{
-				Fault: schedule.Fault{Number: -1, Kind: Exit, Node: i}, Hit: []string{n.ID}, Done: true, From: now, To: now,
+				Number: -1, Kind: Exit, Node: i, Hit: []string{n.ID}, Done: true, From: now, To: now,
 			})
 			errs = append(errs, harness.Protect(n.Start))
 			d.release(i)

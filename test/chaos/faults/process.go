@@ -126,8 +126,8 @@ func (d *Doer) restart(ctx context.Context, a *history.Applied) error {
 
 // unready reports whether SIGTERM killed a process that had only just begun and did not handle the signal yet.
 func unready(err error) bool {
-	var exit *exec.ExitError
-	if !errors.As(err, &exit) {
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	if !ok {
 		return false
 	}
 	status, ok := exit.Sys().(syscall.WaitStatus)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -237,11 +238,12 @@ func checked(t testing.TB) *harness.Cluster {
 	c.Repo.Write("environments/production/metadata.json", `{"include":["layers/*.yaml"],"services":[]}`)
 	c.Repo.Write("data/stops.csvt", "String,String,Real,Real\n")
 	export := func(rows int) string {
-		table := "code,name,lon,lat\n"
+		var table strings.Builder
+		table.WriteString("code,name,lon,lat\n")
 		for i := range rows {
-			table += fmt.Sprintf("%03d,Stop %[1]d,7.%03[1]d,45.7\n", i)
+			fmt.Fprintf(&table, "%03d,Stop %[1]d,7.%03[1]d,45.7\n", i)
 		}
-		c.Repo.Write("data/stops.csv", table)
+		c.Repo.Write("data/stops.csv", table.String())
 		changed := c.Repo.Commit(fmt.Sprintf("Export %d stops", rows))
 		c.CLI("environment", "sync", production) // exits with 1 if a check fails
 		return changed

@@ -37,8 +37,7 @@ func TestUnknownOutcomeHasItsExitCode(t *testing.T) {
 	for name, program := range map[string]string{"released build": released.Binary(t, released.Newest), "current build": harness.Binary(t)} {
 		out, err := exec.CommandContext(t.Context(), program, "environment", "pause", "development", "--reason", "network",
 			"--timeout", "2s", "--address", listener.Addr().String()).CombinedOutput()
-		var ended *exec.ExitError
-		if !errors.As(err, &ended) || ended.ExitCode() != unknown {
+		if ended, ok := errors.AsType[*exec.ExitError](err); !ok || ended.ExitCode() != unknown {
 			t.Errorf("%s: %v, not exit code %d\n%s", name, err, unknown, out)
 		}
 	}

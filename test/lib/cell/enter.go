@@ -40,11 +40,11 @@ func Run(ctx context.Context, args ...string) (int, error) {
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGTERM) }
 	command.WaitDelay = endWithin
 	err := command.Run()
-	var exit *exec.ExitError
+	exit, isExit := errors.AsType[*exec.ExitError](err)
 	switch {
 	case err == nil:
 		return 0, nil
-	case errors.As(err, &exit):
+	case isExit:
 		return exit.ExitCode(), nil
 	case errors.Is(err, os.ErrPermission):
 		return 0, fmt.Errorf("making namespaces: %w: this needs root", err)

@@ -107,7 +107,7 @@ func CheckOrders(t *testing.T, name string, source registry.Source) {
 		}
 		// The filter excludes these features, because they have no date or an older one.
 		var left []string
-		for _, id := range strings.Fields(o.IDs) {
+		for id := range strings.FieldsSeq(o.IDs) {
 			if id != "3" && id != "4" && id != "8" {
 				left = append(left, id)
 			}

@@ -75,8 +75,7 @@ func runProgram(t testing.TB, program string, env []string, args ...string) Resu
 	began := time.Now()
 	err := command.Run()
 	r := Result{Args: args, Out: out.String(), Err: complaints.String(), Code: command.ProcessState.ExitCode(), Took: time.Since(began)}
-	var exit *exec.ExitError
-	if err != nil && !errors.As(err, &exit) {
+	if _, ok := errors.AsType[*exec.ExitError](err); err != nil && !ok {
 		r.failed = err
 	}
 	return r

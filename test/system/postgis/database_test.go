@@ -137,7 +137,7 @@ func citiesLayer(properties ...model.Property) *model.Layer {
 // be declared.
 func allProperties() []model.Property {
 	var properties []model.Property
-	for _, pair := range strings.Fields(`name:string population:integer area:number capital:boolean founded:date
+	for pair := range strings.FieldsSeq(`name:string population:integer area:number capital:boolean founded:date
 		seen:datetime noted:datetime opens:time code:uuid extra:json tags:json price:number letter:string kind:string`) {
 		name, kind, _ := strings.Cut(pair, ":")
 		properties = append(properties, model.Property{Name: name, Type: kind})

@@ -125,8 +125,8 @@ func hints(err error, address string) []string {
 	if usage, ok := errors.AsType[*UsageError](err); ok {
 		return usage.hints()
 	}
-	var failure *client.Error
-	if !errors.As(err, &failure) {
+	failure, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return nil
 	}
 	var lines []string

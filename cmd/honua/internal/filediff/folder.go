@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
@@ -187,16 +188,17 @@ func (f *Folder) title() string {
 			renamed++
 		}
 	}
-	title := f.Path + " (" + quantity.Number(len(f.members)) + " files"
+	var title strings.Builder
+	title.WriteString(f.Path + " (" + quantity.Number(len(f.members)) + " files")
 	for _, part := range []struct {
 		count int
 		word  string
 	}{{added, "new"}, {removed, "deleted"}, {renamed, "renamed"}} {
 		if part.count > 0 {
-			title += ", " + quantity.Number(part.count) + " " + part.word
+			title.WriteString(", " + quantity.Number(part.count) + " " + part.word)
 		}
 	}
-	return title + ")"
+	return title.String() + ")"
 }
 
 func (f *Folder) fileNames() (names []string) {

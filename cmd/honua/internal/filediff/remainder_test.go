@@ -261,14 +261,14 @@ func TestMembersBesideTheRecordsAreNamedInEveryOutput(t *testing.T) {
 }
 
 func TestSelectedColumnsLeaveOutTheRestOfTheFile(t *testing.T) {
-	options := Options{}
-	options.Columns = []string{"name"}
+	options := Options{
+		Columns: []string{"name"}}
 	file := func(owner string) string { return `{"owner":"` + owner + `","stops":` + asRecords(places(3)) + `}` }
 	if report := diffTexts(t, "a.json", file("a"), file("b"), options); report.Differs() {
 		t.Error(textOf(t, report))
 	}
-	options = Options{}
-	options.Records = "stops"
+	options = Options{
+		Records: "stops"}
 	expect(t, diffTexts(t, "a.json", file("a"), file("b"), options), "also changed: owner")
 }
 

@@ -120,7 +120,7 @@ func (e *Editor) withIncludes(layers map[string][]byte) (map[string][]byte, erro
 
 // about puts a name before an error that does not name a file already.
 func about(name string, err error) error {
-	if named := (*dataset.FileError)(nil); errors.As(err, &named) || strings.Contains(err.Error(), name+": ") {
+	if _, ok := errors.AsType[*dataset.FileError](err); ok || strings.Contains(err.Error(), name+": ") {
 		return err
 	}
 	return fmt.Errorf("%s: %w", name, err)

@@ -38,13 +38,13 @@ func (d *jsonDocument) editColumns(id string, edit columnEdit) ([]byte, error) {
 	}
 	list := jsonList(&layers.Elements[at], "properties", "fields")
 	for _, p := range edit.added {
-		options := ""
+		var options strings.Builder
 		for _, option := range dateOptions(p) {
 			if option.value != "" {
-				options += `, "` + option.key + `": ` + string(hujson.String(option.value))
+				options.WriteString(`, "` + option.key + `": ` + string(hujson.String(option.value)))
 			}
 		}
-		appendElement(list, hujson.Literal(`{ "name": `+string(hujson.String(p.Name))+`, "type": "`+p.Type+`"`+options+` }`))
+		appendElement(list, hujson.Literal(`{ "name": `+string(hujson.String(p.Name))+`, "type": "`+p.Type+`"`+options.String()+` }`))
 	}
 	for i, v := range slices.Backward(list.Elements) {
 		name := jsonText(jsonMember(&v, "name"))

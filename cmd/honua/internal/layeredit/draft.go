@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
@@ -85,16 +86,17 @@ func dateOptions(p model.Property) []columnOption {
 }
 
 func yamlProperty(p model.Property) string {
-	members := "name: " + scalar(p.Name) + ", type: " + p.Type
+	var members strings.Builder
+	members.WriteString("name: " + scalar(p.Name) + ", type: " + p.Type)
 	for _, option := range dateOptions(p) {
 		if option.value != "" {
-			members += ", " + option.key + ": " + scalar(option.value)
+			members.WriteString(", " + option.key + ": " + scalar(option.value))
 		}
 	}
 	if p.Description != "" {
-		members += ", description: " + scalar(p.Description)
+		members.WriteString(", description: " + scalar(p.Description))
 	}
-	return "{ " + members + " }"
+	return "{ " + members.String() + " }"
 }
 
 var (

@@ -16,7 +16,6 @@ import (
 	"golang.org/x/text/encoding/simplifiedchinese"
 	"golang.org/x/text/encoding/unicode"
 
-	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 )
 
@@ -135,7 +134,7 @@ func TestSecondExport(t *testing.T) {
 				s.addRow(random)
 			}
 			first, before, _ := s.export(t, random)
-			r.add("places.csv", first, Options{FileOptions: model.FileOptions{Encoding: before}})
+			r.add("places.csv", first, Options{Encoding: before})
 			for range 1 + random.IntN(2) {
 				s.edit(random)
 			}
@@ -169,7 +168,7 @@ func TestWordsInACodePageAreShown(t *testing.T) {
 	t.Parallel()
 	r := newRepository(t)
 	added := r.add("towns.csv", "name;lat;lon\nPlze\xf2;49,7;13,4\nStar\xe1 P\xf8erov;49,5;17,5\nPlze\xf2ka;49,7;13,4\n",
-		Options{FileOptions: model.FileOptions{Encoding: "windows-1252"}})
+		Options{Encoding: "windows-1252"})
 	if want := []string{"Plzeò", "Stará", "Pøerov"}; !slices.Equal(added.Samples, want) {
 		t.Errorf("the samples are %q, want %q", added.Samples, want)
 	}
@@ -184,7 +183,7 @@ func TestUpdateRemovesAStaleEncoding(t *testing.T) {
 	legacy, err := simplifiedchinese.GBK.NewEncoder().String(text)
 	r := newRepository(t)
 	r.must(err)
-	r.add("towns.csv", legacy, Options{FileOptions: model.FileOptions{Encoding: "gbk"}})
+	r.add("towns.csv", legacy, Options{Encoding: "gbk"})
 	r.write("towns.csv", text)
 	r.update("towns", Settings{"encoding": ""})
 	if served, err := r.served("towns"); err != nil || served[0]["name"] != "北京" {

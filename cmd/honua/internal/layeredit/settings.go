@@ -124,13 +124,10 @@ func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings)
 	layer.IDColumn = settings["idColumn"]
 	layer.SRID, _ = strconv.Atoi(settings["srid"]) // 0 if it is left out
 	if source.Path != "" {
-		d := &draft{path: settings["path"], Options: Options{
+		d := &draft{path: settings["path"],
 			ID: layer.ID, Title: layer.ID, Service: defaultService, DataSource: source.ID, Type: settings["type"], Table: s.given["table"],
-			FileOptions: model.FileOptions{
-				X: settings["x"], Y: settings["y"], WKT: settings["wkt"], Delimiter: settings["delimiter"], Encoding: settings["encoding"], FileColumn: settings["fileColumn"],
-				Records: settings["records"], HiddenRows: settings["hiddenRows"],
-			},
-		}}
+			X: settings["x"], Y: settings["y"], WKT: settings["wkt"], Delimiter: settings["delimiter"], Encoding: settings["encoding"], FileColumn: settings["fileColumn"],
+			Records: settings["records"], HiddenRows: settings["hiddenRows"]}
 		var err error
 		source, err = parseSource(s.environment, d, source.Files)
 		if err != nil {

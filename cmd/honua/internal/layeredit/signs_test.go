@@ -5,8 +5,6 @@ import (
 	"math"
 	"strings"
 	"testing"
-
-	"github.com/honua-io/honua-gitops/internal/model"
 )
 
 // refusal returns why Add refuses a file, or "".
@@ -20,7 +18,7 @@ func (r *repository) refusal(name, content string, o Options) string {
 }
 
 func axes(x, y string, srid int) Options {
-	return Options{FileOptions: model.FileOptions{X: x, Y: y}, SRID: srid}
+	return Options{X: x, Y: y, SRID: srid}
 }
 
 func TestAddRefusesWhatTheFileDoesNotDecide(t *testing.T) {
@@ -34,10 +32,10 @@ func TestAddRefusesWhatTheFileDoesNotDecide(t *testing.T) {
 	}{
 		{
 			"towns.csv", "name,lon,lat\nPlze\xf2,13.4,49.7\n", Options{}, `--encoding windows-1250 reads "Plzeň"`,
-			Options{FileOptions: model.FileOptions{Encoding: "windows-1250"}}, 13.4, 49.7,
+			Options{Encoding: "windows-1250"}, 13.4, 49.7,
 		},
 		{"pair.csv", "code,geo\na,\"2.35, 48.85\"\n", Options{}, "--x geo.0 --y geo.1 reads the longitude first", axes("geo.0", "geo.1", 0), 2.35, 48.85},
-		{"stated.csv", "code,geo\na,\"48.85, 2.35\"\n", Options{FileOptions: model.FileOptions{WKT: "geo"}}, "comes first", axes("geo.1", "geo.0", 0), 2.35, 48.85},
+		{"stated.csv", "code,geo\na,\"48.85, 2.35\"\n", Options{WKT: "geo"}, "comes first", axes("geo.1", "geo.0", 0), 2.35, 48.85},
 		{"array.json", `[{"location": [2.35, 48.85]}]`, Options{}, "--x location.0 --y location.1", axes("location.0", "location.1", 0), 2.35, 48.85},
 		{"text.json", `[{"geo": "2.35, 48.85"}]`, Options{}, "--x geo.0 --y geo.1", axes("geo.0", "geo.1", 0), 2.35, 48.85},
 		{"site.csv", "easting,northing\n12.5,3\n", Options{}, "set srid", Options{SRID: 4326}, 12.5, 3},

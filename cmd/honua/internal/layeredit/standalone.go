@@ -17,7 +17,7 @@ import (
 // SourceOf returns a data source without files, whose type and options are checked and spelled as the parser does it.
 // Options that the type lacks are left out.
 func SourceOf(sourceType string, options model.FileOptions) (model.DataSource, error) {
-	d := &draft{Options: Options{ID: "file", Title: "File", Service: defaultService, DataSource: "file"}}
+	d := &draft{ID: "file", Title: "File", Service: defaultService, DataSource: "file"}
 	var known []string
 	for f := range fileformat.All() {
 		known = append(known, f.Name)

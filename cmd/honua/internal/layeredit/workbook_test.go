@@ -21,7 +21,7 @@ func TestAddLeavesOutWhatAWorkbookHides(t *testing.T) {
 	if got := r.refusal("wells.xlsx", string(book.Bytes()), Options{}); !strings.Contains(got, "--hidden-rows") {
 		t.Errorf("got the refusal %q", got)
 	}
-	added := r.add("wells.xlsx", string(book.Bytes()), Options{FileOptions: model.FileOptions{HiddenRows: model.HiddenRowsSkip}})
+	added := r.add("wells.xlsx", string(book.Bytes()), Options{HiddenRows: model.HiddenRowsSkip})
 	warnings := fmt.Sprint(added.Warnings)
 	if !slices.Equal(added.Columns, []string{"name", "lon", "lat"}) || !strings.Contains(warnings, `"owner"`) || !strings.Contains(warnings, `"Staff"`) {
 		t.Errorf("got the columns %q, and the warnings %s", added.Columns, warnings)

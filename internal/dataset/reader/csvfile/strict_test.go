@@ -172,7 +172,7 @@ func TestErrorsQuoteNoRow(t *testing.T) {
 
 func TestRowOfDashesIsNoFeatureFromDialect6(t *testing.T) {
 	for dialect, want := range map[model.Dialect]string{model.Dialect(5): `"-" "a"`, model.Dialect(6): `"a"`} {
-		in := reader.Input{File: readertest.File("a.csv", "v,lat,lon\n-,--,--\na,48.1,11.5\n"), Options: reader.Options{Dialect: dialect}}
+		in := reader.Input{File: readertest.File("a.csv", "v,lat,lon\n-,--,--\na,48.1,11.5\n"), Dialect: dialect}
 		if got := valuesOf(readertest.Read(t, Read, in)); got != want {
 			t.Errorf("dialect %d: got %s, want %s", dialect, got, want)
 		}

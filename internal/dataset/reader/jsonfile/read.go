@@ -45,7 +45,7 @@ func Read(_ context.Context, in reader.Input, out reader.Sink) error {
 		d.skippedFeatures = nil
 		err = d.read()
 	}
-	if syntax := (*syntaxError)(nil); errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*syntaxError](err); ok {
 		return explain(in.File, syntax, d.buffer, ErrFormat, ".geojson")
 	}
 	if err != nil {

@@ -74,7 +74,7 @@ func pathsOf(lists []list) (paths []string) {
 
 // findLists returns the list that the options name, or else all whose records have a geometry.
 func findLists(in reader.Input, buffer []byte) (result found, err error) {
-	f := &listFinder{scanner: scanner{in: textOf(in.File), window: buffer[:0]}, options: in.Options}
+	f := &listFinder{in: textOf(in.File), window: buffer[:0], options: in.Options}
 	first := f.token()
 	f.visit(rootPath, 0)
 	switch {

@@ -57,8 +57,8 @@ func NewOutline(in reader.Input, paths []string) (*Outline, error) {
 		o.decoded = decoded
 	}
 	buffer := newBuffer(in.File)
-	w := outlineWalker{outline: o, options: in.Options, remainder: in.Remainder, around: map[string]bool{rootPath: true}}
-	w.scanner = scanner{in: o.textAt(in.File, 0), window: buffer[:0]}
+	w := outlineWalker{outline: o, options: in.Options, remainder: in.Remainder, around: map[string]bool{rootPath: true},
+		scanner: scanner{in: o.textAt(in.File, 0), window: buffer[:0]}}
 	for _, path := range paths {
 		o.offsets[path] = nil
 		for i, c := range path {

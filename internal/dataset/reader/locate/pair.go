@@ -48,7 +48,7 @@ func PairOrder(name string, projected bool) (eastFirst, named bool) {
 func HasCoordinatePair(text []byte) bool {
 	const maxGap = 100
 	previous := -maxGap
-	for point := 0; point < len(text); point++ {
+	for point := range text {
 		if text[point] != '.' {
 			continue
 		}

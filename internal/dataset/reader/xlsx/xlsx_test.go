@@ -54,7 +54,7 @@ func TestSheetGivesTheFeaturesOfItsCSVExport(t *testing.T) {
 		"Mühle & Co,North,01061,1.234,TRUE,2030-01-02,13.7,51.05\r\n\"two\nlines\",,10115,,FALSE,,-3,4.25\r\n"
 	got := read(t, book.Bytes(), reader.Options{})
 	got.Says("cells are merged across rows, beginning with row 4")
-	want := readertest.Read(t, csvfile.Read, reader.Input{File: readertest.File("a.csv", export), Options: reader.Options{Dialect: dialects.Workbooks}})
+	want := readertest.Read(t, csvfile.Read, reader.Input{File: readertest.File("a.csv", export), Dialect: dialects.Workbooks})
 	if len(want.Properties) != 2 || !slices.Equal(got.Properties, want.Properties) || !slices.Equal(got.Geometries, want.Geometries) {
 		t.Errorf("got %q at %q, want %q at %q", got.Properties, got.Geometries, want.Properties, want.Geometries)
 	}

@@ -228,14 +228,15 @@ func captureApprovals(c *view.Capture) string {
 	if c.RequiredApprovers == 0 {
 		return ""
 	}
-	text := fmt.Sprintf("%d of %d (%s)", len(c.Approvals), c.RequiredApprovers, strings.Join(c.ApprovalReasons, ", "))
+	var text strings.Builder
+	fmt.Fprintf(&text, "%d of %d (%s)", len(c.Approvals), c.RequiredApprovers, strings.Join(c.ApprovalReasons, ", "))
 	for _, a := range c.Approvals {
-		text += "; " + a.Approver
+		text.WriteString("; " + a.Approver)
 	}
 	if c.Overridden {
-		text += "; overridden"
+		text.WriteString("; overridden")
 	}
-	return text
+	return text.String()
 }
 
 // printAwaitingCaptures is the part of status about captures that need a decision.

@@ -100,16 +100,17 @@ func boundsCell(limits view.LayerLimits) string {
 // loadCell formats the FEATURES cell of a capture: its feature count, followed by the limits that it violates ("min",
 // "max" or "bbox"), as in "12 ! min".
 func loadCell(c view.LayerChanges) string {
-	text := cli.Number(c.FeaturesAfter)
+	var text strings.Builder
+	text.WriteString(cli.Number(c.FeaturesAfter))
 	if c.Located != nil && *c.Located != c.FeaturesAfter {
-		text += " (" + cli.Number(*c.Located) + " with a geometry)"
+		text.WriteString(" (" + cli.Number(*c.Located) + " with a geometry)")
 	}
 	for _, bound := range []string{"min", "max", "bbox"} {
 		if slices.Contains(c.Exceeded, bound) {
-			text += " ! " + bound
+			text.WriteString(" ! " + bound)
 		}
 	}
-	return text
+	return text.String()
 }
 
 func changedLimits(limits view.LayerLimits) string {

@@ -150,7 +150,7 @@ func afterImport(commit string, e *pb.Environment) string {
 
 func printImported(w io.Writer, v importedView) error {
 	for _, p := range v.Warnings {
-		fmt.Fprintln(w, terminal.Sanitize(model.Problem{Position: model.Position{File: p.File, Line: p.Line, Column: p.Column}, Field: p.Field, Message: p.Message}.Error())+" (warning)")
+		fmt.Fprintln(w, terminal.Sanitize(model.Problem{File: p.File, Line: p.Line, Column: p.Column, Field: p.Field, Message: p.Message}.Error())+" (warning)")
 	}
 	fmt.Fprintf(w, "%s: %d of %s imported", v.Environment, v.Imported, english.Plural(v.Records, "record", ""))
 	if left := v.Records - int(v.Imported); left > 0 {

@@ -46,9 +46,9 @@ its settings, history and configuration. It changes nothing.`,
 			}
 			loaded, err := config.Load(args[0], os.Environ())
 			var shown doctor.Report
-			var problems config.Problems
+			problems, isProblems := errors.AsType[config.Problems](err)
 			switch {
-			case errors.As(err, &problems):
+			case isProblems:
 				shown = doctor.Report{File: args[0], Problems: doctor.Findings(problems), Warnings: []doctor.Finding{}}
 			case err != nil:
 				return err

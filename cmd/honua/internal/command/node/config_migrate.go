@@ -127,9 +127,9 @@ func (m *migration) settings(file string) *config.Config {
 		return loaded
 	}
 	loaded, err = config.Load(file, alone())
-	var problems config.Problems
+	problems, isProblems := errors.AsType[config.Problems](err)
 	switch {
-	case errors.As(err, &problems):
+	case isProblems:
 		for _, p := range problems {
 			m.add(isError, cmp.Or(p.Source, file), "", "%s: %s", p.Key, p.Message)
 		}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -103,11 +104,12 @@ func componentText(component any) string {
 	if !ok {
 		return fmt.Sprint(component)
 	}
-	text := fmt.Sprint(object["status"])
+	var text strings.Builder
+	fmt.Fprint(&text, object["status"])
 	for _, key := range []string{"description", "message"} {
 		if more, ok := object[key].(string); ok && more != "" {
-			text += ": " + terminal.Sanitize(more)
+			text.WriteString(": " + terminal.Sanitize(more))
 		}
 	}
-	return text
+	return text.String()
 }
