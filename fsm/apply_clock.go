@@ -21,7 +21,7 @@ func (c *change) correctTime(command *pb.CorrectTime) (Result, error) {
 	now := command.GetTimeMs()
 	ahead := c.now() - command.GetTimeMs()
 	if ahead <= ClockTolerance {
-		return Result{}, refuse(ClassExists, "time_right", "the replicated clock is not ahead of this time by more than a minute")
+		return Result{}, refuse(ClassExists, CodeTimeRight, "the replicated clock is not ahead of this time by more than a minute")
 	}
 	c.meta.Now = now
 	c.meta.RequestHorizon = now

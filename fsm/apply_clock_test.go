@@ -36,7 +36,7 @@ func TestReplayClockIsSetBack(t *testing.T) {
 	l.ok(l.begin("staging", second))
 	later := l.ok(l.request("ann", "later", resume))
 	l.advance(-month)
-	l.refused(l.submit("ann", resume), fsm.ClassInvalid, fsm.ReasonTooOld)
+	l.refused(l.submit("ann", resume), fsm.ClassInvalid, fsm.CodeRequestTooOld)
 
 	l.advance(minute)
 	l.ok(l.lead(&pb.CorrectTime{TimeMs: l.now}))
@@ -50,7 +50,7 @@ func TestReplayClockIsSetBack(t *testing.T) {
 		t.Fatal("the request from before the error is remembered, and this tests nothing")
 	}
 	again := fsm.Header{RequestID: "early", IssuedAt: early, ProposedAt: l.now, Caller: &pb.Caller{Identity: "ann"}}
-	l.refused(l.apply(again, resume), fsm.ClassInvalid, fsm.ReasonTooOld)
+	l.refused(l.apply(again, resume), fsm.ClassInvalid, fsm.CodeRequestTooOld)
 
 	l.advance(1)
 	if pause := l.env("production").Pause; pause == nil || pause.Until != until {
@@ -121,7 +121,7 @@ func TestReplayRequestFromTheFuture(t *testing.T) {
 	early := func(l *lab) string {
 		h := fsm.Header{RequestID: "r1", IssuedAt: l.now + 2*hour, ProposedAt: l.now, Caller: &pb.Caller{Identity: "ann"}}
 		r := l.apply(h, &pb.ResumeCommand{All: true, Reason: "r"})
-		l.refused(r, fsm.ClassInvalid, fsm.ReasonFromFuture)
+		l.refused(r, fsm.ClassInvalid, fsm.CodeRequestFromFuture)
 		return r.Refusal.Message
 	}
 	if got := early(newLab(t)); got != "request r1 was issued in the future: check the caller's clock, then see whether it was executed, and use a new id" {

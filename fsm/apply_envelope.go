@@ -159,7 +159,7 @@ func resultMessage(r Result) *pb.CommandResult {
 	}
 	if r.Refusal != nil {
 		m.Refusal = string(r.Refusal.Class)
-		m.Reason = r.Refusal.Reason
+		m.Reason = string(r.Refusal.Reason)
 		m.Message = r.Refusal.Message
 	}
 	return m
@@ -171,7 +171,7 @@ func resultOf(m *pb.CommandResult) Result {
 		Sequence: m.GetSequence(), Value: m.GetValue(), Replayed: m.GetReplayed(), Message: m.GetMessage(),
 	}
 	if m.GetRefusal() != "" {
-		r.Refusal = &Refusal{Class: Class(m.GetRefusal()), Reason: m.GetReason(), Message: m.GetMessage()}
+		r.Refusal = &Refusal{Class: Class(m.GetRefusal()), Reason: Code(m.GetReason()), Message: m.GetMessage()}
 		r.Message = ""
 	}
 	return r

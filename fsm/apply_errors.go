@@ -23,9 +23,8 @@ const (
 
 // Refusal is the result of a command that the state machine did not execute. The state records only the request.
 type Refusal struct {
-	Class Class
-	// Reason is a stable code, such as wrong_state.
-	Reason string
+	Class  Class
+	Reason Code
 	// Message says what is wrong and what to do, for a person.
 	Message string
 }
@@ -33,19 +32,13 @@ type Refusal struct {
 // Error returns the message.
 func (r *Refusal) Error() string { return r.Message }
 
-// Reasons of refusals after which the request may still be executed, or was executed before.
-const (
-	// ReasonTooOld means that the request may have been executed and forgotten.
-	ReasonTooOld = "request_too_old"
-	// ReasonFromFuture means that a copy of the request that arrives later may still be executed.
-	ReasonFromFuture = "request_from_future"
-)
-
 // Answers reports whether the refusal is final for the request id: the request
 // is not executed now, and was not executed before (I3).
-func (r *Refusal) Answers() bool { return r.Reason != ReasonTooOld && r.Reason != ReasonFromFuture }
+func (r *Refusal) Answers() bool {
+	return r.Reason != CodeRequestTooOld && r.Reason != CodeRequestFromFuture
+}
 
-func refuse(class Class, reason, format string, args ...any) error {
+func refuse(class Class, reason Code, format string, args ...any) error {
 	return &Refusal{Class: class, Reason: reason, Message: fmt.Sprintf(format, args...)}
 }
 

@@ -23,15 +23,15 @@ func (c *change) remembered() (Result, bool) {
 	if id == "" {
 		return Result{}, false
 	}
-	deny := func(reason, message string) (Result, bool) {
+	deny := func(reason Code, message string) (Result, bool) {
 		return Result{Index: c.entry.Index, Refusal: &Refusal{Class: ClassInvalid, Reason: reason, Message: message}}, true
 	}
 	if len(id) > maxRequestID || strings.ContainsRune(id, 0) {
-		return deny("bad_request_id", "a request id has at most 128 bytes and no NUL")
+		return deny(CodeBadRequestID, "a request id has at most 128 bytes and no NUL")
 	}
 	if first := c.requests.get(id); first != nil {
 		if first.Payload != [32]byte(c.envelope.GetChecksum()) || first.Caller != c.actor() {
-			return deny("request_id_reused", "request id "+id+" was used for another request: make a new id")
+			return deny(CodeRequestIDReused, "request id "+id+" was used for another request: make a new id")
 		}
 		again := first.Result
 		again.Replayed = true
@@ -39,18 +39,18 @@ func (c *change) remembered() (Result, bool) {
 	}
 	issued := c.envelope.GetIssuedAtMs()
 	if issued <= c.meta.RequestHorizon || issued < c.now()-requestLifetime {
-		return deny(ReasonTooOld, "request "+id+" is older than what is remembered: see whether it was executed, then use a new id")
+		return deny(CodeRequestTooOld, "request "+id+" is older than what is remembered: see whether it was executed, then use a new id")
 	}
 	if ahead := issued - c.now(); ahead > requestFuture {
 		if c.meta.Format >= format.ClockAdvice {
-			return deny(ReasonFromFuture, fmt.Sprintf("request %s was issued %d minutes after the time of the cluster. If the nodes' clocks were just set, the cluster "+
+			return deny(CodeRequestFromFuture, fmt.Sprintf("request %s was issued %d minutes after the time of the cluster. If the nodes' clocks were just set, the cluster "+
 				"follows them within a minute; otherwise see whether the clock is right where it was made. See whether it was executed, then use a new id", id, ahead/60_000))
 		}
 		if c.meta.Format >= format.ClockCorrection {
-			return deny(ReasonFromFuture, fmt.Sprintf("request %s was issued %d minutes after the time that the nodes' clocks agree on: "+
+			return deny(CodeRequestFromFuture, fmt.Sprintf("request %s was issued %d minutes after the time that the nodes' clocks agree on: "+
 				"see whether the clock is right where it was made, and whether it was executed, then use a new id", id, ahead/60_000))
 		}
-		return deny(ReasonFromFuture, "request "+id+" was issued in the future: check the caller's clock, then see whether it was executed, and use a new id")
+		return deny(CodeRequestFromFuture, "request "+id+" was issued in the future: check the caller's clock, then see whether it was executed, and use a new id")
 	}
 	return Result{}, false
 }

@@ -75,7 +75,7 @@ func TestI3LastMomentOfARequest(t *testing.T) {
 	}
 	l.advance(1)
 	l.ok(l.request("ann", "r4", resume))
-	l.refused(again(), fsm.ClassInvalid, fsm.ReasonTooOld)
+	l.refused(again(), fsm.ClassInvalid, fsm.CodeRequestTooOld)
 }
 
 // Requests are forgotten in the order in which they arrived, which may not be that in which they were issued. A request
@@ -96,9 +96,9 @@ func TestI3ForgottenInAnotherOrderThanIssued(t *testing.T) {
 	if l.state.Request("r1") != nil || l.state.Request("r2") != nil {
 		t.Fatal("they are remembered, and this tests nothing")
 	}
-	l.refused(issued(early, "r2"), fsm.ClassInvalid, fsm.ReasonTooOld)
-	l.refused(issued(late, "r1"), fsm.ClassInvalid, fsm.ReasonTooOld)
-	l.refused(issued(late-1, "r4"), fsm.ClassInvalid, fsm.ReasonTooOld)
+	l.refused(issued(early, "r2"), fsm.ClassInvalid, fsm.CodeRequestTooOld)
+	l.refused(issued(late, "r1"), fsm.ClassInvalid, fsm.CodeRequestTooOld)
+	l.refused(issued(late-1, "r4"), fsm.ClassInvalid, fsm.CodeRequestTooOld)
 	l.ok(issued(late+1, "r5"))
 }
 

@@ -61,7 +61,7 @@ const Watcher = "GitWatcher"
 func (c *change) environment(name string) (*Environment, error) {
 	env := c.environments.get(name)
 	if env == nil || env.Retired {
-		return nil, refuse(ClassNotFound, "unknown_environment", "there is no environment %q; the settings name %s", name, c.environmentNames())
+		return nil, refuse(ClassNotFound, CodeUnknownEnvironment, "there is no environment %q; the settings name %s", name, c.environmentNames())
 	}
 	updated := *env
 	return &updated, nil
@@ -74,7 +74,7 @@ func (c *change) fenced(name string, sequence uint64) (*Environment, error) {
 		return nil, err
 	}
 	if env.Sequence != sequence {
-		return nil, refuse(ClassAborted, "stale_sequence",
+		return nil, refuse(ClassAborted, CodeStaleSequence,
 			"decided at sequence %d of environment %q, which is at %d", sequence, name, env.Sequence)
 	}
 	return env, nil
@@ -99,7 +99,7 @@ func (c *change) touch(env *Environment) {
 func (c *change) deployment(id string) (*Deployment, *Environment, error) {
 	found := c.deployments.get(id)
 	if found == nil {
-		return nil, nil, refuse(ClassNotFound, "unknown_deployment", "there is no deployment %q", id)
+		return nil, nil, refuse(ClassNotFound, CodeUnknownDeployment, "there is no deployment %q", id)
 	}
 	env, err := c.environment(found.Environment)
 	if err != nil {

@@ -24,7 +24,7 @@ func (c *change) withApproval(approvals []Approval, comment string) []Approval {
 // checkIdentity refuses a caller without an identity.
 func (c *change) checkIdentity() error {
 	if c.actor() == Watcher {
-		return refuse(ClassDenied, "no_identity", "an approval needs an identity")
+		return refuse(ClassDenied, CodeNoIdentity, "an approval needs an identity")
 	}
 	return nil
 }
@@ -32,7 +32,7 @@ func (c *change) checkIdentity() error {
 // checkOverrideReason refuses an override that does not say why the approvals are skipped.
 func checkOverrideReason(reason string) error {
 	if trimSpace(reason) == "" {
-		return refuse(ClassInvalid, "no_reason", "an override needs a reason")
+		return refuse(ClassInvalid, CodeNoReason, "an override needs a reason")
 	}
 	return nil
 }

@@ -122,7 +122,7 @@ func VerifyAudit(s *State) AuditCheck {
 // recordDenials records denied attempts, which a node has counted together.
 func (c *change) recordDenials(command *pb.RecordDenials) (Result, error) {
 	if len(command.GetDenials()) == 0 || len(command.GetDenials()) > 100 {
-		return Result{}, refuse(ClassInvalid, "bad_denials", "1 to 100 denials can be recorded at once")
+		return Result{}, refuse(ClassInvalid, CodeBadDenials, "1 to 100 denials can be recorded at once")
 	}
 	for _, d := range command.GetDenials() {
 		c.appendAudit(&AuditRecord{

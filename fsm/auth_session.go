@@ -65,11 +65,11 @@ func newestKeys(sessions view[sessionRecord]) []*sessionRecord {
 // addSessionKey adds a new session key, and drops the oldest one.
 func (c *change) addSessionKey(command *pb.AddSessionKey) (Result, error) {
 	if len(command.GetKey()) != SessionKeyBytes {
-		return Result{}, refuse(ClassInvalid, "bad_key", "a key for sessions has %d bytes, this has %d", SessionKeyBytes, len(command.GetKey()))
+		return Result{}, refuse(ClassInvalid, CodeBadKey, "a key for sessions has %d bytes, this has %d", SessionKeyBytes, len(command.GetKey()))
 	}
 	keys := newestKeys(c.sessions.view)
 	if len(keys) > 0 && c.now()-keys[0].At < SessionKeyLife {
-		return Result{}, refuse(ClassExists, "key_exists", "the key for sessions is new enough")
+		return Result{}, refuse(ClassExists, CodeKeyExists, "the key for sessions is new enough")
 	}
 	for _, old := range keys[min(len(keys), retainedSessionKeys-1):] {
 		c.sessions.drop(old.ID)
@@ -81,7 +81,7 @@ func (c *change) addSessionKey(command *pb.AddSessionKey) (Result, error) {
 // endSession makes all nodes refuse a session.
 func (c *change) endSession(command *pb.EndSessionCommand) (Result, error) {
 	if command.GetId() == "" || len(command.GetId()) > maxSessionID || strings.HasPrefix(command.GetId(), keyIDPrefix) {
-		return Result{}, refuse(ClassInvalid, "bad_session", "the id of a session has 1 to %d letters and digits", maxSessionID)
+		return Result{}, refuse(ClassInvalid, CodeBadSession, "the id of a session has 1 to %d letters and digits", maxSessionID)
 	}
 	for r := range c.sessions.all("") {
 		if len(r.Key) == 0 && r.At <= c.now() {
@@ -89,7 +89,7 @@ func (c *change) endSession(command *pb.EndSessionCommand) (Result, error) {
 		}
 	}
 	if c.sessions.len() >= maxRevokedSessions {
-		return Result{}, refuse(ClassExhausted, "too_many_sessions", "%d sessions were ended today", maxRevokedSessions)
+		return Result{}, refuse(ClassExhausted, CodeTooManySessions, "%d sessions were ended today", maxRevokedSessions)
 	}
 	if c.sessions.get(command.GetId()) == nil {
 		c.sessions.put(&sessionRecord{ID: command.GetId(), At: min(command.GetUntilMs(), c.now()+maxSessionLife)})

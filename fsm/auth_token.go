@@ -84,16 +84,16 @@ func (c *change) checkToken() error {
 	token := c.tokens.get(id)
 	switch {
 	case token == nil:
-		return refuse(ClassDenied, "token_revoked", "token %s was revoked", id)
+		return refuse(ClassDenied, CodeTokenRevoked, "token %s was revoked", id)
 	case token.Expires <= c.now():
-		return refuse(ClassDenied, "token_expired", "token %s has expired", id)
+		return refuse(ClassDenied, CodeTokenExpired, "token %s has expired", id)
 	}
 	return nil
 }
 
 func (c *change) createToken(command *pb.CreateTokenCommand) (Result, error) {
 	if len(command.GetHash()) != sha256.Size {
-		return Result{}, refuse(ClassInvalid, "bad_hash", "a token's hash has 32 bytes, this has %d", len(command.GetHash()))
+		return Result{}, refuse(ClassInvalid, CodeBadHash, "a token's hash has 32 bytes, this has %d", len(command.GetHash()))
 	}
 	t := &Token{
 		Hash: [32]byte(command.GetHash()), Identity: command.GetIdentity(), Created: c.now(), CreatedBy: c.actor(),
@@ -115,10 +115,10 @@ func (c *change) createToken(command *pb.CreateTokenCommand) (Result, error) {
 	}
 	t.Grants = grants
 	if c.tokens.get(t.ID) != nil {
-		return Result{}, refuse(ClassExists, "token_exists", "there is a token %s already", t.ID)
+		return Result{}, refuse(ClassExists, CodeTokenExists, "there is a token %s already", t.ID)
 	}
 	if c.forgetTokens() >= maxTokens {
-		return Result{}, refuse(ClassExhausted, "too_many_tokens", "there are %d tokens already: revoke some", maxTokens)
+		return Result{}, refuse(ClassExhausted, CodeTooManyTokens, "there are %d tokens already: revoke some", maxTokens)
 	}
 	c.tokens.put(t)
 	c.audit("token.create", "", t.ID, t.Description,
@@ -132,31 +132,31 @@ func (t *Token) check() error {
 	}
 	switch {
 	case len(t.Identity) > maxTokenName || !printable(t.Identity):
-		return refuse(ClassInvalid, "bad_identity", "an identity has at most %d bytes and no control characters", maxTokenName)
+		return refuse(ClassInvalid, CodeBadIdentity, "an identity has at most %d bytes and no control characters", maxTokenName)
 	case len(t.Description) > 4*maxTokenName || !printable(t.Description):
-		return refuse(ClassInvalid, "bad_description", "a description has at most %d bytes and no control characters", 4*maxTokenName)
+		return refuse(ClassInvalid, CodeBadDescription, "a description has at most %d bytes and no control characters", 4*maxTokenName)
 	case slices.ContainsFunc(t.Reads, func(scope string) bool { return scope == "" || len(scope) > 2*maxTokenName || !printable(scope) }):
-		return refuse(ClassInvalid, "bad_environment", "the role reader is in one service, in one environment, or in %s", EveryEnvironment)
+		return refuse(ClassInvalid, CodeBadEnvironment, "the role reader is in one service, in one environment, or in %s", EveryEnvironment)
 	case t.Expires <= t.Created:
-		return refuse(ClassInvalid, "expired", "the token would have expired already")
+		return refuse(ClassInvalid, CodeExpired, "the token would have expired already")
 	case t.Expires > t.Created+maxTokenLifetime:
-		return refuse(ClassInvalid, "lives_too_long", "a token lives for a year at most")
+		return refuse(ClassInvalid, CodeLivesTooLong, "a token lives for a year at most")
 	}
 	return nil
 }
 
 func grantsOf(values []*pb.GrantValue, reads int) ([]Grant, error) {
 	if n := len(values) + reads; n == 0 || n > maxGrants {
-		return nil, refuse(ClassInvalid, "bad_grants", "a token needs a role, and has at most %d", maxGrants)
+		return nil, refuse(ClassInvalid, CodeBadGrants, "a token needs a role, and has at most %d", maxGrants)
 	}
 	grants := make([]Grant, 0, len(values))
 	for _, v := range values {
 		g := Grant{Environment: v.GetEnvironment(), Role: Role(v.GetRole())}
 		if v.GetRole() < pb.RoleValue_ROLE_VALUE_VIEWER || v.GetRole() > pb.RoleValue_ROLE_VALUE_ADMIN {
-			return nil, refuse(ClassInvalid, "bad_role", "there is no role %d", v.GetRole())
+			return nil, refuse(ClassInvalid, CodeBadRole, "there is no role %d", v.GetRole())
 		}
 		if g.Environment == "" || len(g.Environment) > maxTokenName {
-			return nil, refuse(ClassInvalid, "bad_environment", "a role is in one environment, or in %s", EveryEnvironment)
+			return nil, refuse(ClassInvalid, CodeBadEnvironment, "a role is in one environment, or in %s", EveryEnvironment)
 		}
 		grants = append(grants, g)
 	}
@@ -198,7 +198,7 @@ func (c *change) forgetTokens() int {
 func (c *change) revokeToken(command *pb.RevokeTokenCommand) (Result, error) {
 	t := c.tokens.get(command.GetTokenId())
 	if t == nil {
-		return Result{}, refuse(ClassNotFound, "unknown_token", "there is no token %q", command.GetTokenId())
+		return Result{}, refuse(ClassNotFound, CodeUnknownToken, "there is no token %q", command.GetTokenId())
 	}
 	c.tokens.drop(t.ID)
 	c.audit("token.revoke", "", t.ID, command.GetReason(), "identity="+t.Identity)
@@ -211,7 +211,7 @@ func (c *change) recordAction(command *pb.RecordActionCommand) (Result, error) {
 		return c.openSource(command)
 	}
 	if !slices.Contains([]string{"gossip_key.install", "gossip_key.use", "gossip_key.remove"}, command.GetAction()) {
-		return Result{}, refuse(ClassInvalid, "bad_action", "%q cannot be put on record", command.GetAction())
+		return Result{}, refuse(ClassInvalid, CodeBadAction, "%q cannot be put on record", command.GetAction())
 	}
 	c.audit(command.GetAction(), "", command.GetObject(), command.GetReason(), command.GetDetail())
 	return Result{}, nil

@@ -66,7 +66,7 @@ func (c *change) checkCaptureUse(env *Environment, op *Operation, use *pb.Captur
 	t := c.capturedTables.get(join(env.Name, use.GetTable()))
 	capture := c.captures.get(use.GetCaptureId())
 	if t == nil || capture == nil || !capture.Retained || capture.Environment != env.Name || capture.Table != t.Name {
-		return refuse(ClassAborted, "no_capture", "table %s has no capture %q", use.GetTable(), use.GetCaptureId())
+		return refuse(ClassAborted, CodeNoCapture, "table %s has no capture %q", use.GetTable(), use.GetCaptureId())
 	}
 	switch {
 	case t.Sequence != use.GetSequence():
@@ -74,11 +74,11 @@ func (c *change) checkCaptureUse(env *Environment, op *Operation, use *pb.Captur
 	case capture.State == CapturePublished:
 		return nil
 	case capture.State != CapturePending || capture.DeploymentID != op.TargetID:
-		return refuse(ClassPrecondition, "not_approved", "capture %s is %s", capture.ID, capture.State)
+		return refuse(ClassPrecondition, CodeNotApproved, "capture %s is %s", capture.ID, capture.State)
 	case !c.captureCurrent(capture, capture.Comparison.Definition):
-		return refuse(ClassAborted, ReasonCaptureOutdated, "capture %s has to be compared again", capture.ID)
+		return refuse(ClassAborted, CodeCaptureOutdated, "capture %s has to be compared again", capture.ID)
 	case !c.replicated(capture.SHA256, voters):
-		return refuse(ClassPrecondition, "data_missing", "no majority of the voters has the file of capture %s", capture.ID)
+		return refuse(ClassPrecondition, CodeDataMissing, "no majority of the voters has the file of capture %s", capture.ID)
 	}
 	return nil
 }

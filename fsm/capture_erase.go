@@ -10,9 +10,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// ReasonErased refuses rows that were read before an erasure.
-const ReasonErased = "erased"
-
 // Erased reports whether a retained capture was read before an erasure of its table. c may be nil, or from another state.
 func (s *State) Erased(c *Capture) bool { return tablesOf(s).erased(c) }
 
@@ -90,9 +87,9 @@ func (c *change) eraseCaptures(command *pb.EraseCapturesCommand) (Result, error)
 	reason := trimSpace(command.GetReason())
 	switch {
 	case reason == "":
-		return Result{}, refuse(ClassInvalid, "no_reason", "an erasure needs a reason")
+		return Result{}, refuse(ClassInvalid, CodeNoReason, "an erasure needs a reason")
 	case len(command.GetOrigins()) == 0:
-		return Result{}, refuse(ClassInvalid, "not_captured", "an erasure needs a table")
+		return Result{}, refuse(ClassInvalid, CodeNotCaptured, "an erasure needs a table")
 	}
 	c.recordErasure(command.GetOrigins(), math.MaxInt64)
 	c.recordEvidence(command.GetEvidence())
@@ -215,7 +212,7 @@ func (c *change) dropErased(t *CapturedTable) {
 func (c *change) readTime(source *Capture, taken int64, ordinal uint64) (int64, error) {
 	for _, e := range c.erasuresOf(source) {
 		if ordinal < e.Ordinal {
-			return 0, refuse(ClassPrecondition, ReasonErased, "the read of table %s began before an erasure", source.Table)
+			return 0, refuse(ClassPrecondition, CodeErased, "the read of table %s began before an erasure", source.Table)
 		}
 		taken = max(taken, e.Through+1)
 	}

@@ -54,7 +54,7 @@ func TestI30OnlyALaterReadEndsAnErasure(t *testing.T) {
 	served := l.state.CapturedTable("production", roads).Published()
 	before := l.state.Meta().Ordinal
 	l.ok(l.erase(fsm.CaptureOrigin("roads", "")))
-	l.refused(l.readTable("", "other rows", suspicious()), fsm.ClassPrecondition, fsm.ReasonErased)
+	l.refused(l.readTable("", "other rows", suspicious()), fsm.ClassPrecondition, fsm.CodeErased)
 	l.ok(l.lead(&pb.RecordRead{Fence: l.tableFence(), CaptureId: served, Ordinal: before}))
 	if !l.servesErased() {
 		t.Fatal("a read from before the erasure has renewed the capture")
@@ -74,7 +74,7 @@ func TestI30RestoreRefusesAnErasedCapture(t *testing.T) {
 	digest := l.bringBackup(backup, 10_000)
 	use := &pb.CaptureUse{Environment: "production", Table: roads, CaptureId: first, Sequence: l.tableFence().GetSequence()}
 	l.refused(l.submit("ann", &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a drill", Captures: []*pb.CaptureUse{use}}),
-		fsm.ClassAborted, fsm.ReasonErased)
+		fsm.ClassAborted, fsm.CodeErased)
 }
 
 // roadsIn returns the name by which an erasure refers to the table "roads" in the given database. For the capture that

@@ -7,14 +7,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Reasons why an approved capture is not published yet, beside ReasonPaused and ReasonDryRun.
-const (
-	// ReasonCaptureOutdated means that the published capture, the policy or a layer has changed since the comparison.
-	ReasonCaptureOutdated = "capture_outdated"
-	// ReasonImporting means that an available voter cannot serve the capture yet.
-	ReasonImporting = "importing"
-)
-
 // recordCaptureImports records that a node can serve some waiting captures.
 func (c *change) recordCaptureImports(command *pb.RecordCaptureImports) (Result, error) {
 	if err := c.checkIncarnation(command.GetNodeId(), command.GetIncarnation()); err != nil {
@@ -89,17 +81,17 @@ func (c *change) publishable(command *pb.PublishCapture, now int64) (*Capture, *
 	isRollback := capture.RollbackTo != ""
 	switch {
 	case capture.DeploymentID != "" || !capture.Serves:
-		err = refuse(ClassPrecondition, "other_version", "capture %s is not for the active version", capture.ID)
+		err = refuse(ClassPrecondition, CodeOtherVersion, "capture %s is not for the active version", capture.ID)
 	case !c.captureCurrent(capture, command.GetDefinition()):
-		err = refuse(ClassAborted, ReasonCaptureOutdated, "capture %s has to be compared again", capture.ID)
+		err = refuse(ClassAborted, CodeCaptureOutdated, "capture %s has to be compared again", capture.ID)
 	case !capture.approved():
-		err = refuse(ClassPrecondition, "not_approved", "capture %s has %d of %d approvals", capture.ID, len(capture.Approvals), capture.Required)
+		err = refuse(ClassPrecondition, CodeNotApproved, "capture %s has %d of %d approvals", capture.ID, len(capture.Approvals), capture.Required)
 	case paused && !isRollback && !capture.Overridden:
-		err = refuse(ClassPrecondition, ReasonPaused, "environment %q is paused", env.Name)
+		err = refuse(ClassPrecondition, CodePaused, "environment %q is paused", env.Name)
 	case c.meta.Settings.DryRun && !isRollback:
-		err = refuse(ClassPrecondition, ReasonDryRun, "GitOps.DryRun is on: nothing is published")
+		err = refuse(ClassPrecondition, CodeDryRun, "GitOps.DryRun is on: nothing is published")
 	case !c.replicated(capture.SHA256, command.GetVoters()):
-		err = refuse(ClassPrecondition, "data_missing", "no majority of the voters has the file of capture %s", capture.ID)
+		err = refuse(ClassPrecondition, CodeDataMissing, "no majority of the voters has the file of capture %s", capture.ID)
 	case now < c.base.ImportDeadline(capture):
 		err = c.checkImports(capture, command.GetVoters())
 	}
@@ -109,7 +101,7 @@ func (c *change) publishable(command *pb.PublishCapture, now int64) (*Capture, *
 func (c *change) checkImports(capture *Capture, voters []string) error {
 	for _, id := range voters {
 		if n := c.nodes.get(id); n != nil && n.Available && !slices.Contains(capture.Imports, n.Incarnation) {
-			return refuse(ClassPrecondition, ReasonImporting, "node %q is importing capture %s", id, capture.ID)
+			return refuse(ClassPrecondition, CodeImporting, "node %q is importing capture %s", id, capture.ID)
 		}
 	}
 	return nil

@@ -33,12 +33,12 @@ func (c *change) requestCapture(command *pb.RequestCapture) (Result, error) {
 		}
 	}
 	if len(names) == 0 {
-		return Result{}, refuse(ClassPrecondition, "not_captured", "environment %q has no captured tables", env.Name)
+		return Result{}, refuse(ClassPrecondition, CodeNotCaptured, "environment %q has no captured tables", env.Name)
 	}
 	for _, name := range names {
 		known := c.capturedTables.get(join(env.Name, name))
 		if known == nil {
-			return Result{}, refuse(ClassNotFound, "not_captured", "environment %q does not capture table %s", env.Name, name)
+			return Result{}, refuse(ClassNotFound, CodeNotCaptured, "environment %q does not capture table %s", env.Name, name)
 		}
 		t := *known
 		c.requestRead(&t)
@@ -301,16 +301,16 @@ func (c *change) mayCreateCapture(env *Environment, t *CapturedTable, command *p
 	failed := len(command.GetComparison().GetProblems()) > 0
 	switch {
 	case command.GetComparison() == nil:
-		return refuse(ClassInvalid, "no_comparison", "a capture needs a comparison")
+		return refuse(ClassInvalid, CodeNoComparison, "a capture needs a comparison")
 	case owner == "" && t.Use == nil:
-		return refuse(ClassPrecondition, "not_captured", "environment %q does not capture table %s", env.Name, t.Name)
+		return refuse(ClassPrecondition, CodeNotCaptured, "environment %q does not capture table %s", env.Name, t.Name)
 	case owner != "" && !c.mayReadFor(env, owner):
-		return refuse(ClassPrecondition, "not_approved", "deployment %s cannot start, so no table is captured for it", owner)
+		return refuse(ClassPrecondition, CodeNotApproved, "deployment %s cannot start, so no table is captured for it", owner)
 	case !failed && !c.replicated(command.GetSha256(), command.GetVoters()):
-		return refuse(ClassPrecondition, "data_missing", "no majority of the voters has the capture of table %s yet", t.Name)
+		return refuse(ClassPrecondition, CodeDataMissing, "no majority of the voters has the capture of table %s yet", t.Name)
 	}
 	if obstacle := c.captureObstacle(env, t, command, c.now()); obstacle != nil {
-		return refuse(ClassPrecondition, "capture_waits", "capture %s of table %s is %s", obstacle.ID, t.Name, obstacle.State)
+		return refuse(ClassPrecondition, CodeCaptureWaits, "capture %s of table %s is %s", obstacle.ID, t.Name, obstacle.State)
 	}
 	return nil
 }

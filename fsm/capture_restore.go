@@ -173,7 +173,7 @@ func (c *change) adoptChosen(before, saved *State, use *pb.CaptureUse) error {
 		return staleTable(t)
 	}
 	if c.environments.get(t.Environment) == nil {
-		return refuse(ClassInvalid, "unknown_environment", "the backup has no environment %q", t.Environment)
+		return refuse(ClassInvalid, CodeUnknownEnvironment, "the backup has no environment %q", t.Environment)
 	}
 	if c.capturedTables.get(join(t.Environment, t.Name)) == nil {
 		c.capturedTables.put(t)
@@ -189,10 +189,10 @@ func (c *change) adoptChosen(before, saved *State, use *pb.CaptureUse) error {
 		c.adoptCapture(saved, *saved.Capture(id))
 	}
 	if !usable(c.captures.get(id)) {
-		return refuse(ClassAborted, "no_capture", "table %s has no published capture %q", t.Name, id)
+		return refuse(ClassAborted, CodeNoCapture, "table %s has no published capture %q", t.Name, id)
 	}
 	if c.erased(c.captures.get(id)) && id != before.CapturedTable(t.Environment, t.Name).Published() {
-		return refuse(ClassAborted, ReasonErased, "capture %s was read before an erasure", id)
+		return refuse(ClassAborted, CodeErased, "capture %s was read before an erasure", id)
 	}
 	return nil
 }

@@ -220,7 +220,7 @@ func (c *change) removeCaptures(hash, reason string) error {
 	inUse := map[string]bool{}
 	for capture := range c.capturesInUse() {
 		if capture.SHA256 == hash {
-			return refuse(ClassPrecondition, "data_in_use",
+			return refuse(ClassPrecondition, CodeDataInUse,
 				"the file is in use: capture %s of table %s is %s (correct the table, and run honua capture take)", capture.ID, capture.Table, capture.State)
 		}
 		inUse[capture.SHA256] = true

@@ -19,11 +19,11 @@ func (c *change) rollbackCapture(command *pb.RollbackCaptureCommand) (Result, er
 	from := command.GetFromId()
 	switch {
 	case reason == "":
-		return Result{}, refuse(ClassInvalid, "no_reason", "a rollback needs a reason")
+		return Result{}, refuse(ClassInvalid, CodeNoReason, "a rollback needs a reason")
 	case known == nil || known.Use == nil:
-		return Result{}, refuse(ClassNotFound, "not_captured", "environment %q does not capture table %s", env.Name, command.GetTable())
+		return Result{}, refuse(ClassNotFound, CodeNotCaptured, "environment %q does not capture table %s", env.Name, command.GetTable())
 	case from != "" && from != known.Published():
-		return Result{}, refuse(ClassAborted, "active_changed", "table %s serves %s, not %s, so nothing was rolled back", known.Name, known.Published(), from)
+		return Result{}, refuse(ClassAborted, CodeActiveChanged, "table %s serves %s, not %s, so nothing was rolled back", known.Name, known.Published(), from)
 	}
 	t := *known
 	if err := c.mayReplaceWaiting(env, &t); err != nil {
@@ -60,9 +60,9 @@ func (c *change) mayReplaceWaiting(env *Environment, t *CapturedTable) error {
 	switch {
 	case waiting == nil:
 	case waiting.RollbackTo != "":
-		return refuse(ClassAborted, "busy", "table %s is being rolled back already: %s is %s", t.Name, waiting.ID, waiting.State)
+		return refuse(ClassAborted, CodeBusy, "table %s is being rolled back already: %s is %s", t.Name, waiting.ID, waiting.State)
 	case env.Operation != nil && env.Operation.TargetID == waiting.DeploymentID:
-		return refuse(ClassAborted, "busy", "deployment %s is replacing the capture of table %s: wait for it, or cancel it", waiting.DeploymentID, t.Name)
+		return refuse(ClassAborted, CodeBusy, "deployment %s is replacing the capture of table %s: wait for it, or cancel it", waiting.DeploymentID, t.Name)
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (c *change) captureRollbackTarget(t *CapturedTable, id string) (*Capture, e
 			skipTo = capture.RollbackTo
 		}
 	}
-	return nil, refuse(ClassPrecondition, "no_target", "table %s has no earlier capture that is retained and serves its layers", t.Name)
+	return nil, refuse(ClassPrecondition, CodeNoTarget, "table %s has no earlier capture that is retained and serves its layers", t.Name)
 }
 
 // hashesOfRows returns the hashes that identify the rows of a capture: the SHA-256 of its file, and its Content digest.
@@ -113,17 +113,17 @@ func (c *change) namedRollbackTarget(t *CapturedTable, id string) (*Capture, err
 	served := c.captures.get(t.Published())
 	switch {
 	case target == nil:
-		return nil, refuse(ClassNotFound, "unknown_capture", "there is no capture %q", id)
+		return nil, refuse(ClassNotFound, CodeUnknownCapture, "there is no capture %q", id)
 	case target.Environment != t.Environment || target.Table != t.Name:
-		return nil, refuse(ClassPrecondition, "other_table", "capture %s is of table %s in environment %q", id, target.Table, target.Environment)
+		return nil, refuse(ClassPrecondition, CodeOtherTable, "capture %s is of table %s in environment %q", id, target.Table, target.Environment)
 	case target.PublishedAt == 0:
-		return nil, refuse(ClassPrecondition, "never_published", "capture %s was never published", id)
+		return nil, refuse(ClassPrecondition, CodeNeverPublished, "capture %s was never published", id)
 	case served != nil && target.hasRows(served.SHA256, served.Content):
-		return nil, refuse(ClassPrecondition, "active", "capture %s has the rows that are served", id)
+		return nil, refuse(ClassPrecondition, CodeActive, "capture %s has the rows that are served", id)
 	case !target.Retained:
-		return nil, refuse(ClassPrecondition, "no_content", "the rows of capture %s are no longer retained", id)
+		return nil, refuse(ClassPrecondition, CodeNoContent, "the rows of capture %s are no longer retained", id)
 	case !target.Serves:
-		return nil, refuse(ClassPrecondition, "does_not_serve",
+		return nil, refuse(ClassPrecondition, CodeDoesNotServe,
 			"capture %s lacks columns that the layers need, or was taken when they showed less: roll the environment back instead", id)
 	}
 	return target, nil

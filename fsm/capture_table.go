@@ -56,21 +56,21 @@ func (c *change) fencedTable(fence *pb.CaptureFence) (*Environment, *CapturedTab
 }
 
 func staleTable(t *CapturedTable) error {
-	return refuse(ClassAborted, "stale_sequence", "table %s of environment %q has changed since the decision", t.Name, t.Environment)
+	return refuse(ClassAborted, CodeStaleSequence, "table %s of environment %q has changed since the decision", t.Name, t.Environment)
 }
 
 // waitingCapture returns copies of a capture and of its table, or refuses a capture that does not wait.
 func (c *change) waitingCapture(id string) (*Capture, *CapturedTable, *Environment, error) {
 	known := c.captures.get(id)
 	if known == nil {
-		return nil, nil, nil, refuse(ClassNotFound, "unknown_capture", "there is no capture %q", id)
+		return nil, nil, nil, refuse(ClassNotFound, CodeUnknownCapture, "there is no capture %q", id)
 	}
 	env, err := c.environment(known.Environment)
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	if !known.State.Waiting() {
-		return nil, nil, nil, refuse(ClassPrecondition, "wrong_state", "capture %s is %s, not AwaitingApproval", id, known.State)
+		return nil, nil, nil, refuse(ClassPrecondition, CodeWrongState, "capture %s is %s, not AwaitingApproval", id, known.State)
 	}
 	capture := *known
 	t := *c.capturedTables.get(join(env.Name, capture.Table))

@@ -76,11 +76,11 @@ func (c *change) storeData(command *pb.StoreData) (Result, error) {
 		}
 	}
 	if known == nil || command.GetOffset() != known.Received || command.GetSize() != known.Size {
-		return Result{}, refuse(ClassAborted, "part_out_of_order", "the part of %s at byte %d does not continue what is there", command.GetPath(), command.GetOffset())
+		return Result{}, refuse(ClassAborted, CodePartOutOfOrder, "the part of %s at byte %d does not continue what is there", command.GetPath(), command.GetOffset())
 	}
 	raw, err := versioncodec.Decompress(command.GetData(), min(DataPart, known.Size-known.Received), DataPart)
 	if err != nil {
-		return Result{}, refuse(ClassInvalid, "part_unreadable", "a part of %s cannot be unpacked: %v", command.GetPath(), err)
+		return Result{}, refuse(ClassInvalid, CodePartUnreadable, "a part of %s cannot be unpacked: %v", command.GetPath(), err)
 	}
 	return c.addPart(known, command.GetData(), raw)
 }
@@ -92,7 +92,7 @@ func (s *State) RefusesData(sha256, path string) error {
 	if known == nil {
 		return nil
 	}
-	return refuse(ClassInvalid, "data_removed", "%s: the file with SHA-256 %s was removed by %s (%s), and is refused since: commit another version",
+	return refuse(ClassInvalid, CodeDataRemoved, "%s: the file with SHA-256 %s was removed by %s (%s), and is refused since: commit another version",
 		path, known.SHA256, known.RemovedBy, known.Reason)
 }
 
@@ -111,9 +111,9 @@ func (s *State) DataRemovedAt() uint64 {
 func checkPart(command *pb.StoreData) error {
 	switch {
 	case !versioncodec.IsHash(command.GetSha256()) || command.GetSize() < 0 || command.GetOffset() < 0:
-		return refuse(ClassInvalid, "bad_part", "a part names the SHA-256 of its file, its size and its place")
+		return refuse(ClassInvalid, CodeBadPart, "a part names the SHA-256 of its file, its size and its place")
 	case len(command.GetData()) == 0 || len(command.GetData()) > MaxChunk:
-		return refuse(ClassInvalid, "bad_part", "a part has 1 to %d bytes, this one %d", MaxChunk, len(command.GetData()))
+		return refuse(ClassInvalid, CodeBadPart, "a part has 1 to %d bytes, this one %d", MaxChunk, len(command.GetData()))
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func (c *change) evictForFile(command *pb.StoreData) error {
 }
 
 func dataTooLarge(path string, size, others, limit int64) error {
-	return refuse(ClassExhausted, "data_too_large", "%s has %d bytes, and %d bytes of other data are in use or wait: together they are more than "+
+	return refuse(ClassExhausted, CodeDataTooLarge, "%s has %d bytes, and %d bytes of other data are in use or wait: together they are more than "+
 		"GitOps.Limits.MaxDataBytes allows (%d). Raise this setting, or keep the data outside of the repository: in PostGIS, or as a file in the data "+
 		"directory of every node (Registry.DataDirectory)", path, size, others, limit)
 }
@@ -288,11 +288,11 @@ func (c *change) referToData(raw []byte) ([]string, error) {
 	}
 	files, err := versioncodec.Decode(raw)
 	if err != nil {
-		return nil, refuse(ClassInvalid, "bundle_unreadable", "the content cannot be read: %v", err)
+		return nil, refuse(ClassInvalid, CodeBundleUnreadable, "the content cannot be read: %v", err)
 	}
 	references, _, err := versioncodec.References(files)
 	if err != nil {
-		return nil, refuse(ClassInvalid, "bundle_unreadable", "the content cannot be read: %v", err)
+		return nil, refuse(ClassInvalid, CodeBundleUnreadable, "the content cannot be read: %v", err)
 	}
 	var hashes []string
 	seen := make(map[string]bool, len(references))
@@ -302,9 +302,9 @@ func (c *change) referToData(raw []byte) ([]string, error) {
 		case seen[r.SHA256]:
 			continue
 		case f == nil || !f.Complete():
-			return nil, refuse(ClassPrecondition, "data_missing", "the data file %s is not stored yet", r.Path)
+			return nil, refuse(ClassPrecondition, CodeDataMissing, "the data file %s is not stored yet", r.Path)
 		case f.Size != r.Size:
-			return nil, refuse(ClassInvalid, "bundle_unreadable", "the data file %s has %d bytes, not %d", r.Path, f.Size, r.Size)
+			return nil, refuse(ClassInvalid, CodeBundleUnreadable, "the data file %s has %d bytes, not %d", r.Path, f.Size, r.Size)
 		}
 		updated := *f
 		updated.Refs++
@@ -321,10 +321,10 @@ func (c *change) referToData(raw []byte) ([]string, error) {
 func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	reason := trimSpace(command.GetReason())
 	if reason == "" {
-		return Result{}, refuse(ClassInvalid, "no_reason", "the removal of a data file needs a reason")
+		return Result{}, refuse(ClassInvalid, CodeNoReason, "the removal of a data file needs a reason")
 	}
 	if !versioncodec.IsHash(command.GetSha256()) {
-		return Result{}, refuse(ClassInvalid, "bad_hash", "%q is no SHA-256: honua data list shows those of all data files", command.GetSha256())
+		return Result{}, refuse(ClassInvalid, CodeBadHash, "%q is no SHA-256: honua data list shows those of all data files", command.GetSha256())
 	}
 	known := c.dataFiles.get(command.GetSha256())
 	has := func(b *Version) bool {
@@ -333,7 +333,7 @@ func (c *change) removeData(command *pb.RemoveData) (Result, error) {
 	for env := range c.environments.all("") {
 		for _, use := range c.uses(env) {
 			if has(c.versions.get(use.digest)) {
-				return Result{}, refuse(ClassPrecondition, "data_in_use", "the file is in use: %s", use.why)
+				return Result{}, refuse(ClassPrecondition, CodeDataInUse, "the file is in use: %s", use.why)
 			}
 		}
 	}

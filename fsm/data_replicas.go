@@ -67,7 +67,7 @@ func (s *State) NoRoomFor(files []versioncodec.Reference, voters []string) *Refu
 			continue
 		}
 		if full := among(s.WithoutRoom(f), voters); len(full) > 0 && 2*len(full) >= len(voters) {
-			return AsRefusal(refuse(ClassExhausted, ReasonNoRoom, "%s has %d bytes, and there is no room for it on the disks of %s: free space there, and try again",
+			return AsRefusal(refuse(ClassExhausted, CodeNoRoom, "%s has %d bytes, and there is no room for it on the disks of %s: free space there, and try again",
 				r.Path, r.Size, strings.Join(slices.Sorted(slices.Values(full)), ", ")))
 		}
 	}
@@ -111,7 +111,7 @@ func (c *change) checkReplicated(b *Version, voters []string) error {
 	}
 	for _, hash := range b.Data {
 		if !c.replicated(hash, voters) {
-			return refuse(ClassPrecondition, "data_missing", "no majority of the voters has the data file %s yet", short(hash))
+			return refuse(ClassPrecondition, CodeDataMissing, "no majority of the voters has the data file %s yet", short(hash))
 		}
 	}
 	return nil
@@ -119,7 +119,7 @@ func (c *change) checkReplicated(b *Version, voters []string) error {
 
 func (c *change) checkIncarnation(id, incarnation string) error {
 	if !c.isIncarnation(id, incarnation) {
-		return refuse(ClassAborted, "stale_incarnation", "node %q is not on record with this data directory", id)
+		return refuse(ClassAborted, CodeStaleIncarnation, "node %q is not on record with this data directory", id)
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func (c *change) detachData(command *pb.DetachData) (Result, error) {
 	for _, hash := range command.GetSha256() {
 		known := c.dataFiles.get(hash)
 		if known == nil || !c.heldByMajority(known, command.GetVoters()) {
-			return Result{}, refuse(ClassPrecondition, "data_missing", "no majority of the voters has the data file %s on disk", short(hash))
+			return Result{}, refuse(ClassPrecondition, CodeDataMissing, "no majority of the voters has the data file %s on disk", short(hash))
 		}
 		c.detach(known)
 	}

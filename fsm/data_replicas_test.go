@@ -87,7 +87,7 @@ func TestFilesForWhichNoMajorityHasRoom(t *testing.T) {
 			l.ok(l.lead(&pb.RecordData{NodeId: id, Incarnation: id + "1", Index: l.index, NoRoom: []string{l.dataFile("wells").SHA256}}))
 		}
 		refusal := l.state.NoRoomFor(referencesTo("unknown", "roads", "wells"), threeVoters())
-		if (refusal != nil) != refused || (refused && (refusal.Reason != fsm.ReasonNoRoom || !strings.Contains(refusal.Message, "wells has 5 bytes, and there is no room for it on the disks of b, c"))) {
+		if (refusal != nil) != refused || (refused && (refusal.Reason != fsm.CodeNoRoom || !strings.Contains(refusal.Message, "wells has 5 bytes, and there is no room for it on the disks of b, c"))) {
 			t.Errorf("%q without room: %v", full, refusal)
 		}
 	}

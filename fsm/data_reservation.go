@@ -51,10 +51,10 @@ func (c *change) reserveData(command *pb.ReserveData) (Result, error) {
 		}
 		return Result{}, nil
 	case int(command.GetOffset())+len(command.GetFiles()) > int(r.Total):
-		return Result{}, refuse(ClassInvalid, "bad_reservation", "a reservation of %d files names more", r.Total)
+		return Result{}, refuse(ClassInvalid, CodeBadReservation, "a reservation of %d files names more", r.Total)
 	case command.GetOffset() == 0:
 	case !same || earlier.Total != r.Total || len(earlier.Files) != int(command.GetOffset()):
-		return Result{}, refuse(ClassAborted, "chunk_out_of_order", "the list of data files does not continue what is there: the leader changed meanwhile, begin again")
+		return Result{}, refuse(ClassAborted, CodeChunkOutOfOrder, "the list of data files does not continue what is there: the leader changed meanwhile, begin again")
 	default:
 		r.Files = slices.Clip(earlier.Files)
 	}
@@ -83,7 +83,7 @@ func (c *change) checkReference(f *pb.DataReference) error {
 	wrongSize := f.GetSize() < 0 || f.GetSize() > maxDataFileSize
 	otherSize := known != nil && known.Size != f.GetSize()
 	if !versioncodec.IsHash(f.GetSha256()) || wrongSize || otherSize {
-		return refuse(ClassInvalid, "bad_reservation", "%s has no SHA-256, or a wrong size", f.GetPath())
+		return refuse(ClassInvalid, CodeBadReservation, "%s has no SHA-256, or a wrong size", f.GetPath())
 	}
 	return nil
 }

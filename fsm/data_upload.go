@@ -30,7 +30,7 @@ func (c *change) uploadChunk(command *pb.UploadChunk) (Result, error) {
 		return Result{Value: uint64(have)}, nil
 	}
 	if command.GetSequence() > have || upload.Digest != command.GetDigest() || upload.Total != command.GetTotal() {
-		return Result{}, refuse(ClassAborted, "chunk_out_of_order",
+		return Result{}, refuse(ClassAborted, CodeChunkOutOfOrder,
 			"chunk %d of upload %s came when %d of %d were there", command.GetSequence(), upload.ID, have, upload.Total)
 	}
 	updated := *upload
@@ -50,13 +50,13 @@ func (c *change) checkChunk(command *pb.UploadChunk) error {
 	limit := c.meta.Settings.maxBundleBytes()
 	switch {
 	case len(command.GetData()) == 0 || len(command.GetData()) > MaxChunk:
-		return refuse(ClassInvalid, "bad_chunk", "a chunk has 1 to %d bytes, this one %d", MaxChunk, len(command.GetData()))
+		return refuse(ClassInvalid, CodeBadChunk, "a chunk has 1 to %d bytes, this one %d", MaxChunk, len(command.GetData()))
 	case command.GetRawSize() <= 0 || command.GetRawSize() > 2*limit:
-		return refuse(ClassExhausted, "bundle_too_large", "the content has %d bytes, GitOps.Limits.MaxBundleBytes is %d", command.GetRawSize(), limit)
+		return refuse(ClassExhausted, CodeBundleTooLarge, "the content has %d bytes, GitOps.Limits.MaxBundleBytes is %d", command.GetRawSize(), limit)
 	case command.GetTotal() == 0 || int64(command.GetTotal()) > 2*limit/MaxChunk+1:
-		return refuse(ClassExhausted, "bundle_too_large", "%d chunks are more than GitOps.Limits.MaxBundleBytes allows", command.GetTotal())
+		return refuse(ClassExhausted, CodeBundleTooLarge, "%d chunks are more than GitOps.Limits.MaxBundleBytes allows", command.GetTotal())
 	case command.GetUploadId() == "" || len(command.GetDigest()) != 64:
-		return refuse(ClassInvalid, "bad_chunk", "a chunk names its upload and the content's SHA-256")
+		return refuse(ClassInvalid, CodeBadChunk, "a chunk names its upload and the content's SHA-256")
 	}
 	return nil
 }
@@ -82,10 +82,10 @@ func (c *change) storeVersion(upload *Upload) error {
 	compressed := slices.Concat(upload.Chunks...)
 	raw, err := versioncodec.Decompress(compressed, upload.RawSize, 2*c.meta.Settings.maxBundleBytes())
 	if err != nil {
-		return refuse(ClassInvalid, "bundle_unreadable", "the content cannot be unpacked: %v", err)
+		return refuse(ClassInvalid, CodeBundleUnreadable, "the content cannot be unpacked: %v", err)
 	}
 	if digest := versioncodec.Digest(raw); digest != upload.Digest {
-		return refuse(ClassInvalid, "bundle_digest", "the content's digest is %s, not %s", digest, upload.Digest)
+		return refuse(ClassInvalid, CodeBundleDigest, "the content's digest is %s, not %s", digest, upload.Digest)
 	}
 	data, err := c.referToData(raw)
 	if err != nil {

@@ -20,7 +20,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	}
 	target := c.deployments.get(op.TargetID)
 	if target == nil || c.versions.get(op.Digest) == nil {
-		return Result{}, refuse(ClassPrecondition, "no_content", "the content of deployment %s is not kept", op.TargetID)
+		return Result{}, refuse(ClassPrecondition, CodeNoContent, "the content of deployment %s is not kept", op.TargetID)
 	}
 	retained, err := c.policyAfterRollback(env, target, command.GetPolicyComparison())
 	if err != nil {

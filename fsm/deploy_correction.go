@@ -113,9 +113,9 @@ func (c *change) unapprove(command *pb.UnapproveCommand) (Result, error) {
 		op.Approvals = slices.DeleteFunc(slices.Clone(op.Approvals), isOwn)
 		env.Operation = &op
 	case !d.State.Waiting() && !gatedRollback(env, d):
-		return Result{}, refuse(ClassPrecondition, "wrong_state", "deployment %s is %s, so its approvals cannot be taken back", d.ID, d.State)
+		return Result{}, refuse(ClassPrecondition, CodeWrongState, "deployment %s is %s, so its approvals cannot be taken back", d.ID, d.State)
 	case gatedRollback(env, d) || !c.approvedByCaller(slices.Concat(d.Approvals, d.suspended)):
-		return Result{}, refuse(ClassPrecondition, "not_approved", "deployment %s has no approval of %s", d.ID, c.actor())
+		return Result{}, refuse(ClassPrecondition, CodeNotApproved, "deployment %s has no approval of %s", d.ID, c.actor())
 	default:
 		d.Approvals = slices.DeleteFunc(slices.Clone(d.Approvals), isOwn)
 		d.suspended = slices.DeleteFunc(slices.Clone(d.suspended), isOwn)

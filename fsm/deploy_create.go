@@ -18,7 +18,7 @@ func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) 
 	held := c.holds.get(join(env.Name, holdDigest(command.GetCommit(), command.GetDigest(), command.GetReasonCode())))
 	reviewed := c.meta.Format >= format.RewriteReview && len(command.GetProblems()) == 0 && held != nil && held.Reviewable()
 	if held != nil && !reviewed {
-		return Result{}, refuse(ClassPrecondition, "held", "digest is held since deployment %s: %s", held.DeploymentID, held.Reason)
+		return Result{}, refuse(ClassPrecondition, CodeHeld, "digest is held since deployment %s: %s", held.DeploymentID, held.Reason)
 	}
 	c.earlierBegins = command.GetEarlierBeginsMs()
 	c.corrections = command.GetCorrections()
@@ -81,7 +81,7 @@ func (c *change) record(env *Environment, command *pb.CreateDeployment) (*Deploy
 	}
 	known := recordOf(c.deployments.by(byVersion), env.Name, command.GetCommit(), command.GetDigest())
 	if known != nil && !mayRepeat(env, known) {
-		return nil, refuse(ClassExists, "recorded", "deployment %s is recorded already", known.ID)
+		return nil, refuse(ClassExists, CodeRecorded, "deployment %s is recorded already", known.ID)
 	}
 	id, err := c.newID(env.Name, command.GetIdStem())
 	if err != nil {
@@ -164,23 +164,23 @@ func (c *change) deployable(env *Environment, command *pb.CreateDeployment) erro
 		return err
 	}
 	if from := command.GetPreviousCommit(); from != "" && from != env.DeployedCommit() {
-		return refuse(ClassAborted, "stale_base", "compared with commit %s, and environment %q is in step with %s", short(from), env.Name, short(env.DeployedCommit()))
+		return refuse(ClassAborted, CodeStaleBase, "compared with commit %s, and environment %q is in step with %s", short(from), env.Name, short(env.DeployedCommit()))
 	}
 	if c.versions.get(digest) == nil {
-		return refuse(ClassPrecondition, "no_content", "the content %s is not uploaded", short(digest))
+		return refuse(ClassPrecondition, CodeNoContent, "the content %s is not uploaded", short(digest))
 	}
 	if err := c.checkReplicated(c.versions.get(digest), command.GetVoters()); err != nil {
 		return err
 	}
 	if env.Active != nil && env.Active.Digest == digest && env.Operation == nil {
-		return refuse(ClassExists, "active", "the content %s is active already", short(digest))
+		return refuse(ClassExists, CodeActive, "the content %s is active already", short(digest))
 	}
 	if env.Operation != nil && c.operationInvolves(env.Operation, digest) {
-		return refuse(ClassExists, "in_flight", "the content %s is being applied, or rolled away from", short(digest))
+		return refuse(ClassExists, CodeInFlight, "the content %s is being applied, or rolled away from", short(digest))
 	}
 	for w := range c.waiting(env) {
 		if w.Digest == digest {
-			return refuse(ClassExists, "in_flight", "the content %s waits as deployment %s", short(digest), w.ID)
+			return refuse(ClassExists, CodeInFlight, "the content %s waits as deployment %s", short(digest), w.ID)
 		}
 	}
 	return nil
@@ -257,7 +257,7 @@ func (c *change) liftReviewed(env *Environment, d *Deployment) {
 // is no calendar here.
 func (c *change) newID(environment, stem string) (string, error) {
 	if !strings.HasPrefix(stem, environment+"-") || len(stem) != len(environment)+len("-20060102-150405") {
-		return "", refuse(ClassInvalid, "bad_id", "deployment id %q does not fit environment %q", stem, environment)
+		return "", refuse(ClassInvalid, CodeBadID, "deployment id %q does not fit environment %q", stem, environment)
 	}
 	id := stem
 	for n := 2; c.deployments.get(id) != nil; n++ {

@@ -8,9 +8,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// ReasonAncestry means that a deployment may not begin, because the branch has moved and may have dropped its commit (I21).
-const ReasonAncestry = "ancestry_unknown"
-
 // KnownHead returns the newest head of the branch that the state knows: Head, or LatestCommit until that is recorded.
 func (e *Environment) KnownHead() string { return cmp.Or(e.Head, e.LatestCommit) }
 
@@ -66,7 +63,7 @@ func (c *change) observeAncestry(command *pb.ObserveAncestry) (Result, error) {
 		return Result{}, err
 	}
 	if command.GetHead() != env.KnownHead() || !d.AncestryUnknown(env) {
-		return Result{}, refuse(ClassAborted, "stale_head", "deployment %s or its branch has moved on", d.ID)
+		return Result{}, refuse(ClassAborted, CodeStaleHead, "deployment %s or its branch has moved on", d.ID)
 	}
 	d.Head = env.KnownHead()
 	if command.GetOnBranch() {

@@ -38,7 +38,7 @@ func TestI21NothingBeginsUntilItsCommitIsFoundBehindTheHead(t *testing.T) {
 	for _, onBranch := range []bool{true, false} {
 		l, id := approvedAtHead(t)
 		l.see("c3")
-		l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonAncestry)
+		l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.CodeAncestryUnknown)
 		l.refused(l.lead(&pb.ObserveAncestry{DeploymentId: id, Head: "c2", OnBranch: true}), fsm.ClassAborted, "stale_head")
 		l.ok(l.lead(&pb.ObserveAncestry{DeploymentId: id, Head: "c3", OnBranch: onBranch}))
 		if onBranch {

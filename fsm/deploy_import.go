@@ -38,11 +38,11 @@ func (c *change) importHistory(command *pb.ImportHistory) (Result, error) {
 		return Result{}, err
 	}
 	if len(command.GetDeployments()) > maxImport {
-		return Result{}, refuse(ClassInvalid, "too_many", "%d records: at most %d can be imported at once", len(command.GetDeployments()), maxImport)
+		return Result{}, refuse(ClassInvalid, CodeTooMany, "%d records: at most %d can be imported at once", len(command.GetDeployments()), maxImport)
 	}
 	for i, given := range command.GetDeployments() {
 		if err := checkImported(env.Name, given); err != nil {
-			return Result{}, refuse(ClassInvalid, "bad_record", "deployments[%d].%v", i, err)
+			return Result{}, refuse(ClassInvalid, CodeBadRecord, "deployments[%d].%v", i, err)
 		}
 	}
 	imported := c.addImported(env, command)

@@ -104,7 +104,7 @@ func (c *change) requestPoll(command *pb.RequestPoll) (Result, error) {
 		matched = true
 	}
 	if !matched {
-		return Result{}, refuse(ClassNotFound, "unknown_branch", "no environment watches branch %q", command.GetBranch())
+		return Result{}, refuse(ClassNotFound, CodeUnknownBranch, "no environment watches branch %q", command.GetBranch())
 	}
 	return Result{Value: c.meta.PollGeneration}, nil
 }

@@ -20,7 +20,7 @@ func (c *change) openSource(command *pb.RecordActionCommand) (Result, error) {
 		return Result{}, err
 	}
 	if !d.waits() {
-		return Result{}, refuse(ClassPrecondition, "wrong_state", "deployment %s is %s: only what waits has a preview", d.ID, d.State)
+		return Result{}, refuse(ClassPrecondition, CodeWrongState, "deployment %s is %s: only what waits has a preview", d.ID, d.State)
 	}
 	if err := c.mayApprove(d); err != nil {
 		return Result{}, err

@@ -42,7 +42,7 @@ func (c *change) recordProgress(command *pb.RecordProgress) (Result, error) {
 		}
 		env.Operation = &op
 	default:
-		return Result{}, refuse(ClassAborted, "stale_operation", "nothing of environment %q waits for data files", env.Name)
+		return Result{}, refuse(ClassAborted, CodeStaleOperation, "nothing of environment %q waits for data files", env.Name)
 	}
 	c.touch(env)
 	return Result{}, nil
@@ -88,9 +88,6 @@ func (c *change) abstain(op *Operation, responses []*pb.AnswerValue) {
 		}
 	}
 }
-
-// ReasonNoRoom is the reason code of a deployment for whose data files no majority of the voters has room.
-const ReasonNoRoom = "no_room"
 
 // abstentions returns the problems that the participants without disk space reported, if the other voters are no majority.
 func (c *change) abstentions(op *Operation) (problems []string) {

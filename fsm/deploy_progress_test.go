@@ -57,7 +57,7 @@ func TestReplayNodesWithoutRoomAbstain(t *testing.T) {
 		reason string
 	}{
 		"a minority":      {storeLab(t, 100), []string{"c"}, ""},
-		"a majority":      {storeLab(t, 100), []string{"b", "c"}, fsm.ReasonNoRoom},
+		"a majority":      {storeLab(t, 100), []string{"b", "c"}, fsm.CodeNoRoom},
 		"before format 4": {dataLab(t, 100), []string{"c"}, "staging_rejected"},
 	} {
 		l := test.lab

@@ -12,9 +12,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// ReasonStalePlan means that a deployment may not begin, because its plan was not computed against the active version (I18).
-const ReasonStalePlan = "stale_plan"
-
 // Base returns what a plan for the environment has to be computed against.
 func (e *Environment) Base() Base {
 	if e.Active == nil {
@@ -51,9 +48,9 @@ func (r rules) planReplaced(d *Deployment, planID string) error {
 	switch {
 	case planID == "":
 	case r.planStale(d):
-		return refuse(ClassPrecondition, "changed", "another version became active, and deployment %s is being planned again: look again", d.ID)
+		return refuse(ClassPrecondition, CodeChanged, "another version became active, and deployment %s is being planned again: look again", d.ID)
 	case !pinnedEqualFold(planID, d.PlanID()):
-		return refuse(ClassPrecondition, "changed", "the plan of deployment %s is %s, not %s: look again", d.ID, d.PlanID(), planID)
+		return refuse(ClassPrecondition, CodeChanged, "the plan of deployment %s is %s, not %s: look again", d.ID, d.PlanID(), planID)
 	}
 	return nil
 }
@@ -80,7 +77,7 @@ func (c *change) replan(command *pb.ReplanDeployment) (Result, error) {
 	base := env.Base()
 	sameBase := command.GetActivation() == base.Activation && command.GetHoldsRevision() == base.Holds
 	if !c.rules().planStale(d) || !sameBase || command.GetExpectedPlanId() != d.PlanID() {
-		return Result{}, refuse(ClassAborted, "stale_base", "deployment %s or the active version changed while it was planned", d.ID)
+		return Result{}, refuse(ClassAborted, CodeStaleBase, "deployment %s or the active version changed while it was planned", d.ID)
 	}
 	earlierRisk := d.decidedRisk()
 	d.Base = &base

@@ -47,7 +47,7 @@ func overridden(l *lab, id string) {
 func TestI18NothingBeginsOnAStalePlan(t *testing.T) {
 	for _, decide := range []func(*lab, string){undecided, overridden} {
 		l, id := overtaken(t, pb.RiskValue_RISK_VALUE_LOW, decide)
-		l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonStalePlan)
+		l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.CodeStalePlan)
 		late := l.replanning(id)
 		other := l.replanning(id)
 		late.Activation = 1
@@ -66,7 +66,7 @@ func TestReplayI18RecordOfAnEarlierFormatIsPlannedAgain(t *testing.T) {
 	id := l.commit("production", "c1")
 	approvedByBea(l, id)
 	l.raise(fourthFormat)
-	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonStalePlan)
+	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.CodeStalePlan)
 	l.ok(l.lead(l.replanning(id)))
 	l.run("production", id)
 }

@@ -12,7 +12,7 @@ func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
 	op := env.Operation
 	switch {
 	case reason == "":
-		return Result{}, refuse(ClassInvalid, "no_reason", "a cancellation needs a reason")
+		return Result{}, refuse(ClassInvalid, CodeNoReason, "a cancellation needs a reason")
 	case gatedRollback(env, d):
 		c.close(env, op, false, "cancelled by "+c.actor()+": "+reason)
 		c.audit("deployment.cancel", env.Name, d.ID, reason, "rollback to "+op.TargetID)
@@ -24,9 +24,9 @@ func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
 			c.close(env, op, false, "cancelled")
 		}
 	case d.State == Applying:
-		err = refuse(ClassPrecondition, "active", "deployment %s is activated already: roll back instead", d.ID)
+		err = refuse(ClassPrecondition, CodeActive, "deployment %s is activated already: roll back instead", d.ID)
 	default:
-		err = refuse(ClassPrecondition, "wrong_state", "deployment %s is %s: there is nothing to cancel", d.ID, d.State)
+		err = refuse(ClassPrecondition, CodeWrongState, "deployment %s is %s: there is nothing to cancel", d.ID, d.State)
 	}
 	if err != nil {
 		return Result{}, err
@@ -60,19 +60,19 @@ func (c *change) retry(command *pb.RetryCommand) (Result, error) {
 func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryCommand) error {
 	switch {
 	case d.State != Failed && d.State != RolledBack:
-		return refuse(ClassPrecondition, "wrong_state", "deployment %s is %s: only what failed or was rolled back can be retried", d.ID, d.State)
+		return refuse(ClassPrecondition, CodeWrongState, "deployment %s is %s: only what failed or was rolled back can be retried", d.ID, d.State)
 	case command.GetOverride() && trimSpace(command.GetReason()) == "":
-		return refuse(ClassInvalid, "no_reason", "an override needs a reason")
+		return refuse(ClassInvalid, CodeNoReason, "an override needs a reason")
 	case d.Imported:
-		return refuse(ClassPrecondition, "no_content", "deployment %s was imported, without its content: commit what it had", d.ID)
+		return refuse(ClassPrecondition, CodeNoContent, "deployment %s was imported, without its content: commit what it had", d.ID)
 	case !d.HasVersion:
-		return refuse(ClassPrecondition, "no_content", "deployment %s failed its checks: commit a correction, or read it again with `honua environment sync %s --lift-hold`", d.ID, env.Name)
+		return refuse(ClassPrecondition, CodeNoContent, "deployment %s failed its checks: commit a correction, or read it again with `honua environment sync %s --lift-hold`", d.ID, env.Name)
 	case c.versions.get(d.Digest) == nil:
-		return refuse(ClassPrecondition, "no_content", "the content of deployment %s is not kept any more", d.ID)
+		return refuse(ClassPrecondition, CodeNoContent, "the content of deployment %s is not kept any more", d.ID)
 	case env.Operation != nil && env.Operation.involves(d):
-		return refuse(ClassExists, "in_flight", "environment %q is busy with deployment %s", env.Name, d.ID)
+		return refuse(ClassExists, CodeInFlight, "environment %q is busy with deployment %s", env.Name, d.ID)
 	case env.Active != nil && env.Active.Digest == d.Digest && env.Health != Unhealthy:
-		return refuse(ClassExists, "active", "environment %q serves the content of deployment %s already", env.Name, d.ID)
+		return refuse(ClassExists, CodeActive, "environment %q serves the content of deployment %s already", env.Name, d.ID)
 	}
 	if err := c.checkSignature(env.Name, d.Signature); err != nil {
 		return err

@@ -34,15 +34,6 @@ func (s *State) rules() rules {
 	}
 }
 
-// Reasons why a pending deployment may not begin.
-const (
-	ReasonDryRun = "dry_run"
-	// ReasonPaused is the reason both for a paused environment and for a pause of all environments.
-	ReasonPaused = "paused"
-	// ReasonGate means that another environment has to serve the commit first; see Passage.
-	ReasonGate = "gate"
-)
-
 // MayBegin returns nil if a pending deployment may begin at the time of the replicated clock, or else the reason why
 // not. It does not look at the window of
 // its policy, for which the leader needs a calendar, nor whether another deployment is being applied.
@@ -51,11 +42,11 @@ func (s *State) MayBegin(d *Deployment) *Refusal { return s.MayBeginAt(d, s.meta
 // MayBeginAt is MayBegin for another time, in Unix milliseconds.
 func (s *State) MayBeginAt(d *Deployment, now int64) *Refusal {
 	if s.meta.Settings.DryRun && d.DryRun { // the dry run is done, and nothing more happens
-		return AsRefusal(refuse(ClassPrecondition, ReasonDryRun, "GitOps.DryRun is on: nothing is activated"))
+		return AsRefusal(refuse(ClassPrecondition, CodeDryRun, "GitOps.DryRun is on: nothing is activated"))
 	}
 	env := s.Environment(d.Environment)
 	if env == nil {
-		return AsRefusal(refuse(ClassNotFound, "unknown_environment", "there is no environment %q", d.Environment))
+		return AsRefusal(refuse(ClassNotFound, CodeUnknownEnvironment, "there is no environment %q", d.Environment))
 	}
 	r := s.rules()
 	r.now = now
@@ -75,29 +66,29 @@ func (s *State) Participates(p *Participant) bool { return s.rules().counts(p) }
 func (r rules) mayBegin(env *Environment, d *Deployment) error {
 	switch {
 	case !d.approved():
-		return refuse(ClassPrecondition, "not_approved", "deployment %s has %d of %d approvals", d.ID, len(d.Approvals), d.Required)
+		return refuse(ClassPrecondition, CodeNotApproved, "deployment %s has %d of %d approvals", d.ID, len(d.Approvals), d.Required)
 	case d.Overridden:
 	case env.Pause != nil:
-		return refuse(ClassPrecondition, ReasonPaused, "environment %q is paused: %s", env.Name, env.Pause.Reason)
+		return refuse(ClassPrecondition, CodePaused, "environment %q is paused: %s", env.Name, env.Pause.Reason)
 	case r.freeze != nil:
-		return refuse(ClassPrecondition, ReasonPaused, "all environments are paused: %s", r.freeze.Reason)
+		return refuse(ClassPrecondition, CodePaused, "all environments are paused: %s", r.freeze.Reason)
 	case !r.passage(d, r.now).Open:
-		return refuse(ClassPrecondition, ReasonGate, "environment %q has to serve commit %s first", d.Gate().Environment, short(d.Commit))
+		return refuse(ClassPrecondition, CodeGate, "environment %q has to serve commit %s first", d.Gate().Environment, short(d.Commit))
 	}
 	if env.Head != "" && d.AncestryUnknown(env) {
-		return refuse(ClassPrecondition, ReasonAncestry, "the branch has moved, and may have dropped commit %s", short(d.Commit))
+		return refuse(ClassPrecondition, CodeAncestryUnknown, "the branch has moved, and may have dropped commit %s", short(d.Commit))
 	}
 	if env.AwaitedPoll != 0 && !d.Overridden {
-		return refuse(ClassPrecondition, ReasonAncestry, "no poll has succeeded since the restore, and the branch may have dropped commit %s", short(d.Commit))
+		return refuse(ClassPrecondition, CodeAncestryUnknown, "no poll has succeeded since the restore, and the branch may have dropped commit %s", short(d.Commit))
 	}
 	if r.planStale(d) {
-		return refuse(ClassPrecondition, ReasonStalePlan, "another version became active since deployment %s was planned", d.ID)
+		return refuse(ClassPrecondition, CodeStalePlan, "another version became active since deployment %s was planned", d.ID)
 	}
 	if held := r.hold(join(env.Name, d.Digest)); held != nil {
-		return refuse(ClassPrecondition, "held", "the content is held: %s", held.Reason)
+		return refuse(ClassPrecondition, CodeHeld, "the content is held: %s", held.Reason)
 	}
 	if r.storedVersion(d.Digest) == nil {
-		return refuse(ClassPrecondition, "no_content", "the content of deployment %s is not kept", d.ID)
+		return refuse(ClassPrecondition, CodeNoContent, "the content of deployment %s is not kept", d.ID)
 	}
 	return nil
 }
@@ -113,11 +104,11 @@ func (r rules) mayActivate(op *Operation, voters []string) error {
 		case p.Staged == AnswerYes && voter:
 			staged++
 		case voter && r.counts(p):
-			return refuse(ClassPrecondition, "not_staged", "node %q has not staged it", p.NodeID)
+			return refuse(ClassPrecondition, CodeNotStaged, "node %q has not staged it", p.NodeID)
 		}
 	}
 	if staged*2 <= len(voters) {
-		return refuse(ClassPrecondition, "no_majority", "%d of %d voters have staged it", staged, len(voters))
+		return refuse(ClassPrecondition, CodeNoMajority, "%d of %d voters have staged it", staged, len(voters))
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ func (c *change) beginStaging(command *pb.BeginStaging) (Result, error) {
 	if env.Operation == nil {
 		err = c.beginDeployment(env, command.GetDeploymentId())
 	} else if env.Operation.Phase != PhaseNone || env.Operation.Gated {
-		err = refuse(ClassPrecondition, "busy", "environment %q applies deployment %s", env.Name, env.Operation.DeploymentID)
+		err = refuse(ClassPrecondition, CodeBusy, "environment %q applies deployment %s", env.Name, env.Operation.DeploymentID)
 	}
 	if err != nil {
 		return Result{}, err
@@ -58,7 +58,7 @@ func (c *change) participants(command *pb.BeginStaging) ([]Participant, error) {
 	for _, p := range command.GetParticipants() {
 		n := c.nodes.get(p.GetNodeId())
 		if n == nil || !n.Available || n.Incarnation != p.GetIncarnation() || !slices.Contains(command.GetVoters(), n.ID) {
-			return nil, refuse(ClassAborted, "stale_participants", "node %q is not an available voter", p.GetNodeId())
+			return nil, refuse(ClassAborted, CodeStaleParticipants, "node %q is not an available voter", p.GetNodeId())
 		}
 		participants = append(participants, Participant{NodeID: n.ID, Incarnation: n.Incarnation})
 	}
@@ -66,11 +66,11 @@ func (c *change) participants(command *pb.BeginStaging) ([]Participant, error) {
 		n := c.nodes.get(id)
 		named := slices.ContainsFunc(participants, func(p Participant) bool { return p.NodeID == id })
 		if n != nil && n.Available && !named {
-			return nil, refuse(ClassAborted, "stale_participants", "available voter %q is missing", id)
+			return nil, refuse(ClassAborted, CodeStaleParticipants, "available voter %q is missing", id)
 		}
 	}
 	if len(participants)*2 <= len(command.GetVoters()) {
-		return nil, refuse(ClassPrecondition, "no_majority", "%d of %d voters are available", len(participants), len(command.GetVoters()))
+		return nil, refuse(ClassPrecondition, CodeNoMajority, "%d of %d voters are available", len(participants), len(command.GetVoters()))
 	}
 	return participants, nil
 }
@@ -81,7 +81,7 @@ func (c *change) participants(command *pb.BeginStaging) ([]Participant, error) {
 func (c *change) beginDeployment(env *Environment, id string) error {
 	known := c.deployments.get(id)
 	if known == nil || known.Environment != env.Name || known.State != Pending {
-		return refuse(ClassPrecondition, "wrong_state", "deployment %q is not pending", id)
+		return refuse(ClassPrecondition, CodeWrongState, "deployment %q is not pending", id)
 	}
 	if err := c.rules().mayBegin(env, known); err != nil {
 		return err
@@ -115,7 +115,7 @@ func (c *change) operation(name string, sequence, id uint64, phases ...Phase) (*
 		return nil, nil, err
 	}
 	if env.Operation == nil || env.Operation.ID != id || !slices.Contains(phases, env.Operation.Phase) {
-		return nil, nil, refuse(ClassAborted, "stale_operation", "operation %d of environment %q is over", id, name)
+		return nil, nil, refuse(ClassAborted, CodeStaleOperation, "operation %d of environment %q is over", id, name)
 	}
 	op := *env.Operation
 	op.Participants = slices.Clone(op.Participants)
@@ -242,7 +242,7 @@ func (c *change) stagingFault(op *Operation, late bool) (code string, problems [
 	case code != "":
 		return code, problems
 	case len(full) > 0:
-		return ReasonNoRoom, full
+		return CodeNoRoom, full
 	case late && len(silent) > 0:
 		return "staging_timeout", []string{"no answer at the deadline from " + strings.Join(silent, ", ")}
 	case late && op.Phase == Activating:
@@ -258,7 +258,7 @@ func failedInStaging(d *Deployment) bool {
 	if code == ReasonCheckFailed {
 		return d.HasVersion // the checks of files fail a commit before its version is stored
 	}
-	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority" || code == ReasonNoRoom
+	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority" || code == CodeNoRoom
 }
 
 // stagingFailed ends an operation whose version was not activated.

@@ -61,7 +61,7 @@ func (c *change) noteUnobserved() {
 // observeGates advances the replicated clock, and reviews the gates whose time may be over.
 func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
 	if c.now() < command.GetDueMs() {
-		return Result{}, refuse(ClassAborted, "not_due", "the replicated clock has not reached that time")
+		return Result{}, refuse(ClassAborted, CodeNotDue, "the replicated clock has not reached that time")
 	}
 	for env := range c.environments.all("") {
 		for d := range c.waiting(env) {

@@ -31,14 +31,14 @@ func (c *change) storeManifest(command *pb.StoreManifest) (Result, error) {
 		return Result{}, err
 	}
 	if !slices.Contains(env.Kept, command.GetDigest()) || c.manifest(env.Name, command.GetDigest()) != nil {
-		return Result{}, refuse(ClassExists, "not_needed", "environment %q needs no manifest of %s", env.Name, short(command.GetDigest()))
+		return Result{}, refuse(ClassExists, CodeNotNeeded, "environment %q needs no manifest of %s", env.Name, short(command.GetDigest()))
 	}
 	m := &Manifest{Environment: env.Name, Digest: command.GetDigest(), Total: command.GetTotal()}
 	if begun := c.manifests.get(join(m.Environment, m.Digest)); begun != nil && command.GetOffset() > 0 {
 		m.Components = slices.Clip(begun.Components)
 	}
 	if len(m.Components) != int(command.GetOffset()) {
-		return Result{}, refuse(ClassAborted, "chunk_out_of_order", "component %d of a manifest came when %d were there", command.GetOffset(), len(m.Components))
+		return Result{}, refuse(ClassAborted, CodeChunkOutOfOrder, "component %d of a manifest came when %d were there", command.GetOffset(), len(m.Components))
 	}
 	for _, v := range command.GetComponents() {
 		m.Components = append(m.Components, Component{Name: v.GetName(), Definition: v.GetDefinition(), Data: v.GetData()})

@@ -59,7 +59,7 @@ func (p *pair) passage(id string) fsm.Passage {
 
 func (p *pair) closed(id string) {
 	p.t.Helper()
-	p.refused(p.begin("production", id), fsm.ClassPrecondition, fsm.ReasonGate)
+	p.refused(p.begin("production", id), fsm.ClassPrecondition, fsm.CodeGate)
 }
 
 // serve lets staging serve a deployment, with healthy nodes.
@@ -454,7 +454,7 @@ func TestReplayNewGateAppliesToAWaitingDeployment(t *testing.T) {
 	id := l.commit("production", "c1")
 	l.raise(thirdFormat)
 	l.ok(l.submit("admin", set))
-	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonGate)
+	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.CodeGate)
 }
 
 // A policy that gets a gate while a deployment waits looks at the newest commit with the same version, because the branch has

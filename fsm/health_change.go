@@ -48,7 +48,7 @@ func (c *change) reportHealth(command *pb.ReportHealth) (Result, error) {
 		return Result{}, err
 	}
 	if due := env.HealthDue(); due == 0 || c.now() < due {
-		return Result{}, refuse(ClassAborted, "not_due", "the health of environment %q is on record", env.Name)
+		return Result{}, refuse(ClassAborted, CodeNotDue, "the health of environment %q is on record", env.Name)
 	}
 	env.Troubled, _ = env.Health.troubled()
 	kind := EventRecovered

@@ -39,7 +39,7 @@ func (e *Environment) UnrecordedFault() string {
 func (c *change) recordFault(command *pb.RecordFault) (Result, error) {
 	code := command.GetCode()
 	if code == "" {
-		return Result{}, refuse(ClassInvalid, "bad_fault", "a fault needs a code")
+		return Result{}, refuse(ClassInvalid, CodeBadFault, "a fault needs a code")
 	}
 	affected, err := c.affected(command)
 	if err != nil {
@@ -56,7 +56,7 @@ func (c *change) recordFault(command *pb.RecordFault) (Result, error) {
 		isNew = isNew || first
 	}
 	if !changed {
-		return Result{}, refuse(ClassExists, "recorded", "the fault %s is on record", code)
+		return Result{}, refuse(ClassExists, CodeRecorded, "the fault %s is on record", code)
 	}
 	if isNew {
 		object := command.GetEnvironment()
@@ -86,7 +86,7 @@ func (c *change) affected(command *pb.RecordFault) ([]*Environment, error) {
 		found = append(found, env)
 	}
 	if len(found) == 0 {
-		return nil, refuse(ClassNotFound, "unknown_branch", "no environment watches branch %q", command.GetBranch())
+		return nil, refuse(ClassNotFound, CodeUnknownBranch, "no environment watches branch %q", command.GetBranch())
 	}
 	return found, nil
 }

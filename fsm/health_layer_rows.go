@@ -123,7 +123,7 @@ func (c *change) observeRows(command *pb.ObserveRows) (Result, error) {
 		return Result{}, err
 	}
 	if command.GetEpoch() != c.meta.Epoch {
-		return Result{}, refuse(ClassAborted, "stale_epoch", "a backup was restored while the rows of environment %q were read", env.Name)
+		return Result{}, refuse(ClassAborted, CodeStaleEpoch, "a backup was restored while the rows of environment %q were read", env.Name)
 	}
 	var raised, cleared findingList
 	for _, value := range command.GetLayers() {

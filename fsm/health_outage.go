@@ -121,7 +121,7 @@ func (s *State) OutagesDue() int64 {
 // observeOutages brings the records up to date, and emits the events that are due. It forgets nodes that were removed.
 func (c *change) observeOutages(*pb.ObserveOutages) (Result, error) {
 	if due := c.base.OutagesDue(); due == 0 || due > c.now() {
-		return Result{}, refuse(ClassAborted, "not_due", "no outage has begun, ended or lasted long enough")
+		return Result{}, refuse(ClassAborted, CodeNotDue, "no outage has begun, ended or lasted long enough")
 	}
 	for o := range tablesOf(c.base).outages.all("") {
 		c.outages.drop(o.Subject)

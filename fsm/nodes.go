@@ -11,7 +11,7 @@ import (
 // registerNode records a member's admission or new address.
 func (c *change) registerNode(command *pb.RegisterNode) (Result, error) {
 	if command.GetNodeId() == "" || command.GetIncarnation() == "" {
-		return Result{}, refuse(ClassInvalid, "bad_node", "a node needs an id and an incarnation")
+		return Result{}, refuse(ClassInvalid, CodeBadNode, "a node needs an id and an incarnation")
 	}
 	n := &Node{ID: command.GetNodeId(), Since: c.now(), Available: true}
 	known := c.nodes.get(n.ID)
@@ -41,7 +41,7 @@ func (c *change) registerNode(command *pb.RegisterNode) (Result, error) {
 // forgetNode drops a node that left the configuration.
 func (c *change) forgetNode(command *pb.ForgetNode) (Result, error) {
 	if c.nodes.get(command.GetNodeId()) == nil {
-		return Result{}, refuse(ClassNotFound, "unknown_node", "there is no node %q", command.GetNodeId())
+		return Result{}, refuse(ClassNotFound, CodeUnknownNode, "there is no node %q", command.GetNodeId())
 	}
 	known := c.nodes.get(command.GetNodeId())
 	c.nodes.drop(known.ID)
@@ -57,10 +57,10 @@ func (c *change) forgetNode(command *pb.ForgetNode) (Result, error) {
 func (c *change) observeNode(command *pb.ObserveNode) (Result, error) {
 	known := c.nodes.get(command.GetNodeId())
 	if known == nil {
-		return Result{}, refuse(ClassNotFound, "unknown_node", "there is no node %q", command.GetNodeId())
+		return Result{}, refuse(ClassNotFound, CodeUnknownNode, "there is no node %q", command.GetNodeId())
 	}
 	if known.Incarnation != command.GetIncarnation() {
-		return Result{}, refuse(ClassAborted, "stale_incarnation", "node %q has another data directory now", known.ID)
+		return Result{}, refuse(ClassAborted, CodeStaleIncarnation, "node %q has another data directory now", known.ID)
 	}
 	n := *known
 	if n.Available != command.GetAvailable() {

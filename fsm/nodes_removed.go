@@ -28,7 +28,7 @@ func (s *State) NodeRemoved(id string) bool { return tablesOf(s).removedNodes.ge
 // recordRemoval lets every later leader tell a node that it was removed, and did not merely expire (I26).
 func (c *change) recordRemoval(command *pb.RecordRemoval) (Result, error) {
 	if command.GetNodeId() == "" {
-		return Result{}, refuse(ClassInvalid, "bad_node", "a node needs an id")
+		return Result{}, refuse(ClassInvalid, CodeBadNode, "a node needs an id")
 	}
 	c.removedNodes.put(&removedNode{ID: command.GetNodeId(), Index: c.entry.Index})
 	if all := slices.Collect(c.removedNodes.all("")); len(all) > maxRemovedNodes {

@@ -80,7 +80,7 @@ func notificationOf(m *pb.NotificationValue) Notification {
 // check refuses values that this build does not know. It also refuses secrets, because they would stay in the log.
 func (n *Notification) check(enabledFormat uint32) error {
 	bad := func(format string, args ...any) error {
-		return refuse(ClassInvalid, "bad_notification", "notification %q: "+format, append([]any{n.Name}, args...)...)
+		return refuse(ClassInvalid, CodeBadNotification, "notification %q: "+format, append([]any{n.Name}, args...)...)
 	}
 	switch {
 	case !isEnvironmentName(n.Name):
@@ -105,7 +105,7 @@ func (n *Notification) check(enabledFormat uint32) error {
 
 func checkNotifications(m *pb.SettingsValue, enabledFormat uint32) error {
 	if count := len(m.GetNotifications()); count > maxNotifications {
-		return refuse(ClassInvalid, "bad_notification", "%d notifications: at most %d are possible", count, maxNotifications)
+		return refuse(ClassInvalid, CodeBadNotification, "%d notifications: at most %d are possible", count, maxNotifications)
 	}
 	named := map[string]bool{}
 	for _, value := range m.GetNotifications() {
@@ -114,7 +114,7 @@ func checkNotifications(m *pb.SettingsValue, enabledFormat uint32) error {
 			return err
 		}
 		if named[n.Name] {
-			return refuse(ClassInvalid, "bad_notification", "notification %q is named twice", n.Name)
+			return refuse(ClassInvalid, CodeBadNotification, "notification %q is named twice", n.Name)
 		}
 		named[n.Name] = true
 	}

@@ -233,11 +233,11 @@ func (c *change) recordDelivery(command *pb.RecordDelivery) (Result, error) {
 	known := c.deliveries.get(command.GetTarget())
 	n := c.meta.Settings.Notification(command.GetTarget())
 	if known == nil { // each target of the settings has one
-		return Result{}, refuse(ClassNotFound, "unknown_notification", "there is no notification %q", command.GetTarget())
+		return Result{}, refuse(ClassNotFound, CodeUnknownNotification, "there is no notification %q", command.GetTarget())
 	}
 	message := c.message(known, n, command.GetFirst(), command.GetLast())
 	if len(message) == 0 {
-		return Result{}, refuse(ClassAborted, "stale_delivery", "events %d to %d are not the next ones of notification %q",
+		return Result{}, refuse(ClassAborted, CodeStaleDelivery, "events %d to %d are not the next ones of notification %q",
 			command.GetFirst(), command.GetLast(), n.Name)
 	}
 	d := *known
@@ -268,7 +268,7 @@ func (c *change) recordDelivery(command *pb.RecordDelivery) (Result, error) {
 	case pb.DeliveryStep_DELIVERY_STEP_WAITING:
 		d.setProblem(command.GetProblem(), c.now())
 	default:
-		return Result{}, refuse(ClassInvalid, "stale_delivery", "a delivery has no step %d", command.GetStep())
+		return Result{}, refuse(ClassInvalid, CodeStaleDelivery, "a delivery has no step %d", command.GetStep())
 	}
 	c.deliveries.put(&d)
 	c.forgetEvents()
@@ -363,7 +363,7 @@ func (c *change) changeDelivery(command *pb.ChangeDelivery) (Result, error) {
 	known := c.deliveries.get(command.GetTarget())
 	n := c.meta.Settings.Notification(command.GetTarget())
 	if known == nil {
-		return Result{}, refuse(ClassNotFound, "unknown_notification", "there is no notification %q", command.GetTarget())
+		return Result{}, refuse(ClassNotFound, CodeUnknownNotification, "there is no notification %q", command.GetTarget())
 	}
 	d := *known
 	d.Retries++

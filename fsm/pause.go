@@ -12,10 +12,10 @@ import (
 func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 	reason := trimSpace(command.GetReason())
 	if reason == "" {
-		return Result{}, refuse(ClassInvalid, "no_reason", "a pause needs a reason")
+		return Result{}, refuse(ClassInvalid, CodeNoReason, "a pause needs a reason")
 	}
 	if until := command.GetUntilMs(); until != 0 && until <= c.now() {
-		return Result{}, refuse(ClassInvalid, "until_past", "the end of the pause is in the past")
+		return Result{}, refuse(ClassInvalid, CodeUntilPast, "the end of the pause is in the past")
 	}
 	pause := ownPause{Reason: reason, Actor: c.actor(), Since: c.now(), Until: command.GetUntilMs()}
 	if command.GetAll() {
@@ -96,7 +96,7 @@ func (c *change) recordResume(action, environment, reason string, ended []string
 func (c *change) expirePause(command *pb.ExpirePause) (Result, error) {
 	if command.GetEnvironment() == "" {
 		if !c.expirePauses(c.meta.pauses(), "cluster.unfreeze", "") {
-			return Result{}, refuse(ClassAborted, "not_expired", "the freeze is not over")
+			return Result{}, refuse(ClassAborted, CodeNotExpired, "the freeze is not over")
 		}
 		return Result{}, nil
 	}
@@ -105,7 +105,7 @@ func (c *change) expirePause(command *pb.ExpirePause) (Result, error) {
 		return Result{}, err
 	}
 	if !c.expirePauses(env.pauses(), "environment.resume", env.Name) {
-		return Result{}, refuse(ClassAborted, "not_expired", "the pause of environment %q is not over", env.Name)
+		return Result{}, refuse(ClassAborted, CodeNotExpired, "the pause of environment %q is not over", env.Name)
 	}
 	c.decide(env)
 	return result(env, ""), nil

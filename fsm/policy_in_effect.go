@@ -49,7 +49,7 @@ func (c *change) policyAfterRollback(env *Environment, target *Deployment, verdi
 	case current.same(next):
 		return nil, nil
 	case verdict.GetCurrentDigest() != current.Digest() || verdict.GetTargetDigest() != next.Digest():
-		return nil, refuse(ClassAborted, "stale_base", "the policy of %s was not compared with the one in effect", target.ID)
+		return nil, refuse(ClassAborted, CodeStaleBase, "the policy of %s was not compared with the one in effect", target.ID)
 	case verdict.GetRestore():
 		return nil, nil
 	}

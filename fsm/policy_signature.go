@@ -57,7 +57,7 @@ func (v Verification) check() error {
 	case "", VerificationWarn, VerificationRequired:
 		return nil
 	default:
-		return refuse(ClassInvalid, "bad_verification", "verification mode %q is not none, warn or required", v.Mode)
+		return refuse(ClassInvalid, CodeBadVerification, "verification mode %q is not none, warn or required", v.Mode)
 	}
 }
 
@@ -72,7 +72,7 @@ func (c *change) checkSignature(environment string, s Signature) error {
 	if found == "" {
 		found = "not checked"
 	}
-	return refuse(ClassPrecondition, "verification_required", "environment %q takes signed commits only, and this one is %s", environment, found)
+	return refuse(ClassPrecondition, CodeVerificationRequired, "environment %q takes signed commits only, and this one is %s", environment, found)
 }
 
 // refusedForSignature reports whether a reason code says that a commit is not signed as it has to be.

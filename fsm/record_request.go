@@ -35,7 +35,7 @@ var resultCodec = codec[Result]{
 
 var refusalCodec = codec[Refusal]{
 	textField(1, func(r *Refusal) *Class { return &r.Class }),
-	textField(2, func(r *Refusal) *string { return &r.Reason }),
+	textField(2, func(r *Refusal) *Code { return &r.Reason }),
 	textField(3, func(r *Refusal) *string { return &r.Message }),
 }
 

@@ -20,11 +20,11 @@ func backupUpload(id string) string { return "backup/" + id }
 func (c *change) storeBackup(command *pb.StoreBackup) (Result, error) {
 	switch {
 	case len(command.GetData()) == 0 || len(command.GetData()) > MaxChunk:
-		return Result{}, refuse(ClassInvalid, "bad_chunk", "a part of a backup has 1 to %d bytes, this one %d", MaxChunk, len(command.GetData()))
+		return Result{}, refuse(ClassInvalid, CodeBadChunk, "a part of a backup has 1 to %d bytes, this one %d", MaxChunk, len(command.GetData()))
 	case command.GetTotal() == 0 || command.GetTotal() > maxBackupChunks:
-		return Result{}, refuse(ClassExhausted, "backup_too_large", "a backup has at most %d parts, this one %d", maxBackupChunks, command.GetTotal())
+		return Result{}, refuse(ClassExhausted, CodeBackupTooLarge, "a backup has at most %d parts, this one %d", maxBackupChunks, command.GetTotal())
 	case command.GetUploadId() == "" || len(command.GetDigest()) != 2*sha256.Size:
-		return Result{}, refuse(ClassInvalid, "bad_chunk", "a part of a backup names its upload and the file's SHA-256")
+		return Result{}, refuse(ClassInvalid, CodeBadChunk, "a part of a backup names its upload and the file's SHA-256")
 	}
 	id := backupUpload(command.GetUploadId())
 	upload := c.uploads.get(id)
@@ -37,7 +37,7 @@ func (c *change) storeBackup(command *pb.StoreBackup) (Result, error) {
 		return Result{Value: uint64(have)}, nil
 	}
 	if command.GetSequence() > have {
-		return Result{}, refuse(ClassAborted, "chunk_out_of_order", "part %d of the backup came when %d of %d were there: the leader changed meanwhile, begin again",
+		return Result{}, refuse(ClassAborted, CodeChunkOutOfOrder, "part %d of the backup came when %d of %d were there: the leader changed meanwhile, begin again",
 			command.GetSequence(), have, upload.Total)
 	}
 	updated := *upload
@@ -64,22 +64,22 @@ func (c *change) dropBackups() {
 func (c *change) storedBackup(id, digest string) (*State, error) {
 	upload := c.uploads.get(backupUpload(id))
 	if upload == nil || uint32(len(upload.Chunks)) < upload.Total || upload.Digest != digest {
-		return nil, refuse(ClassAborted, "backup_incomplete", "the backup is not there as a whole: the leader changed meanwhile, or another upload began; begin again")
+		return nil, refuse(ClassAborted, CodeBackupIncomplete, "the backup is not there as a whole: the leader changed meanwhile, or another upload began; begin again")
 	}
 	sum := sha256.New()
 	for _, chunk := range upload.Chunks {
 		sum.Write(chunk)
 	}
 	if got := hex.EncodeToString(sum.Sum(nil)); got != digest {
-		return nil, refuse(ClassInvalid, "backup_digest", "the backup arrived with SHA-256 %s, not %s: nothing was changed", got, digest)
+		return nil, refuse(ClassInvalid, CodeBackupDigest, "the backup arrived with SHA-256 %s, not %s: nothing was changed", got, digest)
 	}
 	if newerThan(&chunkReader{left: upload.Chunks}, c.meta.Format) {
-		return nil, refuse(ClassPrecondition, "backup_newer", "the backup is of a later format than the one in force, %d: `honua cluster status` shows which nodes to upgrade; nothing was changed",
+		return nil, refuse(ClassPrecondition, CodeBackupNewer, "the backup is of a later format than the one in force, %d: `honua cluster status` shows which nodes to upgrade; nothing was changed",
 			c.meta.Format)
 	}
 	saved, err := ReadSnapshot(&chunkReader{left: upload.Chunks})
 	if err != nil {
-		return nil, refuse(ClassInvalid, "backup_damaged", "the backup cannot be restored: %v; nothing was changed", err)
+		return nil, refuse(ClassInvalid, CodeBackupDamaged, "the backup cannot be restored: %v; nothing was changed", err)
 	}
 	return saved, nil
 }

@@ -21,10 +21,10 @@ func TestI21RestoredDeploymentWaitsForASuccessfulPoll(t *testing.T) {
 	} {
 		l.ok(l.lead(poll))
 		l.newTerm()
-		l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonAncestry)
+		l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.CodeAncestryUnknown)
 	}
 	l.ok(l.lead(&pb.ObservePoll{Branch: "main", Generation: awaited}))
-	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.ReasonStalePlan) // only I18 is left
+	l.refused(l.begin("production", id), fsm.ClassPrecondition, fsm.CodeStalePlan) // only I18 is left
 }
 
 func TestI21RollbackAfterARestoreDoesNotWaitForGit(t *testing.T) {

@@ -21,7 +21,7 @@ func (c *change) checkBackupData(command *pb.RestoreBackup) error {
 	r := c.reservations.get("")
 	if !r.Granted() || r.Digest != command.GetDigest() ||
 		slices.ContainsFunc(r.Files, func(f versioncodec.Reference) bool { return !c.replicated(f.SHA256, command.GetVoters()) }) {
-		return refuse(ClassAborted, "backup_incomplete", "no majority has the data files of the backup: the leader changed meanwhile, or another upload began; begin again")
+		return refuse(ClassAborted, CodeBackupIncomplete, "no majority has the data files of the backup: the leader changed meanwhile, or another upload began; begin again")
 	}
 	return nil
 }

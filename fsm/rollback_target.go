@@ -66,10 +66,10 @@ func (c *change) wasRolledBack(env *Environment, digest string) bool {
 func (c *change) chooseTarget(env *Environment, command *pb.RollbackCommand) (*Deployment, error) {
 	id := command.GetToDeploymentId()
 	if op := env.Operation; op != nil && op.Kind != Deploy {
-		return nil, refuse(ClassAborted, "busy", "environment %q is being rolled back already", env.Name)
+		return nil, refuse(ClassAborted, CodeBusy, "environment %q is being rolled back already", env.Name)
 	}
 	if env.Active == nil {
-		return nil, refuse(ClassPrecondition, "nothing_active", "environment %q has never served anything", env.Name)
+		return nil, refuse(ClassPrecondition, CodeNothingActive, "environment %q has never served anything", env.Name)
 	}
 	if refusal := NotActiveYet(env, c.deployments.get(env.CurrentID), id); refusal != nil && c.meta.Format >= format.RollbackTargetCheck {
 		return nil, c.withTargetAdvice(env, refusal)
@@ -82,24 +82,24 @@ func (c *change) chooseTarget(env *Environment, command *pb.RollbackCommand) (*D
 		if target != nil {
 			return target, nil
 		}
-		return nil, refuse(ClassPrecondition, "no_target", "environment %q has no earlier completed deployment whose content is kept", env.Name)
+		return nil, refuse(ClassPrecondition, CodeNoTarget, "environment %q has no earlier completed deployment whose content is kept", env.Name)
 	}
 	target := c.deployments.get(id)
 	switch {
 	case target == nil:
-		return nil, refuse(ClassNotFound, "unknown_deployment", "there is no deployment %q", id)
+		return nil, refuse(ClassNotFound, CodeUnknownDeployment, "there is no deployment %q", id)
 	case target.Environment != env.Name:
-		return nil, refuse(ClassPrecondition, "other_environment", "deployment %s is of environment %q", id, target.Environment)
+		return nil, refuse(ClassPrecondition, CodeOtherEnvironment, "deployment %s is of environment %q", id, target.Environment)
 	case target.Imported:
-		return nil, refuse(ClassPrecondition, "no_content", "deployment %s was imported, without its content: revert to its commit in Git", id)
+		return nil, refuse(ClassPrecondition, CodeNoContent, "deployment %s was imported, without its content: revert to its commit in Git", id)
 	case !target.EverCompleted:
-		return nil, refuse(ClassPrecondition, "never_completed", "deployment %s never completed", id)
+		return nil, refuse(ClassPrecondition, CodeNeverCompleted, "deployment %s never completed", id)
 	case !target.State.Terminal() && c.meta.Format < format.ServedTargets:
-		return nil, refuse(ClassPrecondition, "in_flight", "deployment %s is %s: let it go on, or cancel it first", id, target.State)
+		return nil, refuse(ClassPrecondition, CodeInFlight, "deployment %s is %s: let it go on, or cancel it first", id, target.State)
 	case target.Digest == env.Active.Digest:
-		return nil, refuse(ClassPrecondition, "active", "deployment %s is what environment %q serves", id, env.Name)
+		return nil, refuse(ClassPrecondition, CodeActive, "deployment %s is what environment %q serves", id, env.Name)
 	case c.versions.get(target.Digest) == nil:
-		return nil, refuse(ClassPrecondition, "no_content", "the content of deployment %s is not kept any more", id)
+		return nil, refuse(ClassPrecondition, CodeNoContent, "the content of deployment %s is not kept any more", id)
 	}
 	return target, nil
 }
@@ -116,10 +116,10 @@ func NotActiveYet(env *Environment, current *Deployment, target string) *Refusal
 	op := env.Operation
 	switch {
 	case op != nil && op.Kind == Deploy && op.Phase != Verifying:
-		return AsRefusal(refuse(ClassPrecondition, "not_active", "deployment %s is not active yet, and %s: to stop it, run honua deployment cancel %s --reason WHY; %s",
+		return AsRefusal(refuse(ClassPrecondition, CodeNotActive, "deployment %s is not active yet, and %s: to stop it, run honua deployment cancel %s --reason WHY; %s",
 			op.DeploymentID, serves, op.DeploymentID, further))
 	case op == nil && current.State == Failed && current.ID != env.Active.DeploymentID && failedInStaging(current):
-		return AsRefusal(refuse(ClassPrecondition, "not_active", "deployment %s failed before it was active, and %s, so there is nothing to undo; %s",
+		return AsRefusal(refuse(ClassPrecondition, CodeNotActive, "deployment %s failed before it was active, and %s, so there is nothing to undo; %s",
 			current.ID, serves, further))
 	}
 	return nil

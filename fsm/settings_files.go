@@ -37,14 +37,14 @@ func (s *State) SettingsFile(nodeID string) *SettingsFile {
 func (c *change) recordSettingsFile(command *pb.RecordSettingsFile) (Result, error) {
 	n := c.nodes.get(command.GetNodeId())
 	if n == nil || n.Incarnation != command.GetIncarnation() {
-		return Result{}, refuse(ClassAborted, "stale_incarnation", "node %q has another data directory now", command.GetNodeId())
+		return Result{}, refuse(ClassAborted, CodeStaleIncarnation, "node %q has another data directory now", command.GetNodeId())
 	}
 	previous := ""
 	if known := c.settingsFiles.get(n.ID); known != nil {
 		previous = known.Digest
 	}
 	if previous != command.GetPreviousDigest() {
-		return Result{}, refuse(ClassAborted, "stale_base", "the file of node %q was not compared with its last report", n.ID)
+		return Result{}, refuse(ClassAborted, CodeStaleBase, "the file of node %q was not compared with its last report", n.ID)
 	}
 	file := &SettingsFile{NodeID: n.ID, Digest: command.GetDigest(), Settings: command.GetSettings()}
 	if previous != "" || c.meta.Format >= format.UnappliedSettings {
@@ -59,7 +59,7 @@ func (c *change) recordSettingsFile(command *pb.RecordSettingsFile) (Result, err
 // once, so that it does not undo what an admin applies later.
 func (c *change) followSettingsFiles(command *pb.FollowSettingsFiles) (Result, error) {
 	if command.GetExpectedRevision() != c.meta.SettingsRevision {
-		return Result{}, refuse(ClassAborted, "stale_base", "the settings have changed since the files were compared with them")
+		return Result{}, refuse(ClassAborted, CodeStaleBase, "the settings have changed since the files were compared with them")
 	}
 	settings, err := c.settingsOf(command.GetSettings(), c.meta.Settings.FileDigest)
 	if err != nil {

@@ -36,9 +36,9 @@ func (c *change) removeEnvironment(command *pb.RemoveEnvironment) (Result, error
 	switch {
 	case slices.Contains(c.retiredEnvironments(), name):
 	case known == nil:
-		return Result{}, refuse(ClassNotFound, "unknown_environment", "there is no environment %q", name)
+		return Result{}, refuse(ClassNotFound, CodeUnknownEnvironment, "there is no environment %q", name)
 	case !known.Retired:
-		return Result{}, refuse(ClassPrecondition, "not_retired",
+		return Result{}, refuse(ClassPrecondition, CodeNotRetired,
 			"environment %q is in the settings: take it out of them, and run honua settings apply first", name)
 	}
 	env := Environment{Name: name, Retired: true}

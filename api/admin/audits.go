@@ -66,13 +66,13 @@ func auditFrom(state *fsm.State, after uint64, ascending bool) (iter.Seq[*fsm.Au
 	}
 	if first := state.FirstAudit(); after > 0 && after+1 < first {
 		return nil, &problem{
-			failure: OutOfRange, reason: "audit_cut",
+			failure: OutOfRange, reason: codeAuditCut,
 			message: fmt.Sprintf("the records %d to %d are not kept any more: begin with the oldest one", after+1, first-1),
 		}
 	}
 	if last := state.Meta().AuditSequence; after > last {
 		return nil, &problem{
-			failure: OutOfRange, reason: "audit_ahead",
+			failure: OutOfRange, reason: codeAuditAhead,
 			message: fmt.Sprintf("the audit log ends with record %d, before record %d: begin with the oldest one", last, after),
 		}
 	}

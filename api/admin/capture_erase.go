@@ -91,7 +91,7 @@ func refuseOtherEnvironments(r *pb.EraseCapturesRequest, tables []*pb.ErasedTabl
 	if len(others) == 0 || r.GetAllEnvironments() || r.GetDryRun() {
 		return nil
 	}
-	return &problem{failure: Precondition, reason: "other_environments", message: fmt.Sprintf(
+	return &problem{failure: Precondition, reason: codeOtherEnvironments, message: fmt.Sprintf(
 		"nothing was erased: this would also delete the earlier captures and rollback targets of %s, whose database has the same name; "+
 			"add --all-environments if that is meant", strings.Join(others, " and "))}
 }
@@ -142,7 +142,7 @@ func (s *erasures) searchTables(
 		}
 		result, err := capture.Search(state, record, hasRow)
 		if err != nil && t.GetOwn() {
-			return &problem{failure: Precondition, reason: "not_searchable",
+			return &problem{failure: Precondition, reason: codeNotSearchable,
 				message: fmt.Sprintf("table %s in %s cannot be searched: %v", t.GetName(), t.GetEnvironment(), err)}
 		}
 		_, matchedEarlier := record.EvidenceOf(fingerprintOf(r))

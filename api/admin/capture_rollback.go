@@ -70,7 +70,7 @@ func (s *captures) completeRollback(
 	}
 	switch {
 	case repeated == nil && named != nil && named.Environment == command.GetEnvironment() && table.Mismatch(named) == capture.OtherDatabase:
-		return &problem{failure: Precondition, reason: "does_not_serve", message: fmt.Sprintf(
+		return &problem{failure: Precondition, reason: fsm.CodeDoesNotServe, message: fmt.Sprintf(
 			"capture %s was read from another database, or with another role: roll the environment back instead", command.GetToId())}
 	case command.GetToId() != "":
 	case repeated != nil: // a retry has to send the same command, whichever node it reaches (I3)
@@ -83,7 +83,7 @@ func (s *captures) completeRollback(
 		defer cancel()
 		target := table.RollbackTarget(state, command.GetEnvironment(), s.features(ctx))
 		if target == nil {
-			return &problem{failure: Precondition, reason: "no_target", message: fmt.Sprintf(
+			return &problem{failure: Precondition, reason: fsm.CodeNoTarget, message: fmt.Sprintf(
 				"table %s has no earlier capture that is retained, serves its layers, and gives readers other features. "+
 					"If the wrong rows came with a commit that changed a column, the table or the role, run honua deployment rollback -e %s",
 				table.Name, command.GetEnvironment())}

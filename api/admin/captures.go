@@ -178,13 +178,13 @@ func (s *captures) notCaptured(state *fsm.State, environment, layer string) erro
 		}
 	}
 	p := unknown("captured layer", layer, nearest(layer, slices.Values(known))).(*problem) //nolint:errorlint // it is never wrapped
-	p.reason = "not_captured"
+	p.reason = fsm.CodeNotCaptured
 	return p
 }
 
 // notServed returns the error for a command that only works on a layer which the active version serves from captures.
 func notServed(layer, remedy string) error {
-	return &problem{failure: Precondition, reason: "not_captured",
+	return &problem{failure: Precondition, reason: fsm.CodeNotCaptured,
 		message: fmt.Sprintf("layer %q is disabled, removed or no longer captured: %s", layer, remedy)}
 }
 

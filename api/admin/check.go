@@ -38,7 +38,7 @@ func (c *check) err() error {
 	for i, v := range c.violations {
 		texts[i] = v.GetField() + " " + v.GetDescription()
 	}
-	return &problem{failure: Invalid, reason: "invalid_request", message: strings.Join(texts, "; "), violations: c.violations}
+	return &problem{failure: Invalid, reason: codeInvalidRequest, message: strings.Join(texts, "; "), violations: c.violations}
 }
 
 // name checks an identifier that is required.

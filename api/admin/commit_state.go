@@ -300,7 +300,7 @@ func waitingReasons(d *pb.Deployment) (reasons []*pb.CommitReason) {
 	case d.GetWaitingFor() != "": // a deployment that waits without a code is on hold
 		return append(reasons, commitReason(cmp.Or(d.GetWaitingCode(), "on_hold"), id, "%s: %s", id, d.GetWaitingFor())...)
 	case d.GetGate().GetWaitingFor() != "":
-		return append(reasons, commitReason(fsm.ReasonGate, id, "%s: %s", id, d.GetGate().GetWaitingFor())...)
+		return append(reasons, commitReason(waitGate, id, "%s: %s", id, d.GetGate().GetWaitingFor())...)
 	case len(reasons) == 0:
 		return commitReason("applying", id, "%s is about to begin", id)
 	}

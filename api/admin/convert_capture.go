@@ -81,15 +81,15 @@ func captureWait(state *fsm.State, c *fsm.Capture) wait {
 	case c.DeploymentID != "" && !state.Settings().DryRun:
 		return wait{code: "deployment", message: "deployment " + c.DeploymentID + " publishes it"}
 	case env.Pause != nil && heldByPause:
-		return paused(fsm.ReasonPaused, env.Name+" is paused", env.Pause)
+		return paused(waitPaused, env.Name+" is paused", env.Pause)
 	case state.Meta().Freeze != nil && heldByPause:
-		return paused(fsm.ReasonPaused, "the cluster is frozen", state.Meta().Freeze)
+		return paused(waitPaused, "the cluster is frozen", state.Meta().Freeze)
 	case state.Settings().DryRun && c.RollbackTo == "":
-		return wait{code: fsm.ReasonDryRun, message: "GitOps.DryRun is on: nothing is published"}
+		return wait{code: waitDryRun, message: "GitOps.DryRun is on: nothing is published"}
 	case env.Operation != nil && !env.Operation.Gated:
 		return wait{code: "deployment", message: "the nodes import it, or " + env.Operation.DeploymentID + " is changing its layers"}
 	}
-	return wait{code: fsm.ReasonImporting, message: "the nodes import it"}
+	return wait{code: waitImporting, message: "the nodes import it"}
 }
 
 // describeCaptures says in one line for each table how old the rows of a version would be.

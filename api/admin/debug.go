@@ -32,7 +32,7 @@ func (s *debugs) CollectDebug(r *pb.CollectDebugRequest, out grpc.ServerStreamin
 		return err
 	}
 	if s.Debug == nil {
-		return &problem{failure: Precondition, reason: "no_debug", message: "this node collects nothing"}
+		return &problem{failure: Precondition, reason: codeNoDebug, message: "this node collects nothing"}
 	}
 	files := s.Debug
 	if r.GetCpuProfile() != nil {

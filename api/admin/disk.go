@@ -49,7 +49,7 @@ func (c *core) diskRefusal(err error) error {
 	if err == nil {
 		return nil
 	}
-	return c.withLeader(&problem{failure: NoQuorum, reason: "disk_hangs", message: err.Error() + "; ask another node"})
+	return c.withLeader(&problem{failure: NoQuorum, reason: codeDiskHangs, message: err.Error() + "; ask another node"})
 }
 
 // linearize returns a current state (I8), unless that state has revoked the caller's credentials.

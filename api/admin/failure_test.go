@@ -111,7 +111,7 @@ func TestErrorsOfChanges(t *testing.T) {
 // Some refusals do not mean that the request was never executed: it may be too old to know that, or it may come from a
 // clock that is ahead, so that a copy of it can still be accepted later (I3).
 func TestRefusalsThatLeaveTheOutcomeOpen(t *testing.T) {
-	for reason, notExecuted := range map[string]bool{"wrong_state": true, "request_id_reused": true, fsm.ReasonTooOld: false, fsm.ReasonFromFuture: false} {
+	for reason, notExecuted := range map[string]bool{"wrong_state": true, "request_id_reused": true, fsm.CodeRequestTooOld: false, fsm.CodeRequestFromFuture: false} {
 		a := serve(t)
 		a.node.failWith(&fsm.Refusal{Class: fsm.ClassInvalid, Reason: reason, Message: "no"})
 		_, err := a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{RequestId: "r1", Environment: "production"})

@@ -84,7 +84,7 @@ func compare(response *pb.PlanDeploymentResponse, state *fsm.State, d *fsm.Deplo
 // planAgainst computes the plan that leads from the version of another deployment to that of d.
 func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other *fsm.Deployment, features features) error {
 	if other.Environment != d.Environment {
-		return &problem{failure: NotFound, reason: "other_environment", message: "deployment " + other.ID + " is not of environment " + d.Environment}
+		return &problem{failure: NotFound, reason: fsm.CodeOtherEnvironment, message: "deployment " + other.ID + " is not of environment " + d.Environment}
 	}
 	next, err := storedVersionOf(state, d.Digest)
 	if err != nil {
@@ -96,7 +96,7 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 	}
 	for id, found := range map[string]*planning.StoredVersion{d.ID: next, other.ID: before} {
 		if found == nil {
-			return &problem{failure: Precondition, reason: "no_content", message: "the content of deployment " + id + " is not kept any more"}
+			return &problem{failure: Precondition, reason: fsm.CodeNoContent, message: "the content of deployment " + id + " is not kept any more"}
 		}
 	}
 	request := planning.Request{

@@ -40,7 +40,7 @@ func (s *clusters) ListGossipKeys(ctx context.Context, _ *pb.ListGossipKeysReque
 }
 
 func errNoGossipKeys() error {
-	return &problem{failure: Precondition, reason: "no_keyring", message: "this server cannot change gossip keys"}
+	return &problem{failure: Precondition, reason: codeNoKeyring, message: "this server cannot change gossip keys"}
 }
 
 // ChangeGossipKey performs one step of a rotation on all nodes, and records it in the audit.
@@ -111,7 +111,7 @@ func (s *clusters) keyChangeFailed(err error) error {
 	if p, ok := errors.AsType[*problem](s.recognise(err)); ok {
 		return p
 	}
-	return &problem{failure: Precondition, reason: "gossip_key", message: err.Error() + "; the step may be repeated"}
+	return &problem{failure: Precondition, reason: codeGossipKey, message: err.Error() + "; the step may be repeated"}
 }
 
 func nodeKeys(list []NodeKeys) []*pb.NodeGossipKeys {

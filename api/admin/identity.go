@@ -133,7 +133,7 @@ func (i Identity) named(claimed string) (string, error) {
 	}
 	if claimed != "" && !strings.EqualFold(claimed, i.Name) {
 		return "", &problem{
-			failure: Denied, reason: "identity_mismatch",
+			failure: Denied, reason: codeIdentityMismatch,
 			message: "the credential is " + i.Name + "'s: it cannot act as " + claimed,
 		}
 	}

@@ -61,11 +61,11 @@ func findEnvironment(state *fsm.State, name string) (*fsm.Environment, error) {
 
 // notInitialised is the response of a new cluster before its first leader has recorded the settings. Clients retry it.
 func notInitialised() error {
-	return &problem{failure: NoQuorum, reason: "not_initialised", message: "the cluster has no settings yet: it is being founded"}
+	return &problem{failure: NoQuorum, reason: fsm.CodeNotInitialised, message: "the cluster has no settings yet: it is being founded"}
 }
 
 func unknown(kind, name string, near []string) error {
-	p := &problem{failure: NotFound, reason: "unknown_" + kind, message: fmt.Sprintf("there is no %s %q", kind, name)}
+	p := &problem{failure: NotFound, reason: fsm.Code("unknown_" + kind), message: fmt.Sprintf("there is no %s %q", kind, name)}
 	if len(near) == 0 {
 		return p
 	}

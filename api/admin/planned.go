@@ -15,7 +15,7 @@ func planned(state *fsm.State, id, environment string) (*fsm.Deployment, error) 
 	if id != "" {
 		d, err := findDeployment(state, id)
 		if err == nil && environment != "" && d.Environment != environment {
-			return nil, &problem{failure: NotFound, reason: "other_environment", message: "deployment " + id + " is of environment " + d.Environment}
+			return nil, &problem{failure: NotFound, reason: fsm.CodeOtherEnvironment, message: "deployment " + id + " is of environment " + d.Environment}
 		}
 		return d, err
 	}
@@ -34,7 +34,7 @@ func planned(state *fsm.State, id, environment string) (*fsm.Deployment, error) 
 	if d != nil {
 		return d, nil
 	}
-	return nil, &problem{failure: NotFound, reason: "no_deployment", message: "environment " + environment + " has no deployment yet"}
+	return nil, &problem{failure: NotFound, reason: codeNoDeployment, message: "environment " + environment + " has no deployment yet"}
 }
 
 // waitingOrRunning returns the newest deployment that waits, or else the one under way. It ignores rollbacks, whose

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"strings"
@@ -35,8 +36,8 @@ const (
 // problem is an error with everything that a client sees of it.
 type problem struct {
 	failure Failure
-	// reason is a stable code in lower case. If it is empty, the name of the failure is used.
-	reason     string
+	// If reason is empty, clients get the name of the failure.
+	reason     fsm.Code
 	message    string
 	violations []*errdetails.BadRequest_FieldViolation
 	metadata   map[string]string
@@ -63,10 +64,7 @@ func (p *problem) GRPCStatus() *status.Status {
 	if p.refusal != nil && p.refusal.Answers() {
 		facts[metaDecided] = "true"
 	}
-	reason := p.reason
-	if reason == "" {
-		reason = string(p.failure)
-	}
+	reason := cmp.Or(string(p.reason), string(p.failure))
 	details := []protoadapt.MessageV1{
 		&errdetails.ErrorInfo{Reason: strings.ToUpper(reason), Domain: errorDomain, Metadata: facts},
 	}

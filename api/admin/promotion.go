@@ -24,7 +24,7 @@ func promotion(state *fsm.State, d *fsm.Deployment, from string, features featur
 		return nil, err
 	}
 	if sourceVersion == nil || ownVersion == nil {
-		return nil, &problem{failure: Precondition, reason: "no_content", message: fmt.Sprintf(
+		return nil, &problem{failure: Precondition, reason: fsm.CodeNoContent, message: fmt.Sprintf(
 			"the cluster does not have the configurations of %s and %s at commit %.7s: in a clone of the repository, run honua plan . --between %s %s --to %s",
 			from, d.Environment, d.Commit, from, d.Environment, d.Commit)}
 	}

@@ -13,7 +13,7 @@ import (
 // command depends on the state that its first attempt has changed.
 func isReusedID(err error) bool {
 	refused, ok := errors.AsType[*problem](err)
-	return ok && refused.reason == "request_id_reused"
+	return ok && refused.reason == fsm.CodeRequestIDReused
 }
 
 // firstRestore returns the result with which a request has restored the same backup before, or else the refusal.

@@ -16,7 +16,7 @@ func restoredCaptures(state, saved *fsm.State) (uses []*pb.CaptureUse, err error
 		}
 		choice, err := capture.ForRestore(nil, state, saved, env)
 		if err != nil {
-			return nil, &problem{failure: Precondition, reason: "backup_unreadable",
+			return nil, &problem{failure: Precondition, reason: codeBackupUnreadable,
 				message: "the captured tables of environment " + env.Name + " cannot be determined: " + err.Error() + "; nothing was changed"}
 		}
 		uses = append(uses, choice.Uses()...)

@@ -35,7 +35,7 @@ type DataStore interface {
 // writeBackup writes everything that a restore needs.
 func (s *clusters) writeBackup(ctx context.Context, w io.Writer, state *fsm.State) error {
 	if err := s.Data.WriteBackup(ctx, w, state); err != nil {
-		return &problem{failure: Precondition, reason: "backup_failed", message: err.Error()}
+		return &problem{failure: Precondition, reason: codeBackupFailed, message: err.Error()}
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Le
 	}
 	switch {
 	case errors.Is(err, blobstore.ErrNoRoom):
-		return refuse(Exhausted, fsm.ReasonNoRoom, "%v", err)
+		return refuse(Exhausted, fsm.CodeNoRoom, "%v", err)
 	case errors.Is(err, fsm.ErrSnapshotFormat):
 		return refuse(Precondition, "backup_newer", "the backup is of a later format: %v", err)
 	case err != nil && !errors.Is(err, fsm.ErrSnapshotDamaged):
@@ -164,7 +164,7 @@ func (s *clusters) replicate(ctx context.Context, digest string, files []version
 		state := s.Store.State()
 		voters := s.voterIDs()
 		if r := state.Reservation(""); !r.Granted() || r.Digest != digest {
-			return nil, &problem{failure: Aborted, reason: "backup_incomplete",
+			return nil, &problem{failure: Aborted, reason: fsm.CodeBackupIncomplete,
 				message: "the data files of the backup are no longer reserved: the leader changed meanwhile, or another upload began; begin again"}
 		}
 		if refusal := state.NoRoomFor(files, voters); refusal != nil {

@@ -61,7 +61,7 @@ func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool
 	if reason := m.GetGate().GetWaitingFor(); reason != "" { // it may be any one of the deployment's reasons
 		m.WaitingFor = strings.Replace(m.GetWaitingFor(), reason, message, 1)
 		m.Gate.WaitingFor = message
-	} else if m.GetWaitingCode() == fsm.ReasonGate || m.GetWaitingCode() == waitGateClosed {
+	} else if m.GetWaitingCode() == waitGate || m.GetWaitingCode() == waitGateClosed {
 		m.WaitingFor = message
 	}
 }

@@ -38,7 +38,7 @@ func (p watchPosition) check(state *fsm.State) error {
 		return tooOld(p.index)
 	case p.sequence > state.Meta().AuditSequence || p != positionAfter(state, p.index, p.sequence):
 		return &problem{
-			failure: OutOfRange, reason: "history_changed",
+			failure: OutOfRange, reason: codeHistoryChanged,
 			message: "the cluster was recovered or rebuilt, and has another history now: start a new watch",
 		}
 	}

@@ -541,7 +541,7 @@ func (c *cluster) beginWaiting(state *fsm.State, env *fsm.Environment) {
 	for _, id := range env.Waiting {
 		d := state.Deployment(id)
 		refusal := state.MayBegin(d)
-		if refusal != nil && refusal.Reason == fsm.ReasonStalePlan { // planning it again needs Git
+		if refusal != nil && refusal.Reason == fsm.CodeStalePlan { // planning it again needs Git
 			c.ask("ann", &pb.CancelCommand{DeploymentId: id, Reason: "not now"})
 		}
 		if d.State == fsm.Pending && refusal == nil {

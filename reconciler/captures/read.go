@@ -67,7 +67,7 @@ func (t *tenure) read(ctx context.Context, r *reading) (*settling, error) {
 	refusal := fsm.AsRefusal(err)
 	switch {
 	case err == nil || ctx.Err() != nil:
-	case refusal != nil && refusal.Reason == fsm.ReasonErased:
+	case refusal != nil && refusal.Reason == fsm.CodeErased:
 		r.cancel()
 	case errors.Is(err, registry.ErrLocked) && !r.failLock:
 		t.recordLock(ctx, r)

@@ -14,9 +14,6 @@ import (
 // maxAttempts limits how often the result of one read is proposed, if the table's record changes meanwhile.
 const maxAttempts = 10
 
-// reasonQuota is the reason with which the state machine refuses data beyond GitOps.Limits.MaxDataBytes.
-const reasonQuota = "data_too_large"
-
 // record puts the result of a read into the log, unless it changes nothing.
 func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error) {
 	defer t.endReservation(ctx, r.target, rows)
@@ -27,7 +24,7 @@ func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error
 			return nil
 		}
 		err = t.recordOnce(ctx, state, on, r, rows)
-		if refusal := fsm.AsRefusal(err); refusal == nil || (refusal.Class != fsm.ClassAborted && refusal.Reason != "capture_waits") {
+		if refusal := fsm.AsRefusal(err); refusal == nil || (refusal.Class != fsm.ClassAborted && refusal.Reason != fsm.CodeCaptureWaits) {
 			return err
 		}
 	}
@@ -136,7 +133,7 @@ func (t *tenure) reserve(ctx context.Context, on *target, rows rowSet) error {
 		return nil
 	}
 	err := t.propose(ctx, fsm.ReserveData(name, rows.file.SHA256, "capture", rows.references(on))[0])
-	if refusal := fsm.AsRefusal(err); refusal != nil && refusal.Reason == reasonQuota { // its advice is for files in Git
+	if refusal := fsm.AsRefusal(err); refusal != nil && refusal.Reason == fsm.CodeDataTooLarge { // its advice is for files in Git
 		return fmt.Errorf("its capture has %d bytes, and does not fit into GitOps.Limits.MaxDataBytes beside the other data: "+
 			"raise this setting, capture a view with fewer rows or columns, or serve the table live from a second data source",
 			rows.file.Size)

@@ -78,7 +78,7 @@ func (t *tenure) publishIfReady(ctx context.Context, state *fsm.State, on *targe
 			}
 			return err
 		})
-	case refusal.Reason == fsm.ReasonImporting:
+	case refusal.Reason == fsm.CodeImporting:
 		t.wakeAtClusterTime(state.ImportDeadline(waiting))
 	}
 }

@@ -123,7 +123,7 @@ func (c *Candidate) refuseRemoved(b baseline, data []model.DataFile) {
 	}
 	for _, d := range data {
 		if refusal := fsm.AsRefusal(b.refuses(d.SHA256, d.Path)); refusal != nil {
-			c.ReasonCode = cmp.Or(c.ReasonCode, refusal.Reason)
+			c.ReasonCode = cmp.Or(c.ReasonCode, string(refusal.Reason))
 			c.Problems = append(c.Problems, refusal.Message)
 		}
 	}

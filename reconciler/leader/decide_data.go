@@ -82,7 +82,7 @@ func awaitHolders(in Inputs, c *Candidate, r *fsm.Reservation, d *Decisions) *Ca
 	}
 	deadline := r.At + fsm.MaxDataWorkMs
 	if in.ClockTrusted && in.Now >= deadline {
-		return c.refusedFor(&fsm.Refusal{Reason: "transfer_timeout",
+		return c.refusedFor(&fsm.Refusal{Reason: fsm.CodeTransferTimeout,
 			Message: "the data files did not reach a majority of the voters within an hour: check the connections between the nodes, and retry"})
 	}
 	d.wakeAt(deadline)
@@ -94,7 +94,7 @@ func (c *Candidate) refusedFor(refusal *fsm.Refusal) *Candidate {
 	failed := *c
 	failed.Encoded = nil
 	failed.Problems = []string{refusal.Message}
-	failed.ReasonCode = refusal.Reason
+	failed.ReasonCode = string(refusal.Reason)
 	return &failed
 }
 

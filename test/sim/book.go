@@ -123,7 +123,7 @@ func (b *book) execute(n *node, index uint64, entry *logEntry) fsm.Result {
 func outcome(r fsm.Result) string {
 	switch {
 	case r.Refusal != nil:
-		return "refused, " + r.Refusal.Reason + ": " + r.Refusal.Message
+		return "refused, " + string(r.Refusal.Reason) + ": " + r.Refusal.Message
 	case r.Replayed:
 		return "replayed " + r.DeploymentID
 	default:

@@ -17,7 +17,7 @@ func (t *transition) requestOnce() {
 	if id == "" {
 		return
 	}
-	if refusal := t.result.Refusal; refusal != nil && (!refusal.Answers() || refusal.Reason == "request_id_reused" || refusal.Reason == "bad_request_id") {
+	if refusal := t.result.Refusal; refusal != nil && (!refusal.Answers() || refusal.Reason == fsm.CodeRequestIDReused || refusal.Reason == fsm.CodeBadRequestID) {
 		return
 	}
 	first, known := t.b.executions[id]
@@ -38,7 +38,7 @@ func sameResult(a, b fsm.Result) bool {
 		if r.Refusal == nil {
 			return ""
 		}
-		return string(r.Refusal.Class) + "/" + r.Refusal.Reason
+		return string(r.Refusal.Class) + "/" + string(r.Refusal.Reason)
 	}
 	return a.Index == b.Index && a.DeploymentID == b.DeploymentID && a.Sequence == b.Sequence && a.Value == b.Value && refusal(a) == refusal(b)
 }
@@ -48,7 +48,7 @@ func sameResult(a, b fsm.Result) bool {
 func (b *book) acknowledged(r *request, result fsm.Result) {
 	told := result
 	r.result = &told
-	if r.forgotten || (result.Refusal != nil && result.Refusal.Reason == "request_id_reused") {
+	if r.forgotten || (result.Refusal != nil && result.Refusal.Reason == fsm.CodeRequestIDReused) {
 		return
 	}
 	first, known := b.executions[r.id]

@@ -94,6 +94,6 @@ func (s skips) skipped(log *raft.Log) (result fsm.Result, ok bool) {
 		return fsm.Result{}, false
 	}
 	return fsm.Result{Index: log.Index, Refusal: &fsm.Refusal{
-		Class: fsm.ClassPrecondition, Reason: "skipped", Message: "an operator had this entry skipped",
+		Class: fsm.ClassPrecondition, Reason: fsm.CodeSkipped, Message: "an operator had this entry skipped",
 	}}, true
 }

@@ -27,7 +27,7 @@ func (e *Evidence) excuses(f failure) bool {
 // excusesRejection reports whether a failure is a rejection, and faults hit every voter that it names. That is the only
 // way in which a minority may fail a deployment. It may never fail a rollback.
 func (e *Evidence) excusesRejection(f failure) bool {
-	if f.code != fsm.ReasonNoRoom && f.code != "staging_rejected" {
+	if f.code != string(fsm.CodeNoRoom) && f.code != "staging_rejected" {
 		return false
 	}
 	hit := e.hitBefore(f.index, causesOf(f.code))
@@ -47,7 +47,7 @@ func causesOf(code string) []schedule.Kind {
 		}
 	case "approval_timeout":
 		return []schedule.Kind{schedule.Clock}
-	case fsm.ReasonNoRoom, "staging_rejected": // a voter could not store the version
+	case string(fsm.CodeNoRoom), "staging_rejected": // a voter could not store the version
 		return []schedule.Kind{schedule.Disk}
 	default:
 		return nil

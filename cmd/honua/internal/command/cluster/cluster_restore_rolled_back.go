@@ -35,7 +35,7 @@ func findRolledBack(ctx context.Context, s *cli.Session, path string) error {
 			continue
 		}
 		response, err := pb.NewEnvironmentServiceClient(s).GetEnvironment(ctx, &pb.GetEnvironmentRequest{Name: env.Name, Digest: env.Active.Digest})
-		if err != nil && client.ReasonOf(err) != "unknown_environment" {
+		if err != nil && fsm.Code(client.ReasonOf(err)) != fsm.CodeUnknownEnvironment {
 			return err
 		}
 		if response.GetDigestRolledBack() {
