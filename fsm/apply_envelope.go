@@ -22,32 +22,6 @@ type Entry struct {
 	Data []byte
 }
 
-// Result is the result of a command that was executed.
-type Result struct {
-	// Index is the raft index at which it was executed.
-	Index uint64
-	// Refusal is set if it was refused. All other fields are zero then.
-	Refusal *Refusal
-	// DeploymentID and Environment name what was changed.
-	DeploymentID string
-	Environment  string
-	// Sequence is the environment's sequence after the command.
-	Sequence uint64
-	// Value depends on the command: a poll generation, an activation index.
-	Value uint64
-	// Replayed means that the request was executed before, and that this is its first result.
-	Replayed bool
-	Message  string
-}
-
-// Err returns the refusal as an error, or nil.
-func (r Result) Err() error {
-	if r.Refusal == nil {
-		return nil
-	}
-	return r.Refusal
-}
-
 // errEnvelope means that a command cannot be encoded.
 var errEnvelope = errors.New("the command cannot be encoded")
 
@@ -136,43 +110,4 @@ func Peek(data []byte) (*pb.Caller, *pb.Payload, error) {
 		return nil, nil, err
 	}
 	return envelope.GetCaller(), payload, nil
-}
-
-// EncodeResult returns the form in which a result travels between nodes.
-func EncodeResult(r Result) ([]byte, error) {
-	return proto.Marshal(resultMessage(r))
-}
-
-// DecodeResult reads what EncodeResult wrote.
-func DecodeResult(data []byte) (Result, error) {
-	m := &pb.CommandResult{}
-	if err := proto.Unmarshal(data, m); err != nil {
-		return Result{}, fmt.Errorf("a peer's result is not readable: %w", err)
-	}
-	return resultOf(m), nil
-}
-
-func resultMessage(r Result) *pb.CommandResult {
-	m := &pb.CommandResult{
-		Index: r.Index, DeploymentId: r.DeploymentID, Environment: r.Environment,
-		Sequence: r.Sequence, Value: r.Value, Replayed: r.Replayed, Message: r.Message,
-	}
-	if r.Refusal != nil {
-		m.Refusal = string(r.Refusal.Class)
-		m.Reason = string(r.Refusal.Reason)
-		m.Message = r.Refusal.Message
-	}
-	return m
-}
-
-func resultOf(m *pb.CommandResult) Result {
-	r := Result{
-		Index: m.GetIndex(), DeploymentID: m.GetDeploymentId(), Environment: m.GetEnvironment(),
-		Sequence: m.GetSequence(), Value: m.GetValue(), Replayed: m.GetReplayed(), Message: m.GetMessage(),
-	}
-	if m.GetRefusal() != "" {
-		r.Refusal = &Refusal{Class: Class(m.GetRefusal()), Reason: Code(m.GetReason()), Message: m.GetMessage()}
-		r.Message = ""
-	}
-	return r
 }

@@ -60,7 +60,8 @@ func describeResult(r fsm.Result) string {
 	if r.Refusal != nil {
 		return fmt.Sprintln(r.Index, r.Replayed, r.Refusal.Class)
 	}
-	return fmt.Sprintln(r.Index, r.Replayed, r.Environment, r.DeploymentID, r.Sequence, r.Value, r.Message)
+	detail, value := r.Rollback() // all accessors read these two
+	return fmt.Sprintln(r.Index, r.Replayed, r.Environment, r.DeploymentID, r.Sequence, value, detail)
 }
 
 // Up to format 3, every command has the result that 0.3.0 gave it, or nodes of the two builds would diverge

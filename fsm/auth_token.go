@@ -123,7 +123,7 @@ func (c *change) createToken(command *pb.CreateTokenCommand) (Result, error) {
 	c.tokens.put(t)
 	c.audit("token.create", "", t.ID, t.Description,
 		"identity="+t.Identity+" grants="+grantsText(t.Grants, t.Reads)+" expires_ms="+strconv.FormatInt(t.Expires, 10))
-	return Result{Message: t.ID}, nil
+	return Result{detail: t.ID}, nil
 }
 
 func (t *Token) check() error {
@@ -202,7 +202,7 @@ func (c *change) revokeToken(command *pb.RevokeTokenCommand) (Result, error) {
 	}
 	c.tokens.drop(t.ID)
 	c.audit("token.revoke", "", t.ID, command.GetReason(), "identity="+t.Identity)
-	return Result{Message: t.ID}, nil
+	return Result{detail: t.ID}, nil
 }
 
 // recordAction records an action that did not change the state.

@@ -40,7 +40,7 @@ func TestTokensAreKnownByTheirHash(t *testing.T) {
 	l.ok(result)
 	id := fsm.TokenID([32]byte(tokenHash("secret")))
 	token := l.state.Token(id)
-	if token == nil || result.Message != id {
+	if token == nil || result.TokenID() != id {
 		t.Fatalf("token %v, result %+v", token, result)
 	}
 	if token.Identity != "bob" || token.CreatedBy != "alice" || token.Created != l.now || token.Expires != l.now+hour || len(token.Grants) != 2 {

@@ -130,5 +130,5 @@ func (c *change) emitCapture(capture *Capture, e Event) {
 }
 
 func captureResult(capture *Capture) Result {
-	return Result{Environment: capture.Environment, Message: capture.ID}
+	return Result{Environment: capture.Environment, detail: capture.ID}
 }

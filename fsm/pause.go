@@ -49,7 +49,7 @@ func (c *change) emitPause(environment string, before *Pause, pause ownPause) {
 	}
 }
 
-// resume ends pauses. It succeeds if there is none. Message has the owners of those that it ended, one on each line.
+// resume ends pauses. It succeeds if there is none. Result.EndedPausesOf names the owners of those that it ended.
 func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 	var owners []string
 	if command.GetAll() {
@@ -60,7 +60,7 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 		for _, known := range slices.Collect(c.environments.all("")) {
 			c.publishRestored(new(*known), command.GetReason())
 		}
-		return Result{Message: strings.Join(owners, "\n")}, nil
+		return Result{detail: strings.Join(owners, "\n")}, nil
 	}
 	env, err := c.environment(command.GetEnvironment())
 	if err != nil {
@@ -73,7 +73,7 @@ func (c *change) resume(command *pb.ResumeCommand) (Result, error) {
 	}
 	c.publishRestored(env, command.GetReason())
 	r := result(env, "")
-	r.Message = strings.Join(owners, "\n")
+	r.detail = strings.Join(owners, "\n")
 	return r, nil
 }
 

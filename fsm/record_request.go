@@ -30,7 +30,7 @@ var resultCodec = codec[Result]{
 	numberField(5, func(r *Result) *uint64 { return &r.Sequence }),
 	numberField(6, func(r *Result) *uint64 { return &r.Value }),
 	flagField(7, func(r *Result) *bool { return &r.Replayed }),
-	textField(8, func(r *Result) *string { return &r.Message }),
+	textField(8, func(r *Result) *string { return &r.detail }),
 }
 
 var refusalCodec = codec[Refusal]{

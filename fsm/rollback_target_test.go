@@ -179,7 +179,8 @@ func TestApprovalOfACommitIsNotForItsRollback(t *testing.T) {
 		command.DeploymentId = d.ID
 		l.refused(l.submit("job", command), fsm.ClassPrecondition, "rollback_requested")
 	}
-	if r := l.ok(l.submit("bob", &pb.ApproveCommand{DeploymentId: d.ID})); r.Message != first || r.Value != operation {
+	r := l.ok(l.submit("bob", &pb.ApproveCommand{DeploymentId: d.ID}))
+	if target, approved := r.Rollback(); target != first || approved != operation {
 		t.Errorf("the approval returns %+v", r)
 	}
 	l.run("production", "")

@@ -16,8 +16,9 @@ func TestOperatorRollsBack(t *testing.T) {
 	l := newLab(t)
 	first := l.deploy("production", "c1")
 	second := l.deploy("production", "c2")
-	if r := l.ok(l.rollback("production", "")); r.DeploymentID != second || r.Message != first {
-		t.Fatalf("the result names %s and %s", r.DeploymentID, r.Message)
+	r := l.ok(l.rollback("production", ""))
+	if target, _ := r.Rollback(); r.DeploymentID != second || target != first {
+		t.Fatalf("the result names %s and %s", r.DeploymentID, target)
 	}
 	if d := l.is(second, fsm.Completed); d.Error != "" {
 		t.Fatalf("before anything happened it says %q", d.Error)
@@ -137,8 +138,8 @@ func TestRollbackSkipsDeploymentsThatNeverCompleted(t *testing.T) {
 	l.ok(l.finish("production", "a: 503"))
 	l.deploy("production", "c3")
 	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
-	if r := l.ok(l.rollback("production", "")); r.Message != first {
-		t.Errorf("it goes back to %s", r.Message)
+	if target, _ := l.ok(l.rollback("production", "")).Rollback(); target != first {
+		t.Errorf("it goes back to %s", target)
 	}
 }
 

@@ -52,7 +52,7 @@ func (s *captures) RollbackCapture(ctx context.Context, r *pb.RollbackCaptureReq
 		return nil, err
 	}
 	return &pb.RollbackCaptureResponse{
-		Capture: captureMessage(state, state.Capture(result.Message)), AppliedIndex: state.Index(),
+		Capture: captureMessage(state, state.Capture(result.CaptureID())), AppliedIndex: state.Index(),
 		RelatedTables: subject.Active.Related(state, r.GetEnvironment()),
 	}, nil
 }
@@ -66,7 +66,7 @@ func (s *captures) completeRollback(
 	named := state.Capture(command.GetToId())
 	var repeated *fsm.Capture
 	if first := state.Request(requestID); first != nil {
-		repeated = state.Capture(first.Result.Message)
+		repeated = state.Capture(first.Result.CaptureID())
 	}
 	switch {
 	case repeated == nil && named != nil && named.Environment == command.GetEnvironment() && table.Mismatch(named) == capture.OtherDatabase:

@@ -315,7 +315,7 @@ func checkRollbackIsVisible(m *oracle, e *entry) error {
 	if e.payload.GetRollbackCapture() == nil {
 		return nil
 	}
-	rollback := e.after.Capture(e.result.Message)
+	rollback := e.after.Capture(e.result.CaptureID())
 	for _, layer := range m.readersOf(rollback.Environment, tableOf(rollback)) {
 		if layer.showsSurvey() && layer.survey != m.db.surveyOf(rollback.SHA256) {
 			return nil

@@ -166,7 +166,7 @@ func checkNewColumnPasses(m *oracle, e *entry) error {
 	if err != nil {
 		return err
 	}
-	created := e.after.Capture(e.result.Message)
+	created := e.after.Capture(e.result.CaptureID())
 	layer := m.layer(layerKey{owner.Environment, "a"})
 	next := m.versions[serial].version
 	isFirst := next.surveyIn != "" && len(layer.seen.surveys) == 0

@@ -304,7 +304,7 @@ func (m *oracle) noteErasedRow(env, layer string, id int) {
 // noteDecision records the approval, rollback, rejection, erasure or upgrade that the log entry e contains.
 func (m *oracle) noteDecision(e *entry, byDigest map[string]version) {
 	m.clock++
-	id := e.result.Message
+	id := e.result.CaptureID()
 	switch {
 	case e.payload.GetApproveCapture() != nil:
 		m.capture(id).approvers[e.who] = true

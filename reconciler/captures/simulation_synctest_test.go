@@ -193,12 +193,12 @@ func (s *simulation) traceEntry(e *entry) {
 	}
 	switch {
 	case e.payload.GetCreateCapture() != nil:
-		c := e.after.Capture(e.result.Message)
+		c := e.after.Capture(e.result.CaptureID())
 		add("capture %s of %s has %d rows, and is %s %q", c.ID, c.Table, c.Rows, c.State, c.ApprovalReasons)
 	case e.who != "":
 		message := e.payload.ProtoReflect()
 		command := message.WhichOneof(message.Descriptor().Oneofs().ByName("command")).Name()
-		add("%s by %s %s", command, e.who, strings.TrimSpace(e.result.DeploymentID+" "+e.result.Message))
+		add("%s by %s %s", command, e.who, strings.TrimSpace(e.result.DeploymentID+" "+e.result.CaptureID()))
 	}
 	for _, c := range e.changes {
 		add("after %s, %v serves %v", c.cause, c.layer.layerKey, c.next)

@@ -127,7 +127,8 @@ func outcome(r fsm.Result) string {
 	case r.Replayed:
 		return "replayed " + r.DeploymentID
 	default:
-		return "done " + r.DeploymentID + " " + r.Message
+		target, _ := r.Rollback()
+		return "done " + r.DeploymentID + " " + target
 	}
 }
 
