@@ -43,12 +43,12 @@ func (c *change) timersNotAfter(now int64) {
 	c.meta.TermBegan = min(c.meta.TermBegan, now)
 	c.pausesNotAfter(c.meta.pauses(), now)
 	notAfter(&c.deployments, now, func(d *Deployment) []*int64 {
-		if d.Crossing == nil {
+		if d.UpstreamStatus == nil {
 			return []*int64{&d.TrialEnded}
 		}
-		crossing := *d.Crossing
-		d.Crossing = &crossing
-		return []*int64{&d.TrialEnded, &crossing.Served}
+		upstream := *d.UpstreamStatus
+		d.UpstreamStatus = &upstream
+		return []*int64{&d.TrialEnded, &upstream.Served}
 	})
 	c.trialsNotAfter(now)
 	notAfter(&c.layerRows, now, func(r *LayerRows) []*int64 { return []*int64{&r.DataChangedAt} })
@@ -171,7 +171,7 @@ func (c *change) environmentNotAfter(env Environment, now int64) {
 	env.NextPoll = min(env.NextPoll, now)
 	env.TurnedAt = min(env.TurnedAt, now)
 	env.HealthySince = min(env.HealthySince, now)
-	env.AilingSince = min(env.AilingSince, now)
+	env.DegradedSince = min(env.DegradedSince, now)
 	c.pausesNotAfter(env.pauses(), now)
 	env.LayerOutages = slices.Clone(env.LayerOutages)
 	for i := range env.LayerOutages {

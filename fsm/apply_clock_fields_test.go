@@ -18,8 +18,8 @@ func timerFields() []string {
 	return []string{
 		"Activation.setBackTo", "Capture.Created", "Capture.HeldSince", "Capture.MutedUntil", "CapturedTable.FailedSince",
 		"CapturedTable.LockedSince", "CapturedTable.RejectedAt", "Delivery.LastDelivered", "Delivery.ProblemSince",
-		"Deployment.AwaitingSince", "Deployment.Created", "Deployment.Crossing.Served", "Deployment.Started",
-		"Deployment.TrialEnded", "Environment.AilingSince", "Environment.Faults.Over", "Environment.Faults.Since",
+		"Deployment.AwaitingSince", "Deployment.Created", "Deployment.UpstreamStatus.Served", "Deployment.Started",
+		"Deployment.TrialEnded", "Environment.DegradedSince", "Environment.Faults.Over", "Environment.Faults.Since",
 		"Environment.HealthySince", "Environment.LastPoll", "Environment.LayerOutages.Ended",
 		"Environment.LayerOutages.Since", "Environment.NextPoll", "Environment.Operation.Begun",
 		"Environment.Operation.Deadline", "Environment.Operation.Progress.Since",

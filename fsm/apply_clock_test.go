@@ -96,7 +96,7 @@ func TestReplayGatesFollowTheClockThatIsSetBack(t *testing.T) {
 			wrong(p, staging)
 			p.now = right + 2*minute
 			p.ok(p.lead(&pb.CorrectTime{TimeMs: p.now}))
-			if got := p.passage(production); got.Open || got.Opens != p.now+hour {
+			if got := p.gateStatus(production); got.Open || got.Opens != p.now+hour {
 				t.Fatalf("it opens in %d ms: %+v", got.Opens-p.now, got)
 			}
 			p.advance(hour - 1)
@@ -216,16 +216,16 @@ func TestGateStopsChangeThatIsRolledBackAfterCorrection(t *testing.T) {
 	}
 }
 
-func TestRollbackAfterCorrectionClearsCrossing(t *testing.T) {
+func TestRollbackAfterCorrectionResetsUpstreamStatus(t *testing.T) {
 	g := newLayered(t)
 	g.advance(month)
 	id := g.both(mistake)
 	g.setBack(month)
-	if served := g.deployment(id).Crossing.Served; served != g.state.Now() {
+	if served := g.deployment(id).UpstreamStatus.Served; served != g.state.Now() {
 		t.Fatalf("staging has served it since %d, and the time was set back to %d", served, g.state.Now())
 	}
 	g.rollBackStaging("")
-	if crossing := g.deployment(id).Crossing; crossing.Served != 0 {
-		t.Errorf("the commit still counts as served: %+v", crossing)
+	if upstream := g.deployment(id).UpstreamStatus; upstream.Served != 0 {
+		t.Errorf("the commit still counts as served: %+v", upstream)
 	}
 }

@@ -58,12 +58,12 @@ func TestGateForgetsItsEvidenceWhenItNamesAnotherEnvironment(t *testing.T) {
 	g := newLayered(t)
 	id := g.both(mistake)
 	g.watch(hour - minute)
-	if d := g.deployment(id); d.Crossing == nil || d.Evidence == nil {
+	if d := g.deployment(id); d.UpstreamStatus == nil || d.Evidence == nil {
 		t.Fatalf("staging has not tried it: %+v", d)
 	}
 	g.ok(g.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("lab"), environment("staging", plainPolicy()), environment("lab", plainPolicy()))}))
-	if d := g.deployment(id); d.Crossing != nil || d.Evidence != nil {
-		t.Errorf("it keeps %+v and %+v", d.Crossing, d.Evidence)
+	if d := g.deployment(id); d.UpstreamStatus != nil || d.Evidence != nil {
+		t.Errorf("it keeps %+v and %+v", d.UpstreamStatus, d.Evidence)
 	}
 	g.watch(minute)
 	g.closed(id)
@@ -82,7 +82,7 @@ func TestGateFindsTheTwinOfACommitThatNoPollRecorded(t *testing.T) {
 	}
 	g.advance(second)
 	g.ok(g.lead(poll))
-	got := g.deployment(ids["production"]).Crossing
+	got := g.deployment(ids["production"]).UpstreamStatus
 	if want := g.deployment(ids["staging"]).Digest; got == nil || got.Digest != want {
 		t.Errorf("it waits for %+v, want the digest %s", got, want)
 	}

@@ -15,7 +15,7 @@ func (r rules) trialEnds(d *Deployment, now int64) int64 {
 	if !d.InTrial || d.State != AwaitingApproval {
 		return 0
 	}
-	p := r.passage(d, now)
+	p := r.gateStatus(d, now)
 	switch {
 	case p.Open, p.Unfit:
 		return now

@@ -54,7 +54,7 @@ func (c *change) requestApprovals(env *Environment, d *Deployment, again string)
 	d.AskedAgain = ""
 	d.DecidedRisk = RiskNone
 	if gate := d.Gate(); c.meta.Format >= format.LayerGates && before != nil && (gate == nil || gate.Environment != before.Environment) {
-		d.Crossing = nil
+		d.UpstreamStatus = nil
 		d.Evidence = nil
 		d.AfterReplaced = false
 	}
@@ -62,7 +62,7 @@ func (c *change) requestApprovals(env *Environment, d *Deployment, again string)
 		d.TrialEnded = 0
 	}
 	d.InTrial = c.inTrial(d)
-	c.cross(d)
+	c.updateUpstreamStatus(d)
 	d.Approvals = nil
 	d.AwaitingSince = 0
 	d.Reminded = false

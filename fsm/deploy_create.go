@@ -233,7 +233,7 @@ func fill(d *Deployment, environment string, m *pb.CreateDeployment) {
 	d.RolledBackTo = ""
 	d.Overridden = false
 	d.DryRun = false
-	d.Crossing = nil
+	d.UpstreamStatus = nil
 	d.Base = nil
 }
 

@@ -28,7 +28,7 @@ func (c *change) observePoll(command *pb.ObservePoll) (Result, error) {
 		}
 		c.touch(env)
 	}
-	c.noteCrossings() // without findings too, because a gate can have something new since an operation failed
+	c.updateUpstreamStatuses() // without findings too, because a gate can have something new since an operation failed
 	return Result{Value: command.GetGeneration()}, nil
 }
 

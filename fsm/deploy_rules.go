@@ -72,7 +72,7 @@ func (r rules) mayBegin(env *Environment, d *Deployment) error {
 		return refuse(ClassPrecondition, CodePaused, "environment %q is paused: %s", env.Name, env.Pause.Reason)
 	case r.freeze != nil:
 		return refuse(ClassPrecondition, CodePaused, "all environments are paused: %s", r.freeze.Reason)
-	case !r.passage(d, r.now).Open:
+	case !r.gateStatus(d, r.now).Open:
 		return refuse(ClassPrecondition, CodeGate, "environment %q has to serve commit %s first", d.Gate().Environment, short(d.Commit))
 	}
 	if env.Head != "" && d.AncestryUnknown(env) {

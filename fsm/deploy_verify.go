@@ -40,7 +40,7 @@ func (c *change) finish(command *pb.FinishDeployment) (Result, error) {
 	}
 	c.retain(env)
 	c.decide(env)
-	c.noteCrossings()
+	c.updateUpstreamStatuses()
 	return result(env, op.DeploymentID), nil
 }
 

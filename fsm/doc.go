@@ -21,6 +21,7 @@
 //   - format: enabling a new format.
 //   - gate: promotion gates.
 //   - health: the health of environments, faults and outages.
+//   - hold: refusals, and the holds that they place on layers.
 //   - nodes: the members of the cluster and their reports.
 //   - notification: events, their targets and their delivery.
 //   - pause: pausing and resuming.

@@ -46,7 +46,7 @@ func (r *trialReader) evidence(env *Environment, d *Deployment) *Evidence {
 	other := r.c.environments.get(r.environment)
 	before := r.c.manifest(env.Name, env.Base().Digest)
 	after := r.c.manifest(env.Name, d.Digest)
-	if before == nil || after == nil || d.Crossing == nil || other == nil {
+	if before == nil || after == nil || d.UpstreamStatus == nil || other == nil {
 		return nil
 	}
 	if other.Active != nil && other.TrialIndex == 0 {
@@ -54,7 +54,7 @@ func (r *trialReader) evidence(env *Environment, d *Deployment) *Evidence {
 	}
 	e := &Evidence{}
 	gate := d.Gate()
-	served := d.Crossing.Served
+	served := d.UpstreamStatus.Served
 	outages := other.outagesByComponent()
 	for previous, next := range ChangedComponents(before.Components, after.Components) {
 		brings := next.Brings(previous)

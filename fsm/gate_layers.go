@@ -11,19 +11,19 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// passageByLayers is passage from format 4 on.
-func (r rules) passageByLayers(own, other *Environment, d *Deployment, now int64) Passage {
+// gateStatusByLayers is gateStatus from format 4 on.
+func (r rules) gateStatusByLayers(own, other *Environment, d *Deployment, now int64) GateStatus {
 	e := d.Evidence
 	switch {
 	case e == nil:
-		return Passage{}
+		return GateStatus{}
 	case len(e.Rejected) > 0:
-		return Passage{Lost: true}
+		return GateStatus{Lost: true}
 	case e.Since == 0:
-		return Passage{Lost: r.lost(other, d)}
+		return GateStatus{Lost: r.lost(other, d)}
 	}
 	isCorrected := d.Corrected != "" && r.format >= format.LayerHolds // then a person decides anyway
-	p := Passage{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced && !isCorrected}
+	p := GateStatus{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced && !isCorrected}
 	since := other.healthyDespite(e.outage(), now)
 	if since == 0 {
 		return p
@@ -38,7 +38,7 @@ func (r rules) passageByLayers(own, other *Environment, d *Deployment, now int64
 	op := other.Operation
 	settled := op == nil || (op.Kind == Deploy && op.Phase != Verifying)
 	final := other.TrialIndex == other.Base().Activation && settled && d.Head == own.KnownHead()
-	over := now >= p.Opens && other.AilingSince == 0 && e.FaultSince == 0 && final
+	over := now >= p.Opens && other.DegradedSince == 0 && e.FaultSince == 0 && final
 	p.Open = over && !p.Replaced
 	p.Asks = over && p.Replaced
 	return p
@@ -65,7 +65,7 @@ func (c *change) observeGates(command *pb.ObserveGates) (Result, error) {
 	}
 	for env := range c.environments.all("") {
 		for d := range c.waiting(env) {
-			if c.rules().passage(d, c.now()).Asks {
+			if c.rules().gateStatus(d, c.now()).Asks {
 				c.reviewLater(env.Name)
 			}
 		}
@@ -159,12 +159,12 @@ func (c *change) reviewGate(env Environment, reader *trialReader) error {
 		if d.Commit == env.KnownHead() {
 			d.Head = d.Commit
 		}
-		crossed := c.cross(&d)
+		upstreamChanged := c.updateUpstreamStatus(&d)
 		d.Evidence = reader.evidence(&env, &d)
 		if err := c.reviewReplacement(&env, &d); err != nil {
 			return err
 		}
-		if !crossed && d.AfterReplaced == known.AfterReplaced && d.Head == known.Head && d.Evidence.equal(known.Evidence) {
+		if !upstreamChanged && d.AfterReplaced == known.AfterReplaced && d.Head == known.Head && d.Evidence.equal(known.Evidence) {
 			continue
 		}
 		updated := env
@@ -178,7 +178,7 @@ func (c *change) reviewGate(env Environment, reader *trialReader) error {
 // replaced one of its changes. It ends the request if that environment returns to them.
 func (c *change) reviewReplacement(env *Environment, d *Deployment) error {
 	switch {
-	case c.rules().passage(d, c.now()).Asks:
+	case c.rules().gateStatus(d, c.now()).Asks:
 		d.AfterReplaced = true
 		return c.resetApprovals(env, d, d.Gate().Environment+" replaced "+strings.Join(d.Evidence.ReplacedNames(), ", ")+" before the time was over")
 	case d.AfterReplaced && d.Evidence != nil && len(d.Evidence.Replaced) == 0:
@@ -202,7 +202,7 @@ func (e *Evidence) ReplacedNames() (names []string) {
 func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
 	var unaided, approved, replaced string
 	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
-		p := c.rules().passage(d, c.now())
+		p := c.rules().gateStatus(d, c.now())
 		corrected := c.newCorrection(d) != nil // this command will drop its approvals
 		needsNewApproval := corrected || (d.State != Pending && (d.AfterReplaced || d.Corrected != "" || d.heldWhileWaiting))
 		switch {

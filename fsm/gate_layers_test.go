@@ -212,8 +212,8 @@ func TestReplayGateCountsTheOriginalCommitAfterARetry(t *testing.T) {
 		g.serve(original)
 		if format == fifthFormat {
 			g.opensAt(id, g.now+hour)
-		} else if !g.passage(id).Lost {
-			t.Errorf("format 4 is released, and its result has changed (I11): %+v", g.passage(id))
+		} else if !g.gateStatus(id).Lost {
+			t.Errorf("format 4 is released, and its result has changed (I11): %+v", g.gateStatus(id))
 		}
 	}
 }
@@ -325,7 +325,7 @@ func TestGateStopsChangesThatStagingRejected(t *testing.T) {
 			id := g.push("roads:own:x2 wells:d1:y1", firstLayers)
 			g.watch(hour)
 			g.closed(id)
-			if e := g.deployment(id).Evidence; !g.passage(id).Lost || !slices.Equal(e.Rejected, []string{"roads"}) {
+			if e := g.deployment(id).Evidence; !g.gateStatus(id).Lost || !slices.Equal(e.Rejected, []string{"roads"}) {
 				t.Errorf("%+v", e)
 			}
 			again := g.both("roads:d1:x2 wells:d1:y2")
@@ -340,7 +340,7 @@ func TestGateWaitsForAnOperationInStaging(t *testing.T) {
 	g.bring("staging", staging)
 	g.closed(id)
 	g.ok(g.finish("staging", "a", "b", "c"))
-	if !g.passage(id).Open {
+	if !g.gateStatus(id).Open {
 		t.Error("staging serves it")
 	}
 	g.ok(g.rollback("staging", ""))
@@ -379,7 +379,7 @@ func TestGateWaitsForADeploymentQueuedInStaging(t *testing.T) {
 	g := newLayered(t)
 	id, _ := g.record(mistake, mistake)
 	g.record(correction, mistake)
-	if p := g.passage(id); p.Lost || p.Open {
+	if p := g.gateStatus(id); p.Lost || p.Open {
 		t.Errorf("%+v", p)
 	}
 }
@@ -389,7 +389,7 @@ func TestGateStartsAgainAfterAMinuteWithoutALeader(t *testing.T) {
 	id := g.both(mistake)
 	g.watch(hour - second)
 	g.advance(minute)
-	if g.passage(id).Open {
+	if g.gateStatus(id).Open {
 		t.Error("the next leader takes the gate for open")
 	}
 	g.closed(id)

@@ -52,9 +52,9 @@ func (p *pair) quiet(commit string) {
 	p.ok(p.lead(&pb.ObservePoll{Branch: "main", Head: commit, NextPollMs: p.now + 30*second}))
 }
 
-func (p *pair) passage(id string) fsm.Passage {
+func (p *pair) gateStatus(id string) fsm.GateStatus {
 	p.t.Helper()
-	return p.state.Passage(p.deployment(id), p.now)
+	return p.state.GateStatus(p.deployment(id), p.now)
 }
 
 func (p *pair) closed(id string) {
@@ -82,7 +82,7 @@ func TestReplayGateOpensAfterTheTime(t *testing.T) {
 	production, staging := p.push("c1")
 	p.closed(production)
 	p.serve(staging)
-	if got := p.passage(production); got.Open || got.Opens != p.now+hour {
+	if got := p.gateStatus(production); got.Open || got.Opens != p.now+hour {
 		t.Errorf("%+v", got)
 	}
 	p.advance(hour - 1)
@@ -100,7 +100,7 @@ func TestReplayGateForACommitThatStagingHasAlready(t *testing.T) {
 	p.advance(hour)
 	production := p.commit("production", "c2")
 	p.head("c2", "c1")
-	if got := p.passage(production); got.Opens != p.now+hour {
+	if got := p.gateStatus(production); got.Opens != p.now+hour {
 		t.Errorf("%+v", got)
 	}
 }
@@ -117,13 +117,13 @@ func TestNewerCommitsDoNotRestartTheWait(t *testing.T) {
 	p := newPair(t)
 	first, staging := p.push("c1")
 	p.serve(staging)
-	opens := p.passage(first).Opens
+	opens := p.gateStatus(first).Opens
 	for _, commit := range []string{"c2", "c3"} {
 		p.advance(10 * minute)
 		_, staging := p.push(commit)
 		p.serve(staging)
 	}
-	if got := p.passage(first); got.Opens != opens {
+	if got := p.gateStatus(first); got.Opens != opens {
 		t.Errorf("it opens %d ms later", got.Opens-opens)
 	}
 }
@@ -150,7 +150,7 @@ func TestReplayLostCommitsNeverPass(t *testing.T) {
 			production, staging := p.push("c2")
 			lose(p, staging)
 			p.advance(24 * hour)
-			if got := p.passage(production); got.Open || !got.Lost {
+			if got := p.gateStatus(production); got.Open || !got.Lost {
 				t.Errorf("%+v", got)
 			}
 		})
@@ -166,13 +166,13 @@ func TestReplayCommitThatFailedNeverPasses(t *testing.T) {
 	p.is(staging, fsm.Failed)
 	p.health(true)
 	p.quiet("c1")
-	if got := p.passage(production); got.Opens > 0 || !got.Lost {
+	if got := p.gateStatus(production); got.Opens > 0 || !got.Lost {
 		t.Errorf("after the data were mended: %+v", got)
 	}
 	_, staging = p.push("c2")
 	p.serve(staging)
 	p.advance(24 * hour)
-	if got := p.passage(production); got.Open || !got.Lost {
+	if got := p.gateStatus(production); got.Open || !got.Lost {
 		t.Errorf("%+v", got)
 	}
 }
@@ -190,7 +190,7 @@ func TestReplayGateAfterAFailedAttempt(t *testing.T) {
 	p.head("c1", "c1")
 	p.ok(p.stage("staging", "a: no such table", "b", "c"))
 	p.quiet("c1")
-	if got := p.passage(back); got.Opens != p.now+hour {
+	if got := p.gateStatus(back); got.Opens != p.now+hour {
 		t.Errorf("%+v", got)
 	}
 }
@@ -207,10 +207,10 @@ func TestReplayRollbackOverSeveralCommits(t *testing.T) {
 		}
 		r := p.ok(p.submit("admin", &pb.RollbackCommand{Environment: "staging", ToDeploymentId: staging[target], Reason: "broken"}))
 		p.run("staging", r.DeploymentID)
-		if got := p.passage(production[0]); got.Opens == 0 {
+		if got := p.gateStatus(production[0]); got.Opens == 0 {
 			t.Errorf("the first commit was not rolled back: %+v", got)
 		}
-		if got := p.passage(production[2]); !got.Lost {
+		if got := p.gateStatus(production[2]); !got.Lost {
 			t.Errorf("the newest commit was rolled back: %+v", got)
 		}
 	}
@@ -220,11 +220,11 @@ func TestReplayRollbackOverSeveralCommits(t *testing.T) {
 func TestReplayRollbackOfAnotherEnvironment(t *testing.T) {
 	for name, test := range map[string]struct {
 		before, after *pb.EnvironmentValue // production, while its commit passes its gate, and then
-		want          func(now int64) fsm.Passage
+		want          func(now int64) fsm.GateStatus
 	}{
-		"another gate":                           {gatedBy("test"), gatedBy("test"), func(now int64) fsm.Passage { return fsm.Passage{Opens: now + hour - minute, Healthy: minute} }},
-		"no gate any more":                       {gatedBy("test"), environment("production", plainPolicy()), func(int64) fsm.Passage { return fsm.Passage{Open: true} }},
-		"a commit that staging has not seen yet": {gatedBy("staging"), gatedBy("staging"), func(int64) fsm.Passage { return fsm.Passage{} }},
+		"another gate":                           {gatedBy("test"), gatedBy("test"), func(now int64) fsm.GateStatus { return fsm.GateStatus{Opens: now + hour - minute, Healthy: minute} }},
+		"no gate any more":                       {gatedBy("test"), environment("production", plainPolicy()), func(int64) fsm.GateStatus { return fsm.GateStatus{Open: true} }},
+		"a commit that staging has not seen yet": {gatedBy("staging"), gatedBy("staging"), func(int64) fsm.GateStatus { return fsm.GateStatus{} }},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := newPair(t)
@@ -239,7 +239,7 @@ func TestReplayRollbackOfAnotherEnvironment(t *testing.T) {
 			p.deploy("test", "c3")
 			set(test.after)
 			p.run("staging", p.ok(p.submit("admin", &pb.RollbackCommand{Environment: "staging", Reason: "broken"})).DeploymentID)
-			if got := p.passage(production); got != test.want(p.now) {
+			if got := p.gateStatus(production); got != test.want(p.now) {
 				t.Errorf("%+v", got)
 			}
 		})
@@ -251,7 +251,7 @@ func TestGateThatLeadsNowhere(t *testing.T) {
 	p := newPair(t)
 	p.ok(p.submit("admin", &pb.SetSettings{Settings: settings(gatedBy("nowhere"), environment("staging", plainPolicy()))}))
 	production, _ := p.push("c1")
-	if got := p.passage(production); !got.Unfit || got.Open {
+	if got := p.gateStatus(production); !got.Unfit || got.Open {
 		t.Errorf("%+v", got)
 	}
 	p.closed(production)
@@ -264,11 +264,11 @@ func TestReplayVersionCountsAfterItsVerification(t *testing.T) {
 	p.bring("staging", staging)
 	before := p.deployment(production)
 	p.head("c1", "c1")
-	if got := p.passage(production); got.Opens != 0 || got.Lost || p.deployment(production) != before {
+	if got := p.gateStatus(production); got.Opens != 0 || got.Lost || p.deployment(production) != before {
 		t.Errorf("%+v", got)
 	}
 	p.ok(p.finish("staging", "a", "b", "c"))
-	if got := p.passage(production); got.Opens != p.now+hour {
+	if got := p.gateStatus(production); got.Opens != p.now+hour {
 		t.Errorf("%+v", got)
 	}
 }
@@ -298,24 +298,24 @@ func TestReplayOutageRestartsTheWait(t *testing.T) {
 	p := newPair(t)
 	production, staging := p.push("c1")
 	p.serve(staging)
-	opens := p.passage(production).Opens
+	opens := p.gateStatus(production).Opens
 	p.observe("a", false)
 	p.advance(10 * minute)
 	p.observe("a", true)
 	p.health(false)
 	p.advance(50 * second)
 	p.health(true)
-	if got := p.passage(production).Opens; got != opens {
+	if got := p.gateStatus(production).Opens; got != opens {
 		t.Errorf("a short trouble moves the end by %d ms", got-opens)
 	}
 	p.health(false)
 	p.advance(hour)
-	if got := p.passage(production); got.Open || got.Opens != 0 {
+	if got := p.gateStatus(production); got.Open || got.Opens != 0 {
 		t.Errorf("staging is broken: %+v", got)
 	}
 	p.closed(production)
 	p.health(true)
-	if got := p.passage(production).Opens; got != p.now+hour {
+	if got := p.gateStatus(production).Opens; got != p.now+hour {
 		t.Errorf("after an outage it opens in %d ms", got-p.now)
 	}
 }
@@ -343,12 +343,12 @@ func TestReplayCommitsHideNoOutage(t *testing.T) {
 			t.Fatalf("staging is %s: %s", got.Health, got.HealthMessage)
 		}
 	}
-	if got := p.passage(production); got.Open || got.Opens != 0 {
+	if got := p.gateStatus(production); got.Open || got.Opens != 0 {
 		t.Errorf("staging has been broken for an hour: %+v", got)
 	}
 	p.closed(production)
 	p.health(true)
-	if got := p.passage(production).Opens; got != p.now+hour {
+	if got := p.gateStatus(production).Opens; got != p.now+hour {
 		t.Errorf("after the outage it opens in %d ms", got-p.now)
 	}
 }
@@ -363,7 +363,7 @@ func TestOutageDuringAnOperation(t *testing.T) {
 	p.ok(p.begin("staging", staging))
 	p.health(false)
 	p.advance(minute)
-	if got := p.passage(production); got.Open || got.Opens != 0 {
+	if got := p.gateStatus(production); got.Open || got.Opens != 0 {
 		t.Errorf("staging is broken: %+v", got)
 	}
 }
@@ -381,7 +381,7 @@ func TestReplayHealthyMomentDuringAnOutage(t *testing.T) {
 	p.health(false)
 	p.advance(hour)
 	p.health(true)
-	if got := p.passage(production); got.Opens != p.now+hour {
+	if got := p.gateStatus(production); got.Opens != p.now+hour {
 		t.Errorf("%+v, now is %d", got, p.now)
 	}
 }
@@ -684,7 +684,7 @@ func TestCommitsThatMayStillPassTheGate(t *testing.T) {
 			p := newPair(t)
 			_, staging := p.push("c1")
 			p.serve(staging)
-			if got := p.passage(record(p)); got.Lost || got.Open {
+			if got := p.gateStatus(record(p)); got.Lost || got.Open {
 				t.Errorf("%+v", got)
 			}
 		})

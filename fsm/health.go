@@ -57,7 +57,7 @@ func (c *change) assessAll(before, after *Node) {
 		updated := *env
 		c.assess(&updated)
 		c.noteHealthy(&updated)
-		sameHealth := updated.Health == env.Health && updated.HealthMessage == env.HealthMessage && updated.AilingSince == env.AilingSince
+		sameHealth := updated.Health == env.Health && updated.HealthMessage == env.HealthMessage && updated.DegradedSince == env.DegradedSince
 		if !sameHealth || !sameFaults || !slices.Equal(updated.LayerOutages, env.LayerOutages) {
 			c.touch(&updated)
 		}

@@ -9,18 +9,18 @@ import (
 // notified. The restart of a node is shorter.
 const healthDebounce = 60 * 1000
 
-// troubled reports whether a health is not good. settled is false if that is not known yet.
-func (h Health) troubled() (troubled, settled bool) {
+// isDegraded reports whether a health is not good. settled is false if that is not known yet.
+func (h Health) isDegraded() (degraded, settled bool) {
 	return h == Degraded || h == Unhealthy, h == Healthy || h == Degraded || h == Unhealthy
 }
 
 // noteHealthChange remembers since when the health of an environment differs from the newest event about it.
 func (c *change) noteHealthChange(env *Environment) {
-	troubled, settled := env.Health.troubled()
+	degraded, settled := env.Health.isDegraded()
 	c.noteHealthy(env)
 	switch {
 	case c.meta.Format < format.Notifications || !settled:
-	case troubled == env.Troubled:
+	case degraded == env.AlertFiring:
 		env.TurnedAt = 0
 	case env.TurnedAt == 0:
 		env.TurnedAt = c.now()
@@ -30,8 +30,8 @@ func (c *change) noteHealthChange(env *Environment) {
 // HealthDue returns the time at which users are notified of the health, in Unix milliseconds, or 0 if there is nothing
 // to report.
 func (e *Environment) HealthDue() int64 {
-	troubled, settled := e.Health.troubled()
-	if troubled && e.hasFailingLayers() {
+	degraded, settled := e.Health.isDegraded()
+	if degraded && e.hasFailingLayers() {
 		return e.outagesDue()
 	}
 	if !settled || e.TurnedAt == 0 {
@@ -50,15 +50,15 @@ func (c *change) reportHealth(command *pb.ReportHealth) (Result, error) {
 	if due := env.HealthDue(); due == 0 || c.now() < due {
 		return Result{}, refuse(ClassAborted, CodeNotDue, "the health of environment %q is on record", env.Name)
 	}
-	env.Troubled, _ = env.Health.troubled()
+	env.AlertFiring, _ = env.Health.isDegraded()
 	kind := EventRecovered
 	action := "environment.recovered"
-	if env.Troubled {
+	if env.AlertFiring {
 		kind = EventDegraded
 		action = "environment.degraded"
 	}
 	event := Event{Kind: kind, Environment: env.Name, Reason: env.HealthMessage}
-	if c.meta.Format >= format.LayerFaults && env.Troubled {
+	if c.meta.Format >= format.LayerFaults && env.AlertFiring {
 		c.announceOutages(env, &event)
 	}
 	c.audit(action, env.Name, env.Name, env.Health.String(), event.Reason)

@@ -62,7 +62,7 @@ func (o LayerOutage) continued(fault LayerOutage, now int64) LayerOutage {
 func (c *change) noteLayerOutages(env *Environment) {
 	reported := c.reportedOutages(env.Name)
 	// A fault that was announced before format 6 was enabled is not announced again.
-	inherited := env.Troubled && env.AilingSince != 0 && !env.AilingAnnounced && len(env.LayerOutages) == 0
+	inherited := env.AlertFiring && env.DegradedSince != 0 && !env.DegradationAnnounced && len(env.LayerOutages) == 0
 	var outages []LayerOutage
 	for _, o := range env.LayerOutages {
 		if fault, failing := reported[o.Layer]; failing {
@@ -102,8 +102,8 @@ func (c *change) reportedOutages(environment string) map[string]LayerOutage {
 // outagesDue returns when the oldest fault that was not announced will have lasted a minute, or 0.
 func (e *Environment) outagesDue() int64 {
 	var oldest int64
-	if !e.AilingAnnounced {
-		oldest = e.AilingSince
+	if !e.DegradationAnnounced {
+		oldest = e.DegradedSince
 	}
 	for _, o := range e.LayerOutages {
 		if !o.Announced {
@@ -137,8 +137,8 @@ func (c *change) announceOutages(env *Environment, e *Event) {
 		}
 	}
 	e.Layers = eventLayers(slices.Sorted(maps.Keys(announced)))
-	if len(announced) == 0 || (!env.AilingAnnounced && belongs(env.AilingSince)) {
-		env.AilingAnnounced = true
+	if len(announced) == 0 || (!env.DegradationAnnounced && belongs(env.DegradedSince)) {
+		env.DegradationAnnounced = true
 		return
 	}
 	e.Reason = c.describeFaults(env.Name, announced)
@@ -175,7 +175,7 @@ func (c *change) describeFaults(environment string, layers map[string]bool) stri
 // keepOutages carries the outages over a restore, because they describe the databases of today.
 func (e *Environment) keepOutages(before *Environment) {
 	if before.hasFailingLayers() {
-		e.Troubled = before.Troubled
+		e.AlertFiring = before.AlertFiring
 		e.TurnedAt = before.TurnedAt
 	}
 	e.LayerOutages = before.LayerOutages

@@ -29,7 +29,7 @@ func TestRowFindingsAreAnnouncedOnceAndLeaveHealthAlone(t *testing.T) {
 	l.observeRows(rowsOf("roads", "4 rows fail"))
 	l.elapse(5 * minute)
 	l.announced("data-alert roads wells")
-	if env := l.env("staging"); env.Health != fsm.Healthy || env.AilingSince != 0 {
+	if env := l.env("staging"); env.Health != fsm.Healthy || env.DegradedSince != 0 {
 		t.Errorf("the environment is %s", env.Health)
 	}
 	l.observeRows(rowsOf("roads"), &pb.LayerRowsValue{Layer: "wells"})

@@ -235,7 +235,7 @@ func (c *change) recordDelivery(command *pb.RecordDelivery) (Result, error) {
 	if known == nil { // each target of the settings has one
 		return Result{}, refuse(ClassNotFound, CodeUnknownNotification, "there is no notification %q", command.GetTarget())
 	}
-	message := c.message(known, n, command.GetFirst(), command.GetLast())
+	message := c.nextEvents(known, n, command.GetFirst(), command.GetLast())
 	if len(message) == 0 {
 		return Result{}, refuse(ClassAborted, CodeStaleDelivery, "events %d to %d are not the next ones of notification %q",
 			command.GetFirst(), command.GetLast(), n.Name)
@@ -275,8 +275,8 @@ func (c *change) recordDelivery(command *pb.RecordDelivery) (Result, error) {
 	return Result{}, nil
 }
 
-// message returns the events from first to last, if they are the next ones that a target waits for.
-func (c *change) message(d *Delivery, n *Notification, first, last uint64) []*Event {
+// nextEvents returns the events from first to last, if they are the next ones that a target waits for.
+func (c *change) nextEvents(d *Delivery, n *Notification, first, last uint64) []*Event {
 	var found []*Event
 	for e := range undelivered(c.events.view, d, n) {
 		if len(found) == 0 && e.Number != first {

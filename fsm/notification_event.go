@@ -201,7 +201,7 @@ func (c *change) nameEarlier(d *Deployment, e *Event) {
 		return
 	}
 	for earlier := range c.waiting(env) {
-		if p := c.rules().passage(earlier, c.now()); c.meta.Format >= format.LayerGates && (p.Lost || p.Unfit || p.Replaced) {
+		if p := c.rules().gateStatus(earlier, c.now()); c.meta.Format >= format.LayerGates && (p.Lost || p.Unfit || p.Replaced) {
 			continue // it does not begin before somebody acts
 		}
 		if c.newCorrection(earlier) != nil {

@@ -69,8 +69,8 @@ type Deployment struct {
 	Reminded bool
 	// First means that the policy in its own version counts too; see Policies.
 	First bool
-	// Crossing is what is known at the gate, or nil.
-	Crossing *Crossing
+	// UpstreamStatus is what is known at the gate, or nil.
+	UpstreamStatus *UpstreamStatus
 	// Tag named the commit, if the environment follows tags.
 	Tag string
 	// Base is what the plan was computed against (I18). Records of earlier formats have none.
@@ -168,7 +168,7 @@ var deploymentCodec = codec[Deployment]{
 	listField(50, participantCodec, func(d *Deployment) *[]Participant { return &d.Participants }),
 	flagField(51, func(d *Deployment) *bool { return &d.Reminded }),
 	flagField(52, func(d *Deployment) *bool { return &d.First }),
-	optionalField(53, crossingCodec, func(d *Deployment) **Crossing { return &d.Crossing }),
+	optionalField(53, upstreamStatusCodec, func(d *Deployment) **UpstreamStatus { return &d.UpstreamStatus }),
 	textField(54, func(d *Deployment) *string { return &d.Tag }),
 	optionalField(55, baseCodec, func(d *Deployment) **Base { return &d.Base }),
 	blobField(56, func(d *Deployment) *[]byte { return &d.Risks }),
@@ -266,7 +266,7 @@ type Activation struct {
 	setBackTo int64
 }
 
-// trialTime returns the time of an activation as trials and crossings count it. A correction sets that back with them,
+// trialTime returns the time of an activation as trials and gates count it. A correction sets that back with them,
 // and keeps At.
 func (a *Activation) trialTime() int64 { return orDefault(a.setBackTo, a.At) }
 

@@ -48,13 +48,13 @@ type Environment struct {
 	Kept []string
 	// Faults are the present and recent reasons why the repository could not be read, the oldest first.
 	Faults []Fault
-	// Troubled is set if the newest event about the health says that it is not good. TurnedAt is the time since which the
+	// AlertFiring is set if the newest event about the health says that it is not good. TurnedAt is the time since which the
 	// health has differed from that event, or 0. Format 1 has no such records.
-	Troubled bool
-	TurnedAt int64
+	AlertFiring bool
+	TurnedAt    int64
 	// HealthySince is the time since which the environment has been healthy, apart from short problems; 0 if it never was
-	// since something broke. AilingSince is the time since which it is not healthy, or 0. Earlier formats have neither.
-	HealthySince, AilingSince int64
+	// since something broke. DegradedSince is the time since which it is not healthy, or 0. Earlier formats have neither.
+	HealthySince, DegradedSince int64
 	// LatestTag names LatestCommit, if the environment follows tags.
 	LatestTag string
 	// TaggedCommit is the commit that LatestTag has always named; empty once the tag has moved.
@@ -66,10 +66,10 @@ type Environment struct {
 	Head string
 	// Planning is the leader's work on a commit that has no deployment yet, or nil. Earlier formats have none.
 	Planning *Planning
-	// LayerOutages are the present and past faults of single layers. From format 6 on, AilingSince leaves those out, and
-	// AilingAnnounced means that an event has reported the other problem.
-	LayerOutages    []LayerOutage
-	AilingAnnounced bool
+	// LayerOutages are the present and past faults of single layers. From format 6 on, DegradedSince leaves those out, and
+	// DegradationAnnounced means that an event has reported the other problem.
+	LayerOutages         []LayerOutage
+	DegradationAnnounced bool
 	// Skipped are the voters that were left behind by the last activation. Formats before 6 have none.
 	Skipped []string
 	// AwaitedPoll is the generation of the poll that has to succeed after a restore before a deployment begins, or 0 (I21).
@@ -127,17 +127,17 @@ var environmentCodec = codec[Environment]{
 	flagField(26, func(e *Environment) *bool { return &e.Retired }),
 	textsField(27, func(e *Environment) *[]string { return &e.Kept }),
 	listField(28, faultCodec, func(e *Environment) *[]Fault { return &e.Faults }),
-	flagField(29, func(e *Environment) *bool { return &e.Troubled }),
+	flagField(29, func(e *Environment) *bool { return &e.AlertFiring }),
 	numberField(30, func(e *Environment) *int64 { return &e.TurnedAt }),
 	numberField(31, func(e *Environment) *int64 { return &e.HealthySince }),
-	numberField(32, func(e *Environment) *int64 { return &e.AilingSince }),
+	numberField(32, func(e *Environment) *int64 { return &e.DegradedSince }),
 	textField(33, func(e *Environment) *string { return &e.LatestTag }),
 	textField(34, func(e *Environment) *string { return &e.TaggedCommit }),
 	numberField(35, func(e *Environment) *uint64 { return &e.TrialIndex }),
 	textField(36, func(e *Environment) *string { return &e.Head }),
 	optionalField(37, planningCodec, func(e *Environment) **Planning { return &e.Planning }),
 	listField(50, layerOutageCodec, func(e *Environment) *[]LayerOutage { return &e.LayerOutages }),
-	flagField(51, func(e *Environment) *bool { return &e.AilingAnnounced }),
+	flagField(51, func(e *Environment) *bool { return &e.DegradationAnnounced }),
 	textsField(52, func(e *Environment) *[]string { return &e.Skipped }),
 	numberField(53, func(e *Environment) *uint64 { return &e.AwaitedPoll }),
 	flagField(54, func(e *Environment) *bool { return &e.Removed }),

@@ -46,8 +46,8 @@ func digestAt(state *fsm.State, env *fsm.Environment, d *fsm.Deployment) string 
 		return known.Digest
 	case env.LatestCommit == d.Commit: // nothing was to be deployed, because the version was active
 		return env.LatestDigest
-	case d.Crossing != nil && d.Gate() != nil && d.Gate().Environment == env.Name:
-		return d.Crossing.Digest
+	case d.UpstreamStatus != nil && d.Gate() != nil && d.Gate().Environment == env.Name:
+		return d.UpstreamStatus.Digest
 	}
 	return ""
 }

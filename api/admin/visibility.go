@@ -49,7 +49,7 @@ func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool
 	}
 	message := "waits for " + other + "; people with a role there see why"
 	shareable := false
-	if d := state.Deployment(m.GetId()); d != nil && d.State.Waiting() && !state.Passage(d, state.Now()).Open {
+	if d := state.Deployment(m.GetId()); d != nil && d.State.Waiting() && !state.GateStatus(d, state.Now()).Open {
 		if w := gateOf(state, d); w.shareable {
 			message = w.message
 			shareable = true

@@ -257,7 +257,7 @@ func TestGateStatusHasTheTrial(t *testing.T) {
 	}
 
 	d.Gate().HealthyFor = 0
-	state.Environment("development").AilingSince = state.Now()
+	state.Environment("development").DegradedSince = state.Now()
 	if status(false).GetTrialEndsAt() == nil || status(true).GetTrialEndsAt() != nil {
 		t.Errorf("while development ails, its viewers get %v, and others %v", status(false), status(true))
 	}

@@ -63,7 +63,7 @@ func decideGates(in Inputs, d *Decisions) {
 		for _, id := range env.Waiting {
 			waiting := in.State.Deployment(id)
 			manifest(env, waiting.Digest)
-			if p := in.State.Passage(waiting, in.Now); p.Asks || (p.Replaced && p.Opens > in.Now) {
+			if p := in.State.GateStatus(waiting, in.Now); p.Asks || (p.Replaced && p.Opens > in.Now) {
 				due = min(due, p.Opens)
 			}
 		}

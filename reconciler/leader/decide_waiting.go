@@ -65,7 +65,7 @@ func underReview(in Inputs, env *fsm.Environment, waiting *fsm.Deployment) bool 
 	case refusal == nil:
 		return false
 	case refusal.Reason == fsm.CodeGate:
-		opens := in.State.Passage(waiting, in.Now).Opens
+		opens := in.State.GateStatus(waiting, in.Now).Opens
 		return waiting.AncestryUnknown(env) && opens > 0 && opens <= in.Now
 	}
 	return refusal.Reason == fsm.CodeStalePlan || refusal.Reason == fsm.CodeAncestryUnknown
@@ -83,7 +83,7 @@ func mayBegin(in Inputs, waiting *fsm.Deployment, d *Decisions) bool {
 	if refusal := in.State.MayBeginAt(waiting, in.Now); refusal != nil {
 		// Once its time has passed, only a short outage of the other environment keeps a gate closed. Its end wakes the
 		// leader.
-		if opens := in.State.Passage(waiting, in.Now).Opens; refusal.Reason == fsm.CodeGate && opens > in.Now {
+		if opens := in.State.GateStatus(waiting, in.Now).Opens; refusal.Reason == fsm.CodeGate && opens > in.Now {
 			d.wakeAt(opens)
 		}
 		return false

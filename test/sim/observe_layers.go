@@ -210,7 +210,7 @@ func (t *transition) keptAtGate(was, is *fsm.Deployment) {
 			w.after(w.between(10, 500), func() { c.ask(approve(is, false), func() {}) })
 		}
 	}
-	if was.Crossing != nil && is.Crossing != nil && was.Crossing.Digest != is.Crossing.Digest {
+	if was.UpstreamStatus != nil && is.UpstreamStatus != nil && was.UpstreamStatus.Digest != is.UpstreamStatus.Digest {
 		t.b.w.count("gates: a newer commit counts")
 	}
 	approved := was.State == fsm.Pending && was.Required > 0 && !t.corrects(was)

@@ -88,7 +88,7 @@ func waitingRollback(s *fsm.State, environment string) *fsm.Operation {
 func (t *transition) outlastsTrial() {
 	now := t.next.Now()
 	for d := range waitingIn(t.next) {
-		p := t.next.Passage(d, now)
+		p := t.next.GateStatus(d, now)
 		if t.b.gateDecided[d.ID] == 0 && (p.Open || p.Lost || p.Unfit) {
 			t.b.gateDecided[d.ID] = min(now, t.b.w.now)
 		}

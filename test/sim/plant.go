@@ -167,7 +167,7 @@ func (w *world) plantExecution(n *node, entry *logEntry, result fsm.Result) {
 		for env := range state.Environments() {
 			for _, id := range env.Waiting {
 				if d := state.Deployment(id); d != nil && d.Gate() != nil {
-					d.Crossing = &fsm.Crossing{Digest: d.Digest, Served: 1}
+					d.UpstreamStatus = &fsm.UpstreamStatus{Digest: d.Digest, Served: 1}
 					d.Evidence = &fsm.Evidence{Since: 1}
 				}
 			}

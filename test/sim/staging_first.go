@@ -164,14 +164,14 @@ func (w *world) atGate(d *fsm.Deployment, gate *fsm.Gate) (tested []*variant) {
 // begins the deployment next.
 func opensLater(state *fsm.State, d *fsm.Deployment) bool {
 	env := state.Environment(d.Environment)
-	passage := state.Passage(d, state.Now())
+	status := state.GateStatus(d, state.Now())
 	if d.State != fsm.Pending || d.Gate() == nil || d.Overridden || env.Pause != nil || state.Meta().Freeze != nil || env.Operation != nil {
 		return false
 	}
 	if other := state.Environment(d.Gate().Environment); other != nil && other.Operation != nil && other.Operation.Gated {
 		return false
 	}
-	return (!passage.Open && passage.Opens > 0) || (passage.Open && state.MayBegin(d) == nil)
+	return (!status.Open && status.Opens > 0) || (status.Open && state.MayBegin(d) == nil)
 }
 
 // waitsAtGate checks that a deployment which waits at a gate has a reason, and that status names it.
@@ -180,7 +180,7 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 	other := state.Environment(name)
 	tested := w.git.commits[w.git.bySHA[d.Commit]].variants[name]
 	for _, later := range w.atGate(d, d.Gate()) {
-		if d.Crossing != nil && w.library.identifies(d.Crossing.Digest, later) {
+		if d.UpstreamStatus != nil && w.library.identifies(d.UpstreamStatus.Digest, later) {
 			tested = later
 		}
 	}
@@ -208,7 +208,7 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 		names("--override")
 	case other.Operation != nil && other.Operation.Gated:
 		names("rolled back", "rollback", "changed again during the trial", "which is", "healthy for", "is paused")
-	case other.Health != fsm.Healthy && state.Passage(d, state.Now()).Replaced:
+	case other.Health != fsm.Healthy && state.GateStatus(d, state.Now()).Replaced:
 		names("changed again during the trial")
 	case tested != nil && state.Hold(name, tested.digest) != nil:
 		names("refused", "which is "+other.Health.String()) // it may have been served before it was refused

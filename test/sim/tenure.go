@@ -219,7 +219,7 @@ func (t *tenure) deadline() int64 {
 		for _, id := range env.Waiting {
 			take(state.Deployment(id).ApprovalExpires())
 			take(state.Deployment(id).ReminderDue())
-			take(state.Passage(state.Deployment(id), now).Opens)
+			take(state.GateStatus(state.Deployment(id), now).Opens)
 		}
 	}
 	for _, gate := range state.Gates() {

@@ -24,14 +24,14 @@ type fieldChange struct {
 // fieldList collects the changed fields of one subject.
 type fieldList []fieldChange
 
-// check adds a field whose rule has the same name.
-func (l *fieldList) check(field string, changed bool) {
+// addIf adds a field if it has changed. Its rule has the same name.
+func (l *fieldList) addIf(field string, changed bool) {
 	if changed {
 		*l = append(*l, fieldChange{field: field, rule: field})
 	}
 }
 
-// values is check for a field whose values the plan shows.
+// values is addIf for a field whose values the plan shows.
 func (l *fieldList) values(field, old, next string) {
 	if old != next {
 		*l = append(*l, fieldChange{field: field, rule: field, before: cmp.Or(old, "none"), after: cmp.Or(next, "none")})

@@ -20,9 +20,9 @@ const (
 
 // info adds the changes of contact, links and translations.
 func (l *fieldList) info(old, next datasetinfo.Info) {
-	l.check("contact", !reflect.DeepEqual(old.Contact, next.Contact))
-	l.check("links", !slices.Equal(old.Links, next.Links))
-	l.check("translations", !reflect.DeepEqual(old.Translations, next.Translations))
+	l.addIf("contact", !reflect.DeepEqual(old.Contact, next.Contact))
+	l.addIf("links", !slices.Equal(old.Links, next.Links))
+	l.addIf("translations", !reflect.DeepEqual(old.Translations, next.Translations))
 }
 
 // layerInfo adds the changes of the keys that describe a layer.

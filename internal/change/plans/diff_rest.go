@@ -36,10 +36,10 @@ func (d *differ) dataSources(before, after *model.Model) {
 			subject.detail = "a layer without properties " + everyColumn(source)
 		}
 		var fields fieldList
-		fields.check("id", earlier.ID != source.ID)
-		fields.check("type", earlier.Type != source.Type)
-		fields.check("connectionString", earlier.ConnectionString != source.ConnectionString)
-		fields.check("path", earlier.Data.Path != source.Data.Path)
+		fields.addIf("id", earlier.ID != source.ID)
+		fields.addIf("type", earlier.Type != source.Type)
+		fields.addIf("connectionString", earlier.ConnectionString != source.ConnectionString)
+		fields.addIf("path", earlier.Data.Path != source.Data.Path)
 		was := parser.FileOptionsOf(&earlier.Options)
 		for i, option := range parser.FileOptionsOf(&source.Options) {
 			if *option.Value != *was[i].Value {
@@ -47,7 +47,7 @@ func (d *differ) dataSources(before, after *model.Model) {
 			}
 		}
 		fields = append(fields, d.captureChanges(earlier, source)...)
-		fields.check("description", earlier.Description != source.Description)
+		fields.addIf("description", earlier.Description != source.Description)
 		fields.extras(earlier.Extra, source.Extra)
 		d.modified(subject, append(fields, d.stated[ruleKey{KindDataSource, model.Fold(source.ID)}]...))
 	}

@@ -32,9 +32,9 @@ func (d *differ) services(before, after *model.Model) {
 }
 
 func serviceFields(old, next *model.Service) (fields fieldList) {
-	fields.check("id", old.ID != next.ID)
-	fields.check("title", old.Title != next.Title)
-	fields.check("description", old.Description != next.Description)
+	fields.addIf("id", old.ID != next.ID)
+	fields.addIf("title", old.Title != next.Title)
+	fields.addIf("description", old.Description != next.Description)
 	fields.terms(old.Terms, next.Terms)
 	fields.access(old.Private, next.Private)
 	fields.info(old.Info, next.Info)
@@ -148,14 +148,14 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	old := p.Before
 	next := p.After
 	var fields fieldList
-	fields.check("id", old.ID != next.ID)
+	fields.addIf("id", old.ID != next.ID)
 	if model.Fold(old.Service) != model.Fold(next.Service) {
 		fields = append(fields, fieldChange{
 			field: "service", rule: "service", before: old.Service, after: next.Service, detail: "the layer moves from service " + old.Service + " to " + next.Service,
 		})
 	}
-	fields.check("title", old.Title != next.Title)
-	fields.check("description", old.Description != next.Description)
+	fields.addIf("title", old.Title != next.Title)
+	fields.addIf("description", old.Description != next.Description)
 	fields.terms(old.Terms, next.Terms)
 	switch {
 	case model.Fold(old.DataSource) == model.Fold(next.DataSource):
@@ -166,13 +166,13 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	}
 	fields.captureOfLayer(p)
 	fields.values("table", old.Table, next.Table)
-	fields.check("geometryColumn", old.GeometryColumn != next.GeometryColumn)
-	fields.check("geometryType", old.GeometryType != next.GeometryType)
-	fields.check("srid", old.SRID != next.SRID)
+	fields.addIf("geometryColumn", old.GeometryColumn != next.GeometryColumn)
+	fields.addIf("geometryType", old.GeometryType != next.GeometryType)
+	fields.addIf("srid", old.SRID != next.SRID)
 	fields.values("idColumn", old.IDColumn, next.IDColumn) // readers get its values, also if properties does not list it
 	fields = append(fields, filterChanges(old, next)...)
 	fields = append(fields, columns...)
-	fields.check("bbox", !slices.Equal(old.BBox, next.BBox))
+	fields.addIf("bbox", !slices.Equal(old.BBox, next.BBox))
 	fields.zoomRange(old, next)
 	fields.guards(old, next)
 	fields.changeLimits(p)
@@ -182,8 +182,8 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 }
 
 func (l *fieldList) terms(old, next model.Terms) {
-	l.check("license", old.License != next.License)
-	l.check("attribution", old.Attribution != next.Attribution)
+	l.addIf("license", old.License != next.License)
+	l.addIf("attribution", old.Attribution != next.Attribution)
 }
 
 func sameProperty(a, b model.Property) bool {
