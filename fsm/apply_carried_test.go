@@ -71,7 +71,7 @@ func TestTokensAreWhole(t *testing.T) {
 	filled.Message(m)
 	m.Hash = tokenHash("secret")
 	m.ExpiresAtMs = l.now + hour
-	id := l.ok(l.submit("ann", m)).Message
+	id := l.ok(l.submit("ann", m)).TokenID()
 	nothingIsLost(t, filled.Differences(m, l.state.Token(id), filled.Names{"expires_at_ms": "Expires"}))
 }
 

@@ -13,8 +13,10 @@ import (
 )
 
 func TestResultSurvivesItsWayToAFollower(t *testing.T) {
+	l := newLab(t)
 	for _, want := range []fsm.Result{
-		{Index: 1, DeploymentID: "d1", Environment: "production", Sequence: 2, Value: 3, Replayed: true, Message: "done"},
+		{Index: 1, DeploymentID: "d1", Environment: "production", Sequence: 2, Value: 3, Replayed: true},
+		l.ok(l.submit("ann", approverToken("secret", l.now+hour))), // its result names the token
 		{Index: 1, Refusal: &fsm.Refusal{Class: fsm.ClassAborted, Reason: "stale", Message: "too late"}},
 	} {
 		data, err := fsm.EncodeResult(want)

@@ -76,7 +76,7 @@ func TestMostThatACommandMayBring(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			l := newLab(t)
-			l.refused(l.submit("ann", test.make(test.limit+1)), test.class, test.reason)
+			l.refused(l.submit("ann", test.make(test.limit+1)), test.class, fsm.Code(test.reason))
 			l.ok(l.submit("ann", test.make(test.limit)))
 		})
 	}
@@ -105,7 +105,7 @@ func TestMostOfAnUpload(t *testing.T) {
 				test.alter(m, n)
 				return m
 			}
-			l.refused(l.lead(chunk(test.limit+1)), test.class, test.reason)
+			l.refused(l.lead(chunk(test.limit+1)), test.class, fsm.Code(test.reason))
 			l.ok(l.lead(chunk(test.limit)))
 		})
 	}
@@ -144,7 +144,7 @@ func TestLongestRequestID(t *testing.T) {
 // A token is valid until the millisecond in which it expires.
 func TestLastMomentOfAToken(t *testing.T) {
 	l := newLab(t)
-	id := l.ok(l.submit("ann", approverToken("secret", l.now+hour))).Message
+	id := l.ok(l.submit("ann", approverToken("secret", l.now+hour))).TokenID()
 	pause := &pb.PauseCommand{Environment: "production", Reason: "r"}
 	l.advance(hour - 1)
 	l.ok(l.bearer(id, pause))

@@ -46,7 +46,7 @@ func replayRecorded(t *testing.T, path string, compare func(line int, want recor
 		hash := state.Hash()
 		got := outcome{Hash: hex.EncodeToString(hash[:4]), Result: describeResult(result)}
 		if result.Refusal != nil {
-			got.Refusal = result.Refusal.Reason + ": " + result.Refusal.Message
+			got.Refusal = string(result.Refusal.Reason) + ": " + result.Refusal.Message
 		}
 		compare(len(states), want, got)
 		states = append(states, state)

@@ -55,7 +55,7 @@ func TestI5WhoMayApprove(t *testing.T) {
 		l.ok(l.submit("admin", &pb.SetSettings{Settings: with}))
 		id := record(l)
 		if r := l.approve(who, id); reason != "" {
-			l.refused(r, fsm.ClassDenied, reason)
+			l.refused(r, fsm.ClassDenied, fsm.Code(reason))
 			l.is(id, fsm.AwaitingApproval)
 			if named := strings.Contains(r.Refusal.Message, "with commit c0ffee1"); named != strings.HasPrefix(strings.ToLower(who), "ann") {
 				t.Errorf("%s: %s", who, r.Refusal.Message)

@@ -105,7 +105,7 @@ func TestBadTokensAreRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			command := approverToken(name, l.now+hour)
 			test.alter(command)
-			l.refused(l.submit("alice", command), fsm.ClassInvalid, test.reason)
+			l.refused(l.submit("alice", command), fsm.ClassInvalid, fsm.Code(test.reason))
 		})
 	}
 }

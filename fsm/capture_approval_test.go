@@ -34,14 +34,14 @@ func (l captureLab) changePolicy() {
 // broken-export warnings that the capture raises.
 func (l captureLab) hold(rows string, signs ...string) string {
 	l.t.Helper()
-	return l.ok(l.readTable("", rows, limited(fsm.High, signs...))).Message
+	return l.ok(l.readTable("", rows, limited(fsm.High, signs...))).CaptureID()
 }
 
 // holdRollback publishes a capture, requests a rollback of it, and returns the id of the waiting rollback.
 func (l captureLab) holdRollback() string {
 	l.t.Helper()
 	l.load("second rows")
-	return l.ok(l.rollBackRows("")).Message
+	return l.ok(l.rollBackRows("")).CaptureID()
 }
 
 func (l captureLab) approveCapture(who, id string) fsm.Result {
@@ -78,7 +78,7 @@ func (l captureLab) readRenamed(predecessors ...string) *fsm.Capture {
 	comparison := limited(fsm.Low)
 	comparison.Predecessors = predecessors
 	m := &pb.CreateCapture{DeploymentId: l.commit("production", "c2"), Comparison: comparison}
-	id := l.ok(l.propose(renamedRoads, "renamed rows", m)).Message
+	id := l.ok(l.propose(renamedRoads, "renamed rows", m)).CaptureID()
 	return l.state.Capture(id)
 }
 
@@ -87,7 +87,7 @@ func TestReplayI27CaptureOfARenamedSourceNeedsApprovalAfterARefusal(t *testing.T
 		"after_rejection": captureLab.rejectLoad,
 		"after_rollback": func(l captureLab) {
 			l.load("second rows")
-			l.ok(l.publishCapture(l.ok(l.rollBackRows("")).Message))
+			l.ok(l.publishCapture(l.ok(l.rollBackRows("")).CaptureID()))
 		},
 	} {
 		l := newErasureLab(t)
@@ -181,7 +181,7 @@ func TestWaitingCaptureIsAnnouncedAgainOnlyWithNews(t *testing.T) {
 		"no rejection mutes a rollback": {func(l captureLab) {
 			l.load("second rows")
 			l.ok(l.rejectCapture(l.hold("rejected rows", "outliers")))
-			l.ok(l.overrideCapture("bob", l.ok(l.rollBackRows("")).Message))
+			l.ok(l.overrideCapture("bob", l.ok(l.rollBackRows("")).CaptureID()))
 			l.changePolicy()
 		}, []string{"outliers"}, true},
 	} {
@@ -273,7 +273,7 @@ func TestI27ApproverOfACaptureIsIdentifiedAndUninvolved(t *testing.T) {
 	owner := l.commit("production", "c2", func(m *pb.CreateDeployment) {
 		m.Contributors = []*pb.ContributorValue{{Name: "Cy", Email: "cy@example.com", Role: "author"}}
 	})
-	own := l.ok(l.readTable(owner, "more rows", limited(fsm.High))).Message
+	own := l.ok(l.readTable(owner, "more rows", limited(fsm.High))).CaptureID()
 	l.refused(l.approveCapture("cy@example.com", own), fsm.ClassDenied, "initiator")
 	l.ok(l.approveCapture("bob", own))
 }

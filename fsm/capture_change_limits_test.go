@@ -15,13 +15,13 @@ func limited(risk fsm.Risk, signs ...string) *pb.CaptureComparison {
 // rejectLoad rejects a capture with the sign change-limit.
 func (l captureLab) rejectLoad() {
 	l.t.Helper()
-	id := l.ok(l.readTable("", "a doubled table", limited(fsm.High, "change-limit"))).Message
+	id := l.ok(l.readTable("", "a doubled table", limited(fsm.High, "change-limit"))).CaptureID()
 	l.ok(l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "loaded twice"}))
 }
 
 func (l captureLab) stateOfLoad(rows string, comparison *pb.CaptureComparison) fsm.CaptureState {
 	l.t.Helper()
-	id := l.ok(l.readTable("", rows, comparison)).Message
+	id := l.ok(l.readTable("", rows, comparison)).CaptureID()
 	return l.state.Capture(id).State
 }
 
@@ -53,7 +53,7 @@ func TestReplayRejectionHoldsLaterCapturesUntilItIsSettled(t *testing.T) {
 
 func TestRejectionWithoutLimitsIsNotRemembered(t *testing.T) {
 	l := newCaptureLab(t)
-	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).CaptureID()
 	l.ok(l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
 	if got := l.stateOfLoad("a good load", &pb.CaptureComparison{Risk: uint32(fsm.Low)}); got != fsm.CapturePending {
 		t.Errorf("a version of 0.7.0 has a harmless capture that is %s", got)

@@ -30,7 +30,7 @@ func TestI30ErasureKeepsOnlyTheServedCapture(t *testing.T) {
 	l := newErasureLab(t)
 	first := l.state.CapturedTable("production", roads).Published()
 	served := l.load("second rows")
-	waiting := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	waiting := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).CaptureID()
 	l.refused(l.erase(), fsm.ClassInvalid, "not_captured")
 	l.ok(l.erase(fsm.CaptureOrigin("roads", "another database"), fsm.CaptureOrigin("rivers", "")))
 	if l.servesErased() || !l.state.Capture(first).Retained {
@@ -89,13 +89,13 @@ func (l captureLab) readFrom(database, rows string, taken int64) string {
 	l.t.Helper()
 	return l.ok(l.propose(roads, rows, &pb.CreateCapture{
 		Scope: scopeIn(database), TakenMs: taken, Ordinal: l.state.Meta().Ordinal, Comparison: limited(fsm.Low),
-	})).Message
+	})).CaptureID()
 }
 
 // loadFrom is like readFrom, but also publishes the capture.
 func (l captureLab) loadFrom(database, rows string, taken int64) string {
 	l.t.Helper()
-	return l.ok(l.publishCapture(l.readFrom(database, rows, taken))).Message
+	return l.ok(l.publishCapture(l.readFrom(database, rows, taken))).CaptureID()
 }
 
 // findServedRows records that the leader read the table again after all erasures, and found the same rows as
@@ -361,7 +361,7 @@ func TestReplayOnlyASuccessorInheritsOriginsAndCaptures(t *testing.T) {
 		owner := l.commit("production", "c2")
 		own := l.ok(l.propose(streets, "second rows", &pb.CreateCapture{
 			DeploymentId: owner, Scope: scopeIn("gis"), Comparison: limited(fsm.Low),
-		})).Message
+		})).CaptureID()
 		l.activateCapture(owner, own, predecessors...)
 		if got := l.state.CaptureOrigins(l.state.CapturedTable("production", streets)); !slices.Equal(got, wantOrigins) {
 			t.Errorf("the origins are %q, want %q", got, wantOrigins)

@@ -25,7 +25,7 @@ func newCaptureLabWith(t testing.TB, policy *pb.PolicyValue) captureLab {
 	l := captureLab{newLab(t, environment("production", policy))}
 	l.raise(format.Captures)
 	owner := l.commit("production", "c1")
-	first := l.ok(l.readTable(owner, "first rows", &pb.CaptureComparison{Covered: true})).Message
+	first := l.ok(l.readTable(owner, "first rows", &pb.CaptureComparison{Covered: true})).CaptureID()
 	l.activateCapture(owner, first)
 	return l
 }
@@ -94,7 +94,7 @@ func suspicious(signs ...string) *pb.CaptureComparison {
 
 func TestI27CaptureNeedsDistinctApprovers(t *testing.T) {
 	l := newCaptureLab(t)
-	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).CaptureID()
 	for _, who := range []string{"ann", "Ann"} {
 		l.ok(l.submit(who, &pb.ApproveCaptureCommand{CaptureId: id}))
 		l.refused(l.publishCapture(id), fsm.ClassPrecondition, "not_approved")
@@ -108,7 +108,7 @@ func TestI27CaptureNeedsDistinctApprovers(t *testing.T) {
 
 func TestI27ApprovalOfAnOutdatedComparisonIsRefused(t *testing.T) {
 	l := newCaptureLab(t)
-	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).CaptureID()
 	seen := l.state.Capture(id).Revision
 	l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: suspicious("count-dropped")}))
 	l.refused(l.submit("ann", &pb.ApproveCaptureCommand{CaptureId: id, ExpectedRevision: seen}), fsm.ClassPrecondition, "changed")
@@ -127,7 +127,7 @@ func TestI27NewReasonClearsTheApprovalsOfACapture(t *testing.T) {
 		"approval always": {&pb.CaptureComparison{Risk: uint32(fsm.High), ApproveAlways: true}, 0},
 	} {
 		l := newCaptureLab(t)
-		id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped", "outliers"))).Message
+		id := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped", "outliers"))).CaptureID()
 		l.ok(l.submit("ann", &pb.ApproveCaptureCommand{CaptureId: id}))
 		l.ok(l.submit("bob", &pb.ApproveCaptureCommand{CaptureId: id}))
 		l.ok(l.lead(&pb.RecompareCapture{Fence: l.tableFence(), Comparison: test.again}))
@@ -141,7 +141,7 @@ func TestI27NewReasonClearsTheApprovalsOfACapture(t *testing.T) {
 func TestRejectedRowsAreProposedAgainOnlyOnRequest(t *testing.T) {
 	l := newCaptureLab(t)
 	const rows = "half of the rows"
-	id := l.ok(l.readTable("", rows, suspicious("count-dropped"))).Message
+	id := l.ok(l.readTable("", rows, suspicious("count-dropped"))).CaptureID()
 	l.ok(l.submit("ann", &pb.RejectCaptureCommand{CaptureId: id, Reason: "incomplete"}))
 	l.refused(l.readTable("", rows, suspicious("count-dropped")), fsm.ClassPrecondition, "capture_waits")
 
@@ -155,8 +155,8 @@ func TestRejectedRowsAreProposedAgainOnlyOnRequest(t *testing.T) {
 // load publishes harmless rows, and returns the id of their capture.
 func (l captureLab) load(rows string) string {
 	l.t.Helper()
-	id := l.ok(l.readTable("", rows, &pb.CaptureComparison{Risk: uint32(fsm.Low)})).Message
-	return l.ok(l.publishCapture(id)).Message
+	id := l.ok(l.readTable("", rows, &pb.CaptureComparison{Risk: uint32(fsm.Low)})).CaptureID()
+	return l.ok(l.publishCapture(id)).CaptureID()
 }
 
 func (l captureLab) removeRows(rows string) fsm.Result {
@@ -187,12 +187,12 @@ func TestCaptureRollbackGoesOnlyToOtherPublishedRows(t *testing.T) {
 	l := newCaptureLab(t)
 	l.refused(l.rollBackRows(""), fsm.ClassPrecondition, "no_target")
 	served := l.load("second rows")
-	waiting := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	waiting := l.ok(l.readTable("", "half of the rows", suspicious("count-dropped"))).CaptureID()
 	l.refused(l.rollBackRows("production-0"), fsm.ClassNotFound, "unknown_capture")
 	l.refused(l.rollBackRows(served), fsm.ClassPrecondition, "active")
 	l.refused(l.rollBackRows(waiting), fsm.ClassPrecondition, "never_published")
 
-	rollback := l.ok(l.rollBackRows("")).Message
+	rollback := l.ok(l.rollBackRows("")).CaptureID()
 	l.ok(l.publishCapture(rollback))
 	if got := l.state.Capture(rollback).SHA256; got != hashOf([]byte("first rows")) {
 		t.Errorf("the rollback serves the file %.8s", got)
@@ -203,7 +203,7 @@ func TestNewClusterAdoptsTheCapturesOfABackup(t *testing.T) {
 	old := newCaptureLab(t)
 	old.ok(old.submit("loader", &pb.RequestCapture{Environment: "production"}))
 	served := old.load("second rows")
-	waiting := old.ok(old.readTable("", "half of the rows", suspicious("count-dropped"))).Message
+	waiting := old.ok(old.readTable("", "half of the rows", suspicious("count-dropped"))).CaptureID()
 
 	l := newLab(t)
 	digest := l.bringBackup(old.save(), 10_000)
@@ -232,7 +232,7 @@ func TestReplayI34CaptureRollbackWaitsOnlyBrieflyForAMinority(t *testing.T) {
 		l := newCaptureLab(t)
 		l.load("second rows")
 		l.raise(test.format)
-		id := l.ok(l.rollBackRows("")).Message
+		id := l.ok(l.rollBackRows("")).CaptureID()
 		for _, node := range threeVoters()[:test.imports] {
 			l.ok(l.lead(&pb.RecordCaptureImports{NodeId: node, Incarnation: node + "1", CaptureIds: []string{id}}))
 		}

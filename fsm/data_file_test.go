@@ -216,7 +216,7 @@ func TestBadPartsOfDataFiles(t *testing.T) {
 				l.ok(l.lead(part))
 			}
 			test.spoil(all[test.after])
-			l.refused(l.lead(all[test.after]), test.class, test.reason)
+			l.refused(l.lead(all[test.after]), test.class, fsm.Code(test.reason))
 		})
 	}
 }
@@ -248,7 +248,7 @@ func TestReferencesToDataFiles(t *testing.T) {
 		r := l.lead(&pb.UploadChunk{UploadId: digest, Digest: digest, Total: 1, RawSize: int64(len(encoded)), Data: versioncodec.Compress(encoded)})
 		reason := ""
 		if r.Refusal != nil {
-			reason = r.Refusal.Reason
+			reason = string(r.Refusal.Reason)
 		}
 		if reason != test.reason {
 			t.Errorf("%s: refused for %q, want %q", name, reason, test.reason)

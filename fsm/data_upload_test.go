@@ -119,7 +119,7 @@ func TestBadUploads(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l.t = t
-			l.refused(l.lead(test.chunk), test.class, test.reason)
+			l.refused(l.lead(test.chunk), test.class, fsm.Code(test.reason))
 		})
 	}
 }

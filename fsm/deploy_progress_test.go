@@ -57,7 +57,7 @@ func TestReplayNodesWithoutRoomAbstain(t *testing.T) {
 		reason string
 	}{
 		"a minority":      {storeLab(t, 100), []string{"c"}, ""},
-		"a majority":      {storeLab(t, 100), []string{"b", "c"}, fsm.CodeNoRoom},
+		"a majority":      {storeLab(t, 100), []string{"b", "c"}, "no_room"},
 		"before format 4": {dataLab(t, 100), []string{"c"}, "staging_rejected"},
 	} {
 		l := test.lab

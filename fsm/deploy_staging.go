@@ -242,7 +242,7 @@ func (c *change) stagingFault(op *Operation, late bool) (code string, problems [
 	case code != "":
 		return code, problems
 	case len(full) > 0:
-		return CodeNoRoom, full
+		return string(CodeNoRoom), full
 	case late && len(silent) > 0:
 		return "staging_timeout", []string{"no answer at the deadline from " + strings.Join(silent, ", ")}
 	case late && op.Phase == Activating:
@@ -258,7 +258,7 @@ func failedInStaging(d *Deployment) bool {
 	if code == ReasonCheckFailed {
 		return d.HasVersion // the checks of files fail a commit before its version is stored
 	}
-	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority" || code == CodeNoRoom
+	return code == "staging_rejected" || code == "staging_timeout" || code == "no_majority" || code == string(CodeNoRoom)
 }
 
 // stagingFailed ends an operation whose version was not activated.

@@ -212,7 +212,7 @@ func TestActivationNeedsEveryParticipantAndAMajority(t *testing.T) {
 				l.serves("production", id)
 				return
 			}
-			l.refused(r, fsm.ClassPrecondition, test.reason)
+			l.refused(r, fsm.ClassPrecondition, fsm.Code(test.reason))
 		})
 	}
 }

@@ -262,7 +262,7 @@ func TestDeploymentsThatMayNotBegin(t *testing.T) {
 	} {
 		d := *l.deployment(waiting)
 		spoil(&d)
-		if refusal := l.state.MayBegin(&d); refusal == nil || refusal.Reason != reason {
+		if refusal := l.state.MayBegin(&d); refusal == nil || string(refusal.Reason) != reason {
 			t.Errorf("%s: %v", reason, refusal)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 func TestReplayI23EveryWithdrawalIsRecordedFromFormat12(t *testing.T) {
 	for name, withdraw := range map[string]func(captureLab){
-		"a capture's rollback": func(l captureLab) { l.ok(l.publishCapture(l.ok(l.rollBackRows("")).Message)) },
+		"a capture's rollback": func(l captureLab) { l.ok(l.publishCapture(l.ok(l.rollBackRows("")).CaptureID())) },
 		"an erasure":           func(l captureLab) { l.ok(l.erase(fsm.CaptureOrigin("roads", ""))) },
 		"a removal of data":    func(l captureLab) { l.ok(l.removeRows("first rows")) },
 		"a restore":            func(l captureLab) { l.ok(l.restore(l.bringBackup(l.save(), fsm.MaxChunk), false)) },
@@ -50,14 +50,14 @@ func TestI23NodeThatMissesACaptureRollbackReportsTheEarlierWithdrawal(t *testing
 		}
 	}
 	rollBack := func() *fsm.Capture {
-		id := l.ok(l.rollBackRows("")).Message
+		id := l.ok(l.rollBackRows("")).CaptureID()
 		l.ok(l.publishCapture(id))
 		return l.state.Capture(id)
 	}
 	l.load("second rows")
 	served = rollBack()
 	first := l.index
-	wrong := l.ok(l.readTable("", "wrong rows", suspicious())).Message
+	wrong := l.ok(l.readTable("", "wrong rows", suspicious())).CaptureID()
 	l.ok(l.submit("bea", &pb.ApproveCaptureCommand{CaptureId: wrong, Override: true, Comment: "urgent"}))
 	l.ok(l.publishCapture(wrong))
 	expect("while it only lacks newer rows", first)

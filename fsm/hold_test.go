@@ -170,10 +170,10 @@ func TestI39ReturnLeavesTheHoldsOfAnEarlierRollback(t *testing.T) {
 func TestResumeEndsNoPauseOfAnotherPerson(t *testing.T) {
 	l := newLab(t)
 	l.ok(l.submit("ann", &pb.PauseCommand{Environment: "production", Reason: "incident"}))
-	if ended := l.ok(l.submit("job", &pb.ResumeCommand{Environment: "production"})).Message; ended != "" || l.env("production").Pause == nil {
+	if ended := l.ok(l.submit("job", &pb.ResumeCommand{Environment: "production"})).EndedPausesOf(); len(ended) > 0 || l.env("production").Pause == nil {
 		t.Errorf("the job has ended the pause of %q", ended)
 	}
-	if ended := l.ok(l.submit("job", &pb.ResumeCommand{Environment: "production", Force: true})).Message; ended != "ann" {
+	if ended := l.ok(l.submit("job", &pb.ResumeCommand{Environment: "production", Force: true})).EndedPausesOf(); !slices.Equal(ended, []string{"ann"}) {
 		t.Errorf("with force, it ends the pause of %q", ended)
 	}
 }

@@ -292,7 +292,7 @@ func (l *lab) ok(r fsm.Result) fsm.Result {
 }
 
 // refused fails the test unless a command was refused for a reason.
-func (l *lab) refused(r fsm.Result, class fsm.Class, reason string) {
+func (l *lab) refused(r fsm.Result, class fsm.Class, reason fsm.Code) {
 	l.t.Helper()
 	if r.Refusal == nil {
 		l.t.Fatalf("it was done; want the refusal %s", reason)

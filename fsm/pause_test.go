@@ -2,6 +2,7 @@ package fsm_test
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -151,11 +152,11 @@ func TestResumeNamesThePausesThatItEnded(t *testing.T) {
 		l.ok(l.submit(who, &pb.PauseCommand{Environment: "production", Reason: "work"}))
 	}
 	for _, want := range []string{"job", ""} {
-		if got := l.ok(l.submit("job", &pb.ResumeCommand{Environment: "production"})).Message; got != want {
+		if got := l.ok(l.submit("job", &pb.ResumeCommand{Environment: "production"})).EndedPausesOf(); strings.Join(got, " ") != want {
 			t.Errorf("the job has ended %q, want %q", got, want)
 		}
 	}
-	if got := l.ok(l.submit("job", &pb.ResumeCommand{Environment: "production", Force: true})).Message; got != "admin\ncolleague" {
+	if got := l.ok(l.submit("job", &pb.ResumeCommand{Environment: "production", Force: true})).EndedPausesOf(); !slices.Equal(got, []string{"admin", "colleague"}) {
 		t.Errorf("force has ended %q", got)
 	}
 }

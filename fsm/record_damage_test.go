@@ -23,7 +23,7 @@ func incomplete(deployments []string, contents ...string) *change {
 	return c
 }
 
-func refusedAs(err error, reason string) bool {
+func refusedAs(err error, reason Code) bool {
 	refusal, ok := errors.AsType[*Refusal](err)
 	return ok && refusal.Reason == reason
 }

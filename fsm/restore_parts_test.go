@@ -11,7 +11,7 @@ import (
 // token creates a token whose secret is its name, and returns its id.
 func (l *lab) token(name string) string {
 	l.t.Helper()
-	return l.ok(l.submit("ann", approverToken(name, l.now+24*hour))).Message
+	return l.ok(l.submit("ann", approverToken(name, l.now+24*hour))).TokenID()
 }
 
 // tokens returns the ids of all tokens.

@@ -21,7 +21,7 @@ func TestDefaultRollbackTargetSkipsAVersionThatFailedVerification(t *testing.T) 
 	l.ok(l.finish("production", "a: 503", "b: 503", "c: 503"))
 	l.deploy("production", "c4")
 	l.ok(l.submit("ann", &pb.RequestPoll{Environment: "production", LiftHold: true}))
-	if target := l.ok(l.rollback("production", "")).Message; target != first {
+	if target, _ := l.ok(l.rollback("production", "")).Rollback(); target != first {
 		t.Errorf("the target is %s, want %s", target, first)
 	}
 }
@@ -105,7 +105,7 @@ func TestReplayRollingForwardCondemnsNothing(t *testing.T) {
 		}
 	}
 	l.is(second, fsm.Completed)
-	if target := l.ok(l.rollback("production", "")).Message; target != second {
+	if target, _ := l.ok(l.rollback("production", "")).Rollback(); target != second {
 		t.Errorf("the target is %s, want %s", target, second)
 	}
 }

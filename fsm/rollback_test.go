@@ -402,7 +402,7 @@ func TestRollbackNeverProposesARolledBackVersion(t *testing.T) {
 	l.ok(l.rollback("production", good))
 	l.run("production", "")
 	l.ok(l.submit("admin", &pb.RequestPoll{Environment: "production", LiftHold: true}))
-	if target := l.ok(l.rollback("production", "")).Message; target != oldest {
+	if target, _ := l.ok(l.rollback("production", "")).Rollback(); target != oldest {
 		t.Errorf("it goes to %s, want %s", target, oldest)
 	}
 	l.run("production", "")

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/syntax/uuidv7"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -311,7 +312,7 @@ func TestRefusalsNameTheSuccessor(t *testing.T) {
 	old := a.node.Create("production", "roads")
 	newest := a.node.Create("production", "rivers")
 	s := &deployments{core: a.server.core}
-	wrong := func(reason string) error { return &problem{failure: Precondition, reason: reason, message: "no"} }
+	wrong := func(reason fsm.Code) error { return &problem{failure: Precondition, reason: reason, message: "no"} }
 	for name, test := range map[string]struct {
 		err  error
 		id   string

@@ -111,11 +111,11 @@ func TestErrorsOfChanges(t *testing.T) {
 // Some refusals do not mean that the request was never executed: it may be too old to know that, or it may come from a
 // clock that is ahead, so that a copy of it can still be accepted later (I3).
 func TestRefusalsThatLeaveTheOutcomeOpen(t *testing.T) {
-	for reason, notExecuted := range map[string]bool{"wrong_state": true, "request_id_reused": true, fsm.CodeRequestTooOld: false, fsm.CodeRequestFromFuture: false} {
+	for reason, notExecuted := range map[fsm.Code]bool{"wrong_state": true, "request_id_reused": true, fsm.CodeRequestTooOld: false, fsm.CodeRequestFromFuture: false} {
 		a := serve(t)
 		a.node.failWith(&fsm.Refusal{Class: fsm.ClassInvalid, Reason: reason, Message: "no"})
 		_, err := a.environments.SyncEnvironment(t.Context(), &pb.SyncEnvironmentRequest{RequestId: "r1", Environment: "production"})
-		got := wantCode(t, err, codes.InvalidArgument, strings.ToUpper(reason))
+		got := wantCode(t, err, codes.InvalidArgument, strings.ToUpper(string(reason)))
 		if (got.metadata["outcome"] == "not_executed") != notExecuted || (got.metadata["decided"] == "true") != notExecuted || got.metadata["request_id"] != "r1" {
 			t.Errorf("%s: metadata %v", reason, got.metadata)
 		}

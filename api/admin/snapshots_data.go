@@ -126,14 +126,14 @@ func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Le
 		}
 		return err
 	})
-	refuse := func(failure Failure, reason, format string, args ...any) (*fsm.State, error) {
+	refuse := func(failure Failure, reason fsm.Code, format string, args ...any) (*fsm.State, error) {
 		return nil, &problem{failure: failure, reason: reason, message: fmt.Sprintf(format, args...) + ": nothing was changed"}
 	}
 	switch {
 	case errors.Is(err, blobstore.ErrNoRoom):
 		return refuse(Exhausted, fsm.CodeNoRoom, "%v", err)
 	case errors.Is(err, fsm.ErrSnapshotFormat):
-		return refuse(Precondition, "backup_newer", "the backup is of a later format: %v", err)
+		return refuse(Precondition, fsm.CodeBackupNewer, "the backup is of a later format: %v", err)
 	case err != nil && !errors.Is(err, fsm.ErrSnapshotDamaged):
 		return nil, err
 	}
@@ -143,11 +143,11 @@ func readBackup(h *pb.RestoreSnapshotHeader, file io.Reader, lease *blobstore.Le
 	got := hex.EncodeToString(sum.Sum(nil))
 	switch {
 	case in.N > 0:
-		return refuse(Invalid, "cut_off", "the file ended %d bytes early", in.N)
+		return refuse(Invalid, codeCutOff, "the file ended %d bytes early", in.N)
 	case got != h.GetDigest():
-		return refuse(Invalid, "backup_digest", "the backup arrived with SHA-256 %s, not %s", got, h.GetDigest())
+		return refuse(Invalid, fsm.CodeBackupDigest, "the backup arrived with SHA-256 %s, not %s", got, h.GetDigest())
 	case err != nil:
-		return refuse(Invalid, "backup_damaged", "the backup cannot be restored: %v", err)
+		return refuse(Invalid, fsm.CodeBackupDamaged, "the backup cannot be restored: %v", err)
 	}
 	return saved, nil
 }

@@ -42,7 +42,7 @@ func TestBackupsWithDataThatAreRefused(t *testing.T) {
 		file.Truncate(file.Len() - test.missing)
 		_, err = readBackup(header, file, blobs.Lease())
 		refused := &problem{}
-		if errors.As(err, &refused) != (err != nil) || refused.reason != reason || (err == nil && !blobs.Has(versioncodec.Digest([]byte("roads")))) {
+		if errors.As(err, &refused) != (err != nil) || string(refused.reason) != reason || (err == nil && !blobs.Has(versioncodec.Digest([]byte("roads")))) {
 			t.Errorf("want %q: %v", reason, err)
 		}
 	}

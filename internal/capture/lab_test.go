@@ -154,7 +154,7 @@ func (l *lab) readWith(table *Table, owner string, comparison *pb.CaptureCompari
 	return l.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: &pb.CreateCapture{
 		Fence: l.fence(), DeploymentId: owner, Sha256: hash, Size: 1, Voters: []string{"n1"},
 		Scope: table.Scope(Read{Header: headerFor(table)}), Comparison: comparison,
-	}}}).Message
+	}}}).CaptureID()
 }
 
 // publish publishes a waiting capture, and returns its id.
@@ -165,7 +165,7 @@ func (l *lab) publish(id string) string {
 	}}})
 	return l.Lead(&pb.Payload{Command: &pb.Payload_PublishCapture{PublishCapture: &pb.PublishCapture{
 		Fence: l.fence(), Voters: []string{"n1"},
-	}}}).Message
+	}}}).CaptureID()
 }
 
 // load publishes new rows of the active version's table, and returns the id of their capture.
@@ -183,7 +183,7 @@ func (l *lab) rollBackRows(to string) string {
 	l.t.Helper()
 	return l.publish(l.Call(&pb.Payload{Command: &pb.Payload_RollbackCapture{RollbackCapture: &pb.RollbackCaptureCommand{
 		Environment: environment, Table: tableName, ToId: to, Reason: "wrong",
-	}}}).Message)
+	}}}).CaptureID())
 }
 
 // deploy activates a version, with a capture of its own if it needs one.

@@ -91,7 +91,7 @@ func TestI20FirstTheBytesThenTheDeployment(t *testing.T) {
 
 func TestTransfersThatCannotSucceed(t *testing.T) {
 	for reason, cause := range map[string]func(*dataRig){
-		fsm.CodeNoRoom:     func(r *dataRig) { r.report("wells", false, "b", "c") },
+		"no_room":          func(r *dataRig) { r.report("wells", false, "b", "c") },
 		"transfer_timeout": func(r *dataRig) { r.in.Now += 3_600_000 },
 		"data_removed": func(r *dataRig) {
 			r.apply(&pb.Payload{Command: &pb.Payload_RemoveData{RemoveData: &pb.RemoveData{Sha256: versioncodec.Digest([]byte("wells")), Reason: "private"}}})

@@ -19,7 +19,7 @@ func (n *Node) FailCapture(environment string) string {
 		Fence:        &pb.CaptureFence{Environment: environment, Table: capturedTable, Activation: n.Environment(environment).LastActivation},
 		DeploymentId: owner,
 		Comparison:   &pb.CaptureComparison{Problems: []string{"a column is missing"}},
-	}}}).Message
+	}}}).CaptureID()
 }
 
 // HoldCapture deploys to development with a capture of db:roads, and records another one that lacks 40 rows and awaits approval.
@@ -51,5 +51,5 @@ func (n *Node) createCapture(environment, owner, digit string, comparison *pb.Ca
 	}
 	return n.Lead(&pb.Payload{Command: &pb.Payload_CreateCapture{CreateCapture: &pb.CreateCapture{
 		Fence: fence, DeploymentId: owner, Sha256: hash, Size: 1, Voters: []string{"n1"}, Comparison: comparison,
-	}}}).Message
+	}}}).CaptureID()
 }

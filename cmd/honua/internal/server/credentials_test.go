@@ -40,7 +40,7 @@ func TestCredentialsOutliveTheProcess(t *testing.T) {
 	}
 	id := cluster.Apply(header("create"), &pb.Payload{Command: &pb.Payload_CreateToken{CreateToken: &pb.CreateTokenCommand{
 		Hash: make([]byte, 32), ExpiresAtMs: now.Add(48 * time.Hour).UnixMilli(), Grants: []*pb.GrantValue{{Environment: "*", Role: pb.RoleValue_ROLE_VALUE_VIEWER}},
-	}}}).Message
+	}}}).TokenID()
 	expect := func(when string, known, upToDate bool) {
 		t.Helper()
 		if c := startAlone(); (c.State().Token(id) != nil) != known || c.upToDate() != upToDate {
@@ -78,7 +78,7 @@ func createToken(cluster *admintest.Node, expires time.Time) (id string) {
 	header := fsm.Header{RequestID: "create", IssuedAt: admintest.Epoch.UnixMilli(), Caller: &pb.Caller{Identity: "root"}}
 	return cluster.Apply(header, &pb.Payload{Command: &pb.Payload_CreateToken{CreateToken: &pb.CreateTokenCommand{
 		Hash: make([]byte, 32), ExpiresAtMs: expires.UnixMilli(), Grants: []*pb.GrantValue{{Environment: "*", Role: pb.RoleValue_ROLE_VALUE_VIEWER}},
-	}}}).Message
+	}}}).TokenID()
 }
 
 // The log that a joining node replays has tokens that a later entry revokes.
