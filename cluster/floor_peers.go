@@ -17,7 +17,7 @@ import (
 )
 
 // floorRelease is the release that introduced format.Floor.
-const floorRelease = "0.12"
+const floorRelease = "0.13"
 
 // CheckPeerReleases returns errOldRelease if a peer runs an older release in a format before format.Floor. Call it
 // before Open. It only reads the data directory, so that the older release finds that as it has left it.

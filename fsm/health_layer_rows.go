@@ -30,7 +30,7 @@ type LayerRows struct {
 	Environment, Layer string
 	// Definition identifies the definition to which the baseline belongs. It is empty after a restore.
 	Definition string
-	// HadFeatures and Columns are the baseline. Only leaders of 0.12 read Columns, to report those that appear.
+	// HadFeatures is the baseline. Columns was a part of it until format 12, and is only stored.
 	HadFeatures bool
 	Columns     []string
 	Findings    []RowFinding

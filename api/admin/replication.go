@@ -23,19 +23,11 @@ func (s *clusters) replication(ctx context.Context, r *pb.GetStatusRequest) []st
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	members, err := s.PeerReports.Replication(ctx, stopcheck.EvidenceFor(r.GetWithBarrier()))
-	if err == nil {
-		return members
-	}
-	s.Logger.Debug("the leader did not report on its followers", "error", err)
-	if !r.GetWithBarrier() {
+	if err != nil {
+		s.Logger.Debug("the leader did not report on its followers", "error", err)
 		return nil
 	}
-	// Without a report, a CLI of 0.12 would take the leader for an old one, and count the members unchecked.
-	var unconfirmed []stopcheck.Member
-	for _, server := range s.Membership.Status().Servers {
-		unconfirmed = append(unconfirmed, stopcheck.Member{ID: server.ID, Voter: server.Voter, Replication: stopcheck.Behind})
-	}
-	return unconfirmed
+	return members
 }
 
 // addReplication adds the leader's report to a status.

@@ -9,7 +9,6 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// If a status lacks the leader's report, a CLI of 0.12 counts the members by their applied index.
 func TestFailedBarrierCountsNoMember(t *testing.T) {
 	reports := &peerreport.Table{Replication: func(_ context.Context, evidence stopcheck.Evidence) ([]stopcheck.Member, error) {
 		if evidence == stopcheck.Barrier {
@@ -19,13 +18,13 @@ func TestFailedBarrierCountsNoMember(t *testing.T) {
 	}}
 	a := serve(t, func(c *Config) { c.PeerReports = reports })
 	a.node.status.Servers = []RaftServer{{ID: "n1", Voter: true}}
-	for withBarrier, want := range map[bool]string{false: "current", true: "behind"} {
+	for withBarrier, want := range map[bool]string{false: "current", true: ""} {
 		response, err := a.clusters.GetStatus(t.Context(), &pb.GetStatusRequest{WithBarrier: withBarrier})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := response.GetServers()[0].GetReplication(); got != want || response.FailureTolerance == nil {
-			t.Errorf("with a barrier: %t; the member is %q, want %q and a failure tolerance", withBarrier, got, want)
+		if got := response.GetServers()[0].GetReplication(); got != want || (response.FailureTolerance == nil) != withBarrier {
+			t.Errorf("with a barrier: %t; the member is %q, want %q; the failure tolerance is %v", withBarrier, got, want, response.FailureTolerance)
 		}
 	}
 }

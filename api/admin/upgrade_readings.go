@@ -4,24 +4,23 @@ import (
 	"context"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/health"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // readingFindings returns one finding for each thing that this release would serve differently in an environment.
 // leader is the leader's status, or nil.
-func readingFindings(state *fsm.State, e *fsm.Environment, leader *pb.GetNodeStatusResponse) (findings []health.Finding) {
-	differs := health.OldReading
-	if state.FormatEnabled(format.NewReadings) {
-		differs = health.OldReadingServed
-	}
+func (c *core) readingFindings(state *fsm.State, e *fsm.Environment, leader *pb.GetNodeStatusResponse) (findings []health.Finding) {
 	for _, reading := range leader.GetOldReadings() {
 		if reading.GetEnvironment() != e.Name || reading.GetDigest() != e.Base().Digest {
 			continue
 		}
 		if reading.GetError() != "" {
 			findings = append(findings, health.ReadingNotCompared.With(reading.GetError()))
+		}
+		differs := health.OldReading
+		if c.Versions.ActiveDialectOutdated(state, e) {
+			differs = health.OldReadingServed
 		}
 		for _, difference := range reading.GetDifferences() {
 			condition := differs
@@ -46,7 +45,7 @@ func leaderStatus(members []serverView) *pb.GetNodeStatusResponse {
 
 // readingWarnings lists the findings of all environments, for the operator who finishes an upgrade.
 func (s *clusters) readingWarnings(ctx context.Context, state *fsm.State) (warnings []string) {
-	if s.Nodes == nil || !state.FormatEnabled(format.NewReadings) {
+	if s.Nodes == nil {
 		return nil
 	}
 	const seeStatus = "; honua status will list what this release reads differently"
@@ -62,7 +61,7 @@ func (s *clusters) readingWarnings(ctx context.Context, state *fsm.State) (warni
 		}
 	}
 	for e := range state.Environments() {
-		for _, finding := range append(s.defaultFindings(state, e), readingFindings(state, e, leader)...) {
+		for _, finding := range append(s.defaultFindings(state, e), s.readingFindings(state, e, leader)...) {
 			warnings = append(warnings, e.Name+": "+finding.String())
 		}
 	}

@@ -17,7 +17,7 @@ const (
 	Newest = 13
 	// Floor is the oldest format in which a cluster runs. A leader that finds an earlier one enables Floor before it
 	// proposes anything else. Only the state machine, which replays stored logs, asks for the formats up to Floor.
-	Floor = 12
+	Floor = 13
 )
 
 // Format 2, since 0.2.0.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
@@ -29,7 +28,6 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 		b.signs = planning.SignRulesOf(state, env.Name)
 		b.base = env.Base()
 		b.holds = w.holds(state, env)
-		b.earlierDefaults = !state.FormatEnabled(format.SafeDefaults)
 		b.model = b.model.Restricted(state.Restrictions(env.Name)) // a restore can leave restrictions without a version
 		return b, nil
 	}
@@ -53,15 +51,12 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.refuses = state.RefusesData
 	b.compare = w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
-	b.earlierDefaults = !state.FormatEnabled(format.SafeDefaults)
 	b.privateByDefault = planning.AccessDefaults{}.Private(state, env.Name)
 	b.dialect = dialect
 	b.signs = planning.SignRulesOf(state, env.Name)
 	b.signs.ServedCapture = func(layerID string) *model.Model { return capture.ServedModel(w.versions, state, env.Name, layerID) }
-	if state.FormatEnabled(format.NewReadings) {
-		b.oldReading = func(compare planning.Compare) *pb.OldReading {
-			return w.readings.compare(w.versions, state, env, compare)
-		}
+	b.oldReading = func(compare planning.Compare) *pb.OldReading {
+		return w.readings.compare(w.versions, state, env, compare)
 	}
 	b.commit = env.SyncedCommit
 	if b.commit == "" {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"google.golang.org/protobuf/proto"
@@ -14,7 +13,7 @@ import (
 // comes before any other decision about the environment, so that no deployment begins unchecked.
 func decideComparison(in Inputs, env *fsm.Environment, d *Decisions) {
 	isKnown := env.AwaitedPoll == 0 && env.LatestCommit != "" && env.LatestCommit == env.KnownHead()
-	if !isKnown || !in.State.FormatEnabled(format.LayerHolds) || env.ComparedHead == in.State.HeadKey(env) || !dependsOnHead(in.State, env) {
+	if !isKnown || env.ComparedHead == in.State.HeadKey(env) || !dependsOnHead(in.State, env) {
 		return
 	}
 	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Head: in.State.HeadKey(env)}

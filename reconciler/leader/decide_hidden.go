@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -19,10 +18,6 @@ func addHiddenLayers(m *pb.Activate, versions *planning.Versions, state *fsm.Sta
 	failed, _ := versions.Stored(state, env.Name, activeDigest(env)) // if it cannot be read, it counts as hiding everything
 	target, _ := versions.Stored(state, env.Name, op.Digest)
 	m.HiddenLayers = limitHidden(plans.HiddenLayers(target.Model, failed.Model))
-	if !state.FormatEnabled(format.HiddenLayers) { // only a deployment can publish them again
-		m.Restrictions = append(m.Restrictions, planning.HiddenRestrictions(&fsm.Environment{HiddenLayers: m.GetHiddenLayers()})...)
-		m.HiddenLayers = nil
-	}
 }
 
 // stillHidden returns the layers that stay private. Only the first head after a restore can add any, and not if people

@@ -204,13 +204,9 @@ func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 	}
 }
 
-func TestPolicyWithDaysWaitsForTheUpgrade(t *testing.T) {
+func TestPolicyInDaysHasTheDigestOfOneInHours(t *testing.T) {
 	reading := readingOf(emptyCatalog, "environments:\n  prod: {approvalTimeout: 3d}\n")
-	c := prepare("prod", "main", baseline{dialect: dialects.DayUnit - 1}, reading)
-	if c.Code != codeFormat || c.needs != dialects.DayUnit || !strings.Contains(c.need.Error(), "approvalTimeout") {
-		t.Errorf("it does not wait: %q, %v", c.Code, c.need)
-	}
-	c = prepare("prod", "main", baseline{dialect: dialects.DayUnit}, reading)
+	c := prepare("prod", "main", baseline{dialect: dialects.DayUnit}, reading)
 	inHours := prepare("prod", "main", baseline{dialect: dialects.DayUnit}, readingOf(emptyCatalog, "environments:\n  prod: {approvalTimeout: 72h}\n"))
 	if c.Code != "" || c.Digest == "" || c.Digest != inHours.Digest {
 		t.Errorf("got the code %q and the digest %q, want the digest %q", c.Code, c.Digest, inHours.Digest)

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
@@ -87,11 +86,11 @@ func mayDiffer(result *pb.OldReading) bool {
 }
 
 // replaceable reports whether the files of an environment's active version are to be deployed again, in the newest dialect.
-func (r *readings) replaceable(state *fsm.State, env *fsm.Environment) bool {
+func (r *readings) replaceable(versions *planning.Versions, state *fsm.State, env *fsm.Environment) bool {
 	differences := r.of(env).GetDifferences()
 	refused := slices.ContainsFunc(differences, (*pb.ReadingDifference).GetRefused)
 	held := state.Hold(env.Name, activeDigest(env)) != nil
-	return state.FormatEnabled(format.NewReadings) && len(differences) > 0 && !refused && !held
+	return len(differences) > 0 && !refused && !held && versions.ActiveDialectOutdated(state, env)
 }
 
 // OldReadings returns the active versions that this release may read differently than the one that deployed them. Only
@@ -124,7 +123,7 @@ func (l *controlLoop) compareReadings(ctx context.Context) {
 					retryAt[known.GetDigest()] = l.Now().Add(readingBackoff)
 				}
 			}
-			if l.readings.replaceable(state, env) && polled[env.Name] != known.GetDigest() {
+			if l.readings.replaceable(l.Versions, state, env) && polled[env.Name] != known.GetDigest() {
 				polled[env.Name] = known.GetDigest()
 				l.post(ctx, func() { l.pollSoon(env.Branch) })
 			}

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/health"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -136,7 +135,7 @@ func (n *Node) reportLostActivations(ctx context.Context) {
 			NodeId: n.config.NodeID, Environment: entry.Environment, ActivationIndex: entry.ActivationIndex,
 			DeploymentId: entry.Deployment, Commit: entry.Commit,
 		}}}
-		if n.config.Store.State().FormatEnabled(format.LostDecisions) && n.config.Cluster.Propose(ctx, report) == nil {
+		if n.config.Cluster.Propose(ctx, report) == nil {
 			n.updateUnreported(func(entries []Entry) []Entry { return entries[1:] })
 		} else if !clock.Sleep(ctx, retryInterval) {
 			return

@@ -23,13 +23,10 @@ const (
 
 // observation is one look at the rows of a layer.
 type observation struct {
-	definition  string
-	at          time.Time
-	hasFeatures bool
-	rowSecurity bool
-	// columns is empty unless the layer shows all of them to the public. A leader of 0.12 would report any that the
-	// baseline lacks.
-	columns      []string
+	definition   string
+	at           time.Time
+	hasFeatures  bool
+	rowSecurity  bool
 	failedChecks []fsm.RowFinding
 }
 
@@ -47,11 +44,6 @@ func read(parent context.Context, layer *registry.Layer, digest string, why purp
 		return nil, err
 	}
 	definition := layer.Definition()
-	if len(definition.Properties) == 0 && !definition.Private {
-		for _, column := range rows.Columns {
-			seen.columns = append(seen.columns, column.Name)
-		}
-	}
 	if why == forBaseline {
 		return seen, nil
 	}
@@ -90,7 +82,6 @@ func (o *observation) baseline(record fsm.LayerRows) fsm.LayerRows {
 	record.Definition = o.definition
 	record.HadFeatures = o.hasFeatures
 	record.HadRowSecurity = o.rowSecurity
-	record.Columns = o.columns
 	record.Findings = slices.DeleteFunc(slices.Clone(record.Findings), func(f fsm.RowFinding) bool {
 		return f.Code != fsm.FindingCheckFailed && f.Code != fsm.FindingStale
 	})

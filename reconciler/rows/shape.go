@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
@@ -54,8 +53,8 @@ func capturedKey(state *fsm.State, environment string, layer *model.Layer) strin
 
 // withColumns returns a record with the columns that a live layer without properties keeps (I40). They are those that this
 // node serves, so that a column which appears before they are recorded stays out too.
-func withColumns(ctx context.Context, state *fsm.State, layer *registry.Layer, record fsm.LayerRows) fsm.LayerRows {
-	if !state.FormatEnabled(format.FixedColumns) || !layer.DetectsColumns() {
+func withColumns(ctx context.Context, layer *registry.Layer, record fsm.LayerRows) fsm.LayerRows {
+	if !layer.DetectsColumns() {
 		return record
 	}
 	table := registry.ColumnsKey(layer.Definition())

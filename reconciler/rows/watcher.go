@@ -149,7 +149,7 @@ func (w *Watcher) visit(ctx context.Context, term uint64, name string, scheduled
 			next = w.update(ctx, layer, layers[id], stored, scheduled)
 		}
 		next = withKey(ctx, state, name, layer, next)
-		next = withColumns(ctx, state, layer, next)
+		next = withColumns(ctx, layer, next)
 		if !sameRecord(stored, next) {
 			changed = append(changed, next)
 		}
@@ -316,7 +316,7 @@ func (w *Watcher) propose(ctx context.Context, term uint64, header *pb.ObserveRo
 
 func valueOf(record fsm.LayerRows) *pb.LayerRowsValue {
 	value := &pb.LayerRowsValue{
-		Layer: record.Layer, Definition: record.Definition, HadFeatures: record.HadFeatures, Columns: record.Columns,
+		Layer: record.Layer, Definition: record.Definition, HadFeatures: record.HadFeatures,
 		HadRowSecurity: record.HadRowSecurity, Key: record.Key, KeyTable: record.KeyTable,
 		DataVersion: record.DataVersion, DataChangedAtMs: record.DataChangedAt,
 	}

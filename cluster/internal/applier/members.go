@@ -36,7 +36,7 @@ type memberCheck struct {
 const confirmedRounds = 2
 
 // compareMembers only reports a difference, because the majority that could decide it depends on the members. A peer that
-// names no members is skipped: it is busy, or runs a build before 0.12.0.
+// names no members is busy, and is skipped.
 func (c *Checker) compareMembers(responses map[string]*pb.GetStateHashResponse) {
 	own, index := c.Members()
 	if own == "" {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
@@ -35,8 +34,8 @@ func (d AccessDefaults) PrivateAmong(environment string, environments iter.Seq[s
 	return false
 }
 
-// PrivateAfterUpgrade reports whether an environment is private by default once format.SafeDefaults is enabled.
-func (d AccessDefaults) PrivateAfterUpgrade(state *fsm.State, environment string) bool {
+// Private reports whether an environment is private by default.
+func (d AccessDefaults) Private(state *fsm.State, environment string) bool {
 	return d.PrivateAmong(environment, environmentNames(state.Settings()))
 }
 
@@ -52,11 +51,6 @@ func environmentNames(settings *fsm.Settings) iter.Seq[string] {
 			}
 		}
 	}
-}
-
-// Private reports whether an environment is private by default.
-func (d AccessDefaults) Private(state *fsm.State, environment string) bool {
-	return state.FormatEnabled(format.SafeDefaults) && d.PrivateAfterUpgrade(state, environment)
 }
 
 // Restrictions returns all restrictions under which nodes serve an environment. Plans use only the stored ones: the others

@@ -53,6 +53,12 @@ func (c *Versions) ReadingDifferences(
 	return differences, nil
 }
 
+// ActiveDialectOutdated reports whether a new deployment would have a later dialect than an environment's active version.
+func (c *Versions) ActiveDialectOutdated(state *fsm.State, env *fsm.Environment) bool {
+	active, err := c.Stored(state, env.Name, env.Base().Digest)
+	return err == nil && state.FormatEnabled(uint32(active.Dialect)+1)
+}
+
 // refusedReadings returns the errors among some problems. A failed check says nothing about how a file is read.
 func refusedReadings(problems []model.Problem) (differences []*pb.ReadingDifference) {
 	for _, problem := range problems {

@@ -28,7 +28,6 @@ func (d *Document) Feeds(environment string) (feeds []string) {
 }
 
 func feedList(f field) (string, bool) {
-	f.needsDialect13("feeds without a gate")
 	return strings.Join(layerIDs(f), " "), true
 }
 

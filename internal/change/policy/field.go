@@ -157,9 +157,6 @@ func (f field) span(limit time.Duration, limitText string) (time.Duration, bool)
 		f.fail(model.CodeOutOfRange, "must be from 1 second to %s", limitText)
 		return 0, false
 	}
-	if duration.HasDayUnit(text) {
-		f.needsDialect13("a duration in days")
-	}
 	return d, true
 }
 
@@ -197,10 +194,4 @@ func (f field) wrongType(wanted string) {
 		return
 	}
 	f.fail(model.CodeWrongType, "must be %s", wanted)
-}
-
-// needsDialect13 notes that Honua 0.12 refuses the value.
-func (f field) needsDialect13(what string) {
-	at := model.Position{File: f.reader.file, Line: f.node.Line, Column: f.node.Column}
-	f.reader.dialect13 = &model.Problem{Position: at, Field: f.path, Message: what}
 }

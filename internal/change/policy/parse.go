@@ -23,8 +23,6 @@ const maxFile = 1 << 20
 // Document is a policy file, with an entry for each environment that it names.
 type Document struct {
 	Environments map[string]Override
-	// Dialect13 is the place of a value that needs that dialect, such as the duration 3d, or nil if there is none.
-	Dialect13 *model.Problem
 	// positions has the position of each environment's name.
 	positions map[string]model.Position
 }
@@ -52,7 +50,6 @@ func Parse(file string, content []byte) (*Document, []model.Problem) {
 	if len(r.problems) > 0 {
 		return nil, r.problems
 	}
-	doc.Dialect13 = r.dialect13
 	return doc, nil
 }
 
@@ -107,9 +104,8 @@ func (d *Document) For(environment string) *Override {
 
 // reader collects the problems of one file.
 type reader struct {
-	file      string
-	problems  []model.Problem
-	dialect13 *model.Problem
+	file     string
+	problems []model.Problem
 }
 
 // root returns the only document of the content.

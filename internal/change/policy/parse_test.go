@@ -85,21 +85,17 @@ func TestUnknownEnvironments(t *testing.T) {
 
 // Short names have the defaults of the long ones, and unknown names those of production (I40).
 func TestDefaultPolicyFollowsTheName(t *testing.T) {
-	for name, want := range map[string]struct{ now, earlier model.Risk }{
-		"prod":       {model.RiskMedium, model.RiskMedium},
-		"Production": {model.RiskMedium, model.RiskMedium},
-		"stage":      {model.RiskHigh, model.RiskHigh},
-		"Dev":        {model.RiskCritical, model.RiskCritical},
-		"prod-eu":    {model.RiskMedium, model.RiskHigh},
-		"live":       {model.RiskMedium, model.RiskHigh},
+	for name, want := range map[string]model.Risk{
+		"prod":       model.RiskMedium,
+		"Production": model.RiskMedium,
+		"stage":      model.RiskHigh,
+		"Dev":        model.RiskCritical,
+		"prod-eu":    model.RiskMedium,
+		"live":       model.RiskMedium,
 	} {
 		now := Default(name)
-		earlier := Default(EarlierDefaults(name))
-		if now.MinimumRiskLevelForApproval != want.now || now.RequiresApproval != (want.now == model.RiskMedium) {
+		if now.MinimumRiskLevelForApproval != want || now.RequiresApproval != (want == model.RiskMedium) {
 			t.Errorf("%s: %+v", name, now)
-		}
-		if earlier.MinimumRiskLevelForApproval != want.earlier {
-			t.Errorf("%s before format 13: %+v", name, earlier)
 		}
 	}
 }

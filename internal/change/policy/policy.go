@@ -44,15 +44,6 @@ type Policy struct {
 	statesDefaultLossRule bool
 }
 
-// EarlierDefaults returns the environment whose default policy a name has before format 13, in which any unknown name was
-// treated like staging.
-func EarlierDefaults(environment string) string {
-	if envname.IsProduction(environment) || envname.IsPreview(environment) {
-		return environment
-	}
-	return "staging"
-}
-
 // Default returns the policy of an environment that has none. It depends on the name, in its long or short form. Any
 // other name may be that of a production, and is treated like it.
 //

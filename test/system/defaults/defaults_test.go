@@ -4,7 +4,6 @@ package defaults
 
 import (
 	"fmt"
-	"net/http"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/compat/released"
@@ -35,11 +34,7 @@ func TestI40UpgradedClusterPublishesOnlyWhatWasDecided(t *testing.T) {
 	s.stop()
 	s.use(harness.Binary(t))
 	s.start()
-	s.await("honua status", "staging", "is private from the end of the upgrade")
-	if _, status := r.get(r.entrances[0] + "/environments/staging/ogc/collections/cities"); status != http.StatusOK {
-		t.Errorf("staging responds with %d, although the upgrade can still be undone", status)
-	}
-	s.run("honua cluster finish-upgrade", "staging: is private")
+	s.run("honua cluster finish-upgrade")
 	r.sees("wells", "Spring")
 	rejectCommit(s, r)
 	addColumn(s, r)

@@ -74,7 +74,7 @@ func TestReloadReportsOnlySharedSettingsThatAreInEffect(t *testing.T) {
 	for reloaded, want := range map[string]uint32{"300": 300, "400": 200} {
 		srv := start("200")
 		srv.noteReloadedSettings(start(reloaded).config, state)
-		if got := srv.newestSettings().value.GetHistoryLimit(); got != want {
+		if got := srv.sharedSettings().value.GetHistoryLimit(); got != want {
 			t.Errorf("after a reload with %s, the node reports %d, want %d", reloaded, got, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/policy"
+	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -35,25 +36,31 @@ func (f *fileSettings) earlySettings() (early earlySettings, err error) {
 
 // releasedSettings returns each encoding in which a release before 0.4.0 may have stored the settings of this node's file.
 func (srv *Server) releasedSettings() ([]*fileSettings, error) {
-	early, err := srv.settings.earlier.earlySettings()
+	early, err := srv.earlySettingsKnowing(func(name string) bool { return envname.IsProduction(name) || envname.IsPreview(name) })
 	if err != nil {
 		return nil, err
 	}
-	ownName := func(environment string) string { // 0.1.0 knew only the long names
-		if environment == "production" || environment == "development" {
-			return environment
-		}
-		return "staging"
-	}
-	oldDefaults, err := clusterSettings(srv.config, srv.settings.value.GetRepositoryUrl(), ownName)
-	if err != nil {
-		return nil, err
-	}
-	oldest, err := oldDefaults.earlySettings()
+	// 0.1.0 knew only the long names.
+	oldest, err := srv.earlySettingsKnowing(func(name string) bool { return name == "production" || name == "development" })
 	if err != nil {
 		return nil, err
 	}
 	return []*fileSettings{early.third, early.second, early.first, oldest.first}, nil
+}
+
+// earlySettingsKnowing reads this node's file as a release did that gave staging's default policy to each name that it did
+// not know.
+func (srv *Server) earlySettingsKnowing(knows func(environment string) bool) (earlySettings, error) {
+	file, err := clusterSettings(srv.config, srv.settings.value.GetRepositoryUrl(), func(environment string) string {
+		if knows(environment) {
+			return environment
+		}
+		return "staging"
+	})
+	if err != nil {
+		return earlySettings{}, err
+	}
+	return file.earlySettings()
 }
 
 // withoutNotifications returns the settings without the keys that the first format does not know.

@@ -10,11 +10,12 @@
 package gitopsv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -698,7 +699,7 @@ type GetPeerStateResponse struct {
 	PeerGrpcAddresses map[string]string `protobuf:"bytes,38,rep,name=peer_grpc_addresses,json=peerGrpcAddresses,proto3" json:"peer_grpc_addresses,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Like caller_learns, but also from a peer that does not lead.
 	CallerNonvoter bool `protobuf:"varint,39,opt,name=caller_nonvoter,json=callerNonvoter,proto3" json:"caller_nonvoter,omitempty"`
-	// The voters, as the peer's log names them. Empty from 0.12.
+	// The voters, as the peer's log names them.
 	Voters        []string `protobuf:"bytes,40,rep,name=voters,proto3" json:"voters,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

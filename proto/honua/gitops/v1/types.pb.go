@@ -11,12 +11,13 @@
 package gitopsv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
-	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 )
 
 const (
@@ -5059,7 +5060,7 @@ type LayerLimits struct {
 	Moved   string                 `protobuf:"bytes,4,opt,name=moved,proto3" json:"moved,omitempty"`
 	Changed string                 `protobuf:"bytes,5,opt,name=changed,proto3" json:"changed,omitempty"`
 	Columns map[string]string      `protobuf:"bytes,6,rep,name=columns,proto3" json:"columns,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// True, except that a node of 0.12 does not enforce the defaults of a version that 0.7 deployed.
+	// Always true.
 	InEffect bool `protobuf:"varint,7,opt,name=in_effect,json=inEffect,proto3" json:"in_effect,omitempty"`
 	// Missing unless the layer states them.
 	Bounds        *LayerBounds `protobuf:"bytes,8,opt,name=bounds,proto3" json:"bounds,omitempty"`

@@ -6,9 +6,6 @@ import (
 	"iter"
 	"slices"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
-
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -99,9 +96,6 @@ func (a *auditArchives) fetch(ctx context.Context, node *client.Client, request 
 	ctx, cancel := context.WithTimeout(ctx, a.session.Flags.ForCall())
 	defer cancel()
 	segment, err := node.Audit().ListArchivedAuditRecords(ctx, request)
-	if status.Code(err) == codes.Unimplemented { // 0.12 has no archive
-		return nil, nil
-	}
 	if segment.GetLastSequence() <= request.GetAfterSequence() {
 		return nil, err
 	}
