@@ -22,7 +22,7 @@ import (
 func Clusters() []string {
 	return []string{
 		Single, Three, Informed, Gated, Extended, Tagged, Lenient, Narrowed, Checked, Watched, Captured, Projected, Limited,
-		Guarded, Incident, Pacific, Team, Tails, Refused,
+		Guarded, Incident, Pacific, Team, Tails, Refused, Waiting,
 	}
 }
 
@@ -64,6 +64,12 @@ const (
 	// later deployment corrected it. "homes" is a live layer without properties. Staging is public: the encoding of its
 	// "stops" was guessed, and "departures" (CSV), "events" (GeoJSON) and "markets" (SQLite) have times without a zone.
 	Refused = "refused"
+	// Waiting is a one-node cluster of 0.12.0, whose production and staging need approval only from the risk High on.
+	// In both, an export of "reverted" was rolled back and reverted in Git, and a change of "harmless" was deployed
+	// afterwards. Production then rolled back an export of "repeated", which staging lacks. The head has that layer's
+	// next export, which awaits approval only because of the rollback. Each layer reads data/LAYER.csv, and the name
+	// in the first row of a bad export begins with "Wrong".
+	Waiting = "waiting"
 	// Extended has three nodes of 0.3.0, which began with staging alone, and then gained development. Only node2 was
 	// restarted since, so it serves development at /ogc, and the others serve staging.
 	Extended = "extended"
@@ -150,7 +156,7 @@ func Host(cluster string) func(i int) string {
 	third := map[string]int{
 		Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8, Limited: 9,
 		Guarded: 10, Incident: 11, Team: 12, Refused: 13, Extended: 14, Lenient: 15, Narrowed: 16, Projected: 17,
-		Pacific: 18, Tails: 19,
+		Pacific: 18, Tails: 19, Waiting: 20,
 	}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
@@ -165,7 +171,7 @@ func Options(cluster string) harness.Options {
 	case Tails:
 		options.Nodes = 3
 		options.Environments = []string{"development"}
-	case Incident, Team, Refused, Lenient:
+	case Incident, Team, Refused, Waiting, Lenient:
 		options.Environments = []string{"development", "staging", "production"}
 	}
 	return options

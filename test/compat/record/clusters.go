@@ -54,6 +54,7 @@ func clusters() map[string]recorded {
 		data.Projected: {released.Seventh, projected},
 		data.Pacific:   {released.Tenth, pacific},
 		data.Tails:     {released.Eleventh, tails},
+		data.Waiting:   {released.Twelfth, waiting},
 	}
 }
 
