@@ -100,7 +100,7 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 			}
 		}
 		for _, p := range t.Periods {
-			if a.undoes() && p.Since >= undone {
+			if a.Undoes() && p.Since >= undone {
 				t.reject(t.component(p).Brings(next))
 			}
 		}

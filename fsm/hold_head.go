@@ -44,7 +44,12 @@ func (c *change) compareHead(command *pb.CompareHead) (Result, error) {
 
 // HasEarlierRefusals reports whether an environment has refusals whose layers are not on record, as before format 13.
 func (s *State) HasEarlierRefusals(env *Environment) bool {
-	return len(env.rolledBack) > 0 || slices.ContainsFunc(slices.Collect(s.Holds(env.Name)), (*Hold).LacksLayers)
+	for h := range s.Holds(env.Name) {
+		if h.LacksLayers() {
+			return true
+		}
+	}
+	return env.AfterRollback || len(env.rolledBack) > 0
 }
 
 // LacksLayers reports whether the version was refused or failed its verification, and its layers were not held for that.
@@ -52,7 +57,7 @@ func (h *Hold) LacksLayers() bool {
 	return !h.HasLayers && (h.IsRefusal() || h.Reason == "verification_failed")
 }
 
-// adoptRefusals turns the refusals whose layers were not on record into holds. The leader has left out what was fixed since.
+// adoptRefusals turns the refusals whose layers were not on record into holds. The leader has found their layers.
 func (c *change) adoptRefusals(env *Environment, refusals []*pb.EarlierRefusalValue) error {
 	for _, h := range slices.Collect(c.holds.all(env.Name + "\x00")) {
 		if h.LacksLayers() {

@@ -144,7 +144,7 @@ func (c *change) lapseAfterRollback(env *Environment, rolledBack *Deployment) er
 // takesBackRollback reports whether an operation returns to the version that the rollback before it has left. Like a
 // retry, that says nothing against the version in between. Going back there once more is an ordinary rollback.
 func (c *change) takesBackRollback(env *Environment, op *Operation) bool {
-	if c.meta.Format < format.RollingForward || op.Kind != Rollback || op.Automatic || !c.activation(env, env.Active.Index).undoes() {
+	if c.meta.Format < format.RollingForward || op.Kind != Rollback || op.Automatic || !c.activation(env, env.Active.Index).Undoes() {
 		return false
 	}
 	left := c.activation(env, env.Active.Index-1)

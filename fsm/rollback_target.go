@@ -220,7 +220,7 @@ func (c *change) pastActivations(env *Environment) iter.Seq2[*Activation, target
 			default:
 				verdict = c.judgeTarget(env, c.deploymentOf(a))
 			}
-			if backTo == "" && a.undoes() && c.meta.Format >= format.RepeatedRollbacks {
+			if backTo == "" && a.Undoes() && c.meta.Format >= format.RepeatedRollbacks {
 				backTo = a.Digest
 			}
 			if backTo == "" && returnedTo == "" && a.rolledForward && c.meta.Format >= format.Returns {
@@ -252,8 +252,8 @@ func (c *change) judgeTarget(env *Environment, d *Deployment) targetVerdict {
 	return targetFit
 }
 
-// undoes reports whether an activation is a rollback that condemned the versions since its target. a may be nil.
-func (a *Activation) undoes() bool { return a != nil && a.Kind == Rollback && !a.rolledForward }
+// Undoes reports whether an activation is a rollback that condemned the versions since its target. a may be nil.
+func (a *Activation) Undoes() bool { return a != nil && a.Kind == Rollback && !a.rolledForward }
 
 // activation returns nil if the history no longer has the index.
 func (c *change) activation(env *Environment, index uint64) *Activation {

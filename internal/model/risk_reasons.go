@@ -7,4 +7,5 @@ const (
 	ReasonComparisonFailed = "comparison-failed" // the new data could not be compared with the old
 	ReasonRefusedRows      = "refused-rows"      // the same rows were rejected or rolled back under another table name
 	ReasonHeld             = "held"              // a change of the layer was rejected, cancelled or rolled back
+	ReasonEarlierRisk      = "earlier-risk"      // an earlier plan of the same change had a higher risk
 )

@@ -13,24 +13,49 @@ import (
 // comes before any other decision about the environment, so that no deployment begins unchecked.
 func decideComparison(in Inputs, env *fsm.Environment, d *Decisions) {
 	isKnown := env.AwaitedPoll == 0 && env.LatestCommit != "" && env.LatestCommit == env.KnownHead()
-	if !isKnown || env.ComparedHead == in.State.HeadKey(env) || !dependsOnHead(in.State, env) {
+	if !isKnown {
 		return
 	}
-	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Head: in.State.HeadKey(env)}
+	isCompared := env.ComparedHead == in.State.HeadKey(env)
+	if (isCompared && !mayAdoptRefusals(in.State, env)) || !dependsOnHead(in.State, env) {
+		return
+	}
+	m := compareHead(in, env)
+	if isCompared && m.GetInvalid() {
+		return
+	}
+	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: m}})
+}
+
+// mayAdoptRefusals reports whether the comparison of a head has left earlier refusals for later, because of a deployment
+// that no longer waits.
+func mayAdoptRefusals(state *fsm.State, env *fsm.Environment) bool {
+	return state.HasEarlierRefusals(env) && state.Version(env.LatestDigest) != nil && len(planning.AwaitingAfterRollback(state, env)) == 0
+}
+
+// compareHead returns what follows from the head on record. If the result is Invalid, only its corrections count: no hold
+// becomes dormant, no layer is published, and earlier refusals stay as they are.
+func compareHead(in Inputs, env *fsm.Environment) *pb.CompareHead {
+	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Head: in.State.HeadKey(env), Invalid: true}
 	m.Corrections = corrections(in.versions, in.State, env, env.LatestCommit, env.LatestDigest)
 	active, err := in.versions.Stored(in.State, env.Name, activeDigest(env))
 	head, _ := in.versions.Stored(in.State, env.Name, env.LatestDigest)
-	m.Invalid = err != nil || head.Model == nil
-	if !m.GetInvalid() {
-		m.HiddenLayers = stillHidden(in.State, env, active.Model, head.Model)
-		m.Changes = planning.FitChanges(planning.LayerChanges(active, head))
-		m.EarlierRefusals = in.versions.EarlierRefusals(in.State, env, head)
+	if err != nil || head.Model == nil {
+		return m
 	}
-	if proto.Size(m) > maxActivationBytes && len(m.GetEarlierRefusals()) > 0 {
-		m.EarlierRefusals = m.GetEarlierRefusals()[len(m.GetEarlierRefusals())-1:]
+	refusals := in.versions.EarlierRefusals(in.State, env, head)
+	if !in.versions.HoldsReplaceAfterRollback(in.State, env, refusals) { // no upgrade starts a deployment (I5)
+		return m
+	}
+	m.Invalid = false
+	m.HiddenLayers = stillHidden(in.State, env, active.Model, head.Model)
+	m.Changes = planning.FitChanges(planning.LayerChanges(active, head))
+	m.EarlierRefusals = refusals
+	if proto.Size(m) > maxActivationBytes && len(refusals) > 0 {
+		m.EarlierRefusals = refusals[len(refusals)-1:]
 		m.EarlierRefusals[0].Changes = []*pb.LayerChangeValue{{Name: fsm.AllLayers}}
 	}
-	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: m}})
+	return m
 }
 
 // dependsOnHead reports whether a comparison with the head could change anything.

@@ -38,7 +38,7 @@ func concertCommit(sha, begins, layerKeys string) *gitsync.Reading {
 	}}
 }
 
-// readingsRig is a cluster at the floor, whose policy needs no approval. An earlier release deployed its active version.
+// readingsRig is a cluster whose policy needs no approval, and whose format is still that of its active version.
 type readingsRig struct {
 	*rig
 	watcher  *BranchWatcher
@@ -46,7 +46,7 @@ type readingsRig struct {
 }
 
 func newReadingsRig(t *testing.T, dialect model.Dialect, deployed *gitsync.Reading) *readingsRig {
-	r := &readingsRig{rig: newRigIn(t, format.Floor), readings: &readings{}}
+	r := &readingsRig{rig: newRigIn(t, uint32(dialect)), readings: &readings{}}
 	if err := spill(r.blobs, deployed); err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func TestUpgradeDeploysNothingIfReadersGetTheSame(t *testing.T) {
 	if result := r.compareReadings(); mayDiffer(result) {
 		t.Fatalf("the readings differ: %v", result)
 	}
-	r.raise(format.NewReadings)
+	r.raise(format.Newest)
 	if c := find(t, r.watcher, r.rig, head, 1); c.Digest != r.env().Active.Digest {
 		t.Error("the same files get another digest")
 	}
@@ -133,7 +133,7 @@ func TestOldReadingIsReplacedOnlyWithAnApproval(t *testing.T) {
 		t.Fatal("the files get another digest while the upgrade can be undone")
 	}
 
-	r.raise(format.NewReadings)
+	r.raise(format.Newest)
 	c := find(t, r.watcher, r.rig, head, 1)
 	d := r.record(c)
 	if d.State != fsm.AwaitingApproval || !slices.Equal(d.ApprovalReasons, []string{fsm.ReasonNewReading}) {
@@ -157,7 +157,7 @@ func TestOldReadingIsReplacedOnlyWithAnApproval(t *testing.T) {
 // The commit comes before the background comparison has a result.
 func TestCommitThatCarriesANewReadingNeedsApproval(t *testing.T) {
 	r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", localTime, ""))
-	r.raise(format.NewReadings)
+	r.raise(format.Newest)
 	d := r.record(find(t, r.watcher, r.rig, concertCommit("c2", localTime, `"description": "Live",`), 1))
 	if !slices.Equal(d.ApprovalReasons, []string{fsm.ReasonNewReading}) {
 		t.Fatalf("the deployment is %s for %q", d.State, d.ApprovalReasons)
@@ -176,7 +176,7 @@ func TestVersionOnHoldStaysOnHoldAfterTheUpgrade(t *testing.T) {
 	d := r.record(find(t, r.watcher, r.rig, head, 1))
 	r.apply(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: d.ID, Reason: "wrong"}}})
 	r.compareReadings()
-	r.raise(format.NewReadings)
+	r.raise(format.Newest)
 	if c := find(t, r.watcher, r.rig, head, 1); c.Digest != d.Digest || !c.settled(r.store.State(), r.env()) {
 		t.Error("the cancelled files are proposed again")
 	}
@@ -189,7 +189,7 @@ func TestRefusedReadingKeepsTheActiveVersion(t *testing.T) {
 	if len(differences) != 1 || !differences[0].GetRefused() || !strings.Contains(differences[0].GetMessage(), "minZoom") {
 		t.Fatalf("the differences are %v", differences)
 	}
-	r.raise(format.NewReadings)
+	r.raise(format.Newest)
 	if c := find(t, r.watcher, r.rig, head, 1); c.Digest != r.env().Active.Digest {
 		t.Errorf("the files get another digest, and the problems %q", c.Problems)
 	}
@@ -213,7 +213,7 @@ func TestIgnoredCaptureKeyIsAnOldReading(t *testing.T) {
 
 func TestUncomparedReadingCountsAsADifference(t *testing.T) {
 	r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", utcTime, ""))
-	r.raise(format.NewReadings)
+	r.raise(format.Newest)
 	working := r.watcher.Compare
 	r.watcher.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []plans.LayerData {
 		layers := working(before, after, open)

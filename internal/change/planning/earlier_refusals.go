@@ -10,31 +10,123 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// EarlierRefusals returns the refusals that were recorded without their layers, as by Honua 0.12, the oldest first. Each has the
-// layers that a version still carries in the refused form, and is left out if there are none.
+// EarlierRefusals returns the refusals that were recorded without their layers, as by Honua 0.12, the oldest first. A rollback
+// has the layers that it undid, whether or not Git has reverted them (I39). Any refusal has those that the head, or a waiting
+// deployment, still carries in the refused form. A refusal without layers is left out.
 func (c *Versions) EarlierRefusals(state *fsm.State, env *fsm.Environment, head Version) (refusals []*pb.EarlierRefusalValue) {
 	if !state.HasEarlierRefusals(env) {
 		return nil
 	}
-	served, _ := c.Stored(state, env.Name, env.Base().Digest) // if it cannot be read, every layer counts as changed
-	carried := carriedRollbacks(env, served, head)
-	for h := range state.Holds(env.Name) {
-		if refused, err := c.Stored(state, env.Name, h.Digest); err == nil && h.LacksLayers() {
-			carried[h.DeploymentID] = append(carried[h.DeploymentID], carriedParts(served, refused, head)...)
-		}
-	}
-	changes := LayerChanges(served, head)
-	for _, id := range slices.Sorted(maps.Keys(carried)) {
+	s := &refusalSearch{versions: c, state: state, env: env, changes: map[string][]*pb.LayerChangeValue{}}
+	s.served, _ = s.version(env.Base().Digest) // if it cannot be read, every layer counts as changed
+	upcoming := append(s.readable(waitingDigests(state, env)), head)
+	s.addUndone()
+	s.addWithdrawn(append(s.readable(env.Kept), upcoming...))
+	s.addCarried(upcoming)
+	for _, id := range slices.Sorted(maps.Keys(s.changes)) {
 		refusal := describeRefusal(state, env, id)
-		refusal.Changes = FitChanges(slices.DeleteFunc(slices.Clone(changes), func(change *pb.LayerChangeValue) bool {
-			return !slices.Contains(carried[id], change.GetName())
-		}))
-		if len(refusal.GetChanges()) > 0 {
-			refusals = append(refusals, refusal)
-		}
+		refusal.Changes = FitChanges(s.changes[id])
+		refusals = append(refusals, refusal)
 	}
 	slices.SortStableFunc(refusals, func(a, b *pb.EarlierRefusalValue) int { return cmp.Compare(a.GetSinceMs(), b.GetSinceMs()) })
 	return refusals
+}
+
+// refusalSearch finds the layers of an environment's earlier refusals.
+type refusalSearch struct {
+	versions *Versions
+	state    *fsm.State
+	env      *fsm.Environment
+	served   Version
+	// changes are the refused changes, by the id of the refused deployment.
+	changes map[string][]*pb.LayerChangeValue
+}
+
+func (s *refusalSearch) version(digest string) (Version, error) {
+	return s.versions.Stored(s.state, s.env.Name, digest)
+}
+
+// readable returns the versions with the given digests, apart from those that cannot be read.
+func (s *refusalSearch) readable(digests []string) (versions []Version) {
+	for _, digest := range digests {
+		if version, err := s.version(digest); err == nil {
+			versions = append(versions, version)
+		}
+	}
+	return versions
+}
+
+func waitingDigests(state *fsm.State, env *fsm.Environment) (digests []string) {
+	for _, id := range env.Waiting {
+		digests = append(digests, state.Deployment(id).Digest)
+	}
+	return digests
+}
+
+// add records that a deployment's refusal covers the changes which a version makes to some layers. It records each layer once.
+func (s *refusalSearch) add(id string, refused Version, names []string) {
+	if len(names) == 0 {
+		return
+	}
+	missing := map[string]bool{}
+	for _, name := range names {
+		missing[name] = true
+	}
+	for _, known := range s.changes[id] {
+		delete(missing, known.GetName())
+	}
+	for _, change := range LayerChanges(s.served, refused) {
+		if missing[change.GetName()] {
+			s.changes[id] = append(s.changes[id], change)
+		}
+	}
+}
+
+// addAll records that the layers of a deployment's refusal are unknown.
+func (s *refusalSearch) addAll(id string) {
+	s.changes[id] = append(s.changes[id], &pb.LayerChangeValue{Name: fsm.AllLayers})
+}
+
+// addCarried adds the layers that one of the upcoming versions has as a refused version had them.
+func (s *refusalSearch) addCarried(upcoming []Version) {
+	for h := range s.state.Holds(s.env.Name) {
+		if !h.LacksLayers() {
+			continue
+		}
+		refused, err := s.version(h.Digest)
+		if err != nil {
+			continue
+		}
+		for _, next := range upcoming {
+			s.add(h.DeploymentID, next, carriedParts(s.served, refused, next))
+		}
+	}
+}
+
+// HoldsReplaceAfterRollback reports whether the holds of earlier refusals can take over from Environment.AfterRollback, which
+// their adoption clears. They cannot while they would release a deployment that waits for that reason, or drop its approvals.
+func (c *Versions) HoldsReplaceAfterRollback(state *fsm.State, env *fsm.Environment, refusals []*pb.EarlierRefusalValue) bool {
+	holds := fsm.EarlierHolds(refusals, state.Deployment)
+	for _, d := range AwaitingAfterRollback(state, env) {
+		changes := fsm.LayerChangesOf(c.StoredChanges(state, env.Name, env.Base().Digest, d.Digest))
+		isHeld := slices.ContainsFunc(holds, func(h fsm.LayerHold) bool {
+			return slices.ContainsFunc(changes, func(change fsm.LayerChange) bool { return h.Stops(change, d.Policy) })
+		})
+		if !isHeld || len(d.Approvals) > 0 || d.Overridden {
+			return false
+		}
+	}
+	return true
+}
+
+// AwaitingAfterRollback returns the waiting deployments that need approval because of Environment.AfterRollback.
+func AwaitingAfterRollback(state *fsm.State, env *fsm.Environment) (waiting []*fsm.Deployment) {
+	for _, id := range env.Waiting {
+		if d := state.Deployment(id); env.AfterRollback && slices.Contains(d.ApprovalReasons, fsm.ReasonAfterRollback) {
+			waiting = append(waiting, d)
+		}
+	}
+	return waiting
 }
 
 // carriedParts returns the names of the parts in which the head has the definition, or one of the files, that a refused version
@@ -53,22 +145,6 @@ func carriedParts(served, refused, head Version) (names []string) {
 		}
 	}
 	return names
-}
-
-// carriedRollbacks returns, by the deployment that was rolled back, the layers of the head whose digests format 12 has recorded.
-func carriedRollbacks(env *fsm.Environment, served, head Version) map[string][]string {
-	rolledBack := maps.Collect(env.RolledBackLayers())
-	now := served.parts()
-	carried := map[string][]string{}
-	for name, p := range head.parts() {
-		before := now[name].format12Digests(name)
-		for i, digest := range p.format12Digests(name) {
-			if id := rolledBack[digest]; id != "" && digest != before[i] {
-				carried[id] = append(carried[id], name)
-			}
-		}
-	}
-	return carried
 }
 
 // describeRefusal returns what the history still says about the refusal of a deployment.

@@ -1,0 +1,114 @@
+//go:build linux
+
+package data_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/test/compat/data"
+	"github.com/honua-io/honua-gitops/test/lib/harness"
+)
+
+// rolledBackLayers returns the layers, by environment, whose changes the recording of a cluster rolled back and did not
+// correct.
+func rolledBackLayers(cluster string) map[string][]string {
+	return map[string]map[string][]string{
+		data.Refused: {"production": {"undone"}},
+		data.Waiting: {"production": {"repeated", "reverted"}, "staging": {"reverted"}},
+	}[cluster]
+}
+
+// awaitUpgraded waits until the leader has drawn all conclusions from a new format, and returns the state.
+func awaitUpgraded(t *testing.T, c *harness.Cluster) (state *fsm.State) {
+	t.Helper()
+	for _, environment := range c.Environments {
+		c.CLI("environment", "sync", environment) // its exit code says what the environment waits for
+	}
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		state = c.ReplicatedState()
+		for env := range state.Environments() {
+			if state.HasEarlierRefusals(env) && env.ComparedHead != state.HeadKey(env) {
+				return fmt.Errorf("the head of %s is not compared yet", env.Name)
+			}
+			for _, id := range env.Waiting {
+				if state.PlanStale(state.Deployment(id)) {
+					return fmt.Errorf("%s is not planned again yet", id)
+				}
+			}
+		}
+		return nil
+	})
+	return state
+}
+
+// I5, I39: for the clusters of every release, neither the floor nor the newest format starts a deployment or forgets a
+// rollback.
+func TestUpgradeStartsNoDeploymentAndForgetsNoRollback(t *testing.T) {
+	for _, name := range data.Clusters() {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			recorded := recordedState(t, name)
+			c := data.Open(t, name)
+			start(c)
+			awaitUpgraded(t, c)
+			finishUpgrade(t, c)
+			state := awaitUpgraded(t, c)
+			for before := range recorded.Environments() {
+				env := state.Environment(before.Name)
+				wantNothingStarted(t, recorded, state, env)
+				var held []string
+				for _, h := range env.LayerHolds {
+					held = append(held, h.Change.Name)
+				}
+				t.Log("HELD", name, env.Name, held, env.AfterRollback)
+				for _, layer := range rolledBackLayers(name)[env.Name] {
+					if !slices.Contains(held, layer) {
+						t.Errorf("%s has forgotten the rollback of %s: it holds %q", env.Name, layer, held)
+					}
+				}
+			}
+		})
+	}
+}
+
+func wantNothingStarted(t *testing.T, recorded, state *fsm.State, env *fsm.Environment) {
+	t.Helper()
+	before := recorded.Environment(env.Name)
+	if env.Base().Activation != before.Base().Activation || (env.Operation != nil && before.Operation == nil) {
+		t.Errorf("%s has started a deployment: it serves %+v, and applies %+v", env.Name, env.Active, env.Operation)
+	}
+	for _, id := range before.Waiting {
+		// The approval timeout may have ended the wait since the recording.
+		d := state.Deployment(id)
+		if recorded.Deployment(id).State == fsm.AwaitingApproval && d.State != fsm.AwaitingApproval && d.ReasonCode != "approval_timeout" {
+			t.Errorf("%s awaited approval, and is now %s", id, d.State)
+		}
+	}
+}
+
+// I39: the file that 0.12.0 rolled back, and that was reverted in Git, waits for a person when it is committed again.
+func TestRevertedFileNeedsApprovalAfterTheUpgrade(t *testing.T) {
+	t.Parallel()
+	c := data.Open(t, data.Waiting)
+	start(c)
+	awaitUpgraded(t, c)
+	wrong := c.Repo.Git("log", "-1", "--format=%H", "--grep", "^Export the layer reverted")
+	c.Repo.Git("checkout", wrong, "--", "data/reverted.csv")
+	commit := c.Repo.Commit("Export the wrong file again")
+	c.CLI("environment", "sync", "staging")
+	harness.Eventually(t, harness.DeployWithin, func() error {
+		state := c.ReplicatedState()
+		for _, id := range state.Environment("staging").Waiting {
+			d := state.Deployment(id)
+			if d.Commit == commit && d.State == fsm.AwaitingApproval && strings.HasPrefix(d.Held, "reverted is on hold") {
+				return nil
+			}
+		}
+		return fmt.Errorf("no deployment awaits approval for the hold: %s", c.CLI("deployment", "list", "-e", "staging").Out)
+	})
+	wantReleasedFeatures(t, c, data.Waiting)
+}
