@@ -26,10 +26,10 @@ var update = flag.Bool("update", false, "write the newest golden files")
 // v1.snap never changes, because clusters have such files. The same is true for
 // this one once a release has written it. Until then, write it again (-update)
 // when records get a new field.
-const newestGolden = "v13.snap"
+const newestGolden = "v14.snap"
 
 // newestReleasedFormat is the newest format whose golden snapshot -update must leave alone.
-const newestReleasedFormat = 12
+const newestReleasedFormat = 13
 
 // populated returns a state in which every field of every record is set.
 func populated(records int) *State { return populatedFrom(&counted{}, records) }
@@ -211,6 +211,7 @@ var goldenHashes = map[string]string{
 	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
 	"v12.snap": "cca7f485970b7206e139944c809674c4d9c2efbe3d16265b98473b46baf7380e",
 	"v13.snap": "1ce7b8f2084580213cf5e17a0f2d724632cbe74f38111d6e6dace337064a0094",
+	"v14.snap": "9a6599558ef1416773c3144f744f0df8c7a424e9587d663ab3e5b076d98dfcb7",
 }
 
 func TestSnapshotInfo(t *testing.T) {

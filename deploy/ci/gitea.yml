@@ -6,7 +6,7 @@
 name: Honua plan
 on: pull_request
 env:
-  HONUA_VERSION: 0.13.0 # the version that the nodes run (honua version), or the commit of a -dev build
+  HONUA_VERSION: 0.14.0 # the version that the nodes run (honua version), or the commit of a -dev build
 jobs:
   plan:
     runs-on: ubuntu-latest

@@ -9,7 +9,7 @@ permissions:
   contents: read
   pull-requests: write
 env:
-  HONUA_VERSION: 0.13.0 # the version that the nodes run (honua version), or the commit of a -dev build
+  HONUA_VERSION: 0.14.0 # the version that the nodes run (honua version), or the commit of a -dev build
 jobs:
   plan:
     runs-on: ubuntu-latest

@@ -22,7 +22,7 @@ honua-plan:
   rules:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
   variables:
-    HONUA_VERSION: 0.13.0 # the version that the nodes run (honua version), or the commit of a -dev build
+    HONUA_VERSION: 0.14.0 # the version that the nodes run (honua version), or the commit of a -dev build
     GIT_DEPTH: 0 # plans compare commits
     HONUA_DIRECTORY: . # the folder that contains environments/
   script:

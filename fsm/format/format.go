@@ -14,7 +14,7 @@ const (
 	// Initial is the format of 0.1.0, in which every log begins.
 	Initial = 1
 	// Newest is the newest format that this build supports.
-	Newest = 13
+	Newest = 14
 	// Floor is the oldest format in which a cluster runs. A leader that finds an earlier one enables Floor before it
 	// proposes anything else. Only the state machine, which replays stored logs, asks for the formats up to Floor.
 	Floor = 13

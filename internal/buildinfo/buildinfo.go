@@ -9,7 +9,7 @@ import (
 )
 
 // Next is the version of the next release. A build without a tag calls itself Next with the suffix "-dev".
-const Next = "0.13.0"
+const Next = "0.14.0"
 
 const (
 	devVersion = Next + "-dev"

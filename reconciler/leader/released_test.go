@@ -26,7 +26,7 @@ import (
 var update = flag.Bool("update", false, "rewrite the golden files of unreleased dialects")
 
 // newestReleasedDialect is the newest dialect whose golden file -update leaves alone.
-const newestReleasedDialect = 12
+const newestReleasedDialect = 13
 
 // pinnedSource is a data source and the files of its repository. A file's content is its path, and a file whose name
 // begins with "empty." has none.

@@ -17,4 +17,4 @@ images:
   - name: honua-gitops
     newName: ghcr.io/honua-io/honua-gitops
     # deploy/packages/release-notes.sh refuses a release with another tag.
-    newTag: v0.13.0
+    newTag: v0.14.0

@@ -9,7 +9,7 @@ const (
 	// Initial is the dialect of 0.1.0: JSON without comments and nulls, with case-sensitive keys.
 	Initial = 1
 	// Newest is the newest dialect that this build reads.
-	Newest = 13
+	Newest = 14
 	// OfNodeFiles has the rules for converting the geometries of files on the nodes, which belong to no version.
 	OfNodeFiles = WholeShapes
 )

@@ -41,10 +41,12 @@ const (
 	Eleventh = "7544740e93f8969559a0645007c972f39029cd7c"
 	// Twelfth is 0.12.0, which introduced format 12.
 	Twelfth = "2893526f4cd7bde28f170b7fdd4dd4a99b660cb5"
+	// Thirteenth is 0.13.0, which introduced format 13.
+	Thirteenth = "79c46eeb24021931d6dbc22b1e378edb8ec857d0"
 	// Newest is the newest release.
-	Newest = Twelfth
+	Newest = Thirteenth
 	// NewestVersion is the version of Newest.
-	NewestVersion = "0.12.0"
+	NewestVersion = "0.13.0"
 )
 
 const buildInfo = "github.com/honua-io/honua-gitops/internal/buildinfo"

@@ -11,7 +11,7 @@ resources:
 #   - ../../components/backups # needs a StorageClass with ReadWriteMany
 # The image that you built. In a checkout of a published release, delete this to use the release's image.
 images:
-  - { name: ghcr.io/honua-io/honua-gitops, newName: registry.example.com/honua-gitops, newTag: v0.13.0-dev-amd64 }
+  - { name: ghcr.io/honua-io/honua-gitops, newName: registry.example.com/honua-gitops, newTag: v0.14.0-dev-amd64 }
 configMapGenerator:
   - name: honua-environment
     literals:
