@@ -20,7 +20,7 @@ import (
 )
 
 func upgradeBackup(n *harness.Node) string {
-	return filepath.Join(n.Dir, "cluster", "before-format-12.snap")
+	return filepath.Join(n.Dir, "cluster", "before-format-13.snap")
 }
 
 // awaitOutput repeats a command until it prints a text.
@@ -42,7 +42,7 @@ func TestFloorLeavesABackupAndAWayBack(t *testing.T) {
 	last := released.Binary(t, released.Newest)
 	c := data.Open(t, data.Tagged)
 	start(c)
-	awaitOutput(t, c, "format 12 is enabled", "status")
+	awaitOutput(t, c, "format 13 is enabled", "status")
 	node := c.Nodes[0]
 	wantOutput(t, c.CLIOf(last, "cluster", "snapshot", "inspect", upgradeBackup(node)), 0, "is intact", "format 4")
 
@@ -73,7 +73,7 @@ func TestRemovalOfADataFileDeletesTheUpgradeBackup(t *testing.T) {
 		`"population":7},"geometry":{"type":"Point","coordinates":[1,2]}}]}`
 	c := data.Open(t, data.Gated)
 	start(c)
-	awaitOutput(t, c, "format 12 is enabled", "status")
+	awaitOutput(t, c, "format 13 is enabled", "status")
 	node := c.Nodes[0]
 	node.Stop()
 	start(c)
@@ -94,16 +94,16 @@ func TestFailedBackupLeavesTheUpgradeToAnOperator(t *testing.T) {
 	}
 	c.Nodes[0].Start()
 	status := awaitOutput(t, c, "cannot back up the state of the earlier release", "status")
-	wantOutput(t, status, 0, "before-format-12.snap", "honua cluster finish-upgrade")
+	wantOutput(t, status, 0, "before-format-13.snap", "honua cluster finish-upgrade")
 	wantOutput(t, c.CLI("environment", "pause", "production", "--reason", "a test"), 1, "not upgraded yet", "finish-upgrade")
 	wantReleasedFeatures(t, c, data.Checked)
 
-	wantOutput(t, c.CLI("cluster", "finish-upgrade"), 0, "Format 12 is enabled")
+	wantOutput(t, c.CLI("cluster", "finish-upgrade"), 0, "Format 13 is enabled")
 	c.CLI("environment", "pause", "production", "--reason", "a test").Expect(t, 0)
 	wantReleasedFeatures(t, c, data.Checked)
 }
 
-// The last release runs in format 11 here, because nobody has finished the upgrade to it.
+// The last release runs in format 12 here, because nobody has finished the upgrade to it.
 func TestNodeRefusesToStartBesideAnUnfinishedUpgrade(t *testing.T) {
 	t.Parallel()
 	c := data.Open(t, data.Tails)
@@ -123,7 +123,7 @@ func TestNodeRefusesToStartBesideAnUnfinishedUpgrade(t *testing.T) {
 		}
 		return nil
 	})
-	for _, way := range []string{"run 0.12 on every node", "stop every node"} {
+	for _, way := range []string{"run 0.13 on every node", "stop every node"} {
 		if !strings.Contains(node.Log(), way) {
 			t.Errorf("the log does not say %q:\n%s", way, node.Log())
 		}

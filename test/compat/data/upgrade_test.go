@@ -13,12 +13,18 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
-// rolledBackLayers returns the layers, by environment, whose changes the recording of a cluster rolled back and did not
-// correct.
+// rolledBackLayers returns the layers, by environment, whose changes test/compat/record rolled back in a cluster.
 func rolledBackLayers(cluster string) map[string][]string {
 	return map[string]map[string][]string{
-		data.Refused: {"production": {"undone"}},
-		data.Waiting: {"production": {"repeated", "reverted"}, "staging": {"reverted"}},
+		data.Single:   {"production": {"rivers"}},
+		data.Three:    {"development": {"lakes"}},
+		data.Informed: {"development": {"cities"}},
+		data.Tagged:   {"production": {"wells"}},
+		data.Checked:  {"production": {"stops"}},
+		data.Watched:  {"production": {"the policy"}},
+		data.Incident: {"production": {"roads"}},
+		data.Refused:  {"production": {"undone"}},
+		data.Waiting:  {"production": {"repeated", "reverted"}, "staging": {"reverted"}},
 	}[cluster]
 }
 
@@ -64,7 +70,6 @@ func TestUpgradeStartsNoDeploymentAndForgetsNoRollback(t *testing.T) {
 				for _, h := range env.LayerHolds {
 					held = append(held, h.Change.Name)
 				}
-				t.Log("HELD", name, env.Name, held, env.AfterRollback)
 				for _, layer := range rolledBackLayers(name)[env.Name] {
 					if !slices.Contains(held, layer) {
 						t.Errorf("%s has forgotten the rollback of %s: it holds %q", env.Name, layer, held)
