@@ -80,7 +80,7 @@ func TestI11ResultsUpToFormat3(t *testing.T) {
 // from its tests and from the simulator, and must never be recorded again.
 func TestI11ResultsOfReleasedFormats(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"v4", "v5", "v6", "v7", "v8", "v9", "v10", "v11", "v12"} {
+	for _, name := range []string{"v4", "v5", "v6", "v7", "v8", "v9", "v10", "v11", "v12", "v13"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			replayRecorded(t, "testdata/log/"+name+".jsonl.bz2", func(line int, want recorded, got outcome) {
