@@ -22,7 +22,7 @@ import (
 func Clusters() []string {
 	return []string{
 		Single, Three, Informed, Gated, Extended, Tagged, Lenient, Narrowed, Checked, Watched, Captured, Projected, Limited,
-		Guarded, Incident, Pacific, Team, Tails, Refused, Waiting,
+		Guarded, Incident, Pacific, Team, Tails, Refused, Waiting, Held,
 	}
 }
 
@@ -70,6 +70,11 @@ const (
 	// next export, which awaits approval only because of the rollback. Each layer reads data/LAYER.csv, and the name
 	// in the first row of a bad export begins with "Wrong".
 	Waiting = "waiting"
+	// Held is a one-node cluster of 0.13.0. Production has a gate after the public environment "qa", and the feed
+	// "buses". Both serve "schools" from a workbook. Production rejected a change of "parks", whose hold is dormant
+	// since a revert. An approved deployment of "wells" and "buses" waits there for a pause without an end, and a newer
+	// commit has changed "buses" again. The head changes "roads", which qa rolled back, so its gate is closed.
+	Held = "held"
 	// Extended has three nodes of 0.3.0, which began with staging alone, and then gained development. Only node2 was
 	// restarted since, so it serves development at /ogc, and the others serve staging.
 	Extended = "extended"
@@ -156,7 +161,7 @@ func Host(cluster string) func(i int) string {
 	third := map[string]int{
 		Single: 1, Informed: 2, Three: 3, Gated: 4, Tagged: 5, Checked: 6, Watched: 7, Captured: 8, Limited: 9,
 		Guarded: 10, Incident: 11, Team: 12, Refused: 13, Extended: 14, Lenient: 15, Narrowed: 16, Projected: 17,
-		Pacific: 18, Tails: 19, Waiting: 20,
+		Pacific: 18, Tails: 19, Waiting: 20, Held: 21,
 	}[cluster]
 	return func(i int) string { return fmt.Sprintf("127.77.%d.%d", third, i+1) }
 }
@@ -173,6 +178,8 @@ func Options(cluster string) harness.Options {
 		options.Environments = []string{"development"}
 	case Incident, Team, Refused, Waiting, Lenient:
 		options.Environments = []string{"development", "staging", "production"}
+	case Held:
+		options.Environments = []string{"development", "qa", "production"}
 	}
 	return options
 }

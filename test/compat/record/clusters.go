@@ -19,6 +19,7 @@ import (
 const (
 	development = "development"
 	staging     = "staging"
+	qa          = "qa"
 	production  = "production"
 	// late is the longest time that an approval may take.
 	late = "365.00:00:00"
@@ -47,6 +48,7 @@ func clusters() map[string]recorded {
 		data.Incident: {released.Tenth, incident},
 		data.Team:     {released.Eleventh, team},
 		data.Refused:  {released.Twelfth, refused},
+		data.Held:     {released.Thirteenth, held},
 
 		data.Extended:  {released.Third, extended},
 		data.Lenient:   {released.Fourth, lenient},
