@@ -85,12 +85,12 @@ operator '! cmp -s before/node1.key life/node1.key && (($(grep -c BEGIN life/ca.
 eventually 'all is well' well
 settled life
 
-apply 0 'different versions: .*node2 has 0.13' '--dir life --binary bin/honua node2'
+apply 0 'different versions: .*node2 has 0.14' '--dir life --binary bin/honua node2'
 succeeds '--binary bin/honua'
-grep -q '0.12.0 -> 0.13' "$work/said" || fail "the plan shows no versions: $(<"$work/said")"
+grep -q '0.13.0 -> 0.14' "$work/said" || fail "the plan shows no versions: $(<"$work/said")"
 all_run bin/honua
 operator 'honua cluster finish-upgrade' >/dev/null
-conflict 'uses format 13, but version 0.12.0' '--dir life --binary honua.release'
+conflict 'uses format 14, but version 0.13.0' '--dir life --binary honua.release'
 
 say 'mistakes and faults leave every node running'
 start_readers roads
