@@ -50,7 +50,8 @@ func TestNothingDisappears(t *testing.T) {
 // isAnnounced reports whether something was removed on purpose, and the changelog has its upgrade step.
 func isAnnounced(t *testing.T, lost string) bool {
 	t.Helper()
-	step, isRemoved := map[string]string{".commands.honua init.--private": "Remove `--private` from `honua init`"}[lost]
+	// Each entry has the path of a removal since the last release, and a part of its line in the changelog.
+	step, isRemoved := map[string]string{}[lost]
 	changelog, err := os.ReadFile("../../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
