@@ -77,6 +77,9 @@ func TestUpgradeAndBack(t *testing.T) {
 	if len(w.refused) > 0 {
 		t.Errorf("of %d writes %d were refused: %s", len(w.refused)+len(w.acknowledged), len(w.refused), w.refused[0])
 	}
+	if len(w.acknowledged) < 4 {
+		t.Errorf("%d writes were acknowledged, want a pause and a resume from each CLI", len(w.acknowledged))
+	}
 	t.Logf("%d writes", len(w.acknowledged))
 }
 
