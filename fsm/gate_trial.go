@@ -10,6 +10,11 @@ const (
 	removedRetention = 366 * 24 * 60 * 60 * 1000
 )
 
+// Trial returns what an environment at a gate has served of a component, or nil. The caller must not change it.
+func (s *State) Trial(environment, component string) *Trial {
+	return tablesOf(s).trials.get(join(environment, component))
+}
+
 func (t *Trial) component(p period) Component {
 	return Component{Name: t.Name, Definition: p.Definition, Data: p.Data}
 }

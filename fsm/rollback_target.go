@@ -173,6 +173,24 @@ func (c *change) looksServed(env *Environment, a *Activation) bool {
 	return a.visibleDigest != "" && active != nil && a.visibleDigest == active.visibleDigest
 }
 
+// VisibleDigests yields the digests by which an environment tells versions apart for its readers: those of its
+// activations, the newest first, and then those of its waiting deployments.
+func (s *State) VisibleDigests(env *Environment) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		t := tablesOf(s)
+		for a := range t.activations.back(env.Name+"\x00", join(env.Name, number(env.LastActivation))) {
+			if !yield(a.visibleDigest) {
+				return
+			}
+		}
+		for d := range waiting(t.deployments.get, env) {
+			if !yield(d.visibleDigest) {
+				return
+			}
+		}
+	}
+}
+
 // targetVerdict says whether an earlier activation can be the default target of a rollback. Its fields are those of a
 // pb.PassedVersion.
 type targetVerdict struct{ code, message string }
