@@ -10,17 +10,22 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/syntax/connstring"
 	"github.com/honua-io/honua-gitops/internal/syntax/glob"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // Grants returns what the model shows to whom: one grant for each layer, in the order of the layers. m may be nil.
-func (m *Model) Grants() []exposure.Grant { return m.grantsOver((*DataSource).withoutAuxiliaryFiles) }
+func (m *Model) Grants() []exposure.Grant {
+	return m.grantsOver(pinned.Current, (*DataSource).withoutAuxiliaryFiles)
+}
 
 // StoredGrants is like Grants, but also counts auxiliary files, such as a .csvt sidecar, as sources of a layer's data.
 // Use it only to compute or update what the Raft state stores: digests, and the records of which data must stay private
 // (restrictions). Those stored values include auxiliary files. Never use StoredGrants to decide who may see what:
 // unrelated layers often have identical sidecars, and would appear to share data.
-func (m *Model) StoredGrants() []exposure.Grant {
-	return m.grantsOver(func(s *DataSource) []DataFile { return s.Files })
+func (m *Model) StoredGrants() []exposure.Grant { return m.storedGrants(pinned.Current) }
+
+func (m *Model) storedGrants(tables pinned.Tables) []exposure.Grant {
+	return m.grantsOver(tables, func(s *DataSource) []DataFile { return s.Files })
 }
 
 // NarrowedLayers returns the layers from which the next version takes readers, rows or columns, apart from changes of data files.
@@ -52,21 +57,22 @@ func (s *DataSource) withoutAuxiliaryFiles() (files []DataFile) {
 	return files
 }
 
-func (m *Model) grantsOver(files func(*DataSource) []DataFile) []exposure.Grant {
+func (m *Model) grantsOver(tables pinned.Tables, files func(*DataSource) []DataFile) []exposure.Grant {
 	m = OrEmpty(m)
 	type table struct{ source, name string }
 	sources := SourcesByID(m)
 	resolved := map[table][]exposure.Source{}
 	grants := make([]exposure.Grant, 0, m.LayerCount())
 	for layer := range m.Layers() {
-		g := exposure.Grant{Layer: layer.ID, Rows: exposure.ParseRows(layer.Filter)}
+		g := exposure.Grant{Layer: layer.ID}
+		g.Rows, g.Aliases = exposure.ParseFilter(tables, layer.Filter)
 		if layer.Private {
 			g.Audience = Fold(cmp.Or(m.KeptFor[layer.ID], layer.Service))
 		}
 		if source := sources[Fold(layer.DataSource)]; source != nil {
 			key := table{source.ID, layer.Table}
 			if resolved[key] == nil {
-				resolved[key] = source.resolve(layer.Table, files(source))
+				resolved[key] = source.resolve(tables, layer.Table, files(source))
 			}
 			g.Sources = resolved[key]
 			g.Columns = layer.publishedColumns(source)
@@ -102,7 +108,7 @@ func (l *Layer) publishedColumns(source *DataSource) exposure.Columns {
 }
 
 // resolve returns what a layer with the given table reads from the data source: a table, or each of its files.
-func (s *DataSource) resolve(table string, files []DataFile) (sources []exposure.Source) {
+func (s *DataSource) resolve(tables pinned.Tables, table string, files []DataFile) (sources []exposure.Source) {
 	var common exposure.Source
 	format, _ := fileformat.ByName(s.Type)
 	switch {
@@ -110,14 +116,14 @@ func (s *DataSource) resolve(table string, files []DataFile) (sources []exposure
 		names := TableNames(table)
 		common.Table = strings.TrimPrefix(names[0].Schema+"."+names[0].Table, ".")
 		for _, name := range names {
-			common.Names = append(common.Names, Fold(name.Table))
+			common.Names = append(common.Names, tables.Lower(name.Table))
 		}
 		common.Location = exposure.Database(connstring.Digest(s.ConnectionString))
 		return []exposure.Source{common}
 	case s.Type == TypeSQLite, format.HasTables:
 		if table != "" {
-			common.Table = Fold(table)
-			common.Names = []string{Fold(TableNames(table)[0].Table)}
+			common.Table = tables.Lower(table)
+			common.Names = []string{tables.Lower(TableNames(table)[0].Table)}
 		}
 	}
 	if s.ConnectionString != "" {

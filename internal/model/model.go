@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model/datasetinfo"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // Model is the parsed configuration of an environment. It may be shared, and must not be changed.
@@ -151,4 +152,4 @@ func (m *Model) MapLayers(change func(*Layer)) *Model {
 }
 
 // Fold returns the key under which ids that differ only in case are the same.
-func Fold(id string) string { return strings.ToLower(id) }
+func Fold(id string) string { return pinned.Current.Lower(id) }

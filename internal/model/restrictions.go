@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/exposure"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // A restriction is a line of three words, such as "layer wells staff": a kind, a name, and the service whose readers may
@@ -52,6 +53,11 @@ func (m *Model) Restrictions() []string { return m.RestrictionsIn(dialects.Priva
 // RestrictionsIn returns what the model serves only privately, sorted, in the form that a dialect stores: the environment,
 // services and layers, and their data. Before dialects.RowRestrictions that is the files and tables that no public layer reads.
 func (m *Model) RestrictionsIn(dialect Dialect) []string {
+	return m.RestrictionsWith(pinned.Current, dialect)
+}
+
+// RestrictionsWith is RestrictionsIn as a release with other Unicode tables computed it.
+func (m *Model) RestrictionsWith(tables pinned.Tables, dialect Dialect) []string {
 	var entries []string
 	if m.Settings.Ogc.Private {
 		entries = append(entries, PrivateEnvironment)
@@ -64,29 +70,29 @@ func (m *Model) RestrictionsIn(dialect Dialect) []string {
 	switch {
 	case m.FirstPrivateLayer() == nil:
 	case dialect >= dialects.RowRestrictions:
-		entries = append(entries, m.layerAndGrantEntries()...)
+		entries = append(entries, m.layerAndGrantEntries(tables)...)
 	default:
-		entries = append(entries, m.layerAndSourceEntries()...)
+		entries = append(entries, m.layerAndSourceEntries(tables)...)
 	}
 	slices.Sort(entries)
 	return slices.Compact(entries)
 }
 
-func (m *Model) layerAndGrantEntries() (entries []string) {
+func (m *Model) layerAndGrantEntries(tables pinned.Tables) (entries []string) {
 	for layer := range m.Layers() {
 		if layer.Private {
 			entries = append(entries, KeyLayer+Fold(layer.ID)+" "+Fold(layer.Service))
 		}
 	}
-	for _, r := range exposure.Restrict(m.StoredGrants()) {
+	for _, r := range exposure.Restrict(m.storedGrants(tables)) {
 		entries = append(entries, GrantEntry(&r))
 	}
 	return entries
 }
 
-func (m *Model) layerAndSourceEntries() (entries []string) {
+func (m *Model) layerAndSourceEntries(tables pinned.Tables) (entries []string) {
 	public := m.keysOf(func(l *Layer) bool { return !l.Private })
-	for layer, keys := range m.LayerKeys() {
+	for layer, keys := range m.layerKeys(tables) {
 		for _, key := range keys {
 			if !public[key] {
 				entries = append(entries, key+" "+Fold(layer.Service))
@@ -222,14 +228,30 @@ func (m *Model) keysOf(selected func(*Layer) bool) map[string]bool {
 }
 
 // LayerKeys yields each layer, and the keys to look up in the result of IndexRestrictions to see whether the layer must
-// stay private. The first key names the layer, as in "layer wells". The others name the files or the table that it reads.
+// stay private. The first key names the layer, as in "layer wells". The others name the files or the table that it
+// reads, as any release has stored them.
 func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
+	return func(yield func(*Layer, []string) bool) {
+		for layer, keys := range m.layerKeys(pinned.Current) {
+			if pinned.Differs(layer.Table) {
+				if source := SourcesByID(m)[Fold(layer.DataSource)]; source != nil {
+					keys = append(keys, source.dataKeys(pinned.Unicode15, layer.Table)...)
+				}
+			}
+			if !yield(layer, keys) {
+				return
+			}
+		}
+	}
+}
+
+func (m *Model) layerKeys(tables pinned.Tables) iter.Seq2[*Layer, []string] {
 	return func(yield func(*Layer, []string) bool) {
 		sources := SourcesByID(m)
 		for layer := range m.Layers() {
 			keys := []string{KeyLayer + Fold(layer.ID)}
 			if source := sources[Fold(layer.DataSource)]; source != nil {
-				keys = append(keys, source.dataKeys(layer.Table)...)
+				keys = append(keys, source.dataKeys(tables, layer.Table)...)
 			}
 			if !yield(layer, keys) {
 				return
@@ -240,8 +262,8 @@ func (m *Model) LayerKeys() iter.Seq2[*Layer, []string] {
 
 // dataKeys returns the keys of what a layer reads from a data source, as dialects.PrivateLayers stores them. They follow the spelling
 // of the source, and must stay so: other keys would make layers private that were activated as public.
-func (s *DataSource) dataKeys(table string) (keys []string) {
-	table = url.PathEscape(strings.TrimPrefix(Fold(strings.ReplaceAll(table, `"`, "")), "public."))
+func (s *DataSource) dataKeys(tables pinned.Tables, table string) (keys []string) {
+	table = url.PathEscape(strings.TrimPrefix(tables.Lower(strings.ReplaceAll(table, `"`, "")), "public."))
 	if s.Type == TypeGeoJSON || s.Type == TypeCSV || s.Type == fileformat.JSON {
 		table = ""
 	}

@@ -36,6 +36,9 @@ type Change struct {
 // NewChange prepares the comparison of two versions. restricted are the private grants that the environment remembers
 // from other versions.
 func NewChange(before, after, restricted []Grant) *Change {
+	aliases := aliasesOf(before).with(aliasesOf(after))
+	before = aliases.currentGrants(before) // those of a capture are stored too
+	restricted = aliases.currentGrants(restricted)
 	c := &Change{
 		before: before, after: after, earlier: newIndex(before), later: newIndex(after), earlierLayers: byLayer(before),
 		audiences: map[string]bool{},
@@ -205,7 +208,7 @@ func (c *Change) withheld(g *Grant, s *Source) (*Grant, Columns) {
 func (c *Change) HiddenFilterColumns(g *Grant, filter string) []string {
 	var hidden Columns
 	for _, term := range cqltext.Terms(filter) {
-		digest := termDigest(term)
+		digest := termDigest(term.Key)
 		tested := slices.DeleteFunc(NewColumns(term.Properties...), g.Columns.has)
 		if earlier := c.earlierLayers[strings.ToLower(g.Layer)]; len(tested) == 0 || (earlier != nil && earlier.Rows.hasTerm(digest)) {
 			continue

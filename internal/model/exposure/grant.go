@@ -32,6 +32,8 @@ type Grant struct {
 	Sources  []Source
 	Columns  Columns
 	Rows     Rows
+	// Aliases are those of the terms of Rows. A grant that was stored has none.
+	Aliases TermAliases
 }
 
 // IsPublic reports whether anybody can read the layer.

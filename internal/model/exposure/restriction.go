@@ -76,11 +76,14 @@ func Restrict(version []Grant) []Restriction {
 }
 
 // Version is the exposure of one version, indexed for tests against restrictions.
-type Version struct{ public, private *index }
+type Version struct {
+	public, private *index
+	aliases         TermAliases
+}
 
 // NewVersion indexes the grants of a version.
 func NewVersion(grants []Grant) *Version {
-	v := &Version{public: newIndex(), private: newIndex()}
+	v := &Version{public: newIndex(), private: newIndex(), aliases: aliasesOf(grants)}
 	for i := range grants {
 		if g := &grants[i]; g.IsPublic() {
 			v.public.add(g)
@@ -94,6 +97,7 @@ func NewVersion(grants []Grant) *Version {
 // Carry returns what becomes of a restriction when the version is deployed: it excepts exactly what the version
 // publishes. It is not needed if the version publishes all of it, or has a private layer that shows all of it.
 func (v *Version) Carry(r Restriction) (carried Restriction, needed bool) {
+	r = v.aliases.currentRestriction(r)
 	if len(v.private.uncovered(&r.Source, r.Columns, r.Rows, func(u use) bool { return r.Source.sameLocation(u.source) })) == 0 {
 		return r, false
 	}
@@ -123,6 +127,7 @@ func (v *Version) except(r Restriction) (Restriction, bool) {
 
 // Violations returns the ids of the public layers that show something which a restriction keeps private.
 func (v *Version) Violations(r *Restriction) (layers []string) {
+	r = new(v.aliases.currentRestriction(*r))
 	excepted := newIndex()
 	for i := range r.Public {
 		excepted.add(new(r.Public[i].grant(Public)))

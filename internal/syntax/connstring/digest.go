@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // Digest identifies the database behind a connection string, in any order of its keywords. It leaves out those
@@ -77,5 +78,5 @@ func selectsHost(pair string) bool {
 
 // normalize gives the spellings of a keyword in Npgsql and in libpq one form.
 func normalize(keyword string) string {
-	return strings.NewReplacer(" ", "", "_", "").Replace(strings.ToLower(keyword))
+	return strings.NewReplacer(" ", "", "_", "").Replace(pinned.Current.Lower(keyword))
 }

@@ -2,8 +2,9 @@ package cqltext
 
 import (
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // maxDepth bounds the parentheses that Terms removes. Deeper ones stay part of their term.
@@ -30,8 +31,10 @@ func (t Token) IsProperty(text string) bool {
 // Term is one of the conditions that a filter joins with AND.
 type Term struct {
 	// Key is equal for terms that differ only in spacing, the case of keywords, the quotes around names, or outer
-	// parentheses. Terms with equal keys select the same features.
+	// parentheses. Terms with equal keys select the same features. Digests of keys are stored.
 	Key string
+	// Unicode15Key is the Key that 0.12 computed, or "" if that is the same.
+	Unicode15Key string
 	// Properties are those that the term tests, without the geometry.
 	Properties []string
 }
@@ -56,7 +59,11 @@ func split(text string, tokens []Token, depth int) (terms []Term) {
 		case depth < maxDepth && parenthesized(part):
 			terms = append(terms, split(text, part[1:len(part)-1], depth+1)...)
 		default:
-			terms = append(terms, newTerm(text, part))
+			term := newTerm(pinned.Current, text, part)
+			if pinned.Differs(term.Key) {
+				term.Unicode15Key = newTerm(pinned.Unicode15, text, part).Key
+			}
+			terms = append(terms, term)
 		}
 	}
 	return terms
@@ -108,7 +115,7 @@ func parenthesized(tokens []Token) bool {
 	return false
 }
 
-func newTerm(text string, tokens []Token) Term {
+func newTerm(tables pinned.Tables, text string, tokens []Token) Term {
 	var term Term
 	words := make([]string, len(tokens))
 	spatialDepth := 0 // of the parentheses of an S_INTERSECTS, whose only property is the geometry
@@ -118,12 +125,12 @@ func newTerm(text string, tokens []Token) Term {
 		}
 		switch {
 		case t.IsProperty(text):
-			words[i] = "p" + strconv.Quote(t.Text)
+			words[i] = "p" + tables.Quote(t.Text)
 			if spatialDepth == 0 {
 				term.Properties = append(term.Properties, t.Text)
 			}
 		case t.Kind == String:
-			words[i] = "s" + strconv.Quote(t.Text)
+			words[i] = "s" + tables.Quote(t.Text)
 		default:
 			words[i] = strings.ToUpper(t.Text)
 		}
