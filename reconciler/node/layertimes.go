@@ -56,7 +56,7 @@ func (a *activation) setTimes(versions *planning.Versions, times []fsm.LayerTime
 	}
 	byID := make(map[string]time.Time, len(times))
 	for id, fingerprint := range versions.LayerFingerprints(a.built.Model()) {
-		byID[id] = byFingerprint[fingerprint.Full]
+		byID[id] = byFingerprint[fingerprint.Stored(times)]
 	}
 	addCaptureTimes(byID, a.built.Model(), a.captures)
 	a.built.SetUpdated(byID)

@@ -8,12 +8,11 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // These are the name of the policy's component, and the prefix of a service's.
@@ -32,22 +31,23 @@ func (v Version) Components() []fsm.Component {
 	settings.Sources = nil
 	settings.Overridden = nil
 	settings.Ogc.Private = false
-	list := []fsm.Component{{Name: fsm.SettingsComponent, Definition: Digest(settings, v.Model.About)}}
+	list := []fsm.Component{{Name: fsm.SettingsComponent, Definition: v.digest(settings, v.Model.About)}}
 	if len(v.Policy) > 0 {
-		list = append(list, fsm.Component{Name: policyComponent, Definition: Digest(string(v.Policy))})
+		list = append(list, fsm.Component{Name: policyComponent, Definition: v.digest(string(v.Policy))})
 	}
 	sources := make(map[string]model.DataSource, len(v.Model.DataSources))
 	for _, s := range v.Model.DataSources {
 		sources[s.ID] = s
 		if s.Data.SHA256 == "" { // each environment has a database of its own, which says nothing about the layers
-			list = append(list, fsm.Component{Name: fsm.SourcePrefix + strings.ToLower(s.ID), Definition: Digest(s.Type, s.ConnectionString)})
+			definition := v.digest(s.Type, s.ConnectionString)
+			list = append(list, fsm.Component{Name: fsm.SourcePrefix + model.Fold(s.ID), Definition: definition})
 		}
 	}
 	for _, service := range v.Model.Services {
 		for _, layer := range service.Layers {
 			source := sources[layer.DataSource]
 			if v.hasAccessComponent(&layer) { // apart from the layer, so that a private staging vouches for a public production
-				list = append(list, fsm.Component{Name: fsm.AccessPrefix + strings.ToLower(layer.ID), Definition: Digest(true)})
+				list = append(list, fsm.Component{Name: fsm.AccessPrefix + model.Fold(layer.ID), Definition: v.digest(true)})
 			}
 			layer.Field = ""
 			layer.Private = false
@@ -55,10 +55,11 @@ func (v Version) Components() []fsm.Component {
 			if source.Data.SHA256 != "" {
 				layer.DataSource = ""
 			}
-			list = append(list, fsm.Component{Name: strings.ToLower(layer.ID), Definition: Digest(layer, source.Type, source.Options), Data: dataDigest(source)})
+			definition := v.digest(layer, source.Type, source.Options)
+			list = append(list, fsm.Component{Name: model.Fold(layer.ID), Definition: definition, Data: dataDigest(source)})
 		}
 		service.Layers = nil
-		list = append(list, fsm.Component{Name: servicePrefix + strings.ToLower(service.ID), Definition: Digest(service)})
+		list = append(list, fsm.Component{Name: servicePrefix + model.Fold(service.ID), Definition: v.digest(service)})
 	}
 	slices.SortFunc(list, func(a, b fsm.Component) int { return cmp.Compare(a.Name, b.Name) })
 	return list
@@ -87,16 +88,34 @@ func dataDigest(source model.DataSource) string {
 }
 
 // Digest hashes parts of a model. It ignores positions in files, fields that are zero, and those with the tag digest:"-".
-func Digest(values ...any) string { return new(digester).digest(values...) }
+func Digest(values ...any) string { return DigestWith(pinned.Current, values...) }
+
+// DigestWith is Digest as a release with other Unicode tables computed it.
+func DigestWith(tables pinned.Tables, values ...any) string {
+	return (&digester{tables: tables}).digest(values...)
+}
+
+// With returns the version with the Unicode tables by which its digests are computed.
+func (v Version) With(tables pinned.Tables) Version {
+	v.Tables = tables
+	return v
+}
+
+func (v Version) digest(values ...any) string { return DigestWith(v.Tables, values...) }
 
 // digester computes many digests with one buffer.
-type digester struct{ text []byte }
+type digester struct {
+	tables pinned.Tables
+	text   []byte
+	// differs means that other tables may give another result for one of the digests so far.
+	differs bool
+}
 
 func (d *digester) digest(values ...any) string {
 	const usualBytes = 512
 	d.text = slices.Grow(d.text[:0], usualBytes)
 	for _, value := range values {
-		d.text = appendValue(d.text, reflect.ValueOf(value))
+		d.text = d.appendValue(d.text, reflect.ValueOf(value))
 	}
 	sum := sha256.Sum256(d.text)
 	return hex.EncodeToString(sum[:16])
@@ -104,7 +123,7 @@ func (d *digester) digest(values ...any) string {
 
 // appendValue appends all fields but positions and zeros. So a new field of the model counts without being named here, and
 // changes no digest that an earlier build has stored.
-func appendValue(text []byte, v reflect.Value) []byte {
+func (d *digester) appendValue(text []byte, v reflect.Value) []byte {
 	text = append(text, '(')
 	switch v.Kind() {
 	case reflect.Struct:
@@ -115,31 +134,21 @@ func appendValue(text []byte, v reflect.Value) []byte {
 			}
 			if declared := v.Type().Field(i); declared.Tag.Get("digest") != "-" {
 				text = append(text, declared.Name...)
-				text = appendValue(text, field)
+				text = d.appendValue(text, field)
 			}
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			text = appendValue(text, v.Index(i))
+			text = d.appendValue(text, v.Index(i))
 		}
 	case reflect.Pointer:
-		text = appendValue(text, v.Elem())
+		text = d.appendValue(text, v.Elem())
 	default:
-		text = appendQuoted(text, formatValue(v))
+		value := formatValue(v)
+		d.differs = d.differs || pinned.Differs(value)
+		text = d.tables.AppendQuote(text, value)
 	}
 	return append(text, ')')
-}
-
-// appendQuoted is strconv.AppendQuote, with a fast path for strings that need no escapes.
-func appendQuoted(text []byte, s string) []byte {
-	for i := range len(s) {
-		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			return strconv.AppendQuote(text, s)
-		}
-	}
-	text = append(text, '"')
-	text = append(text, s...)
-	return append(text, '"')
 }
 
 // formatValue returns fmt.Sprint(v), with a fast path for plain strings. The result is deterministic, because fmt sorts map keys.

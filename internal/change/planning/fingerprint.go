@@ -2,10 +2,13 @@ package planning
 
 import (
 	"iter"
+	"slices"
 	"strconv"
 
+	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/aspect"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // visible has the aspects of a layer that its readers can notice. Import is left out, so that the same commit has the same
@@ -18,6 +21,20 @@ type LayerFingerprint struct {
 	Definition string
 	// Full also covers the layer's files in the repository. Clusters store it, so it must not change between releases.
 	Full uint64
+	// Unicode15 has both as 0.12 computed them.
+	Unicode15 struct {
+		Definition string
+		Full       uint64
+	}
+}
+
+// Stored returns the value of Full under which the layer is among some times, whichever release has recorded them.
+func (f LayerFingerprint) Stored(times []fsm.LayerTime) uint64 {
+	isEarlier := func(t fsm.LayerTime) bool { return t.Fingerprint == f.Unicode15.Full }
+	if f.Unicode15.Full != f.Full && slices.ContainsFunc(times, isEarlier) {
+		return f.Unicode15.Full
+	}
+	return f.Full
 }
 
 // fingerprintedLayer is a fingerprint with the parts of a model that it covers.
@@ -45,9 +62,8 @@ func (c *Versions) LayerFingerprints(model *model.Model) iter.Seq2[string, Layer
 }
 
 func fingerprintLayers(m *model.Model, last []fingerprintedLayer) []fingerprintedLayer {
-	type sourceDigests struct{ definition, data string }
-	var d digester
-	digests := map[*model.DataSource]sourceDigests{nil: {}}
+	current := newFingerprinter(pinned.Current)
+	earlier := newFingerprinter(pinned.Unicode15)
 	layers := layersWithSources(m)
 	for i := range layers {
 		l := &layers[i]
@@ -55,17 +71,39 @@ func fingerprintLayers(m *model.Model, last []fingerprintedLayer) []fingerprinte
 			l.fingerprint = last[i].fingerprint
 			continue
 		}
-		source, known := digests[l.source]
-		if !known {
-			source.definition = d.digest(l.source.Type, l.source.ConnectionString, l.source.Options)
-			source.data = dataDigest(*l.source)
-			digests[l.source] = source
+		f := &l.fingerprint
+		f.Definition, f.Full = current.fingerprint(l)
+		f.Unicode15.Definition = f.Definition
+		f.Unicode15.Full = f.Full
+		if current.differs { // most models need no second pass
+			f.Unicode15.Definition, f.Unicode15.Full = earlier.fingerprint(l)
 		}
-		definition := d.digest(aspect.Only(*l.layer, visible), source.definition)
-		full, _ := strconv.ParseUint(d.digest(definition, source.data)[:16], 16, 64) // a digest is hexadecimal
-		l.fingerprint = LayerFingerprint{Definition: definition, Full: full}
 	}
 	return layers
+}
+
+// fingerprinter hashes each data source only once.
+type fingerprinter struct {
+	digester
+	sources map[*model.DataSource]sourceDigests
+}
+
+type sourceDigests struct{ definition, data string }
+
+func newFingerprinter(tables pinned.Tables) *fingerprinter {
+	return &fingerprinter{tables: tables, sources: map[*model.DataSource]sourceDigests{nil: {}}}
+}
+
+func (f *fingerprinter) fingerprint(l *fingerprintedLayer) (definition string, full uint64) {
+	source, known := f.sources[l.source]
+	if !known {
+		source.definition = f.digest(l.source.Type, l.source.ConnectionString, l.source.Options)
+		source.data = dataDigest(*l.source)
+		f.sources[l.source] = source
+	}
+	definition = f.digest(aspect.Only(*l.layer, visible), source.definition)
+	full, _ = strconv.ParseUint(f.digest(definition, source.data)[:16], 16, 64) // a digest is hexadecimal
+	return definition, full
 }
 
 func layersWithSources(m *model.Model) []fingerprintedLayer {

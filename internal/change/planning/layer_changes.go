@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/aspect"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -28,6 +29,8 @@ type part struct {
 	source *model.DataSource
 	// digest stands for a part that is no layer.
 	digest string
+	// tables are those of the version. Only format12Digests follows them, because holds were never stored with others.
+	tables pinned.Tables
 }
 
 // parts returns the parts of a version by their names in a fsm.LayerChange.
@@ -45,10 +48,11 @@ func (v Version) parts() map[string]part {
 	}
 	for _, service := range v.Model.Services {
 		service.Layers = nil
-		parts[servicePrefix+strings.ToLower(service.ID)] = part{digest: Digest(service)}
+		parts[servicePrefix+model.Fold(service.ID)] = part{digest: Digest(service)}
 	}
 	for _, l := range layersWithSources(v.Model) {
-		parts[strings.ToLower(l.layer.ID)] = part{layer: l.layer, source: cmp.Or(l.source, &model.DataSource{})}
+		source := cmp.Or(l.source, &model.DataSource{})
+		parts[model.Fold(l.layer.ID)] = part{layer: l.layer, source: source, tables: v.Tables}
 	}
 	return parts
 }
@@ -87,7 +91,7 @@ func (p part) sources() (keys []string) {
 		keys = append(keys, key(file.Path))
 	}
 	if p.layer != nil && len(keys) == 0 {
-		keys = append(keys, key(strings.TrimPrefix(strings.ToLower(p.layer.Table), "public."), p.fileOnNodes()))
+		keys = append(keys, key(strings.TrimPrefix(model.Fold(p.layer.Table), "public."), p.fileOnNodes()))
 	}
 	return keys
 }

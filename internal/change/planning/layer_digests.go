@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/honua-io/honua-gitops/internal/model/aspect"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // VisibleDigest returns a digest that is equal for versions which differ in no layer, data source, access right, setting or policy,
@@ -12,7 +13,12 @@ func (v Version) VisibleDigest() string {
 	settings := v.Model.Settings
 	settings.Sources = nil
 	settings.Overridden = nil
-	return Digest(v.Dialect, v.Model.About, v.Model.Services, v.Model.DataSources, settings, string(v.Policy))
+	return v.digest(v.Dialect, v.Model.About, v.Model.Services, v.Model.DataSources, settings, string(v.Policy))
+}
+
+// VisibleDigests returns the VisibleDigest as each release computes it.
+func (v Version) VisibleDigests() pinned.Variants {
+	return pinned.VariantsOf(func(tables pinned.Tables) string { return v.With(tables).VisibleDigest() })
 }
 
 // format12Digests returns the digests of a layer's data, definition and access, as format 12 stores them for a rollback.
@@ -20,7 +26,8 @@ func (p part) format12Digests(id string) (digests [3]uint64) {
 	var values [3]string
 	if p.layer != nil {
 		values[0] = dataDigest(*p.source)
-		values[1] = Digest(aspect.Only(*p.layer, visible&^aspect.Access), p.source.Type, p.source.ConnectionString, p.source.Options)
+		layer := aspect.Only(*p.layer, visible&^aspect.Access)
+		values[1] = DigestWith(p.tables, layer, p.source.Type, p.source.ConnectionString, p.source.Options)
 		values[2] = strconv.FormatBool(p.layer.Private)
 	}
 	for i, value := range values {

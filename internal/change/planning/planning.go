@@ -22,6 +22,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // Version is one side of a plan. The zero value is an environment that serves nothing.
@@ -43,6 +44,8 @@ type Version struct {
 	Dialect model.Dialect
 	// Ignored is the first key about access that this dialect is too old to obey, or zero.
 	Ignored model.Problem
+	// Tables are the Unicode tables of its digests. See With.
+	Tables pinned.Tables
 }
 
 // Request says what to plan.
