@@ -3,10 +3,11 @@ package planning
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -55,17 +56,12 @@ func (s *refusalSearch) addWithdrawn(candidates []Version) {
 		return
 	}
 	unexplained := maps.Clone(withdrawn)
-	now := s.served.parts()
 	for _, candidate := range candidates {
-		parts := candidate.parts()
 		names := map[string][]string{}
-		for _, name := range changedParts(now, parts) {
-			served := now[name].format12Digests(name)
-			for i, digest := range parts[name].format12Digests(name) {
-				if id := withdrawn[digest]; id != "" && digest != served[i] {
-					names[id] = append(names[id], name)
-					delete(unexplained, digest)
-				}
+		for digest, name := range changedDigests(s.served, candidate) {
+			if id := withdrawn[digest]; id != "" {
+				names[id] = append(names[id], name)
+				delete(unexplained, digest)
 			}
 		}
 		for id, layers := range names {
@@ -79,6 +75,25 @@ func (s *refusalSearch) addWithdrawn(candidates []Version) {
 	for id, layers := range missing {
 		s.addPlanned(id, layers)
 	}
+}
+
+// changedDigests returns the digests of format 12 that a version has and the served one lacks, each with its layer. Both 0.12
+// and 0.13 stored such digests, so it has the variants of both.
+func changedDigests(served, next Version) map[uint64]string {
+	layers := map[uint64]string{}
+	for _, tables := range []pinned.Tables{pinned.Current, pinned.Unicode15} {
+		before := served.With(tables).parts()
+		after := next.With(tables).parts()
+		for _, name := range changedParts(before, after) {
+			unchanged := before[name].format12Digests(name)
+			for i, digest := range after[name].format12Digests(name) {
+				if digest != unchanged[i] {
+					layers[digest] = name
+				}
+			}
+		}
+	}
+	return layers
 }
 
 // addPlanned adds the layers of a deployment whose version is no longer retained. Its rollback undid at least that number
@@ -111,7 +126,7 @@ func plannedLayers(state *fsm.State, d *fsm.Deployment) (names []string) {
 	}
 	for _, item := range items {
 		if item.Kind == plans.KindLayer {
-			names = append(names, strings.ToLower(item.ID))
+			names = append(names, model.Fold(item.ID))
 		}
 	}
 	return names
