@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 	"github.com/honua-io/honua-gitops/reconciler/checkout"
 )
 
@@ -30,6 +31,8 @@ type commitFiles struct {
 	stored func(sha256 string) io.WriterTo
 	// cache may be nil.
 	cache *parser.Cache
+	// inUse is baseline.has, or nil.
+	inUse func(planning.StoredVersion) bool
 }
 
 // codeDataMissing marks a commit that has to be read again.
@@ -66,10 +69,25 @@ func (f commitFiles) storedVersion(parsed parser.Parsed, dialect model.Dialect, 
 		c.Data = parsed.Model.DataFiles()
 		c.Restrictions = parsed.Model.RestrictionsIn(dialect)
 		c.Files = f.withSidecars(dialect, parsed.Model.Environment, c.Data)
+		c = f.withStoredRestrictions(c, parsed.Model)
 	default: // the digest is needed to hold this commit, which has errors
 		c.Data = f.data
 	}
 	return c
+}
+
+// withStoredRestrictions gives a version the restrictions that 0.12 computed for it, if it is in use with those. They
+// are part of its digest, so an upgrade would otherwise deploy the same files again, or lift their hold.
+func (f commitFiles) withStoredRestrictions(version planning.StoredVersion, m *model.Model) planning.StoredVersion {
+	if f.inUse == nil || len(version.Restrictions) == 0 {
+		return version
+	}
+	earlier := version
+	earlier.Restrictions = m.RestrictionsWith(pinned.Unicode15, version.Dialect)
+	if slices.Equal(earlier.Restrictions, version.Restrictions) || f.inUse(version) || !f.inUse(earlier) {
+		return version
+	}
+	return earlier
 }
 
 // withSidecars returns the files together with the auxiliary files among them that the dialect does not know. These are

@@ -35,6 +35,7 @@ func decideCandidate(in Inputs, env *fsm.Environment, d *Decisions) {
 	command := c.command(env.Sequence, in.Now)
 	command.EarlierBeginsMs = begins(in, env)
 	command.Risks = riskDigests(c.plan)
+	command.Form = c.visibleDigests.Match(in.State.VisibleDigests(env))
 	command.Voters = in.Voters
 	if len(c.Problems) == 0 {
 		command.Corrections = corrections(in.versions, in.State, env, c.Commit, c.Digest)

@@ -24,8 +24,12 @@ func addLayers(m *pb.Activate, versions *planning.Versions, state *fsm.State, en
 	sameData := layersWithSameData(versions, state, env, op)
 	for id, fingerprint := range versions.LayerFingerprints(next.Model) {
 		layer := &pb.LayerValue{Fingerprint: fingerprint.Full}
+		previous := fingerprint
 		if active, ok := sameData[id]; ok && active.Definition == fingerprint.Definition {
-			layer.Equivalent = active.Full
+			previous = active
+		}
+		if stored := previous.Stored(state.LayerTimes(env.Name)); stored != fingerprint.Full {
+			layer.Equivalent = stored
 		}
 		m.Layers = append(m.Layers, layer)
 	}

@@ -76,7 +76,7 @@ func manifestCommands(versions *planning.Versions, state *fsm.State, environment
 	} else if err != nil {
 		return nil, err
 	}
-	components := version.Components()
+	components := version.Manifest(state, environment)
 	for part := range slices.Chunk(components, manifestPart) {
 		m := &pb.StoreManifest{Environment: environment, Digest: digest, Offset: uint32(len(commands) * manifestPart), Total: uint32(len(components))}
 		for _, c := range part {
