@@ -65,7 +65,7 @@ func databaseOf(name string) string { return name[strings.LastIndex(name, "@")+1
 
 func (t *Table) layerIDs() (ids []string) {
 	for _, layer := range t.Layers {
-		ids = append(ids, strings.ToLower(layer.ID))
+		ids = append(ids, model.Fold(layer.ID))
 	}
 	return ids
 }
@@ -110,7 +110,7 @@ func spellingsIn(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 		for _, layer := range layersOf(version.Model) {
 			if source, _ := version.Model.DataSource(layer.DataSource); source.Type == model.TypePostgreSQL {
 				found = append(found, spelling{
-					layer: strings.ToLower(layer.ID), name: Name(layer), active: digest == env.Base().Digest,
+					layer: model.Fold(layer.ID), name: Name(layer), active: digest == env.Base().Digest,
 					relation: relationOf(&source, layer.Table), origin: originOf(&source, layer.Table),
 				})
 			}
@@ -174,7 +174,7 @@ func Find(versions *planning.Versions, state *fsm.State, env *fsm.Environment, w
 	active, _ := Active(versions, state, env) // without the version, tables are known by their records alone
 	s.Active, _ = TableOf(active, wanted)
 	s.Active = cmp.Or(s.Active, Named(active, wanted))
-	layer := strings.ToLower(wanted)
+	layer := model.Fold(wanted)
 	for _, digests := range [][]string{{env.Base().Digest}, env.Kept} { // try the active version first, to save parsing
 		s.spellings = slices.DeleteFunc(spellingsIn(versions, state, env, digests), func(one spelling) bool {
 			return one.layer != layer && one.name != wanted

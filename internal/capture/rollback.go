@@ -59,7 +59,7 @@ func hashesOfRows(c *fsm.Capture) []string {
 // looksTheSame reports whether every layer serves the same features from two captures. If in doubt, they differ.
 func (t *Table) looksTheSame(newer, older *fsm.Capture, compare planning.Compare) bool {
 	// The leader has usually compared just these two already, which spares an urgent rollback the time.
-	if newer.Base == older.ID && newer.Comparison.Definition == t.Definition() {
+	if newer.Base == older.ID && t.Definition().Has(newer.Comparison.Definition) {
 		counts := CountsOf(newer)
 		switch {
 		case pb.CaptureEffect(newer.Comparison.Effect) == pb.CaptureEffect_CAPTURE_EFFECT_UNCHANGED:

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/aspect"
 	"github.com/honua-io/honua-gitops/internal/model/exposure"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // Table is a captured table as one version reads it. It is never changed.
@@ -25,7 +26,7 @@ type Table struct {
 
 	grants []exposure.Grant
 	// These cache the results of Definition and of the last Mismatch.
-	definition   atomic.Pointer[string]
+	definition   atomic.Pointer[pinned.Variants]
 	lastMismatch atomic.Pointer[scopeMismatch]
 }
 
@@ -33,7 +34,7 @@ type Table struct {
 func Name(layer *model.Layer) string { return layer.DataSource + ":" + layer.Table }
 
 // Definition identifies everything in the version on which the verdict about a capture depends.
-func (t *Table) Definition() string {
+func (t *Table) Definition() pinned.Variants {
 	if known := t.definition.Load(); known != nil {
 		return *known
 	}
@@ -41,7 +42,7 @@ func (t *Table) Definition() string {
 	for _, layer := range t.Layers {
 		parts = append(parts, aspect.Only(*layer, aspect.All&^aspect.Labels))
 	}
-	definition := planning.Digest(parts...)
+	definition := pinned.VariantsOf(func(tables pinned.Tables) string { return planning.DigestWith(tables, parts...) })
 	t.definition.Store(&definition)
 	return definition
 }

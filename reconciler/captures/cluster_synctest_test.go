@@ -236,6 +236,8 @@ type group struct {
 	requests int
 	// observe is called for each entry while the log is locked, and may be nil.
 	observe func(before, after *fsm.State, payload *pb.Payload, who string, result fsm.Result)
+	// rewrite may change a command before it is applied.
+	rewrite func(before *fsm.State, payload *pb.Payload)
 }
 
 // setup has the properties of a cluster that most tests leave at their defaults.
@@ -375,6 +377,9 @@ func (c *cluster) apply(term uint64, who string, payload *pb.Payload) fsm.Result
 	now := time.Now().UnixMilli()
 	before := c.store.State()
 	asEarlierRelease(before, payload)
+	if c.rewrite != nil {
+		c.rewrite(before, payload)
+	}
 	header := fsm.Header{Format: before.Meta().Format, Proposer: "n1", Term: term, ProposedAt: now}
 	if term == 0 {
 		header.Term = c.term

@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -40,7 +41,8 @@ func (t *tenure) compare(ctx context.Context, state *fsm.State, on *target, rows
 		misfits = on.UnknownLimitColumns(&rows.Header)
 	}
 	if len(misfits) > 0 {
-		return &pb.CaptureComparison{Definition: on.definition, Problems: bounded(misfits), Signs: bounded(misfits)}, nil
+		definition := on.definition[pinned.Current]
+		return &pb.CaptureComparison{Definition: definition, Problems: bounded(misfits), Signs: bounded(misfits)}, nil
 	}
 	ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: on.environment, Priority: scheduler.Staging})
 	table := &tableComparison{tenure: t, state: state, on: on, rows: rows, last: on.lastPublished(state)}
@@ -63,8 +65,9 @@ func (t *tenure) compare(ctx context.Context, state *fsm.State, on *target, rows
 		return nil, err
 	}
 	m := &pb.CaptureComparison{
-		Risk: uint32(plan.Risk), Plan: encoded, Definition: on.definition, ApproveAlways: on.Settings.ApproveAlways,
-		Limited: true,
+		Risk: uint32(plan.Risk), Plan: encoded, Definition: on.definition[pinned.Current],
+		ApproveAlways: on.Settings.ApproveAlways,
+		Limited:       true,
 	}
 	describe(m, plan, problems, changes)
 	table.summarize(m)

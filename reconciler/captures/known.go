@@ -27,7 +27,7 @@ func (t *tenure) knownCapture(state *fsm.State, on *target, m *pb.CreateCapture,
 		return published
 	case on.ServedBy(published) && repeats(published, rows):
 		return published
-	case rows.areThoseOf(failed) && failed.Comparison.Definition == on.definition:
+	case rows.areThoseOf(failed) && on.definition.Has(failed.Comparison.Definition):
 		return failed
 	}
 	return cmp.Or(state.CaptureObstacle(m, t.config.ClusterTime().UnixMilli()), t.version1Obstacle(state, m, rows))

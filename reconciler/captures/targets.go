@@ -8,6 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -25,7 +26,7 @@ type target struct {
 	// definition is a digest of the inputs for comparing a new capture, such as the layers' settings. The policy and this
 	// table's published capture are tracked separately. If the digest changes, a capture that is waiting to be published
 	// must be compared again.
-	definition string
+	definition pinned.Variants
 	// unchecked is true if the published capture suits the version, except that it has yet to pass the data checks that
 	// the version adds.
 	unchecked bool
@@ -127,27 +128,40 @@ func nextVersion(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 
 func newOwnedTarget(state *fsm.State, environment string, table *capture.Table, owner string, active []*capture.Table) *target {
 	on := &target{Table: table, environment: environment, owner: owner, active: active}
-	parts := []any{table.Definition()}
+	on.definition = pinned.VariantsOf(func(tables pinned.Tables) string { return on.ownedDefinition(state, tables) })
+	return on
+}
+
+// ownedDefinition also covers the tables and the captures of the active version that the target's layers replace.
+func (t *target) ownedDefinition(state *fsm.State, tables pinned.Tables) string {
+	parts := []any{t.Definition()[tables]}
 	hasNewLayer := false
-	for _, layer := range table.Layers {
-		before, _ := capture.TableOf(active, layer.ID)
+	for _, layer := range t.Layers {
+		before, _ := capture.TableOf(t.active, layer.ID)
 		if before == nil {
 			hasNewLayer = true
 			continue
 		}
-		record := state.CapturedTable(environment, before.Name)
-		parts = append(parts, before.Definition(), record.Published())
+		record := state.CapturedTable(t.environment, before.Name)
+		parts = append(parts, before.Definition()[tables], record.Published())
 		if record.Rejected != "" { // a rejection also affects a capture that was compared before the rejection
 			parts = append(parts, record.Rejected)
 		}
 	}
 	if hasNewLayer {
-		if last := on.lastPublished(state); last != nil {
+		if last := t.lastPublished(state); last != nil {
 			parts = append(parts, last.ID)
 		}
 	}
-	on.definition = planning.Digest(parts...)
-	return on
+	return planning.Digest(parts...)
+}
+
+// definitionFor returns the variant of the definition with which a capture was compared, or else the current one.
+func (t *target) definitionFor(c *fsm.Capture) string {
+	if t.definition.Has(c.Comparison.Definition) {
+		return c.Comparison.Definition
+	}
+	return t.definition[pinned.Current]
 }
 
 // lastPublished returns the table's most recently published capture, or nil. It also finds a capture that was published

@@ -24,7 +24,7 @@ func (t *tenure) advanceWaiting(ctx context.Context, state *fsm.State, targets t
 	case on == nil || on.owner != waiting.DeploymentID: // its deployment cannot start now
 	case now.Before(table.decideAfter):
 		t.wakeAt(table.decideAfter)
-	case !state.CaptureCurrent(waiting, on.definition) || t.muteHasEnded(waiting):
+	case !state.CaptureCurrent(waiting, on.definitionFor(waiting)) || t.muteHasEnded(waiting):
 		t.decide(ctx, table, func() error { return t.recompare(ctx, state, on, waiting) })
 	case waiting.State == fsm.CapturePending && on.owner == "" && !targets.holds(waiting):
 		t.publishIfReady(ctx, state, on, waiting, table)
@@ -62,7 +62,7 @@ func (t tableTargets) holds(waiting *fsm.Capture) bool {
 }
 
 func (t *tenure) publishIfReady(ctx context.Context, state *fsm.State, on *target, waiting *fsm.Capture, table *tracked) {
-	m := &pb.PublishCapture{Fence: on.fence(state), Voters: t.config.Voters(), Definition: on.definition}
+	m := &pb.PublishCapture{Fence: on.fence(state), Voters: t.config.Voters(), Definition: on.definitionFor(waiting)}
 	refusal := state.MayPublishCapture(m, t.config.ClusterTime().UnixMilli())
 	switch {
 	case refusal == nil:

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
@@ -8,6 +9,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/aspect"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // accepting has the aspects whose change accepts a layer's rows as they are, and so clears its findings. The data source
@@ -17,8 +19,9 @@ const accepting = aspect.All &^ (aspect.SourceName | aspect.FilePath | aspect.Da
 // definition identifies the definition of a layer to which a baseline belongs.
 type definition struct {
 	digest string
-	// legacy is the digest in the baselines that 0.6.0 stored. It also covers the connection string.
-	legacy string
+	// legacy has the digests that earlier releases stored: that of 0.12 with its Unicode tables, and those of 0.6.0,
+	// which also cover the connection string.
+	legacy []string
 }
 
 // databaseLayers returns the layers of a model that read a database.
@@ -48,18 +51,24 @@ func definitionsOf(m *model.Model) map[string]definition {
 	if len(layers) == 0 {
 		return nil
 	}
-	sources := make(map[string]string, len(m.DataSources))
+	sources := make(map[string]pinned.Variants, len(m.DataSources))
 	for _, source := range m.DataSources {
-		sources[source.ID] = planning.Digest(aspect.Only(source, accepting))
-	}
-	definitions := make(map[string]definition, len(layers))
-	for _, layer := range layers {
-		digest := planning.Digest(aspect.Only(layer, accepting), sources[layer.DataSource])
-		definitions[layer.ID] = definition{digest: digest}
+		sources[source.ID] = pinned.VariantsOf(func(tables pinned.Tables) string {
+			return planning.DigestWith(tables, aspect.Only(source, accepting))
+		})
 	}
 	reduced := model.Model{DataSources: m.DataSources, Services: []model.Service{{Layers: layers}}}
-	for id, fingerprint := range planning.LayerFingerprints(&reduced) {
-		definitions[id] = definition{digest: definitions[id].digest, legacy: fingerprint.Definition}
+	fingerprints := maps.Collect(planning.LayerFingerprints(&reduced))
+	definitions := make(map[string]definition, len(layers))
+	for _, layer := range layers {
+		digests := pinned.VariantsOf(func(tables pinned.Tables) string {
+			return planning.DigestWith(tables, aspect.Only(layer, accepting), sources[layer.DataSource][tables])
+		})
+		fingerprint := fingerprints[layer.ID]
+		definitions[layer.ID] = definition{
+			digest: digests[pinned.Current],
+			legacy: []string{digests[pinned.Unicode15], fingerprint.Definition, fingerprint.Unicode15.Definition},
+		}
 	}
 	return definitions
 }
@@ -74,7 +83,7 @@ func watchedDefinitions(c *registry.Catalog) map[string]definition {
 		case layer.InDatabase():
 			definitions[id] = ofTables[id]
 		case hasFreshCheck(layer.Definition()):
-			definitions[id] = definition{digest: fileDefinition, legacy: fileDefinition}
+			definitions[id] = definition{digest: fileDefinition}
 		}
 	}
 	return definitions

@@ -14,7 +14,9 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/aspect"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // cluster simulates a cluster with one database layer. Its record survives a change of the leader.
@@ -248,4 +250,22 @@ func TestOnlyNewFilesMoveTheTimeOfTheData(t *testing.T) {
 			t.Errorf("%+v: the data changed at %d", step, record.DataChangedAt)
 		}
 	}
+}
+
+func TestFindingsSurviveAnUpgradeOfTheUnicodeTables(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, &database{rows: 10, columns: "name"}, model.Layer{ID: "wells", Title: "Wells \u20c1"})
+		c.wantFindings("the baseline", 1, "")
+		*c.database = database{columns: "name phone"}
+		c.wantFindings("a broken load", 2, "layer_empty")
+
+		source := planning.DigestWith(pinned.Unicode15, aspect.Only(c.model.DataSources[0], accepting))
+		earlier := planning.DigestWith(pinned.Unicode15, aspect.Only(c.model.Services[0].Layers[0], accepting), source)
+		if earlier == c.record.Definition {
+			t.Fatal("0.12 stored the same digest")
+		}
+		c.record.Definition = earlier
+		c.elect()
+		c.wantFindings("after the upgrade", 1, "layer_empty")
+	})
 }

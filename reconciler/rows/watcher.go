@@ -211,8 +211,8 @@ func (w *Watcher) follow(c *registry.Catalog) map[string]*watched {
 		if l == nil || l.definition != definition.digest {
 			l = &watched{definition: definition.digest}
 		}
-		isPresent := func(digest string) bool { return digest == definition.legacy }
-		l.legacyDigests = append(slices.DeleteFunc(l.legacyDigests, isPresent), definition.legacy)
+		isPresent := func(digest string) bool { return slices.Contains(definition.legacy, digest) }
+		l.legacyDigests = append(slices.DeleteFunc(l.legacyDigests, isPresent), definition.legacy...)
 		layers[id] = l
 	}
 	w.environments[c.Environment()] = &environment{digest: c.Digest(), layers: layers}
