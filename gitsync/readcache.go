@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/gitsync/internal/untrusted"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // ReadCache holds the files of an environment's latest read, so that the next one reads only those that Git names
@@ -63,7 +64,7 @@ func hashOfSearch(found []entry, passed []string) string {
 	for _, file := range found {
 		fmt.Fprintf(hash, "%s %s\x00", file.hash, file.path)
 	}
-	fmt.Fprintf(hash, "%q", passed)
+	fmt.Fprint(hash, pinned.Current.QuoteList(passed))
 	return hex.EncodeToString(hash.Sum(nil))
 }
 

@@ -5,12 +5,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // Installed describes a node that an archive updates.
@@ -60,12 +63,15 @@ func (i Installed) Has(revision string) bool {
 	if i.Digests == nil {
 		return strings.HasPrefix(revision, settingsRevision(i.Node, i.Shared))
 	}
-	return revision == settingsRevision(i.Node, i.Shared)+filesRevision(i.Digests)
+	// A cluster directory records revisions, so this one may be from an earlier release.
+	return pinned.VariantsOf(func(tables pinned.Tables) string {
+		return settingsRevision(i.Node, i.Shared) + filesRevision(tables, i.Digests)
+	}).Has(revision)
 }
 
 // Revision identifies the settings, addresses, Git files and extra files that the archive gives its node.
 func (a *Archive) Revision() string {
-	return settingsRevision(a.Node, a.Files[SharedSettings]) + filesRevision(a.Digests())
+	return settingsRevision(a.Node, a.Files[SharedSettings]) + filesRevision(pinned.Current, a.Digests())
 }
 
 const revisionDigits = 24
@@ -74,8 +80,13 @@ func settingsRevision(node Node, shared []byte) string {
 	return Digest(fmt.Appendf(nil, "%s %d %d %s", node.Host, node.Port, node.HTTPPort, shared))[:revisionDigits]
 }
 
-func filesRevision(digests map[string]string) string {
-	return "-" + Digest(fmt.Appendf(nil, "%q", digests))[:revisionDigits] // fmt sorts the keys
+// filesRevision hashes the text that the verb %q gives for the map.
+func filesRevision(tables pinned.Tables, digests map[string]string) string {
+	var entries []string
+	for _, name := range slices.Sorted(maps.Keys(digests)) {
+		entries = append(entries, tables.Quote(name)+":"+tables.Quote(digests[name]))
+	}
+	return "-" + Digest([]byte("map[" + strings.Join(entries, " ") + "]"))[:revisionDigits]
 }
 
 // HasState reports whether a data directory belongs to a cluster, from whether it has a Raft log and from its file

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/config"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // ownSettings returns digests of the settings that say who may call this node.
@@ -54,7 +55,7 @@ func canonical(access map[string]config.Access, foldNames bool) [][]string {
 	for _, name := range slices.Sorted(maps.Keys(access)) {
 		shown := name
 		if foldNames {
-			shown = strings.ToLower(name)
+			shown = pinned.Current.Lower(name)
 		}
 		rows = append(rows, append([]string{shown}, sorted(access[name].Roles)...))
 	}

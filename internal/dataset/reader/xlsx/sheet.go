@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
+	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
 )
 
 // These are Excel's own limits.
@@ -51,7 +52,11 @@ func (s *sheet) checksum() string {
 	hash := sha256.New()
 	r := newRows(s)
 	for r.Scan() {
-		fmt.Fprintf(hash, "%q\n", r.Row().Cells)
+		var cells []string
+		for _, cell := range r.Row().Cells {
+			cells = append(cells, string(cell))
+		}
+		fmt.Fprintln(hash, pinned.Current.QuoteList(cells))
 	}
 	if r.Err() != nil {
 		return ""
