@@ -105,12 +105,31 @@ func refusalCode(code codes.Code) int {
 	return ExitError
 }
 
+// Incomplete wraps the error of a command that is half done. The message says what is done and what failed. Use it
+// instead of fmt.Errorf if the cause may be a *client.Error, whose other wrappers Report does not print.
+func Incomplete(cause error, format string, args ...any) error {
+	return &incompleteError{message: fmt.Sprintf(format, args...), cause: cause}
+}
+
+type incompleteError struct {
+	message string
+	cause   error
+}
+
+func (e *incompleteError) Error() string { return e.message + ": " + client.Message(e.cause) }
+
+func (e *incompleteError) Unwrap() error { return e.cause }
+
 // Report prints an error on stderr, and what to do about it.
 func (s *Session) Report(err error) {
 	if err == nil || errors.Is(err, ErrPending) || errors.Is(err, ErrReported) {
 		return
 	}
-	fmt.Fprintf(s.Err, "Error: %s\n", client.Message(err))
+	message := client.Message(err)
+	if incomplete, ok := errors.AsType[*incompleteError](err); ok {
+		message = incomplete.Error()
+	}
+	fmt.Fprintf(s.Err, "Error: %s\n", message)
 	lines := hints(err, strings.Join(s.resolved.Addresses, ","))
 	if hint := s.ProxyHint(err); hint != "" {
 		lines = append([]string{hint}, lines...)
