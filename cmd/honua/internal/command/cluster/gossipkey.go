@@ -19,12 +19,48 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
+// gossipKeyStep declares the command for one step of a rotation.
+type gossipKeyStep struct {
+	operation        pb.GossipKeyOperation
+	use, short, long string
+	// takesNewKey means that the argument is a key and never a fingerprint. Without one, a key is generated.
+	takesNewKey bool
+	// hasDirFlag offers --dir, and switchesKey makes the key the one with which that directory's new nodes start.
+	hasDirFlag, switchesKey bool
+}
+
+var gossipKeySteps = []gossipKeyStep{
+	{
+		operation: pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL,
+		use:       "install [KEY|-]",
+		short:     "Add a new key on every node",
+		long: "Add a new key on every node. Without KEY, the command generates one and shows it once; " +
+			"- reads the key from standard input.",
+		takesNewKey: true,
+		hasDirFlag:  true,
+	},
+	{
+		operation:   pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE,
+		use:         "use FINGERPRINT|KEY|-",
+		short:       "Encrypt with an installed key from now on, on every node",
+		long:        "Encrypt with a key from now on, on every node. All nodes must have the key already.",
+		hasDirFlag:  true,
+		switchesKey: true,
+	},
+	{
+		operation: pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_REMOVE,
+		use:       "remove FINGERPRINT|KEY|-",
+		short:     "Delete a key that is no longer used, on every node",
+		long:      "Delete a key on every node. No node may encrypt with it any more.",
+	},
+}
+
 func newGossipKeyCommand(s *cli.Session) *cobra.Command {
-	group := cli.NewGroup("gossip-key", "Rotate the gossip encryption key", newGossipKeyListCommand(s),
-		newGossipKeyStepCommand(s, "install", "Add a new key on every node",
-			"Add a new key on every node. Without KEY, the command generates one and shows it once; - reads the key from standard input."),
-		newGossipKeyStepCommand(s, "use", "Encrypt with an installed key from now on, on every node", "Encrypt with a key from now on, on every node. All nodes must have the key already."),
-		newGossipKeyStepCommand(s, "remove", "Delete a key that is no longer used, on every node", "Delete a key on every node. No node may encrypt with it any more."))
+	commands := []*cobra.Command{newGossipKeyListCommand(s)}
+	for _, step := range gossipKeySteps {
+		commands = append(commands, step.command(s))
+	}
+	group := cli.NewGroup("gossip-key", "Rotate the gossip encryption key", commands...)
 	group.Long = `Rotate the gossip encryption key without downtime: install the new key, use it, then remove the old one. Each step is
 idempotent. Nodes store the keys in their data directories. Also put the new key into Cluster.GossipKey, which a node
 with an empty data directory starts with. Pass --dir to install and use to keep the install archives current.`
@@ -74,42 +110,37 @@ func newGossipKeyListCommand(s *cli.Session) *cobra.Command {
 	}
 }
 
-func newGossipKeyStepCommand(s *cli.Session, step, short, long string) *cobra.Command {
-	use := step + " FINGERPRINT|KEY|-"
+func (step gossipKeyStep) command(s *cli.Session) *cobra.Command {
 	args := cobra.ExactArgs(1)
-	if step == "install" {
-		use = step + " [KEY|-]"
+	if step.takesNewKey {
 		args = cobra.MaximumNArgs(1)
 	}
 	var dir string
 	command := &cobra.Command{
-		Use: use, Short: short, Long: long, Args: args,
+		Use: step.use, Short: step.short, Long: step.long, Args: args,
 		Annotations: cli.MarkChangesCluster(),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			request := &pb.ChangeGossipKeyRequest{Operation: map[string]pb.GossipKeyOperation{
-				"install": pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL,
-				"use":     pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE,
-				"remove":  pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_REMOVE,
-			}[step]}
-			made, err := gossipKey(s, args, request)
+			request, generatedKey, err := step.request(s, args)
 			if err != nil {
 				return err
 			}
 			if dir != "" {
-				return changeGossipKeyWithDirectory(cmd.Context(), s, request, dir)
+				return step.runWithDirectory(cmd.Context(), s, request, dir)
 			}
-			return changeGossipKey(cmd.Context(), s, request, made)
+			return changeGossipKey(cmd.Context(), s, request, generatedKey)
 		},
 	}
-	if step != "remove" {
+	if step.hasDirFlag {
 		command.Flags().StringVar(&dir, "dir", "", "also save the key in this cluster directory, for new nodes")
 	}
 	return command
 }
 
-// changeGossipKeyWithDirectory installs or uses a key, and keeps a cluster directory in step. The cluster never gets a
-// key that the directory lacks.
-func changeGossipKeyWithDirectory(ctx context.Context, s *cli.Session, request *pb.ChangeGossipKeyRequest, path string) error {
+// runWithDirectory installs or uses a key, and keeps a cluster directory in step. The cluster never gets a key that the
+// directory lacks.
+func (step gossipKeyStep) runWithDirectory(
+	ctx context.Context, s *cli.Session, request *pb.ChangeGossipKeyRequest, path string,
+) error {
 	dir, err := clusterdir.Open(path)
 	if err != nil {
 		return err
@@ -131,56 +162,76 @@ func changeGossipKeyWithDirectory(ctx context.Context, s *cli.Session, request *
 	if err != nil {
 		return err
 	}
-	if err := changeGossipKey(ctx, s, request, ""); err != nil {
+	err = changeGossipKey(ctx, s, request, "")
+	if err != nil && step.takesNewKey {
+		return cli.Incomplete(err, "the new key is saved in %s, but some nodes may lack it", path)
+	}
+	if err != nil || !step.switchesKey {
 		return err
 	}
-	if request.GetOperation() == pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_USE {
-		return dir.UseGossipKey(key)
+	if err := dir.UseGossipKey(key); err != nil {
+		return fmt.Errorf("the cluster uses the new key, but %s was not updated: %w\n"+
+			"Fix the cause, and run the same command again before you install a node or remove the old key", path, err)
 	}
 	return nil
 }
 
-// gossipKey reads the key or the fingerprint from the arguments. Without
-// arguments, it creates a key and returns it in made.
-func gossipKey(s *cli.Session, args []string, to *pb.ChangeGossipKeyRequest) (made string, err error) {
+// request reads the key or its fingerprint from the arguments. Without arguments it generates a key, which it also
+// returns in base64.
+func (step gossipKeyStep) request(
+	s *cli.Session, args []string,
+) (request *pb.ChangeGossipKeyRequest, generatedKey string, err error) {
+	request = &pb.ChangeGossipKeyRequest{Operation: step.operation}
 	if len(args) == 0 {
-		to.Key = make([]byte, 32)
-		_, err := rand.Read(to.Key)
-		return base64.StdEncoding.EncodeToString(to.Key), err
+		request.Key = make([]byte, 32)
+		_, _ = rand.Read(request.Key) // it never fails
+		return request, base64.StdEncoding.EncodeToString(request.Key), nil
 	}
 	text := args[0]
 	if text == "-" {
 		line, err := bufio.NewReader(io.LimitReader(s.In, 1024)).ReadString('\n')
 		if err != nil && !errors.Is(err, io.EOF) {
-			return "", err
+			return nil, "", err
 		}
 		text = strings.TrimSpace(line)
 	}
-	if regexp.MustCompile(`^[0-9a-f]{16}$`).MatchString(text) && to.GetOperation() != pb.GossipKeyOperation_GOSSIP_KEY_OPERATION_INSTALL {
-		to.Fingerprint = text
-		return "", nil
+	if !step.takesNewKey && regexp.MustCompile(`^[0-9a-f]{16}$`).MatchString(text) {
+		request.Fingerprint = text
+		return request, "", nil
 	}
-	to.Key, err = base64.StdEncoding.DecodeString(text)
-	if n := len(to.GetKey()); err != nil || (n != 16 && n != 24 && n != 32) {
-		return "", errors.New("this is neither a fingerprint nor a key of 16, 24 or 32 bytes in base64; generate one with: head -c 32 /dev/urandom | base64")
+	request.Key, err = base64.StdEncoding.DecodeString(text)
+	if n := len(request.GetKey()); err != nil || (n != 16 && n != 24 && n != 32) {
+		return nil, "", errors.New("this is neither a fingerprint nor a key of 16, 24 or 32 bytes in base64; " +
+			"generate one with: head -c 32 /dev/urandom | base64")
 	}
-	return "", nil
+	return request, "", nil
 }
 
-func changeGossipKey(ctx context.Context, s *cli.Session, request *pb.ChangeGossipKeyRequest, made string) error {
+// changeGossipKey performs a step on every node, and prints the result, with generatedKey unless that is empty.
+func changeGossipKey(
+	ctx context.Context, s *cli.Session, request *pb.ChangeGossipKeyRequest, generatedKey string,
+) error {
 	answer, err := pb.NewClusterServiceClient(s).ChangeGossipKey(ctx, request)
 	if err != nil {
 		return err
 	}
-	shown := gossipKeysView{Key: made, Fingerprint: answer.GetFingerprint(), Nodes: newGossipNodes(answer.GetNodes())}
-	return s.Print(shown, func(w io.Writer) error {
-		if made != "" {
-			fmt.Fprintf(w, "%s\n", made)
+	nodes := newGossipNodes(answer.GetNodes())
+	shown := gossipKeysView{Key: generatedKey, Fingerprint: answer.GetFingerprint(), Nodes: nodes}
+	err = s.Print(shown, func(w io.Writer) error {
+		if generatedKey != "" {
+			if _, err := fmt.Fprintln(w, generatedKey); err != nil {
+				return err
+			}
 			fmt.Fprintf(s.Err, "It is not shown again: put it into Cluster.GossipKey of every node.\n")
 		}
 		fmt.Fprintf(s.Err, "Key %s: done on %d nodes\n", shown.Fingerprint, len(shown.Nodes))
 		return gossipTable(s.Err, shown.Nodes)
 	})
+	if err != nil && generatedKey != "" {
+		return fmt.Errorf("the nodes have the new key, but it was not printed: %w\n"+
+			"Generate another one, and delete this one with: honua cluster gossip-key remove %s", err, shown.Fingerprint)
+	}
+	return err
 }
 
 func gossipTable(w io.Writer, nodes []gossipNodeView) error {
