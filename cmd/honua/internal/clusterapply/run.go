@@ -139,12 +139,18 @@ func (r Runner) changeHost(ctx context.Context, step Step, founding bool) error 
 	}
 	if founding {
 		// Only a founding that needed no --new-cluster may be continued without it.
-		return r.Dir.MarkUsed(!step.paused)
+		if err := r.Dir.MarkUsed(!step.paused); err != nil {
+			return fmt.Errorf("%s is running, but %s does not record that its cluster exists: %w", step.Node, r.Dir.Path(), err)
+		}
+		return nil
 	}
 	if len(step.awaits) == 0 {
 		return nil
 	}
-	return r.awaitMembers(ctx, step)
+	if err := r.awaitMembers(ctx, step); err != nil {
+		return fmt.Errorf("%s was started with its new files, but the wait for the members failed: %w", step.Node, err)
+	}
+	return nil
 }
 
 // awaitMembers shows the log of a node that does not join. It keeps its files, because it was down with the previous ones.

@@ -133,7 +133,8 @@ func TestNewNodeThatDoesNotJoinShowsItsLog(t *testing.T) {
 	w := newRunningWorld(t)
 	tasks()["grow"].arrange(w)
 	w.broken = "n4"
-	if err := w.apply(); err == nil || !strings.Contains(err.Error(), "the log of n4") {
+	err := w.apply()
+	if err == nil || !strings.Contains(err.Error(), "the log of n4") || !strings.Contains(err.Error(), "n4 was started") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -55,7 +55,10 @@ func (in *installer) nextSettings() (*config.Config, error) {
 func (in *installer) commit() (undo, error) {
 	var replaced undo
 	if err := in.replaceAll(&replaced); err != nil {
-		return undo{}, errors.Join(err, in.putBack(replaced))
+		if undoErr := in.putBack(replaced); undoErr != nil {
+			return undo{}, errors.Join(err, undoErr)
+		}
+		return undo{}, fmt.Errorf("the new files were not installed, and the previous ones are in place: %w", err)
 	}
 	for _, note := range in.notes {
 		in.say("%s", note)

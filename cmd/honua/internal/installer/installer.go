@@ -94,6 +94,9 @@ func Install(ctx context.Context, archive *nodearchive.Archive, options Options)
 		return Result{}, err
 	}
 	status, err := in.start(ctx)
+	if err != nil {
+		err = fmt.Errorf("the files of %s are installed, but the node did not start: %w", archive.Node.Name, err)
+	}
 	return Result{Node: archive.Node.Name, SettingsFile: in.layout.Settings(), Status: status}, err
 }
 

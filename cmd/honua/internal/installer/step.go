@@ -149,13 +149,17 @@ func (in *installer) applyStep(ctx context.Context, request Request) error {
 	if err := in.checkStep(ctx, request); err != nil {
 		return err
 	}
-	if request.NewCluster && request.Restart { // or the old process could found the cluster, with its old settings
+	stopsFirst := request.NewCluster && request.Restart
+	if stopsFirst { // or the old process could found the cluster, with its old settings
 		if err := in.service.control(ctx, "stop"); err != nil {
 			return err
 		}
 	}
 	wasStopped := in.stopped(ctx) && !request.Restart
 	replaced, err := in.commit()
+	if err != nil && stopsFirst {
+		return fmt.Errorf("%w\nThe node was stopped for this change, and stays stopped", err)
+	}
 	if err != nil {
 		return err
 	}
@@ -163,10 +167,13 @@ func (in *installer) applyStep(ctx context.Context, request Request) error {
 		return in.undoFailedStart(ctx, err, replaced, wasStopped)
 	}
 	record, err := json.Marshal(replaced)
-	if err != nil {
-		return err
+	if err == nil {
+		err = durable.WriteFile(in.Root+UndoFile, record)
 	}
-	return durable.WriteFile(in.Root+UndoFile, record)
+	if err != nil {
+		return fmt.Errorf("the node has its new files, but the previous ones were not saved for going back: %w", err)
+	}
+	return nil
 }
 
 // activate makes the node use the files that were just installed.
@@ -196,7 +203,7 @@ func (in *installer) undoFailedStart(ctx context.Context, cause error, replaced 
 	defer cancel()
 	cause = fmt.Errorf("%w\n%s", cause, in.lastLogLines(ctx))
 	if in.installed == nil {
-		return cause
+		return fmt.Errorf("the node is installed, but did not start: %w", cause)
 	}
 	verb := "start" // a failed reload is no reason to stop a node
 	if wasStopped {
@@ -213,7 +220,7 @@ func (in *installer) undoFailedStart(ctx context.Context, cause error, replaced 
 func (in *installer) revertStep(ctx context.Context) error {
 	record, err := os.ReadFile(in.Root + UndoFile)
 	if err != nil {
-		return err
+		return fmt.Errorf("the node keeps its new files, because the previous ones cannot be read: %w", err)
 	}
 	var replaced undo
 	if err := json.Unmarshal(record, &replaced); err != nil {

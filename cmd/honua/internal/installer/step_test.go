@@ -276,3 +276,15 @@ func TestServeRefusesWhatALaterReleaseAsks(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestFailedWriteSaysThatTheNodeStaysStopped(t *testing.T) {
+	h := newRunningHost(t)
+	if err := os.Mkdir(h.layout.Settings()+nextSuffix, 0o700); err != nil { // no file can be renamed onto it
+		t.Fatal(err)
+	}
+	h.setSettings(`, "Backup": {"Keep": 3}`)
+	got := h.perform(Request{Operation: Apply, Restart: true, NewCluster: true}).Error
+	if h.running || !strings.Contains(got, "the previous ones are in place") || !strings.Contains(got, "stays stopped") {
+		t.Errorf("the node runs: %t; the error is %q", h.running, got)
+	}
+}

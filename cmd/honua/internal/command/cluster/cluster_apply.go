@@ -185,7 +185,7 @@ func (a *clusterApply) execute(ctx context.Context, shown *clusterApplyView) err
 	}
 	shown.Applied = true
 	if err := a.survey(ctx); err != nil {
-		return fmt.Errorf("all steps are done, but the result was not verified: %w", err)
+		return cli.Incomplete(err, "all steps are done, but the result was not verified")
 	}
 	rest := clusterapply.NewPlan(a.facts)
 	shown.Blocked = append(shown.Blocked[:0], slices.Concat(rest.Conflicts, rest.Blocked)...)
@@ -195,7 +195,11 @@ func (a *clusterApply) execute(ctx context.Context, shown *clusterApplyView) err
 			Message: "still to do: " + step.Description + ". Run the command again. If this stays, " +
 				"see the warnings above, or upgrade the node, whose binary may not know the setting"})
 	}
-	return a.record()
+	if err := a.record(); err != nil {
+		return fmt.Errorf("all steps are done, but the archives, contexts and state of %s were not updated: %w\n"+
+			"Fix the cause, and run the same command again", a.path, err)
+	}
+	return nil
 }
 
 // record brings the directory's archives, contexts and state up to date.
