@@ -72,9 +72,12 @@ func Create(spec Spec, contexts connection.Store, now time.Time) error {
 		return err
 	}
 	if err := os.Rename(staging, path); err != nil {
-		return err
+		return fmt.Errorf("the context %s was saved, but %s was not created: %w\n%s", spec.Name, spec.Path, err, tryAgain)
 	}
-	return durable.SyncDirectory(parent)
+	if err := durable.SyncDirectory(parent); err != nil {
+		return fmt.Errorf("%s was created, but may not survive a power failure: %w", spec.Path, err)
+	}
+	return nil
 }
 
 func (d *Dir) populate(spec Spec, now time.Time) error {

@@ -58,6 +58,9 @@ func Open(path string) (*Dir, error) {
 	return d, nil
 }
 
+// tryAgain ends the error of a change that is half done, and that a repetition completes.
+const tryAgain = "Fix the cause, and run the same command again"
+
 // Path returns the path with which the directory was opened.
 func (d *Dir) Path() string { return d.path }
 

@@ -42,14 +42,27 @@ func (d *Dir) AddNode(node nodearchive.Node, contexts connection.Store, now time
 	if err := d.issue(ca, node); err != nil {
 		return err
 	}
+	d.Nodes = nodes
+	if err := d.enlist(node, replaced, contexts); err != nil {
+		return fmt.Errorf("the certificate of %s was issued, but %s was not updated: %w\n%s",
+			node.Name, d.file(nodesFile), err, tryAgain)
+	}
+	if err := d.writeArchives(); err != nil {
+		return fmt.Errorf("%s lists %s now, but the install archives were not rewritten: %w\n%s",
+			d.file(nodesFile), node.Name, err, tryAgain)
+	}
+	return nil
+}
+
+// enlist adds one of the Nodes to the contexts, the state and nodes.json. replaced is its earlier endpoint, or "".
+func (d *Dir) enlist(node nodearchive.Node, replaced string, contexts connection.Store) error {
 	if err := d.updateContexts(contexts, node.Endpoint(node.Port), replaced); err != nil {
 		return err
 	}
-	d.Nodes = nodes
 	if err := d.RecordJoined(node.Name, false); err != nil { // it is wanted, even if it was removed before
 		return err
 	}
-	return d.saveNodes()
+	return d.writeJSON(nodesFile, d.Nodes)
 }
 
 // RemoveNode deletes a node from the directory and its contexts, if it is there. Its key moves to the replaced ones.

@@ -46,7 +46,8 @@ func (d *Dir) Renew(now time.Time, valid time.Duration) (renewed []Renewal, skip
 		}
 		certificate, err := d.reissue(ca, name, valid)
 		if err != nil && d.index(name) >= 0 {
-			return nil, nil, fmt.Errorf("%s: %w\nRestore the file from /etc/honua/tls/node.pem on that node", d.file(entry.Name()), err)
+			err = fmt.Errorf("%s: %w\nRestore the file from /etc/honua/tls/node.pem on that node", d.file(entry.Name()), err)
+			return nil, nil, afterRenewals(renewed, err)
 		}
 		if err != nil {
 			skipped = append(skipped, fmt.Sprintf("%s was not renewed: %v", d.file(entry.Name()), err))
@@ -54,14 +55,27 @@ func (d *Dir) Renew(now time.Time, valid time.Duration) (renewed []Renewal, skip
 		}
 		renewal, err := d.saveRenewed(name, certificate)
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, afterRenewals(renewed, err)
 		}
 		renewed = append(renewed, renewal)
 	}
 	if len(renewed) == 0 {
 		return nil, skipped, fmt.Errorf("%s has no node or user certificate that its CA issued", d.path)
 	}
-	return renewed, skipped, d.writeArchives()
+	return renewed, skipped, afterRenewals(renewed, d.writeArchives())
+}
+
+// afterRenewals adds to an error the certificates that were renewed before it. err may be nil.
+func afterRenewals(renewed []Renewal, err error) error {
+	if err == nil || len(renewed) == 0 {
+		return err
+	}
+	var names []string
+	for _, renewal := range renewed {
+		names = append(names, renewal.Name)
+	}
+	return fmt.Errorf("the certificates of %s were renewed, but the install archives were not rewritten: %w\n%s",
+		strings.Join(names, ", "), err, tryAgain)
 }
 
 // issueMissing issues the certificates of nodes that were added to nodes.json, or given another host there, by hand.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"slices"
@@ -47,7 +48,10 @@ func (d *Dir) BeginCARotation(now time.Time) (created bool, err error) {
 	if err := d.writePair(nextCA, pair); err != nil {
 		return false, err
 	}
-	return true, d.resumeRotation(now)
+	if err := d.resumeRotation(now); err != nil {
+		return true, fmt.Errorf("the new CA was created, but not added to %s: %w\n%s", d.file(nodearchive.CA), err, tryAgain)
+	}
+	return true, nil
 }
 
 // NextCA returns the certificate of the CA to which the cluster is moving, or nil. switched is set after SwitchCA.
@@ -87,7 +91,10 @@ func (d *Dir) SwitchCA(now time.Time) error {
 	if err := d.writeCertificate("ca", slices.Concat(next, bytes.ReplaceAll(trusted, next, nil))); err != nil {
 		return err
 	}
-	return d.resumeRotation(now)
+	if err := d.resumeRotation(now); err != nil {
+		return fmt.Errorf("%s has switched to the new CA, but not all certificates were reissued: %w", d.path, err)
+	}
+	return nil
 }
 
 // RetireCA ends the move. No node may trust the old CA any more.
@@ -99,10 +106,14 @@ func (d *Dir) RetireCA() error {
 	if err := d.writeCertificate("ca", next); err != nil {
 		return err
 	}
-	if err := os.Remove(d.file(nextCA + ".pem")); err != nil {
-		return err
+	err = os.Remove(d.file(nextCA + ".pem")) // first, because it marks a move that is under way
+	if err == nil {
+		err = os.RemoveAll(d.file(nextCAFolder))
 	}
-	return os.RemoveAll(d.file(nextCAFolder))
+	if err != nil {
+		return fmt.Errorf("the old CA is retired, but %s was not deleted: %w", d.file(nextCAFolder), err)
+	}
+	return nil
 }
 
 // resumeRotation makes the other files follow nextCAFolder and ca.pem. It changes nothing if they do.

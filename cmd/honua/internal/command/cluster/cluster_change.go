@@ -115,7 +115,8 @@ func removeWithDirectory(ctx context.Context, s *cli.Session, request *pb.Remove
 		return err
 	}
 	if err := dir.RemoveNode(node, connection.NewStore(s.Env)); err != nil {
-		return err
+		return fmt.Errorf("%s has left the cluster, but %s was not updated: %w\n"+
+			"Fix the cause, and run the same command again", node, path, err)
 	}
 	fmt.Fprintf(s.Err, "%s has left %s.\nOn its host, run sudo systemctl disable --now honua, or it rejoins when it next starts.\n"+
 		"Then update the other nodes with: %s\n", node, path, clusterdir.ApplyCommand(path))
