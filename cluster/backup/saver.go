@@ -168,7 +168,10 @@ func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, er
 	if err != nil {
 		return newest, 0, err
 	}
-	return now, size, errors.Join(leftoverErr, s.retain(now))
+	if err := errors.Join(leftoverErr, s.retain(now)); err != nil {
+		return now, size, fmt.Errorf("the backup was saved, but older files were not deleted: %w", err)
+	}
+	return now, size, nil
 }
 
 func (s *Saver) postponed() bool { return s.cfg.Postpone != nil && s.cfg.Postpone() }

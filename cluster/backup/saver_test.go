@@ -349,3 +349,15 @@ func TestRestartedNodeReportsAndThenSavesADueBackup(t *testing.T) {
 		t.Errorf("there are %v, want two backups", files)
 	}
 }
+
+func TestFailedCleanupSaysThatTheBackupWasSaved(t *testing.T) {
+	b := newBench(t)
+	leftover := filepath.Join(b.dir, "."+fileName("lab", "node1", b.now, 0)+".77.new")
+	if err := os.MkdirAll(filepath.Join(leftover, "content"), 0o700); err != nil { // os.Remove refuses it
+		t.Fatal(err)
+	}
+	_, err := b.saver("node1").once(t.Context())
+	if err == nil || !strings.HasPrefix(err.Error(), "the backup was saved, but") || len(b.files()) != 1 {
+		t.Errorf("got %v, and the backups %q", err, b.files())
+	}
+}
