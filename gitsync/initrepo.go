@@ -49,9 +49,13 @@ func InitRepository(dir string, first FirstCommit) (commit string, err error) {
 		DefaultBranch: plumbing.NewBranchReferenceName(first.Branch),
 	})
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrStorage, err)
+		return "", fmt.Errorf("%s has its files, but is no Git repository: %w: %w", dir, ErrStorage, err)
 	}
-	return commitAll(repository, paths, first)
+	commit, err = commitAll(repository, paths, first)
+	if err != nil {
+		return "", fmt.Errorf("%s has its files, but they are not committed: %w", dir, err)
+	}
+	return commit, nil
 }
 
 // AddCommit writes files into the working tree in dir, commits them on top of parent, and returns the commit. It fails with

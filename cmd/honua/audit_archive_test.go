@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -144,6 +145,13 @@ func TestI16AuditCommandsIncludeArchivedRecords(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "audit.jsonl")
 		want(t, honua(t, "audit", "export", "--append", file, "--address", address), 0, "the file starts after them")
 		want(t, honua(t, "audit", "verify", file), 0, "records from 2001 on")
+
+		begun := strings.SplitAfter(export.out, "\n")[:900]
+		if err := os.WriteFile(file, []byte(strings.Join(begun, "")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		stopped := honua(t, "audit", "export", "--append", file, "--address", address)
+		want(t, stopped, 1, "has the records up to 1000 now", "records 1001 to 2000 are not kept")
 	})
 
 	t.Run("no node has an archive", func(t *testing.T) {

@@ -31,7 +31,11 @@ func (e *Editor) transact(change func(*transaction) error) error {
 	if err == nil {
 		return nil
 	}
-	return errors.Join(err, tx.undo())
+	if undoErr := tx.undo(); undoErr != nil {
+		return fmt.Errorf("%w\nUndoing the edit failed, so some files are changed after all; git status lists them: %w",
+			err, undoErr)
+	}
+	return err
 }
 
 // undo restores the files.

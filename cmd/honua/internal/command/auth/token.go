@@ -85,11 +85,16 @@ func createToken(ctx context.Context, s *cli.Session, request *pb.CreateTokenReq
 	}
 	shown := view.NewToken(answer.GetToken())
 	shown.Secret = secret
-	return s.Print(shown, func(w io.Writer) error {
+	err = s.Print(shown, func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s\n", secret)
 		fmt.Fprintf(s.Err, "Token %s of %s, %s, expires %s. It is not shown again.\n", shown.ID, terminal.Sanitize(shown.Identity), grantText(shown.Roles), cli.UTC(shown.ExpiresAt))
 		return err
 	})
+	if err != nil {
+		return fmt.Errorf("token %s was created, but not printed: %w\n"+
+			"Create another one, and revoke this one with: honua token revoke %[1]s", shown.ID, err)
+	}
+	return nil
 }
 
 func grantText(grants []view.Grant) string {

@@ -80,6 +80,10 @@ func initExisting(ctx context.Context, s *cli.Session, dir string, files []scaff
 	made := initView{Directory: dir, Environments: scaffold.Environments()}
 	made.Branch, _ = gitsync.CheckedOutBranch(root)
 	made.Files, err = scaffold.Extend(dir, files)
+	if err != nil && len(made.Files) > 0 {
+		return fmt.Errorf("only %s could be added: %w\nDelete them, fix the cause, and run the same command again",
+			strings.Join(made.Files, ", "), err)
+	}
 	if err != nil {
 		return err
 	}

@@ -64,10 +64,14 @@ The command does not replace a backup of another cluster, unless this cluster ha
 			if err := onAnyNode(s, func() error { return saveSnapshot(cmd.Context(), s, args[0], read) }); err != nil {
 				return err
 			}
-			if err := inspectSnapshot(s, args[0]); !errors.Is(err, fsm.ErrSnapshotFormat) {
-				return err
+			err := inspectSnapshot(s, args[0])
+			if errors.Is(err, fsm.ErrSnapshotFormat) {
+				err = printLaterSnapshot(s, args[0])
 			}
-			return printLaterSnapshot(s, args[0])
+			if err != nil {
+				return fmt.Errorf("%s is saved and verified, but its summary was not printed: %w", args[0], err)
+			}
+			return nil
 		},
 	}
 	read.Register(command.Flags())
@@ -119,7 +123,7 @@ func saveSnapshot(ctx context.Context, s *cli.Session, path string, read cli.Rea
 			}
 		}
 		if err := checkSnapshot(file); err != nil {
-			return err
+			return fmt.Errorf("the downloaded backup failed its check, so it was not saved as %s: %w", path, err)
 		}
 		return checkReplaceable(path, file)
 	})

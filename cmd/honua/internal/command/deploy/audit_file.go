@@ -56,10 +56,27 @@ func appendAudit(ctx context.Context, s *cli.Session, path string, consistency p
 		fmt.Fprintln(out)
 	}
 	err = writeAuditAfter(ctx, s, out, tail.Last, consistency)
-	if err := errors.Join(err, out.Flush(), file.Sync()); err != nil {
-		return fmt.Errorf("%s: %w", path, err)
+	err = errors.Join(err, out.Flush(), file.Sync())
+	if err == nil {
+		return nil
 	}
-	return nil
+	if last := lastSequenceIn(file); last > tail.Last.Sequence {
+		return cli.Incomplete(err, "%s has the records up to %d now, but the export stopped there", path, last)
+	}
+	return fmt.Errorf("%s: %w", path, err)
+}
+
+// lastSequenceIn returns the sequence number of the last complete record of an export, or 0 if that is unknown.
+func lastSequenceIn(file *os.File) uint64 {
+	info, err := file.Stat()
+	if err != nil {
+		return 0
+	}
+	tail, err := auditlog.ReadTail(file, info.Size())
+	if err != nil {
+		return 0
+	}
+	return tail.Last.Sequence
 }
 
 // writeAuditAfter writes to `out` the audit records that are newer than `known`, the last record of the export file
