@@ -52,7 +52,7 @@ func (h *Health) readinessFacts(v view, own *pb.PeerReport, now time.Time) readi
 			facts.Lag = v.lag(e, h.clusterTime())
 		}
 	}
-	facts.Standing = evidence.Rank(own)
+	facts.Ranking = evidence.Rank(own)
 	if facts.Overtaken {
 		facts.Lag = max(facts.Lag, h.overtaken.duration(own, now))
 	}

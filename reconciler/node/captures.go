@@ -78,7 +78,7 @@ func (n *Node) saveBindings(ready []*activation) error {
 	if !changed {
 		return nil
 	}
-	if err := n.records().WriteRecord(n.capturesPath(), next); err != nil {
+	if err := n.retryingFiles().WriteRecord(n.capturesPath(), next); err != nil {
 		return fmt.Errorf("%w: %w", errDisk, err)
 	}
 	n.savedBindings = next

@@ -23,8 +23,9 @@ type retryingFS struct {
 	running atomic.Pointer[context.Context]
 }
 
-// records returns the file system for writes whose failure stops the node.
-func (n *Node) records() durable.Files { return durable.Files{FS: n.retrying} }
+// retryingFiles returns the file system for the node's state files. A failed write to one of them stops the node, so
+// this file system waits for a free file descriptor instead of failing.
+func (n *Node) retryingFiles() durable.Files { return durable.Files{FS: n.retrying} }
 
 func (f *retryingFS) OpenFile(name string, flag int, mode os.FileMode) (file durable.File, err error) {
 	f.retry(func() error {

@@ -63,9 +63,9 @@ func TestRunningNodeWaitsForDescriptors(t *testing.T) {
 	l.awaitServing(n, 2)
 	l.rollBack()
 	l.awaitServing(n, 3)
-	wait.Until(t, "the rollback is in the standing", func() bool {
-		var saved standing
-		err := durable.Files{FS: durable.Disk{}}.ReadRecord(n.standingPath(), &saved)
+	wait.Until(t, "the rollback is in the checkpoint", func() bool {
+		var saved checkpoint
+		err := durable.Files{FS: durable.Disk{}}.ReadRecord(n.checkpointPath(), &saved)
 		return err == nil && saved.Rank.Withdrawal > 0
 	})
 }

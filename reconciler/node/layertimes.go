@@ -37,7 +37,7 @@ func (n *Node) saveLayerTimes(ready []*activation) error {
 	if !changed {
 		return nil
 	}
-	if err := n.records().WriteRecord(n.layerTimesPath(), next); err != nil {
+	if err := n.retryingFiles().WriteRecord(n.layerTimesPath(), next); err != nil {
 		return fmt.Errorf("%w: %w", errDisk, err)
 	}
 	n.savedTimes = next

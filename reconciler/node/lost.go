@@ -17,9 +17,9 @@ import (
 // and keeps the evidence until it is reported. An error means that this node must stop.
 func (n *Node) findLostActivations(ctx context.Context) error {
 	state := n.config.Store.State()
-	before := n.standing
-	if before.Incarnation == "" { // 0.12 wrote no standing
-		before = standing{ClusterID: state.Meta().ClusterID, Timeline: n.timeline(), Incarnation: n.config.Incarnation}
+	before := n.checkpoint
+	if before.Incarnation == "" { // 0.12 wrote no checkpoint
+		before = checkpoint{ClusterID: state.Meta().ClusterID, Timeline: n.timeline(), Incarnation: n.config.Incarnation}
 	}
 	// A recovery and a new cluster give up decisions on purpose.
 	sameHistory := before.ClusterID == state.Meta().ClusterID && before.Timeline == n.timeline()
@@ -70,7 +70,7 @@ func (n *Node) ownActivations() []Entry {
 // activation replaces that in the journal.
 func (n *Node) giveUp(state *fsm.State, lost []Entry) error {
 	n.withdrawals.Limit(state)
-	if err := n.saveStanding(); err != nil {
+	if err := n.saveCheckpoint(); err != nil {
 		return err
 	}
 	for _, entry := range lost {

@@ -37,7 +37,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	var workers sync.WaitGroup
 	defer workers.Wait()
-	workers.Go(func() { n.followStanding(ctx) })
+	workers.Go(func() { n.followCheckpoint(ctx) })
 	workers.Go(func() { n.followLostActivations(ctx) })
 	workers.Go(func() { n.followRestrictions(ctx) })
 	workers.Go(func() { n.writeViews(ctx) })

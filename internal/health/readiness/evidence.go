@@ -17,9 +17,9 @@ type Evidence struct {
 	Recorded peerreport.Reports
 }
 
-// Standing is how a node compares with the ready voters. Each field needs a ready voter that is strictly better, so the
+// Ranking is how a node compares with the ready voters. Each field needs a ready voter that is strictly better, so the
 // best node is always ready (I14).
-type Standing struct {
+type Ranking struct {
 	// Overtaken means that a ready voter serves a later version.
 	Overtaken bool
 	// PeerServesMore means that the node lacks an environment, and that a ready voter lacks none, and is not behind it.
@@ -30,11 +30,11 @@ type Standing struct {
 }
 
 // Rank compares a node's own report with the evidence.
-func (e Evidence) Rank(own *pb.PeerReport) Standing {
+func (e Evidence) Rank(own *pb.PeerReport) Ranking {
 	isAhead := func(r *pb.PeerReport) bool { return CompareVersions(r, own) > 0 }
 	servesAll := func(r *pb.PeerReport) bool { return !r.GetLacksEnvironment() && CompareVersions(r, own) >= 0 }
 	leads := func(r *pb.PeerReport) bool { return len(r.GetRaftContacts()) > 0 }
-	return Standing{
+	return Ranking{
 		Overtaken:      e.proves(own, isAhead),
 		PeerServesMore: own.GetLacksEnvironment() && e.proves(own, servesAll),
 		PeerLeads:      slices.Contains(e.Voters, own.GetNodeId()) && e.proves(own, leads),

@@ -11,9 +11,9 @@ import (
 
 func TestOneReadyVoterIsProof(t *testing.T) {
 	own := &pb.PeerReport{NodeId: "a", Epoch: 1, ActivationIndex: 5, WithdrawalIndex: 20}
-	overtaken := Standing{Overtaken: true}
-	led := Standing{PeerLeads: true}
-	for peer, want := range map[*pb.PeerReport]Standing{
+	overtaken := Ranking{Overtaken: true}
+	led := Ranking{PeerLeads: true}
+	for peer, want := range map[*pb.PeerReport]Ranking{
 		{NodeId: "b", Ready: true, Epoch: 1, ActivationIndex: 6}:                                       overtaken,
 		{NodeId: "b", Ready: true, Epoch: 2, ActivationIndex: 1}:                                       overtaken,
 		{NodeId: "b", Ready: true, Epoch: 1, ActivationIndex: 5, WithdrawalIndex: 21}:                  overtaken,
@@ -83,7 +83,7 @@ func TestExactlyTheBestNodesStayReady(t *testing.T) {
 	for voters, running := range smallClusters {
 		for range 2 {
 			for _, own := range running {
-				facts := Facts{Uptime: time.Hour, Probed: true, Leaderless: time.Hour, Standing: Evidence{Voters: voters, Fresh: running}.Rank(own)}
+				facts := Facts{Uptime: time.Hour, Probed: true, Leaderless: time.Hour, Ranking: Evidence{Voters: voters, Fresh: running}.Rank(own)}
 				own.Ready = !facts.PeerServesMore && len(Check(facts, Ordinary))+len(Check(facts, Rollout)) == 0
 				if !slices.ContainsFunc(running, (*pb.PeerReport).GetReady) {
 					t.Fatalf("none of these is ready: %v", running)

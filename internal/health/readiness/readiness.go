@@ -49,8 +49,8 @@ type Facts struct {
 	Probed bool
 	// ProbingFor is the time since it began to probe its peers.
 	ProbingFor time.Duration
-	// Standing is the result of Evidence.Rank.
-	Standing
+	// Ranking is the result of Evidence.Rank.
+	Ranking
 	// Lag is how long it has been behind, as far as it knows.
 	Lag time.Duration
 	// HasLeader means that it is in contact with a leader. Otherwise it has had none for Leaderless.

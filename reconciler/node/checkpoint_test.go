@@ -73,8 +73,8 @@ func TestExactlyTheBestNodesStayReadyAcrossRestarts(t *testing.T) {
 			combination /= choices
 		}
 		for i, own := range reports {
-			standing := readiness.Evidence{Voters: voters, Fresh: reports}.Rank(own)
-			ready := len(readiness.Check(readiness.Facts{Uptime: time.Hour, Probed: true, Standing: standing}, readiness.Ordinary)) == 0
+			ranking := readiness.Evidence{Voters: voters, Fresh: reports}.Rank(own)
+			ready := len(readiness.Check(readiness.Facts{Uptime: time.Hour, Probed: true, Ranking: ranking}, readiness.Ordinary)) == 0
 			if ready != (nodes[i].rollbacks == best) {
 				t.Fatalf("node %d is ready: %t, in %+v", i, ready, nodes)
 			}

@@ -12,8 +12,9 @@ import (
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 )
 
-// standing says what the journal's activations mean. It is a file of its own, because 0.12 refuses new fields in the journal.
-type standing struct {
+// checkpoint records the cluster to which the journal's activations belong, and the node's rank for readiness. It is
+// stored in standing.json, because 0.12 refuses new fields in the journal.
+type checkpoint struct {
 	// ClusterID and Timeline are those in which the node last caught up, with this Incarnation.
 	ClusterID   string `json:"clusterId"`
 	Timeline    string `json:"timeline,omitempty"`
@@ -24,18 +25,18 @@ type standing struct {
 	Unreported []Entry `json:"unreported,omitempty"`
 }
 
-func (n *Node) standingPath() string { return filepath.Join(n.config.DataDirectory, "standing.json") }
+func (n *Node) checkpointPath() string { return filepath.Join(n.config.DataDirectory, "standing.json") }
 
-func (n *Node) loadStanding() {
-	err := n.files.ReadRecord(n.standingPath(), &n.standing)
+func (n *Node) loadCheckpoint() {
+	err := n.files.ReadRecord(n.checkpointPath(), &n.checkpoint)
 	if err != nil {
-		n.standing = standing{}
+		n.checkpoint = checkpoint{}
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		n.config.Logger.Warn("this node may rank behind its peers until it has a leader", "error", err)
 	}
-	if n.standing.Incarnation == n.config.Incarnation {
-		n.withdrawals.Resume(n.standing.Rank)
+	if n.checkpoint.Incarnation == n.config.Incarnation {
+		n.withdrawals.Resume(n.checkpoint.Rank)
 	}
 }
 
@@ -46,31 +47,32 @@ func (n *Node) timeline() string {
 	return n.config.Timeline()
 }
 
-// saveStanding syncs the standing to its file if it has changed. The node must have caught up. The error wraps errDisk.
-func (n *Node) saveStanding() error {
-	n.savingStanding.Lock()
-	defer n.savingStanding.Unlock()
-	now := standing{
+// saveCheckpoint syncs the checkpoint to its file if it has changed. The node must have caught up. The error wraps
+// errDisk.
+func (n *Node) saveCheckpoint() error {
+	n.savingCheckpoint.Lock()
+	defer n.savingCheckpoint.Unlock()
+	now := checkpoint{
 		ClusterID: n.config.Store.State().Meta().ClusterID, Timeline: n.timeline(), Incarnation: n.config.Incarnation,
 		Rank: n.Rank(), Unreported: n.unreportedActivations(),
 	}
-	if reflect.DeepEqual(now, n.standing) {
+	if reflect.DeepEqual(now, n.checkpoint) {
 		return nil
 	}
-	if err := n.records().WriteRecord(n.standingPath(), now); err != nil {
+	if err := n.retryingFiles().WriteRecord(n.checkpointPath(), now); err != nil {
 		return fmt.Errorf("%w: %w", errDisk, err)
 	}
-	n.standing = now
+	n.checkpoint = now
 	return nil
 }
 
-// followStanding saves the standing after each change of the state or of what is served, and once more at the end.
-func (n *Node) followStanding(ctx context.Context) {
+// followCheckpoint saves the checkpoint after each change of the state or of what is served, and once more at the end.
+func (n *Node) followCheckpoint(ctx context.Context) {
 	for {
 		stops := ctx.Err() != nil
 		changed := n.config.Store.Changed()
 		_, _, advanced := n.served("")
-		if err := n.saveStanding(); err != nil {
+		if err := n.saveCheckpoint(); err != nil {
 			n.fail(err)
 			return
 		}
