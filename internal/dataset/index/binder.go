@@ -37,8 +37,8 @@ func (b *binder) term(node cql.Node) allOf {
 	if _, isAny := node.(cql.Any); isAny {
 		return allOf{b.alternatives(node, scan)}
 	}
-	if meeting, isMeeting := node.(*cql.Meeting); isMeeting && !meeting.Not && b.features.transform == nil {
-		return allOf{&meetingCondition{area: meeting.Prepared(), features: b.features}}
+	if spatial, isSpatial := node.(*cql.Intersects); isSpatial && !spatial.Not && b.features.transform == nil {
+		return allOf{&intersectsCondition{area: spatial.Prepared(), features: b.features}}
 	}
 	name, propertyType, ok := cql.IndexedProperty(node)
 	if !ok || b.features.ended() {

@@ -7,23 +7,23 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 )
 
-// meetingCondition holds for the features that intersect an area of a filter. The area is in the CRS of an R-tree, so
+// intersectsCondition holds for the features that intersect an area of a filter. The area is in the CRS of an R-tree, so
 // whole nodes of the tree are inside or outside it, and only the features on its edge are read.
-type meetingCondition struct {
+type intersectsCondition struct {
 	area     *planar.Area
 	features *selection
 }
 
-func (c *meetingCondition) holds(feature int) bool {
+func (c *intersectsCondition) holds(feature int) bool {
 	c.features.index = feature
 	return c.features.HasGeometry() && c.features.Meets(c.area)
 }
 
-func (c *meetingCondition) estimate(limit int) int {
+func (c *intersectsCondition) estimate(limit int) int {
 	return c.features.data.treeIn(c.features.storage).estimate(boxOf(c.area.Bound()), limit)
 }
 
-func (c *meetingCondition) collect(into *featureSet) bool {
+func (c *intersectsCondition) collect(into *featureSet) bool {
 	c.features.data.treeIn(c.features.storage).searchWithin(c.area, func(item uint32, inside bool) {
 		if inside || c.holds(int(item)) {
 			into.add(item)

@@ -131,7 +131,7 @@ func (b *builder) compared(operator Operator, left, right operand) (Node, error)
 		if err != nil || operator == Equal {
 			return match, err
 		}
-		return match.opposite(), nil
+		return match.negate(), nil
 	}
 	value, err := b.valueFor(left, right)
 	if err != nil {
@@ -258,7 +258,7 @@ func (b *builder) intersects(left, right operand) (Node, error) {
 		if err := b.count(right.at); err != nil {
 			return nil, err
 		}
-		parts = append(parts, newMeeting(single, false))
+		parts = append(parts, newIntersects(single, false))
 	}
 	if len(parts) == 1 {
 		return parts[0], nil

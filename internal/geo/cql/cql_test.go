@@ -265,7 +265,7 @@ func FuzzParse(f *testing.F) {
 				continue
 			}
 			for _, value := range []any{nil, "a", "2026-01-15", int64(1), 1.5, true} {
-				if filter.Holds(thing{value}) && filter.Root.opposite().Holds(thing{value}) {
+				if filter.Holds(thing{value}) && filter.Root.negate().Holds(thing{value}) {
 					t.Fatalf("%q and its opposite hold of %v", text, value)
 				}
 			}

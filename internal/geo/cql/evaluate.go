@@ -91,7 +91,7 @@ func (p *Presence) Holds(f Feature) bool {
 }
 
 // Holds implements Node.
-func (m *Meeting) Holds(f Feature) bool {
+func (m *Intersects) Holds(f Feature) bool {
 	return f.HasGeometry() && f.Meets(m.Prepared()) != m.Not
 }
 

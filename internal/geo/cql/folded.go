@@ -66,8 +66,8 @@ func (c *FoldedComparison) Translation() (from, to string) {
 	return string(unfolded), strings.Map(foldCase, string(unfolded))
 }
 
-func (c *FoldedComparison) opposite() Node {
-	return &FoldedComparison{c.Property, c.Type, c.Operator.opposite(), c.Value}
+func (c *FoldedComparison) negate() Node {
+	return &FoldedComparison{c.Property, c.Type, c.Operator.negate(), c.Value}
 }
 
 func (*FoldedComparison) bound() (orb.Bound, bool) { return orb.Bound{}, false }

@@ -147,7 +147,7 @@ func (p *jsonParser) logical(name string, args jsonValue) (Node, error) {
 	case "or":
 		return Any(parts), nil
 	}
-	return parts[0].opposite(), nil
+	return parts[0].negate(), nil
 }
 
 func (p *jsonParser) predicate(name string, v jsonValue, args []jsonValue) (Node, error) {

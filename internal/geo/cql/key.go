@@ -54,7 +54,7 @@ func (d *During) writeKey(b *strings.Builder) {
 	fmt.Fprintf(b, "{%q during %t %s %s}", d.Property, d.Not, valueKey(d.From), valueKey(d.To))
 }
 
-func (m *Meeting) writeKey(b *strings.Builder) {
+func (m *Intersects) writeKey(b *strings.Builder) {
 	// Formatting the numbers of a detailed boundary would take longer than the search. Only the type tells a box from its polygon.
 	binary, _ := wkb.Encode(m.Area) // points, lines, polygons and boxes can be encoded
 	fmt.Fprintf(b, "{meets %t %T %d %s}", m.Not, m.Area, len(binary), binary)

@@ -195,7 +195,8 @@ func onlyPercent(parts []part) bool {
 	return !slices.ContainsFunc(parts, func(p part) bool { return p != part{'%', true} })
 }
 
-// invertIf returns the other keys that are not nil if not is set, and otherwise the ranges themselves.
+// invertIf applies NOT to sorted ranges if not is set: it returns the gaps between them. Null keys are in no gap,
+// because a null matches neither a condition nor its negation.
 func (k SortedKeys) invertIf(not bool, ranges []Range) []Range {
 	if !not {
 		return ranges

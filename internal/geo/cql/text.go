@@ -111,7 +111,7 @@ func (p *textParser) negated() (Node, error) {
 		if err != nil {
 			return nil, err
 		}
-		return node.opposite(), nil
+		return node.negate(), nil
 	}
 	if !p.token.IsSign("(") {
 		return p.predicate()
@@ -166,7 +166,7 @@ func (p *textParser) predicate() (Node, error) {
 	if err != nil || !not {
 		return node, err
 	}
-	return node.opposite(), nil
+	return node.negate(), nil
 }
 
 // nullness reads the text after IS.
@@ -184,7 +184,7 @@ func (p *textParser) nullness(subject operand) (Node, error) {
 	if err != nil || !not {
 		return node, err
 	}
-	return node.opposite(), nil
+	return node.negate(), nil
 }
 
 // advanced reads LIKE, BETWEEN or IN, with the values after it.

@@ -18,12 +18,12 @@ type Filter struct {
 	EPSG int // code of the areas' system; easting or longitude comes first
 }
 
-// Node is a condition: All, Any, *Comparison, *FoldedComparison, *Among, *Match, *Presence, *During or *Meeting.
+// Node is a condition: All, Any, *Comparison, *FoldedComparison, *Among, *Match, *Presence, *During or *Intersects.
 type Node interface {
 	// Holds reports whether the condition is true for a feature. It returns false if the condition is unknown.
 	Holds(f Feature) bool
-	// opposite returns a condition that is true if this one is false. If this one is unknown, so is the opposite.
-	opposite() Node
+	// negate returns a condition that is true if this one is false. If this one is unknown, so is the result.
+	negate() Node
 	// bound returns a box outside which the condition is true for no feature, or false if there is no such box.
 	bound() (orb.Bound, bool)
 	// property returns the name of the property that the condition itself tests, or "".
@@ -45,7 +45,7 @@ const (
 	GreaterOrEqual Operator = ">="
 )
 
-func (o Operator) opposite() Operator {
+func (o Operator) negate() Operator {
 	switch o {
 	case Equal:
 		return NotEqual
@@ -116,22 +116,22 @@ type (
 		From, To time.Time // zero: open
 		Not      bool
 	}
-	// Meeting is true if the geometry and an area have a point in common. With Not, it is true if they have none. The
+	// Intersects is true if the geometry and an area have a point in common. With Not, it is true if they have none. The
 	// area is an orb.Bound, Point, LineString or Polygon.
-	Meeting struct {
+	Intersects struct {
 		Area     orb.Geometry
 		Not      bool
 		prepared func() *planar.Area
 	}
 )
 
-func newMeeting(area orb.Geometry, not bool) *Meeting {
-	return &Meeting{area, not, sync.OnceValue(func() *planar.Area { return planar.NewArea(area) })}
+func newIntersects(area orb.Geometry, not bool) *Intersects {
+	return &Intersects{area, not, sync.OnceValue(func() *planar.Area { return planar.NewArea(area) })}
 }
 
 // Prepared returns the area in the form that is compared with features. The first call prepares it, because a database
 // does not need that form.
-func (m *Meeting) Prepared() *planar.Area { return m.prepared() }
+func (m *Intersects) Prepared() *planar.Area { return m.prepared() }
 
 // Spread returns an equivalent condition that consists of comparisons.
 func (a *Among) Spread() Node {
@@ -149,25 +149,25 @@ func (a *Among) Spread() Node {
 	return Any(parts)
 }
 
-func (a All) opposite() Node { return Any(opposites(a)) }
-func (a Any) opposite() Node { return All(opposites(a)) }
+func (a All) negate() Node { return Any(negateAll(a)) }
+func (a Any) negate() Node { return All(negateAll(a)) }
 
-func opposites(nodes []Node) []Node {
-	turned := make([]Node, len(nodes))
+func negateAll(nodes []Node) []Node {
+	negated := make([]Node, len(nodes))
 	for i, node := range nodes {
-		turned[i] = node.opposite()
+		negated[i] = node.negate()
 	}
-	return turned
+	return negated
 }
 
-func (c *Comparison) opposite() Node {
-	return &Comparison{c.Property, c.Type, c.Operator.opposite(), c.Value}
+func (c *Comparison) negate() Node {
+	return &Comparison{c.Property, c.Type, c.Operator.negate(), c.Value}
 }
-func (a *Among) opposite() Node    { return &Among{a.Property, a.Type, a.Values, !a.Not, a.keys} }
-func (m *Match) opposite() Node    { return &Match{m.Property, m.Type, m.Pattern, !m.Not} }
-func (p *Presence) opposite() Node { return &Presence{p.Property, !p.Not} }
-func (d *During) opposite() Node   { return &During{d.Property, d.From, d.To, !d.Not} }
-func (m *Meeting) opposite() Node  { return &Meeting{m.Area, !m.Not, m.prepared} }
+func (a *Among) negate() Node      { return &Among{a.Property, a.Type, a.Values, !a.Not, a.keys} }
+func (m *Match) negate() Node      { return &Match{m.Property, m.Type, m.Pattern, !m.Not} }
+func (p *Presence) negate() Node   { return &Presence{p.Property, !p.Not} }
+func (d *During) negate() Node     { return &During{d.Property, d.From, d.To, !d.Not} }
+func (m *Intersects) negate() Node { return &Intersects{m.Area, !m.Not, m.prepared} }
 
 // Bound returns a box outside which the filter selects nothing, or false if there is no such box.
 func (f *Filter) Bound() (orb.Bound, bool) { return f.Root.bound() }
@@ -196,12 +196,12 @@ func (a Any) bound() (orb.Bound, bool) {
 	return whole, len(a) > 0
 }
 
-func (*Comparison) bound() (orb.Bound, bool) { return orb.Bound{}, false }
-func (*Among) bound() (orb.Bound, bool)      { return orb.Bound{}, false }
-func (*Match) bound() (orb.Bound, bool)      { return orb.Bound{}, false }
-func (*Presence) bound() (orb.Bound, bool)   { return orb.Bound{}, false }
-func (*During) bound() (orb.Bound, bool)     { return orb.Bound{}, false }
-func (m *Meeting) bound() (orb.Bound, bool)  { return m.Area.Bound(), !m.Not }
+func (*Comparison) bound() (orb.Bound, bool)   { return orb.Bound{}, false }
+func (*Among) bound() (orb.Bound, bool)        { return orb.Bound{}, false }
+func (*Match) bound() (orb.Bound, bool)        { return orb.Bound{}, false }
+func (*Presence) bound() (orb.Bound, bool)     { return orb.Bound{}, false }
+func (*During) bound() (orb.Bound, bool)       { return orb.Bound{}, false }
+func (m *Intersects) bound() (orb.Bound, bool) { return m.Area.Bound(), !m.Not }
 
 // HasAreas reports whether the filter compares geometries with areas.
 func (f *Filter) HasAreas() bool {
@@ -237,18 +237,18 @@ func (a *Among) property() string            { return a.Property }
 func (m *Match) property() string            { return m.Property }
 func (p *Presence) property() string         { return p.Property }
 func (d *During) property() string           { return d.Property }
-func (*Meeting) property() string            { return "" }
+func (*Intersects) property() string         { return "" }
 
 // In returns the filter with its areas converted to another system.
 func (f *Filter) In(epsg int, convert func(orb.Geometry) orb.Geometry) *Filter {
-	return &Filter{Root: withAreas(f.Root, func(m *Meeting) Node { return newMeeting(convert(m.Area), m.Not) }), EPSG: epsg}
+	return &Filter{Root: withAreas(f.Root, func(m *Intersects) Node { return newIntersects(convert(m.Area), m.Not) }), EPSG: epsg}
 }
 
 // withAreas returns a condition in which others replace those that compare geometries with an area.
-func withAreas(node Node, replace func(*Meeting) Node) Node {
+func withAreas(node Node, replace func(*Intersects) Node) Node {
 	return mapLeaves(node, func(leaf Node) Node {
-		if meeting, ok := leaf.(*Meeting); ok {
-			return replace(meeting)
+		if spatial, ok := leaf.(*Intersects); ok {
+			return replace(spatial)
 		}
 		return leaf
 	})
@@ -278,13 +278,13 @@ func (f *Filter) Around(worldWidth float64, wraps int) *Filter {
 	if wraps == 0 {
 		return f
 	}
-	copied := func(m *Meeting) Node {
+	copied := func(m *Intersects) Node {
 		var copies Any
 		for away := -wraps; away <= wraps; away++ {
-			copies = append(copies, newMeeting(shifted(m.Area, float64(away)*worldWidth), false))
+			copies = append(copies, newIntersects(shifted(m.Area, float64(away)*worldWidth), false))
 		}
 		if m.Not {
-			return copies.opposite()
+			return copies.negate()
 		}
 		return copies
 	}

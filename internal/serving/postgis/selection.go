@@ -78,7 +78,7 @@ func (s *selection) add(node cql.Node) {
 		s.present(n)
 	case *cql.During:
 		s.during(n)
-	case *cql.Meeting:
+	case *cql.Intersects:
 		s.meet(n)
 	}
 }
@@ -316,7 +316,7 @@ func (p *mapping) declared(c *column) string {
 	return c.natural()
 }
 
-func (s *selection) meet(n *cql.Meeting) {
+func (s *selection) meet(n *cql.Intersects) {
 	if n.Not {
 		s.statement.add("(", s.mapping.quoted(s.mapping.geometry), " IS NOT NULL AND NOT ")
 		defer s.statement.add(")")

@@ -84,7 +84,7 @@ func TestHowAreasAreCompared(t *testing.T) {
 
 // meets compares geometries with an area in WGS 84.
 func meets(area orb.Geometry) func(*mapping, *statement) {
-	return func(p *mapping, s *statement) { (&selection{s, p, geo.WGS84, false}).add(&cql.Meeting{Area: area}) }
+	return func(p *mapping, s *statement) { (&selection{s, p, geo.WGS84, false}).add(&cql.Intersects{Area: area}) }
 }
 
 // Only from other degrees can a geometry be converted across the antimeridian of WGS 84.
