@@ -46,8 +46,9 @@ type session struct {
 	Until   int64 `json:"u"`
 }
 
-// limit returns the time from which the session is not accepted as it is.
-func (s *session) limit() time.Time {
+// validUntil returns when the session expires or, if that is earlier, when its refresh token must be checked with the
+// OIDC issuer again.
+func (s *session) validUntil() time.Time {
 	until := time.UnixMilli(s.Until)
 	if checked := time.UnixMilli(s.Checked).Add(checkedFor); s.Refresh != "" && checked.Before(until) {
 		return checked

@@ -137,7 +137,7 @@ func TestHowTheClientsSecretIsSentFirst(t *testing.T) {
 func TestOnlyASessionThatCanBeRenewedNeedsACheck(t *testing.T) {
 	day := 24 * time.Hour.Milliseconds()
 	for s, want := range map[*session]int64{{Until: day}: day, {Until: day, Refresh: "r"}: checkedFor.Milliseconds(), {Until: 1, Refresh: "r"}: 1} {
-		if got := s.limit().UnixMilli(); got != want {
+		if got := s.validUntil().UnixMilli(); got != want {
 			t.Errorf("%+v: %d", s, got)
 		}
 	}

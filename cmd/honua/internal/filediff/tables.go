@@ -88,7 +88,8 @@ type tablePair struct {
 
 func (p tablePair) name() string { return cmp.Or(p.next, p.old) }
 
-// matchTables pairs the readable tables of two versions by their names. The only tables of both are a pair under any name.
+// matchTables pairs the readable tables of two versions by their names. If each version has exactly one table, the two
+// are paired even if their names differ.
 func matchTables(old, next []string) (pairs []tablePair) {
 	if len(old) == 1 && len(next) == 1 {
 		return []tablePair{{old[0], next[0], true, true}}
