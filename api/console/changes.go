@@ -36,7 +36,7 @@ func (h *Handler) changes(w http.ResponseWriter, r *http.Request) {
 	}
 	options := compare.Options{Box: box, Limit: compare.InIndex, Edited: r.URL.Query().Get("edited") == "true", Column: r.URL.Query().Get("column")}
 	options.Sign = r.URL.Query().Get("sign")
-	if needed := readingOf(v.before, v.after); needed != nil {
+	if needed := comparisonSourcesOf(v.before, v.after); needed != nil {
 		options.Limit = needed.Most
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), changesWithin)
@@ -67,16 +67,17 @@ func (h *Handler) compare(ctx context.Context, v versions, options compare.Optio
 	}
 }
 
-// reading is what a comparison reads from databases and other tables.
-type reading struct {
+// comparisonSources is what a comparison reads from databases and other tables.
+type comparisonSources struct {
 	// From has the places from which the features come, each once.
 	From []string `json:"from"`
 	// Most is the largest number of features that are read on each side.
 	Most int `json:"most"`
 }
 
-// readingOf returns what a comparison of two layers reads, or nil if all features are in memory. Either layer may be nil.
-func readingOf(before, after *registry.Layer) *reading {
+// comparisonSourcesOf returns what a comparison of two layers reads, or nil if all features are in memory. Either
+// layer may be nil.
+func comparisonSourcesOf(before, after *registry.Layer) *comparisonSources {
 	var from []string
 	for _, layer := range []*registry.Layer{before, after} {
 		if layer != nil && !layer.InMemory() && !slices.Contains(from, layer.Origin()) {
@@ -86,7 +87,7 @@ func readingOf(before, after *registry.Layer) *reading {
 	if from == nil {
 		return nil
 	}
-	return &reading{From: from, Most: compare.InDatabase}
+	return &comparisonSources{From: from, Most: compare.InDatabase}
 }
 
 // collection is a FeatureCollection of features that change.

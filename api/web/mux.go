@@ -47,7 +47,7 @@ type Console interface {
 // pages adds the routes for browsers.
 func (c Config) pages(mux *http.ServeMux) {
 	if c.Assets != nil {
-		mux.Handle("/ui/static/", reading(http.StripPrefix("/ui/static/", c.Assets).ServeHTTP))
+		mux.Handle("/ui/static/", readOnly(http.StripPrefix("/ui/static/", c.Assets).ServeHTTP))
 	}
 	if c.Console != nil {
 		mux.Handle("/ui/", c.Console)
@@ -98,7 +98,7 @@ func (c Config) webhook() http.Handler {
 // metricsRoutes returns the handler of a separate port for metrics.
 func (c Config) metricsRoutes() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("/metrics", reading(c.Metrics.Handler().ServeHTTP))
+	mux.Handle("/metrics", readOnly(c.Metrics.Handler().ServeHTTP))
 	mux.HandleFunc("/", notFound)
 	return guarded(c.Logger, mux)
 }
@@ -110,7 +110,7 @@ func notFound(w http.ResponseWriter, _ *http.Request) {
 // atExactPath serves a read-only endpoint only if the client sent exactly its path. Reverse proxies block metrics and health
 // by path, and their rules can miss an escaped or prefixed spelling.
 func atExactPath(handle http.HandlerFunc) http.Handler {
-	read := reading(handle)
+	read := readOnly(handle)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		sent, err := url.ParseRequestURI(r.RequestURI)
 		if err != nil || sent.EscapedPath() != r.Pattern {
@@ -121,8 +121,8 @@ func atExactPath(handle http.HandlerFunc) http.Handler {
 	})
 }
 
-// reading lets GET and HEAD through and answers anything else with 405.
-func reading(handle http.HandlerFunc) http.Handler {
+// readOnly lets GET and HEAD through and answers anything else with 405.
+func readOnly(handle http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			w.Header().Set("Allow", "GET, HEAD")

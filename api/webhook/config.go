@@ -73,5 +73,5 @@ func New(c Config) (*Handler, error) {
 	if c.Limits == (Limits{}) {
 		c.Limits = defaultLimits()
 	}
-	return &Handler{Config: c, sources: newSources(c.Limits), accepted: c.Limits.accepted(), reading: make(chan struct{}, c.Limits.AtOnce)}, nil
+	return &Handler{Config: c, sources: newSources(c.Limits), accepted: c.Limits.accepted(), bodySlots: make(chan struct{}, c.Limits.AtOnce)}, nil
 }

@@ -37,9 +37,9 @@ const (
 // Handler answers deliveries.
 type Handler struct {
 	Config
-	sources  *sources
-	accepted *rate.Limiter
-	reading  chan struct{}
+	sources   *sources
+	accepted  *rate.Limiter
+	bodySlots chan struct{}
 }
 
 // ServeHTTP answers one delivery.
@@ -110,8 +110,8 @@ func (h *Handler) deliver(w http.ResponseWriter, r *http.Request) outcome {
 // body reads the whole body. If that fails, it returns the outcome of the delivery instead.
 func (h *Handler) body(w http.ResponseWriter, r *http.Request, name string) ([]byte, *outcome) {
 	select {
-	case h.reading <- struct{}{}:
-		defer func() { <-h.reading }()
+	case h.bodySlots <- struct{}{}:
+		defer func() { <-h.bodySlots }()
 	default:
 		o := refusal(name, http.StatusTooManyRequests, resultRateLimited, errOften)
 		return nil, &o

@@ -209,10 +209,10 @@ func (t *tenure) step(ctx context.Context) {
 		}
 	}
 	maps.DeleteFunc(t.tables, func(key tableKey, table *tracked) bool {
-		if !seen[key] && table.reading != nil {
-			table.reading.cancel()
+		if !seen[key] && table.running != nil {
+			table.running.cancel()
 		}
-		return !seen[key] && table.reading == nil && !table.deciding
+		return !seen[key] && table.running == nil && !table.deciding
 	})
 }
 

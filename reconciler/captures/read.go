@@ -40,7 +40,7 @@ var errUnrested = errors.New("the table has not rested")
 
 // read reads a table, and records the result. It returns a settling if that has to be confirmed by another read.
 // It cancels a read that does not count as one, so that the next step decides anew.
-func (t *tenure) read(ctx context.Context, r *reading) (*settling, error) {
+func (t *tenure) read(ctx context.Context, r *tableRead) (*settling, error) {
 	kept, err := t.keepPublished(ctx, r.target)
 	if kept {
 		r.cancel()
@@ -84,7 +84,7 @@ func (t *tenure) noteRead(on *target, at time.Time) {
 }
 
 // unsettled returns the state of the wait if a scheduled read may have met a load halfway, and otherwise nil.
-func (t *tenure) unsettled(r *reading, rows rowSet) *settling {
+func (t *tenure) unsettled(r *tableRead, rows rowSet) *settling {
 	state := t.config.Store.State()
 	record := r.target.record(state)
 	published := state.Capture(record.Published())
@@ -102,7 +102,7 @@ func (t *tenure) unsettled(r *reading, rows rowSet) *settling {
 }
 
 // needsRest reports whether rows that would need a person have to wait for another read.
-func (r *reading) needsRest(rows rowSet, now time.Time) bool {
+func (r *tableRead) needsRest(rows rowSet, now time.Time) bool {
 	scheduled := r.request == 0 && r.target.owner == ""
 	return scheduled && r.settling.rest(rows, now) != nil
 }

@@ -15,7 +15,7 @@ import (
 const maxAttempts = 10
 
 // record puts the result of a read into the log, unless it changes nothing.
-func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error) {
+func (t *tenure) record(ctx context.Context, r *tableRead, rows rowSet) (err error) {
 	defer t.endReservation(ctx, r.target, rows)
 	for range maxAttempts {
 		state := t.config.Store.State()
@@ -31,7 +31,7 @@ func (t *tenure) record(ctx context.Context, r *reading, rows rowSet) (err error
 	return err
 }
 
-func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r *reading, rows rowSet) error {
+func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r *tableRead, rows rowSet) error {
 	record := on.record(state)
 	m := &pb.CreateCapture{
 		Fence: on.fence(state), Request: r.request, Ordinal: r.ordinal, DeploymentId: on.owner, Sha256: rows.file.SHA256, Size: rows.file.Size,
@@ -82,7 +82,7 @@ func (t *tenure) recordOnce(ctx context.Context, state *fsm.State, on *target, r
 
 // recordFailure answers a request with an error, and raises the finding if the read before failed too. It records no capture
 // (I17). A deployment has no time for a second try: its finding is raised at once, to say why it waits.
-func (t *tenure) recordFailure(ctx context.Context, r *reading, cause error) {
+func (t *tenure) recordFailure(ctx context.Context, r *tableRead, cause error) {
 	on := r.target
 	t.config.Logger.WarnContext(ctx, "a table cannot be captured", "environment", on.environment, "table", on.Name, "error", cause)
 	state := t.config.Store.State()
@@ -99,7 +99,7 @@ func (t *tenure) recordFailure(ctx context.Context, r *reading, cause error) {
 }
 
 // recordLock says that a table is locked, once two reads in a row have met a lock. Most locks are shorter.
-func (t *tenure) recordLock(ctx context.Context, r *reading) {
+func (t *tenure) recordLock(ctx context.Context, r *tableRead) {
 	state := t.config.Store.State()
 	if !r.wasLocked || r.target.record(state).LockedSince != 0 || t.refreshed(state, r.target) == nil {
 		return

@@ -27,7 +27,8 @@ const (
 
 // tracked is what one leader remembers of a table.
 type tracked struct {
-	reading *reading
+	// running is nil between two reads.
+	running *tableRead
 	// epoch is that of the state in which the last read began.
 	epoch uint64
 	// deciding means that a decision about the waiting capture is under way. After a failure, the next waits until decideAfter.
@@ -48,8 +49,8 @@ type tracked struct {
 	settling *settling
 }
 
-// reading is a read that is under way.
-type reading struct {
+// tableRead is a read of a table that is under way.
+type tableRead struct {
 	target *target
 	// request is the newest request that it answers, or 0.
 	request uint64
@@ -92,9 +93,9 @@ func (s *settling) restart(rows rowSet, now time.Time) *settling {
 
 // readIfDue starts the next read of a table, or cancels one that is of no use any more.
 func (t *tenure) readIfDue(ctx context.Context, state *fsm.State, on *target, table *tracked) {
-	if table.reading != nil {
-		if !table.reading.target.sameRead(on) {
-			table.reading.cancel()
+	if table.running != nil {
+		if !table.running.target.sameRead(on) {
+			table.running.cancel()
 		}
 		return
 	}
@@ -113,7 +114,7 @@ func (t *tenure) readIfDue(ctx context.Context, state *fsm.State, on *target, ta
 	}
 	t.config.Logger.DebugContext(ctx, "reading a table", "environment", on.environment, "table", on.Name, "reason", next.reason)
 	readCtx, cancel := context.WithCancel(ctx)
-	r := &reading{target: on, served: on.record(state).Published(), failures: table.failures, settling: table.settling, cancel: cancel}
+	r := &tableRead{target: on, served: on.record(state).Published(), failures: table.failures, settling: table.settling, cancel: cancel}
 	lockLimit := maxLockTime
 	if record := on.record(state); record.Requested > record.Answered {
 		r.request = record.Requested
@@ -124,12 +125,12 @@ func (t *tenure) readIfDue(ctx context.Context, state *fsm.State, on *target, ta
 	r.ordinal = state.Meta().Ordinal
 	r.wasLocked = !table.lockedSince.IsZero()
 	r.failLock = r.wasLocked && now.Sub(table.lockedSince) >= lockLimit
-	table.reading = r
+	table.running = r
 	t.start(ctx, func() func() {
 		defer cancel()
 		settling, err := t.read(readCtx, r)
 		if readCtx.Err() != nil {
-			return func() { table.reading = nil }
+			return func() { table.running = nil }
 		}
 		return func() { table.ended(now, t.config.Now(), settling, err) }
 	})
@@ -138,7 +139,7 @@ func (t *tenure) readIfDue(ctx context.Context, state *fsm.State, on *target, ta
 // forgetReadBefore forgets a read from before a restore, which may have dropped its capture. Otherwise the table would count
 // as read, and a deployment would wait minutes for the next attempt.
 func (table *tracked) forgetReadBefore(epoch uint64) {
-	if table.epoch != epoch && table.reading == nil {
+	if table.epoch != epoch && table.running == nil {
 		table.epoch = epoch
 		table.last = nil
 	}
@@ -146,8 +147,8 @@ func (table *tracked) forgetReadBefore(epoch uint64) {
 
 // ended records the outcome of the read that was under way.
 func (table *tracked) ended(started, now time.Time, settling *settling, err error) {
-	r := table.reading
-	table.reading = nil
+	r := table.running
+	table.running = nil
 	table.last = r.target
 	table.started = started
 	table.served = r.served

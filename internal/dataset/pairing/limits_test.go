@@ -21,15 +21,15 @@ func limitCounts(t *testing.T, before, after Side, srid int) changelimit.Counts 
 	return counts
 }
 
-// reading is the property value and the coordinates of one feature.
-type reading struct {
+// featureSample is the property value and the coordinates of one feature.
+type featureSample struct {
 	value any
 	at    [][2]float64
 }
 
 // side returns one version of a layer with twenty wells. columnType is the type of the column "value". The first well
 // takes its position and its value from r.
-func (r reading) side(columnType string) Side {
+func (r featureSample) side(columnType string) Side {
 	features := wells(20)
 	for _, f := range features {
 		f.values["value"] = "other"
@@ -50,31 +50,31 @@ func TestOnlyLaterDatesAndFollowingCoordinatesAreRoutine(t *testing.T) {
 	for name, test := range map[string]struct {
 		columnType string
 		srid       int
-		was, is    reading
+		was, is    featureSample
 		want       int
 	}{
-		"a later date":          {"date", geo.WGS84, reading{"2020-01-01", here}, reading{"2020-01-02", here}, 1},
-		"a later time":          {"datetime", geo.WGS84, reading{"2020-01-01T10:00:00Z", here}, reading{"2020-01-01T11:00:00Z", here}, 1},
-		"an earlier date":       {"date", geo.WGS84, reading{"2020-01-02", here}, reading{"2020-01-01", here}, 0},
-		"the same instant":      {"datetime", geo.WGS84, reading{"2020-01-01T10:00:00Z", here}, reading{"2020-01-01T11:00:00+01:00", here}, 0},
-		"a date in a string":    {"string", geo.WGS84, reading{"2020-01-01", here}, reading{"2020-01-02", here}, 0},
-		"a first date":          {"date", geo.WGS84, reading{nil, here}, reading{"2020-01-02", here}, 0},
-		"a lost date":           {"date", geo.WGS84, reading{"2020-01-01", here}, reading{nil, here}, 0},
-		"a date replaces words": {"date", geo.WGS84, reading{"unknown", here}, reading{"2020-01-02", here}, 0},
-		"words replace a date":  {"date", geo.WGS84, reading{"2020-01-01", here}, reading{"unknown", here}, 0},
+		"a later date":          {"date", geo.WGS84, featureSample{"2020-01-01", here}, featureSample{"2020-01-02", here}, 1},
+		"a later time":          {"datetime", geo.WGS84, featureSample{"2020-01-01T10:00:00Z", here}, featureSample{"2020-01-01T11:00:00Z", here}, 1},
+		"an earlier date":       {"date", geo.WGS84, featureSample{"2020-01-02", here}, featureSample{"2020-01-01", here}, 0},
+		"the same instant":      {"datetime", geo.WGS84, featureSample{"2020-01-01T10:00:00Z", here}, featureSample{"2020-01-01T11:00:00+01:00", here}, 0},
+		"a date in a string":    {"string", geo.WGS84, featureSample{"2020-01-01", here}, featureSample{"2020-01-02", here}, 0},
+		"a first date":          {"date", geo.WGS84, featureSample{nil, here}, featureSample{"2020-01-02", here}, 0},
+		"a lost date":           {"date", geo.WGS84, featureSample{"2020-01-01", here}, featureSample{nil, here}, 0},
+		"a date replaces words": {"date", geo.WGS84, featureSample{"unknown", here}, featureSample{"2020-01-02", here}, 0},
+		"words replace a date":  {"date", geo.WGS84, featureSample{"2020-01-01", here}, featureSample{"unknown", here}, 0},
 
-		"a longitude follows":      {"number", geo.WGS84, reading{7.0, here}, reading{7.5, there}, 1},
-		"a latitude follows":       {"number", geo.WGS84, reading{47.0, here}, reading{47.5, there}, 1},
-		"both are lost":            {"number", geo.WGS84, reading{7.0, here}, reading{nil, nil}, 1},
-		"an easting follows":       {"number", webMercator, reading{779_236.0, here}, reading{834_896.0, there}, 1},
-		"an easting in WGS 84":     {"number", geo.WGS84, reading{779_236.0, here}, reading{834_896.0, there}, 0},
-		"the geometry stays":       {"number", geo.WGS84, reading{7.0, here}, reading{7.0005, here}, 0},
-		"the axes swap":            {"number", geo.WGS84, reading{7.0, here}, reading{47.5, there}, 0},
-		"it falls behind":          {"number", geo.WGS84, reading{7.0, here}, reading{7.4, there}, 0},
-		"it overshoots":            {"number", geo.WGS84, reading{7.0, here}, reading{7.6, there}, 0},
-		"it was no coordinate":     {"number", geo.WGS84, reading{3.0, here}, reading{7.5, there}, 0},
-		"only the value is lost":   {"number", geo.WGS84, reading{7.0, here}, reading{nil, there}, 0},
-		"it outlasts its geometry": {"number", geo.WGS84, reading{7.0, here}, reading{0.0, nil}, 0},
+		"a longitude follows":      {"number", geo.WGS84, featureSample{7.0, here}, featureSample{7.5, there}, 1},
+		"a latitude follows":       {"number", geo.WGS84, featureSample{47.0, here}, featureSample{47.5, there}, 1},
+		"both are lost":            {"number", geo.WGS84, featureSample{7.0, here}, featureSample{nil, nil}, 1},
+		"an easting follows":       {"number", webMercator, featureSample{779_236.0, here}, featureSample{834_896.0, there}, 1},
+		"an easting in WGS 84":     {"number", geo.WGS84, featureSample{779_236.0, here}, featureSample{834_896.0, there}, 0},
+		"the geometry stays":       {"number", geo.WGS84, featureSample{7.0, here}, featureSample{7.0005, here}, 0},
+		"the axes swap":            {"number", geo.WGS84, featureSample{7.0, here}, featureSample{47.5, there}, 0},
+		"it falls behind":          {"number", geo.WGS84, featureSample{7.0, here}, featureSample{7.4, there}, 0},
+		"it overshoots":            {"number", geo.WGS84, featureSample{7.0, here}, featureSample{7.6, there}, 0},
+		"it was no coordinate":     {"number", geo.WGS84, featureSample{3.0, here}, featureSample{7.5, there}, 0},
+		"only the value is lost":   {"number", geo.WGS84, featureSample{7.0, here}, featureSample{nil, there}, 0},
+		"it outlasts its geometry": {"number", geo.WGS84, featureSample{7.0, here}, featureSample{0.0, nil}, 0},
 	} {
 		got := limitCounts(t, test.was.side(test.columnType), test.is.side(test.columnType), test.srid).Columns
 		if diff := cmp.Diff([]changelimit.ColumnCount{{Name: "value", Changed: 1, Routine: test.want}}, got); diff != "" {

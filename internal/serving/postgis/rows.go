@@ -17,8 +17,8 @@ const (
 	keptBytes    = 256 << 10
 )
 
-// reading is the result of reading a statement's rows.
-type reading struct {
+// scanResult is the result of reading a statement's rows.
+type scanResult struct {
 	more    bool // there are more rows
 	counted int  // number of matching rows, if the rows contain it; otherwise -1
 	// first and last are the raw ids of the first and last rows that were taken, or their places in a sorted order.
@@ -29,8 +29,8 @@ type reading struct {
 // only during the call. If GeoJSON cannot show a geometry, the feature has none, and it is recorded as damaged.
 func (s *source) rows(ctx context.Context, conn *session, layer *model.Layer, p *mapping, st *statement, crs geo.CRS,
 	take func(feature []byte) (bool, error),
-) (reading, error) {
-	read := reading{counted: -1}
+) (scanResult, error) {
+	read := scanResult{counted: -1}
 	answer, err := conn.run(ctx, st)
 	if err != nil {
 		return read, s.classify(ctx, err)

@@ -227,7 +227,7 @@ func between(parts []part, after, before geo.SortKey) []part {
 // sortedPage does the same as page for a query that sorts. The result has the sort keys of the first and the last feature.
 func (s *source) sortedPage(ctx context.Context, conn *session, layer *model.Layer, p *mapping, q geo.Query, c *conditions,
 	page *geo.Page, emit func([]byte) error,
-) (read reading, more bool, err error) {
+) (read scanResult, more bool, err error) {
 	order := &sorting{p, p.terms(q.Sort)}
 	if len(order.terms) != len(q.Sort) {
 		return read, false, changed(layer, "a column that was sorted by is gone")

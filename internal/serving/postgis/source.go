@@ -251,7 +251,7 @@ func (s *source) conditions(ctx context.Context, conn *session, layer *model.Lay
 // page runs a statement and emits its rows one by one. It continues after the rows that an earlier attempt has emitted.
 func (s *source) page(ctx context.Context, conn *session, layer *model.Layer, p *mapping, q geo.Query, c *conditions,
 	page *geo.Page, emit func([]byte) error,
-) (read reading, more bool, err error) {
+) (read scanResult, more bool, err error) {
 	rest := q
 	rest.Limit = q.Limit - page.Returned
 	rest.Offset = q.Offset + page.Returned

@@ -37,9 +37,9 @@ const maxLoads = 1000
 type featureCache struct {
 	limit int // bytes
 
-	mu      sync.Mutex
-	all     *lru.Cache[loadKey, *load]
-	reading int
+	mu          sync.Mutex
+	all         *lru.Cache[loadKey, *load]
+	activeLoads int
 }
 
 type loadKey struct {
@@ -86,7 +86,7 @@ func (ls *featureCache) tile(ctx context.Context, source Source, l *Layer, state
 		ls.all.Add(key, &load{state: state}, 0)
 		ls.mu.Unlock()
 		return nil, false, nil
-	case ls.reading == loadsAtOnce:
+	case ls.activeLoads == loadsAtOnce:
 		ls.mu.Unlock()
 		return nil, false, nil
 	default:
@@ -112,7 +112,7 @@ func (ls *featureCache) begin(key loadKey, state string) *load {
 	mine := &load{state: state, done: make(chan struct{}), tiles: 1}
 	ls.all.Add(key, mine, 0)
 	ls.all.Reserve(ls.limit / loadsAtOnce)
-	ls.reading++
+	ls.activeLoads++
 	return mine
 }
 
@@ -127,7 +127,7 @@ func (ls *featureCache) read(ctx context.Context, loader Loader, l *Layer, key l
 	if !inState {
 		mine.state = "" // another server answered, or the data changed: only the requests that wait use these features
 	}
-	ls.reading--
+	ls.activeLoads--
 	ls.all.Reserve(-(ls.limit / loadsAtOnce))
 	current, _ := ls.all.Get(key)
 	switch {

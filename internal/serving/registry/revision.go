@@ -20,7 +20,7 @@ func (l *Layer) Revision() string {
 	c := l.catalog
 	d := l.definition
 	limits := c.model.Settings.Ogc
-	read := map[string]any{"Layer": aspect.Only(*d, reading), "Source": aspect.Only(l.binding.spec, reading)}
+	read := map[string]any{"Layer": aspect.Only(*d, dataAspects), "Source": aspect.Only(l.binding.spec, dataAspects)}
 	text, err := json.Marshal([]any{c.environment, read, d.Title, d.Description, d.Terms, d.Private, limits.DefaultLimit, limits.MaxLimit})
 	if err != nil { // not for a parsed model
 		text = []byte(c.environment + " " + c.digest + " " + d.ID)

@@ -6,8 +6,8 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model/aspect"
 )
 
-// reading has the aspects that may affect how a layer's data are read.
-const reading = aspect.All &^ (aspect.Labels | aspect.Access | aspect.Limits)
+// dataAspects has the aspects that may affect how a layer's data are read.
+const dataAspects = aspect.All &^ (aspect.Labels | aspect.Access | aspect.Limits)
 
 // unchangedFrom maps each layer to the layer of an earlier catalog that reads the same data in the same way.
 func (c *Catalog) unchangedFrom(earlier *Catalog) map[*Layer]*Layer {
@@ -20,9 +20,9 @@ func (c *Catalog) unchangedFrom(earlier *Catalog) map[*Layer]*Layer {
 		}
 		sources := [2]*binding{served.binding, layer.binding}
 		if _, compared := sameSource[sources]; !compared {
-			sameSource[sources] = !aspect.Changed(&served.binding.spec, &layer.binding.spec).Any(reading)
+			sameSource[sources] = !aspect.Changed(&served.binding.spec, &layer.binding.spec).Any(dataAspects)
 		}
-		if sameSource[sources] && !aspect.Changed(served.definition, layer.definition).Any(reading) {
+		if sameSource[sources] && !aspect.Changed(served.definition, layer.definition).Any(dataAspects) {
 			unchanged[layer] = served
 		}
 	}

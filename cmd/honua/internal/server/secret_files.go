@@ -18,8 +18,8 @@ type secretCheck struct {
 	runner filecheck.Runner
 
 	mu sync.Mutex
-	// reading is the file that the check opened last. unreadable has the warnings of the last complete check.
-	reading    config.SecretFile
+	// lastOpened is the file that the check opened last. unreadable has the warnings of the last complete check.
+	lastOpened config.SecretFile
 	unreadable []string
 }
 
@@ -30,7 +30,7 @@ func (c *secretCheck) warnings(files []config.SecretFile, read func(path string)
 	defer c.mu.Unlock()
 	found := slices.Clone(c.unreadable)
 	if running >= secretHangsAfter {
-		found = append(found, health.SecretHangs.With(c.reading.Key, c.reading.Path).String())
+		found = append(found, health.SecretHangs.With(c.lastOpened.Key, c.lastOpened.Path).String())
 	}
 	return found
 }
@@ -39,7 +39,7 @@ func (c *secretCheck) readAll(files []config.SecretFile, read func(path string) 
 	var unreadable []string
 	for _, file := range files {
 		c.mu.Lock()
-		c.reading = file
+		c.lastOpened = file
 		c.mu.Unlock()
 		if _, err := read(file.Path); err != nil {
 			unreadable = append(unreadable, health.SecretUnreadable.With(file.Key, err).String())

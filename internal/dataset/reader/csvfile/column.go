@@ -22,12 +22,12 @@ type column struct {
 	hasText                          bool // a cell states that it is text
 	filled, hasInteger               bool
 	notBoolean, notDate, notDateTime bool
-	point, comma                     reading
+	point, comma                     numberStats
 	ambiguousLine                    int // the first line with a value like 1,234, which each mark reads differently
 }
 
-// reading sums up the values of a column as numbers with one decimal mark.
-type reading struct {
+// numberStats sums up the values of a column as numbers with one decimal mark.
+type numberStats struct {
 	forms       cell.Form // of all values
 	groupedLine int       // the first line with separated thousands
 	failedLine  int       // the first line without a number
@@ -36,7 +36,7 @@ type reading struct {
 	groupsDecimals bool
 }
 
-func (r *reading) add(form cell.Form, line int) {
+func (r *numberStats) add(form cell.Form, line int) {
 	if r.failedLine == 0 && form == 0 {
 		r.failedLine = line
 	}
@@ -50,7 +50,7 @@ func (r *reading) add(form cell.Form, line int) {
 	r.forms |= form
 }
 
-func (r *reading) fits() bool { return r.failedLine == 0 }
+func (r *numberStats) fits() bool { return r.failedLine == 0 }
 
 // observe looks at one value.
 func (c *column) observe(text []byte, stated CellType, line int) {

@@ -26,7 +26,7 @@ var errNotJSON = errors.New("not valid JSON")
 // after the other, or alone in the file. The members of a record are its properties, except for one with its geometry.
 func ReadRecords(_ context.Context, in reader.Input, out reader.Sink) error {
 	buffer := newBuffer(in.File)
-	r, err := openRecords(in, out, buffer, &reading{})
+	r, err := openRecords(in, out, buffer, &sharedChoices{})
 	if err == nil {
 		err = r.read()
 	}
@@ -43,7 +43,7 @@ func explainRecords(file reader.File, err error, buffer []byte) error {
 // openRecords locates a file's records (the JSON objects that become features) and their geometry, and passes the schema
 // to `out`. `agreed` holds the choices that a [Survey] has made for all files of the layer. Any choice that is missing
 // from `agreed` is made from this file alone.
-func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *reading) (*recordReader, error) {
+func openRecords(in reader.Input, out reader.Sink, buffer []byte, agreed *sharedChoices) (*recordReader, error) {
 	search := in
 	search.Records = cmp.Or(in.Records, agreed.path)
 	found, err := findLists(search, buffer)
@@ -117,8 +117,8 @@ func newRecordReader(in reader.Input, chosen list, out reader.Sink) *recordReade
 
 // begin chooses the keys that hold a record's geometry, and passes the schema to r.sink. If the keys were already
 // chosen for all files of the layer (`agreed.at`), it uses those. `agreed` may be nil.
-func (r *recordReader) begin(agreed *reading) (err error) {
-	agreed = cmp.Or(agreed, &reading{})
+func (r *recordReader) begin(agreed *sharedChoices) (err error) {
+	agreed = cmp.Or(agreed, &sharedChoices{})
 	switch {
 	case agreed.at != nil:
 		r.at = *agreed.at

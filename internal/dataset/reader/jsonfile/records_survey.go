@@ -26,7 +26,7 @@ type Survey struct {
 	// `agreed` holds the choices for all files, and is set by the first call of Read. `first` describes how the first
 	// non-empty file was read: the path of its records and the keys of their geometry. warnIfDifferent compares later
 	// files with that description.
-	agreed *reading
+	agreed *sharedChoices
 	first  string
 	// firstPath is the path of the first non-empty file. hasWarned is set once warnIfDifferent has issued its warning.
 	firstPath string
@@ -40,8 +40,8 @@ type pool struct {
 	files int
 }
 
-// reading holds the choices that a Survey has made for all files.
-type reading struct {
+// sharedChoices holds what a Survey has decided for all files.
+type sharedChoices struct {
 	// `path` locates the list of records, as in "data.stations". It is empty unless the files have exactly one list in
 	// common.
 	path string
@@ -98,8 +98,8 @@ func (s *Survey) Options(o reader.Options) reader.Options {
 	return o
 }
 
-func (s *Survey) agree(o reader.Options) *reading {
-	r := &reading{}
+func (s *Survey) agree(o reader.Options) *sharedChoices {
+	r := &sharedChoices{}
 	paths := slices.Collect(maps.Keys(s.pools))
 	if len(paths) > 1 { // as for a single file, an inner list wins over the object around it
 		paths = slices.DeleteFunc(paths, func(path string) bool { return path == rootPath })
