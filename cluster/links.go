@@ -63,7 +63,7 @@ func (p linkPeers) Diagnose(ctx context.Context, link *pb.FailingLink) {
 	if link.GetAddress() == "" { // as for Raft's port, on a node that has left Raft
 		return
 	}
-	if step, err := p.n.peers.Diagnose(ctx, link.GetAddress(), p.n.cfg.timeouts().Contact()); err != nil {
+	if step, err := p.n.peers.Diagnose(ctx, link.GetAddress(), p.n.cfg.timeouts().MaxSilence()); err != nil {
 		link.Step = step
 		link.Error = err.Error()
 	}

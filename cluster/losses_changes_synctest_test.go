@@ -157,7 +157,7 @@ func (r *lossRun) remove(m *machine, request requestid.Request) (await func()) {
 func (r *lossRun) tryRefusedChanges(leader *machine) {
 	r.powerOff(leader)
 	r.awaitSuccessor(leader)
-	r.sleep(2 * defaultTimeouts.Contact())
+	r.sleep(2 * defaultTimeouts.MaxSilence())
 	called := seed.Pick(r.random, r.apart(leader)...)
 	wantError := func(what string, want error, request func(context.Context) error) {
 		if err := r.call(10*time.Second, request); !errors.Is(err, want) {

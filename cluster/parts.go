@@ -74,7 +74,7 @@ func (n *Node) assemble() {
 	n.reports = cmp.Or(n.cfg.PeerReports, &peerreport.Table{})
 	n.reports.Replication = n.replication
 	n.links = linkmon.New(linkmon.Config{
-		Self: n.cfg.NodeID, Peers: linkPeers{n}, Reports: n.reports, Timeout: n.cfg.timeouts().Contact(), Logger: n.log,
+		Self: n.cfg.NodeID, Peers: linkPeers{n}, Reports: n.reports, Timeout: n.cfg.timeouts().MaxSilence(), Logger: n.log,
 		Timeline: func() string { return n.self().RecoveryID },
 	})
 	holdDown := &handover.HoldDown{}

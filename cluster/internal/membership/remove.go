@@ -93,7 +93,7 @@ func (m *Manager) Leave(ctx context.Context, id, incarnation string) error {
 func (m *Manager) awaitRemovable(ctx context.Context, lead *raftgroup.Term, gone raft.Server) error {
 	for {
 		err := checkRemovable(gone, m.cfg.Group.Servers(), m.cfg.Group.InContact)
-		if !errors.Is(err, failure.ErrWouldLoseQuorum) || time.Since(lead.Since) > m.cfg.Group.Timeouts().Contact() || !clock.Sleep(ctx, raftgroup.ContactPoll) {
+		if !errors.Is(err, failure.ErrWouldLoseQuorum) || time.Since(lead.Since) > m.cfg.Group.Timeouts().MaxSilence() || !clock.Sleep(ctx, raftgroup.ContactPoll) {
 			return err
 		}
 	}

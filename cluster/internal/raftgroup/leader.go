@@ -80,9 +80,9 @@ func (g *Group) LastContact(nodeID string) time.Time {
 	return g.contacts.Get(raft.ServerID(nodeID)).At
 }
 
-// InContact reports whether a follower has responded to this leader within Timeouts.Contact.
+// InContact reports whether a follower has responded to this leader within Timeouts.MaxSilence.
 func (g *Group) InContact(id string) bool {
-	return time.Since(g.LastContact(id)) < g.cfg.Timeouts.Contact()
+	return time.Since(g.LastContact(id)) < g.cfg.Timeouts.MaxSilence()
 }
 
 // HasEntry reports whether a follower is in contact, in this leader's term, and has the log up to an index.

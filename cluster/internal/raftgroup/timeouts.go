@@ -31,8 +31,8 @@ type Timeouts struct{ Multiplier int }
 // Base is how long an exchange between healthy nodes may take. Other limits are multiples of it.
 func (t Timeouts) Base() time.Duration { return time.Duration(t.Multiplier) * timeoutUnit }
 
-// Contact is the silence after which a leader and a follower no longer count as in contact.
-func (t Timeouts) Contact() time.Duration { return 3 * t.Base() }
+// MaxSilence is how long a leader and a follower may go without a message and still count as in contact.
+func (t Timeouts) MaxSilence() time.Duration { return 3 * t.Base() }
 
 // Heartbeat is the silence after which raft makes a follower campaign.
 func (t Timeouts) Heartbeat() time.Duration { return max(minHeartbeatTimeout, t.Base()) }
