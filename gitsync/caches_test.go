@@ -96,7 +96,7 @@ func TestLineagesAgainstModel(t *testing.T) {
 }
 
 // Requests that are read together share caches of folders, comparisons and lineages. Each gets what it gets alone.
-func TestSharedCachesChangeNoReading(t *testing.T) {
+func TestSharedCachesChangeNoResult(t *testing.T) {
 	seed.Run(t, 2, func(t *testing.T, random *rand.Rand) {
 		s := newSite(t)
 		g := randomGraph(s.repo, random, 8)
@@ -107,10 +107,10 @@ func TestSharedCachesChangeNoReading(t *testing.T) {
 			}
 		}
 		random.Shuffle(len(requests), func(i, j int) { requests[i], requests[j] = requests[j], requests[i] })
-		var together []*Reading // compared at the end, so that a later request cannot change an earlier response unseen
-		s.open(s.fileURL()).ReadEach(t.Context(), requests, func(_ int, reading *Reading, err error) {
+		var together []*Result // compared at the end, so that a later request cannot change an earlier response unseen
+		s.open(s.fileURL()).ReadEach(t.Context(), requests, func(_ int, result *Result, err error) {
 			must(t, err)
-			together = append(together, reading)
+			together = append(together, result)
 		})
 		alone := s.open(s.fileURL())
 		for i, request := range requests {

@@ -7,7 +7,7 @@ import (
 )
 
 const (
-	// maxCommits limits Reading.Commits, and maxCompared the number of commits that are looked at for it.
+	// maxCommits limits Result.Commits, and maxCompared the number of commits that are looked at for it.
 	maxCommits  = 50
 	maxCompared = 500
 )

@@ -7,7 +7,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 )
 
-// A reading lists every commit since the deployed one that changes the environment, because the newest message alone can
+// A result lists every commit since the deployed one that changes the environment, because the newest message alone can
 // hide what an earlier commit does.
 func TestCommitsThatChangeAnEnvironment(t *testing.T) {
 	s := newSite(t)

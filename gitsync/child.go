@@ -121,11 +121,11 @@ func (w *worker) listen(in io.Writer, out io.Reader) error {
 		case !w.ready:
 			return errUnexpectedFrame
 		case header.Kind == frameResult:
-			reading, err := header.readResult(out, w.job.Limits)
+			result, err := header.readResult(out, w.job.Limits)
 			if errors.Is(err, ErrWorker) {
 				return err
 			}
-			_ = w.to.deliver(reading, err) // never fails
+			_ = w.to.deliver(result, err) // never fails
 		default:
 			r, err := w.reply(header, out)
 			if errors.Is(err, ErrWorker) {

@@ -49,25 +49,25 @@ func cloneOf(t *testing.T, origin string, flags ...string) string {
 	return clone
 }
 
-// localReading is what the commands see of a configuration.
-type localReading struct {
+// localResult is what the commands see of a configuration.
+type localResult struct {
 	Files        []File
 	Policy       string
 	Environments []string
 }
 
-func readLocally(t *testing.T, dir, revision string) localReading {
+func readLocally(t *testing.T, dir, revision string) localResult {
 	t.Helper()
-	reading, err := readLocal(t.Context(), dir, dataRequest(revision, &memoryStore{}), Limits{})
+	result, err := readLocal(t.Context(), dir, dataRequest(revision, &memoryStore{}), Limits{})
 	must(t, err)
 	environments, err := LocalEnvironments(t.Context(), dir, revision)
 	must(t, err)
-	return localReading{reading.Files, string(reading.Policy), environments}
+	return localResult{result.Files, string(result.Policy), environments}
 }
 
 func TestEveryKindOfCloneReadsLikeItsOrigin(t *testing.T) {
 	origin := newOrigin(t)
-	want := map[string]localReading{"HEAD": readLocally(t, origin, "HEAD"), "HEAD~1": readLocally(t, origin, "HEAD~1")}
+	want := map[string]localResult{"HEAD": readLocally(t, origin, "HEAD"), "HEAD~1": readLocally(t, origin, "HEAD~1")}
 	want[""] = want["HEAD"]
 	hasData := slices.ContainsFunc(want[""].Files, func(f File) bool { return f.SHA256 == sum("new\n") })
 	if !hasData || want[""].Policy != "policy\n" || !slices.Equal(want[""].Environments, []string{"production", "staging"}) {

@@ -88,17 +88,17 @@ func TestOnlyNamedDataFilesAreRead(t *testing.T) {
 		c.Limits = limits
 		c.Directory = "gis/maps"
 	}
-	for name, read := range map[string]func(DataStore) (*Reading, error){
-		"here": func(d DataStore) (*Reading, error) {
+	for name, read := range map[string]func(DataStore) (*Result, error){
+		"here": func(d DataStore) (*Result, error) {
 			return s.open(s.fileURL(), configure).Read(t.Context(), dataRequest(commit, d))
 		},
-		"child": func(d DataStore) (*Reading, error) {
+		"child": func(d DataStore) (*Result, error) {
 			return s.open(s.httpURL(), configure, inChild(t)).Read(t.Context(), dataRequest(commit, d))
 		},
-		"revision": func(d DataStore) (*Reading, error) {
+		"revision": func(d DataStore) (*Result, error) {
 			return readLocal(t.Context(), work+"/gis/maps", dataRequest("HEAD", d), limits)
 		},
-		"disk": func(d DataStore) (*Reading, error) {
+		"disk": func(d DataStore) (*Result, error) {
 			return readLocal(t.Context(), work+"/gis/maps", dataRequest("", d), limits)
 		},
 	} {
@@ -154,7 +154,7 @@ func TestDataFilesOnTheirWayToTheStore(t *testing.T) {
 		}
 		m := s.open(s.fileURL(), where)
 		first := commit("one")
-		m.ReadEach(t.Context(), []Request{dataRequest(first, &memoryStore{err: syscall.ENOSPC}), dataRequest(first, store)}, func(i int, _ *Reading, err error) {
+		m.ReadEach(t.Context(), []Request{dataRequest(first, &memoryStore{err: syscall.ENOSPC}), dataRequest(first, store)}, func(i int, _ *Result, err error) {
 			if want := []error{ErrStorage, nil}[i]; !errors.Is(err, want) {
 				t.Errorf("request %d: %v", i, err)
 			}

@@ -273,7 +273,7 @@ func namesIn(folders []map[string]object.TreeEntry) map[string]bool {
 // findContributions returns the commits that change an environment, and adds the contributors of those that are a part of the
 // net change. Unless all are needed, it does not compare the data files of commits whose contributors are known already, as those of a
 // nightly job.
-func (r *Reading) findContributions(ctx context.Context, line lineage, net netChange, all bool) (map[string]bool, error) {
+func (r *Result) findContributions(ctx context.Context, line lineage, net netChange, all bool) (map[string]bool, error) {
 	data := net.data
 	contribute := func(sha string, people []Contributor) {
 		if slices.ContainsFunc(people, r.lacks) && net.includes(ctx, sha) {
@@ -305,12 +305,12 @@ func (r *Reading) findContributions(ctx context.Context, line lineage, net netCh
 	return changes, nil
 }
 
-func (r *Reading) lacks(person Contributor) bool {
+func (r *Result) lacks(person Contributor) bool {
 	return !slices.ContainsFunc(r.Contributions, func(c Contribution) bool { return c.Contributor.key() == person.key() })
 }
 
 // contribute adds the contributors of a commit that changes the environment, once per role and email address.
-func (r *Reading) contribute(commit string, people []Contributor) {
+func (r *Result) contribute(commit string, people []Contributor) {
 	for _, person := range people {
 		if !r.lacks(person) {
 			continue

@@ -8,7 +8,7 @@ import (
 )
 
 // contributors returns the authors whose commits change production, sorted.
-func changers(r *Reading) []string {
+func changers(r *Result) []string {
 	var names []string
 	for _, c := range r.Contributions {
 		if c.Role == Author {

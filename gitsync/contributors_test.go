@@ -19,7 +19,7 @@ func coAuthored(subject string, many int) string {
 	return message.String()
 }
 
-// A Reading has all contributors up to the limit. Beyond it, the Reading says that somebody is missing, so that nobody
+// A Result has all contributors up to the limit. Beyond it, the Result says that somebody is missing, so that nobody
 // can approve their own work. It makes no difference whether one commit names them or many.
 func TestContributorsAreLimited(t *testing.T) {
 	const others = maxContributors - 2 // beside author and committer
@@ -49,7 +49,7 @@ func TestContributorsAreLimited(t *testing.T) {
 }
 
 // Co-authors at the end of a long message, such as that of a squashed branch, are found, although the message in a
-// Reading is cut before them.
+// Result is cut before them.
 func TestCoAuthorsBelowALongMessage(t *testing.T) {
 	s := newSite(t)
 	long := "Squash\n\n" + strings.Repeat("* a line of what was done\n", maxMessageRunes/20) + "\nCo-authored-by: Di <Di@example.com>\n"

@@ -33,7 +33,7 @@ func TestReadEach(t *testing.T) {
 	} {
 		alone := s.open(s.fileURL())
 		next := 0
-		m.ReadEach(t.Context(), requests, func(i int, got *Reading, err error) {
+		m.ReadEach(t.Context(), requests, func(i int, got *Result, err error) {
 			if i != next {
 				t.Errorf("%s: answer %d in the place of %d", name, i, next)
 			}
@@ -65,7 +65,7 @@ func TestReadEachThatCannotFetch(t *testing.T) {
 		t.Helper()
 		before := s.http.Requests(gitserver.Fetch)
 		results := 0
-		m.ReadEach(ctx, requests, func(_ int, r *Reading, err error) {
+		m.ReadEach(ctx, requests, func(_ int, r *Result, err error) {
 			results++
 			if !errors.Is(err, want) || r != nil {
 				t.Errorf("%s: %v and %v", name, r, err)
@@ -86,7 +86,7 @@ func TestReadEachThatCannotFetch(t *testing.T) {
 	requests[1].Commit = strings.Repeat("1", 40)
 	check(t.Context(), "two commits", ErrConfig)
 	requests = requests[:0]
-	m.ReadEach(t.Context(), requests, func(int, *Reading, error) { t.Error("an answer to nothing") })
+	m.ReadEach(t.Context(), requests, func(int, *Result, error) { t.Error("an answer to nothing") })
 }
 
 // The folder of all environments is parsed once, and not again for each of them.
@@ -171,7 +171,7 @@ func BenchmarkReadEach(b *testing.B) {
 		requests = append(requests, Request{Commit: second, Deployed: first, Environment: fmt.Sprintf("e%04d", i)})
 	}
 	for b.Loop() {
-		m.ReadEach(b.Context(), requests, func(_ int, r *Reading, err error) {
+		m.ReadEach(b.Context(), requests, func(_ int, r *Result, err error) {
 			if err != nil || r.ChangedFiles != environments || r.RelevantFiles != 1 {
 				b.Fatal(r, err)
 			}

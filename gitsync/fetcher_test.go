@@ -199,7 +199,7 @@ func TestUnpackingIsProgress(t *testing.T) {
 	m := s.open(s.httpURL())
 	login, err := m.login()
 	must(t, err)
-	to := &progressCounter{requests: requests, results: func(_ int, _ *Reading, err error) { must(t, err) }}
+	to := &progressCounter{requests: requests, results: func(_ int, _ *Result, err error) { must(t, err) }}
 	must(t, newJob(m.config, login, requests).run(t.Context(), to, func(mirrorEvent) {}))
 	if to.count != 4 {
 		t.Errorf("progress was reported %d times", to.count)

@@ -21,7 +21,7 @@ const maxHeaderBytes = 32 * mib
 type frameKind int
 
 const (
-	// frameResult has a Reading with its Files, or an Error. An error before frameReady fails all requests.
+	// frameResult has a Result with its Files, or an Error. An error before frameReady fails all requests.
 	frameResult frameKind = iota
 	// frameReady says that the commit was fetched.
 	frameReady
@@ -42,10 +42,10 @@ const (
 )
 
 type frameHeader struct {
-	Kind    frameKind
-	Error   *wireError `json:",omitempty"`
-	Reading *Reading   `json:",omitempty"`
-	Files   []wireFile `json:",omitempty"`
+	Kind   frameKind
+	Error  *wireError `json:",omitempty"`
+	Result *Result    `json:"Reading,omitempty"` // the worker may be a binary of another release
+	Files  []wireFile `json:",omitempty"`
 	// Policy says that the policy follows the files, with Size bytes.
 	Policy bool     `json:",omitempty"`
 	IDs    []string `json:",omitempty"`
@@ -86,16 +86,16 @@ type wireError struct {
 }
 
 // writeResult writes the result of a request.
-func writeResult(to io.Writer, reading *Reading, failed error) error {
+func writeResult(to io.Writer, result *Result, failed error) error {
 	if failed != nil {
 		return writeFrame(to, frameHeader{Error: packError(failed)})
 	}
-	bare := *reading
+	bare := *result
 	bare.Files = nil
 	bare.Policy = nil
-	files, contents := packFiles(reading.Files)
-	header := frameHeader{Reading: &bare, Files: files, Policy: reading.Policy != nil, Size: int64(len(reading.Policy))}
-	return writeFrame(to, header, append(contents, reading.Policy)...)
+	files, contents := packFiles(result.Files)
+	header := frameHeader{Result: &bare, Files: files, Policy: result.Policy != nil, Size: int64(len(result.Policy))}
+	return writeFrame(to, header, append(contents, result.Policy)...)
 }
 
 func packFiles(files []File) (packed []wireFile, contents [][]byte) {
@@ -155,22 +155,22 @@ var (
 )
 
 // readResult reads the rest of what writeResult wrote. A result that is cut off or oversized is ErrWorker.
-func (h frameHeader) readResult(from io.Reader, limits Limits) (reading *Reading, err error) {
+func (h frameHeader) readResult(from io.Reader, limits Limits) (result *Result, err error) {
 	if h.Error != nil {
 		return nil, h.Error.unpack()
 	}
-	reading = h.Reading
-	if reading == nil {
+	result = h.Result
+	if result == nil {
 		return nil, fmt.Errorf("%w: incomplete header", ErrWorker)
 	}
-	reading.Files, err = h.files(from, limits)
+	result.Files, err = h.files(from, limits)
 	if err == nil && h.Policy {
-		reading.Policy, err = readContent(from, h.Size, maxPolicyBytes)
+		result.Policy, err = readContent(from, h.Size, maxPolicyBytes)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return reading, nil
+	return result, nil
 }
 
 // files reads the files that the header announces.

@@ -20,7 +20,7 @@ func FuzzAnswer(f *testing.F) {
 		writeFrame(&good, frameHeader{Kind: framePut, ID: shaA, Size: 4}),
 		writeFrame(&good, frameHeader{Kind: frameChunk, Size: 4}, []byte("data")),
 		writeFrame(&good, frameHeader{Kind: frameChunk}),
-		writeResult(&good, &Reading{Files: []File{{Path: "a", Content: []byte("content")}}, Policy: []byte("policy")}, nil),
+		writeResult(&good, &Result{Files: []File{{Path: "a", Content: []byte("content")}}, Policy: []byte("policy")}, nil),
 		writeResult(&bad, nil, ErrGarbage),
 	))
 	for _, seed := range [][]byte{good.Bytes(), bad.Bytes(), good.Bytes()[:good.Len()-3], {0xff, 0xff, 0xff, 0xff}, {}} {
@@ -29,7 +29,7 @@ func FuzzAnswer(f *testing.F) {
 	limits := Limits{MaxFileBytes: 64, MaxDataFileBytes: 8, MaxBundleBytes: 100, MaxFiles: 3, FetchMemoryBytes: 64 * mib}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		store := &memoryStore{}
-		to := &caller{requests: []Request{{Store: store, Selector: listSelector{}}}, results: func(_ int, got *Reading, err error) {
+		to := &caller{requests: []Request{{Store: store, Selector: listSelector{}}}, results: func(_ int, got *Result, err error) {
 			if (got == nil) == (err == nil) {
 				t.Fatalf("%v and %v", got, err)
 			}

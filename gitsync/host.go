@@ -65,7 +65,7 @@ func (k *knownBlobs) add(id string, blob storedBlob) {
 // caller receives a job's results in the process that started it.
 type caller struct {
 	requests []Request
-	results  func(i int, reading *Reading, err error)
+	results  func(i int, result *Result, err error)
 	known    *knownBlobs
 	// caches has the requests with a cache, by their positions.
 	caches map[int]*cachedRead
@@ -100,12 +100,12 @@ func (c *caller) ready() error {
 	return nil
 }
 
-func (c *caller) deliver(reading *Reading, err error) error {
+func (c *caller) deliver(result *Result, err error) error {
 	c.watchdog.pause() // the caller's time does not count
 	if err == nil {
-		err = c.caches[c.next].complete(reading)
+		err = c.caches[c.next].complete(result)
 	}
-	c.results(c.next, reading, err)
+	c.results(c.next, result, err)
 	c.next++
 	c.watchdog.restart()
 	return nil

@@ -76,7 +76,7 @@ func newJob(c Config, login protocol.Login, requests []Request) job {
 type receiver interface {
 	host
 	ready() error
-	deliver(reading *Reading, err error) error
+	deliver(result *Result, err error) error
 }
 
 // objectStore opens the objects of a repository. doubt is nil, or says what is wrong with those that it opened before.
@@ -119,7 +119,7 @@ func (j job) each(ctx context.Context, open objectStore, doubtful func(error) bo
 	}
 	again := true
 	for _, request := range j.Requests {
-		reading, err := j.read(ctx, store, request, to)
+		result, err := j.read(ctx, store, request, to)
 		if again && doubtful(err) {
 			again = false
 			var fresh *objects
@@ -127,10 +127,10 @@ func (j job) each(ctx context.Context, open objectStore, doubtful func(error) bo
 			if err == nil {
 				store.Close()
 				store = fresh
-				reading, err = j.read(ctx, store, request, to)
+				result, err = j.read(ctx, store, request, to)
 			}
 		}
-		if err := to.deliver(reading, err); err != nil {
+		if err := to.deliver(result, err); err != nil {
 			return err
 		}
 	}
@@ -196,10 +196,10 @@ func progressTo(h host) repository.Progress {
 
 // read reads one environment. A panic comes from a damaged or hostile object that the library did not expect, and is
 // reported as ErrDamaged.
-func (j job) read(ctx context.Context, store *objects, request task, h host) (reading *Reading, err error) {
+func (j job) read(ctx context.Context, store *objects, request task, h host) (result *Result, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			reading = nil
+			result = nil
 			err = fmt.Errorf("%w: %v", ErrDamaged, p)
 		}
 	}()

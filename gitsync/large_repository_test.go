@@ -35,11 +35,11 @@ func TestManyFilesAreFetchedOnceInBoundedRequests(t *testing.T) {
 	})
 	mirror := s.open(s.httpURL(), func(c *Config) { c.Limits.MaxFiles = 2 * maxWants })
 
-	reading := read(t, mirror, dataRequest(commit, &memoryStore{}))
+	result := read(t, mirror, dataRequest(commit, &memoryStore{}))
 
 	const otherObjects = 100 // the commit and the sample files
-	if got := wanted.Load(); got <= maxWants || got > maxWants+otherObjects || len(reading.Files) <= maxWants {
-		t.Errorf("%d objects were requested for %d files", got, len(reading.Files))
+	if got := wanted.Load(); got <= maxWants || got > maxWants+otherObjects || len(result.Files) <= maxWants {
+		t.Errorf("%d objects were requested for %d files", got, len(result.Files))
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 const (
 	// maxSearched bounds the files and folders that are compared with the patterns of one environment.
 	maxSearched = 1_000_000
-	// MaxUnread bounds Reading.Unread.
+	// MaxUnread bounds Result.Unread.
 	MaxUnread = 1_000
 )
 

@@ -73,16 +73,16 @@ func inChild(t *testing.T) func(*Config) {
 	return func(c *Config) { c.Executable = self }
 }
 
-func read(t *testing.T, m *Mirror, request Request) *Reading {
+func read(t *testing.T, m *Mirror, request Request) *Result {
 	t.Helper()
 	if request.Environment == "" {
 		request.Environment = "production"
 	}
-	reading, err := m.Read(t.Context(), request)
+	result, err := m.Read(t.Context(), request)
 	if err != nil {
 		t.Fatalf("Read: %v", err)
 	}
-	return reading
+	return result
 }
 
 func head(t *testing.T, m *Mirror) string {

@@ -34,16 +34,16 @@ type LocalStore interface {
 	Link(sha256, path string)
 }
 
-// NewLocal prepares for reading the configuration in dir. If store is nil, data files are in the Readings.
+// NewLocal prepares for reading the configuration in dir. If store is nil, data files are in the Results.
 func NewLocal(dir string, limits Limits, store LocalStore) *Local {
 	return &Local{dir: dir, limits: limits.withDefaults(), store: store, revisions: map[string]localCommit{}}
 }
 
 // Read reads an environment. The revision is empty for the files on disk, or as git rev-parse understands it: a branch, a
-// tag, "HEAD~2", a commit or its beginning. The rules and limits are those of Mirror.Read, but the Reading has nothing that
+// tag, "HEAD~2", a commit or its beginning. The rules and limits are those of Mirror.Read, but the Result has nothing that
 // needs the history, such as contributors. An unknown revision, or an environment without a folder on disk, is ErrConfig.
 // The selector may be nil, as in a Request.
-func (l *Local) Read(ctx context.Context, revision, environment string, selector Selector) (*Reading, error) {
+func (l *Local) Read(ctx context.Context, revision, environment string, selector Selector) (*Result, error) {
 	if err := validateEnvironment(environment); err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (l *Local) Read(ctx context.Context, revision, environment string, selector
 // ErrNoEnvironment means that an environment has no folder on disk. It wraps ErrConfig.
 var ErrNoEnvironment = fmt.Errorf("%w: there is no folder", ErrConfig)
 
-func (l *Local) readDisk(ctx context.Context, request Request) (*Reading, error) {
+func (l *Local) readDisk(ctx context.Context, request Request) (*Result, error) {
 	tree, err := openWorkTree(ctx, l.dir, l.limits)
 	if err != nil {
 		return nil, err
@@ -67,21 +67,21 @@ func (l *Local) readDisk(ctx context.Context, request Request) (*Reading, error)
 	if !tree.hasFolder(folder) {
 		return nil, fmt.Errorf("%w %s in %s", ErrNoEnvironment, folder, l.dir)
 	}
-	reading := &Reading{}
+	result := &Result{}
 	host := linkingHost{caller: &caller{requests: []Request{request}, known: &l.known}, tree: tree, store: l.store}
 	files := newCollector(tree, tasks(request)[0], host, l.limits)
-	if err := files.collect(ctx, roots{}, reading); err != nil {
+	if err := files.collect(ctx, roots{}, result); err != nil {
 		return nil, err
 	}
 	policy, found, err := tree.policy()
 	if found {
-		reading.Policy, err = files.readPolicy(ctx, roots{policy: policy})
+		result.Policy, err = files.readPolicy(ctx, roots{policy: policy})
 	}
 	if err != nil {
 		return nil, err
 	}
-	reading.Environments, err = tree.environments()
-	return reading, err
+	result.Environments, err = tree.environments()
+	return result, err
 }
 
 // linkingHost hashes the data files of a working tree without copying them. Only those that Git would commit with other
@@ -214,7 +214,7 @@ func findRevision(ctx context.Context, dir, revision string) (localCommit, error
 	return at, err
 }
 
-func (l *Local) readRevision(ctx context.Context, revision string, request Request) (reading *Reading, err error) {
+func (l *Local) readRevision(ctx context.Context, revision string, request Request) (result *Result, err error) {
 	at, resolved := l.revisions[revision]
 	if !resolved {
 		at, err = findRevision(ctx, l.dir, revision)
@@ -228,16 +228,16 @@ func (l *Local) readRevision(ctx context.Context, revision string, request Reque
 		return nil, err
 	}
 	j := job{Directory: at.directory, Limits: l.limits, Requests: tasks(request), filesOnly: true}
-	to := &caller{requests: []Request{request}, known: &l.known, results: func(_ int, r *Reading, e error) {
-		reading = r
+	to := &caller{requests: []Request{request}, known: &l.known, results: func(_ int, r *Result, e error) {
+		result = r
 		err = e
 	}}
 	to.failRest(j.each(ctx, at.clone.objects(at.commit), isStale, to))
 	if errors.Is(err, errNoDirectory) && repository.IsDir(filepath.Join(l.dir, environmentsFolder)) { // the configuration is newer
-		return &Reading{Commit: CommitInfo{SHA: at.commit}, NoEnvironment: true}, nil
+		return &Result{Commit: CommitInfo{SHA: at.commit}, NoEnvironment: true}, nil
 	}
 	if isStale(err) {
 		err = fmt.Errorf("%w%s", err, fetchHint(string(at.clone), revision))
 	}
-	return reading, err
+	return result, err
 }

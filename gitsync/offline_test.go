@@ -27,7 +27,7 @@ func firstCommit(files map[string]string) FirstCommit {
 }
 
 // readLocal reads as the first call of a command does.
-func readLocal(ctx context.Context, dir string, request Request, limits Limits) (*Reading, error) {
+func readLocal(ctx context.Context, dir string, request Request, limits Limits) (*Result, error) {
 	store, _ := request.Store.(LocalStore)
 	return NewLocal(dir, limits, store).Read(ctx, request.Commit, request.Environment, request.Selector)
 }
@@ -38,10 +38,10 @@ func TestLocalReadsNoHistory(t *testing.T) {
 	object := filepath.Join(origin, ".git", "objects", parent[:2], parent[2:])
 	must(t, os.Remove(object))
 	must(t, os.WriteFile(object, []byte("reading this commit fails"), 0o600))
-	reading, err := NewLocal(origin, Limits{}, &memoryStore{}).Read(t.Context(), "HEAD", "production", listSelector{})
+	result, err := NewLocal(origin, Limits{}, &memoryStore{}).Read(t.Context(), "HEAD", "production", listSelector{})
 	must(t, err)
-	if len(reading.Files) != 3 || len(reading.Contributors) > 0 {
-		t.Errorf("files %v, contributors %v", paths(reading.Files), reading.Contributors)
+	if len(result.Files) != 3 || len(result.Contributors) > 0 {
+		t.Errorf("files %v, contributors %v", paths(result.Files), result.Contributors)
 	}
 }
 
@@ -59,9 +59,9 @@ func TestLocalHashesEachDataFileOnce(t *testing.T) {
 	read := func(revision string, converted, plain string) {
 		t.Helper()
 		for _, environment := range []string{"production", "staging", "production"} {
-			reading, err := local.Read(t.Context(), revision, environment, listSelector{})
+			result, err := local.Read(t.Context(), revision, environment, listSelector{})
 			must(t, err)
-			if files := reading.Files; len(files) != 3 || files[0].SHA256 != sum(converted) || files[2].SHA256 != sum(plain) {
+			if files := result.Files; len(files) != 3 || files[0].SHA256 != sum(converted) || files[2].SHA256 != sum(plain) {
 				t.Fatalf("%s at %q: %+v", environment, revision, files)
 			}
 		}
@@ -98,15 +98,15 @@ func TestOffline(t *testing.T) {
 		t.Errorf("working tree: %v %q", paths(files), policy)
 	}
 	for _, revision := range []string{"HEAD", "main", commit, commit[:10]} {
-		reading, err := readLocal(t.Context(), dir, Request{Commit: revision, Environment: "production"}, Limits{})
+		result, err := readLocal(t.Context(), dir, Request{Commit: revision, Environment: "production"}, Limits{})
 		must(t, err)
 		want := []File{{Path: "environments/common/shared-config.json", Content: []byte("{}")}, {Path: metadata, Content: []byte("{}")}}
-		if diff := cmp.Diff(want, reading.Files); diff != "" || reading.Commit.SHA != commit {
+		if diff := cmp.Diff(want, result.Files); diff != "" || result.Commit.SHA != commit {
 			t.Errorf("%s: %s", revision, diff)
 		}
 	}
 	gitserver.Git(t, dir, "commit", "-qam", "Second")
-	if reading, err := readLocal(t.Context(), dir, Request{Commit: "HEAD~1", Environment: "production"}, Limits{}); err != nil || reading.Commit.SHA != commit {
+	if result, err := readLocal(t.Context(), dir, Request{Commit: "HEAD~1", Environment: "production"}, Limits{}); err != nil || result.Commit.SHA != commit {
 		t.Errorf("HEAD~1: %v", err)
 	}
 	if _, err := readLocal(t.Context(), dir, Request{Commit: "nothing", Environment: "production"}, Limits{}); !errors.Is(err, ErrConfig) {
@@ -175,10 +175,10 @@ func TestShallowClone(t *testing.T) {
 	tip := s.repo.Commit(gitserver.Change{Files: sample(map[string]string{"x": ""})})
 	clone := filepath.Join(t.TempDir(), "clone")
 	gitserver.Git(t, s.root, "clone", "-q", "--depth", "1", s.fileURL(), clone)
-	reading, err := readLocal(t.Context(), clone, Request{Commit: "HEAD", Environment: "production"}, Limits{})
+	result, err := readLocal(t.Context(), clone, Request{Commit: "HEAD", Environment: "production"}, Limits{})
 	must(t, err)
-	if reading.Commit.SHA != tip || len(reading.Files) != 4 {
-		t.Errorf("%s, %d files", reading.Commit.SHA, len(reading.Files))
+	if result.Commit.SHA != tip || len(result.Files) != 4 {
+		t.Errorf("%s, %d files", result.Commit.SHA, len(result.Files))
 	}
 	first := strings.TrimSpace(gitserver.Git(t, s.repo.Dir, "rev-parse", "main~1"))
 	s.repo.Commit(gitserver.Change{Branch: "topic", Files: sample(nil)})

@@ -25,7 +25,7 @@ type snapshot struct {
 	inputs inputs
 	// configuration has the files that are not data, by path.
 	configuration map[string]cachedFile
-	// files, unread and noEnvironment are as in the Reading.
+	// files, unread and noEnvironment are as in the Result.
 	files         []File
 	unread        []string
 	noEnvironment bool
@@ -233,8 +233,8 @@ func (c *cachedRead) contentOf(file File) []byte {
 	return known.content
 }
 
-// complete adds to a reading what the job left out, and updates the cache. c may be nil.
-func (c *cachedRead) complete(r *Reading) error {
+// complete adds to a result what the job left out, and updates the cache. c may be nil.
+func (c *cachedRead) complete(r *Result) error {
 	if err := c.fill(r.Files); err != nil || c == nil {
 		return err
 	}

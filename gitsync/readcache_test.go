@@ -21,7 +21,7 @@ func (s *countingSelector) Select(environment string, files []File) Selection {
 	return listSelector{}.Select(environment, files)
 }
 
-func TestReadCacheChangesNoReading(t *testing.T) {
+func TestReadCacheChangesNoResult(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed.Get(t), 0))
 	pick := func(list ...string) string { return list[random.IntN(len(list))] }
 	lists := []string{"", "maps/*.csv", "maps/a.csv environments/common/data/*", "**/a.csv", "environments/production/b.csv"}
@@ -73,7 +73,7 @@ func TestReadCacheSkipsUnchangedFiles(t *testing.T) {
 	selector := new(countingSelector)
 	request := Request{Environment: "production", Selector: selector, Store: new(memoryStore), Cache: new(ReadCache)}
 	files := map[string]string{productionList: "maps/*", "maps/a": "1"}
-	change := func(path, content string) *Reading {
+	change := func(path, content string) *Result {
 		files[path] = content
 		selector.calls = 0
 		request.Commit = s.repo.Commit(gitserver.Change{Files: gitserver.Texts(files)})
@@ -101,7 +101,7 @@ func TestI17ContentThatNobodyHasIsNotAnEmptyFile(t *testing.T) {
 	request := dataRequest("", new(memoryStore))
 	request.Cache = new(ReadCache)
 	for _, cache := range []*cachedRead{nil, newCachedRead(request, Limits{}.withDefaults())} {
-		if err := cache.complete(&Reading{Files: []File{{Path: productionList}}}); !errors.Is(err, ErrWorker) {
+		if err := cache.complete(&Result{Files: []File{{Path: productionList}}}); !errors.Is(err, ErrWorker) {
 			t.Errorf("got %v, want ErrWorker", err)
 		}
 	}

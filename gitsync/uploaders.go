@@ -42,7 +42,7 @@ func (c *collector) newlyNamed() []string {
 // Otherwise it would depend on the time of a poll whether they count as contributors to the files' first publication.
 // Like git log, it follows the first parent that has the same file. If the history ends too early, the contributions are
 // unknown.
-func (r *Reading) addUploaders(ctx context.Context, store *objects, head commit, paths []string) error {
+func (r *Result) addUploaders(ctx context.Context, store *objects, head commit, paths []string) error {
 	type search struct {
 		at    commit
 		paths []string

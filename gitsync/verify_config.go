@@ -46,7 +46,7 @@ const (
 	SignatureUnread = signature.Unread
 )
 
-// Signature is the result of the check of a reading's commits. It describes the newest commit without a good signature,
+// Signature is the result of the check of a result's commits. It describes the newest commit without a good signature,
 // or else the one that was read.
 type Signature struct {
 	Status SignatureStatus

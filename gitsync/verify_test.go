@@ -93,7 +93,7 @@ func TestEveryCommit(t *testing.T) {
 	signed := commit("fourth", hugo.sign)
 	newest := commit("fifth", grace.sign)
 	m := s.open(s.fileURL(), inChild(t), func(c *Config) { c.Keys = keys })
-	check := func(commit, deployed string, every bool, status SignatureStatus, about string) *Reading {
+	check := func(commit, deployed string, every bool, status SignatureStatus, about string) *Result {
 		t.Helper()
 		got := read(t, m, Request{Commit: commit, Deployed: deployed, Verification: Verification{Mode: VerifyRequired, EveryCommit: every}})
 		if got.Signature.Status != status || got.Signature.Commit != about {
@@ -123,14 +123,14 @@ func TestEveryCommit(t *testing.T) {
 	check(rewritten, away, true, SignatureGood, rewritten)
 }
 
-func hasSigner(r *Reading, email string) bool {
+func hasSigner(r *Result, email string) bool {
 	return slices.ContainsFunc(r.Contributors, func(c Contributor) bool { return c.Email == email && c.Role == Signer })
 }
 
 // If the history is longer than what is read, the contributors are unknown, and not every commit counts as checked.
 func TestLongHistoryIsNotVerified(t *testing.T) {
 	grace := newSSHKey(t)
-	r := &Reading{Commit: CommitInfo{SHA: strings.Repeat("1", 40)}}
+	r := &Result{Commit: CommitInfo{SHA: strings.Repeat("1", 40)}}
 	s := newSite(t)
 	sha := s.repo.Commit(gitserver.Change{Files: sample(nil), Sign: grace.sign})
 	store, err := openObjects(repository.Layout{Common: s.repo.Dir, Own: s.repo.Dir}, "", nil)
@@ -170,7 +170,7 @@ func TestVerifiedCommitsAreLimited(t *testing.T) {
 	defer store.Close()
 	asked := checking{Mode: VerifyRequired, EveryCommit: true, keys: keyFiles(t, "", "grace@example.com "+grace.line(), "")}
 	for behind, want := range map[int]SignatureStatus{maxVerified - 1: SignatureGood, maxVerified: SignatureUnread} {
-		r := &Reading{Commit: CommitInfo{SHA: head}}
+		r := &Result{Commit: CommitInfo{SHA: head}}
 		line := lineage{relation: FastForward, fresh: slices.Repeat([]string{earlier}, behind)}
 		if err := r.verify(t.Context(), store, line, asked); err != nil || r.Signature.Status != want {
 			t.Errorf("%d commits behind the head: %+v, %v", behind, r.Signature, err)

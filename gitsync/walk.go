@@ -28,7 +28,7 @@ type roots struct {
 	environments                      []string
 }
 
-// maxEnvironments limits the environments that one Reading lists.
+// maxEnvironments limits the environments that one Result lists.
 const maxEnvironments = 10_000
 
 // environmentNames returns the folders of environments/ that are environments.
@@ -158,7 +158,7 @@ func inDataFolder(path string) bool {
 }
 
 // leaveOut drops the contents of the files that the caller has.
-func (r *Reading) leaveOut(stored []string) {
+func (r *Result) leaveOut(stored []string) {
 	if len(stored) == 0 {
 		return
 	}

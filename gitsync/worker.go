@@ -82,10 +82,10 @@ func (p *parentClient) ready() error {
 	return p.failed
 }
 
-func (p *parentClient) deliver(reading *Reading, err error) error {
+func (p *parentClient) deliver(result *Result, err error) error {
 	p.pending = p.pending[1:]
 	if p.failed == nil {
-		p.failed = writeResult(p.to, reading, err)
+		p.failed = writeResult(p.to, result, err)
 	}
 	return p.failed
 }

@@ -85,7 +85,7 @@ func (c *Checkout) HasWorkingTree() bool {
 // Version is one environment at one revision.
 type Version struct {
 	Environment string
-	Reading     *gitsync.Reading
+	Git         *gitsync.Result
 	// Files are all files except the Data.
 	Files []parser.File
 	Data  []model.DataFile
@@ -95,7 +95,7 @@ type Version struct {
 
 // Parse reads the files in the newest dialect.
 func (v *Version) Parse() parser.Parsed {
-	return v.cache.Parse(model.NewestDialect, v.Environment, v.Files, append(Unread(v.Reading), v.Data...))
+	return v.cache.Parse(model.NewestDialect, v.Environment, v.Files, append(Unread(v.Git), v.Data...))
 }
 
 // Read reads an environment at a revision, or from the files on disk if revision is empty.
@@ -104,12 +104,12 @@ func (c *Checkout) Read(ctx context.Context, revision, environment string) (*Ver
 }
 
 func (c *Checkout) read(ctx context.Context, revision, environment string, selector gitsync.Selector) (*Version, error) {
-	reading, err := c.local.Read(ctx, revision, environment, selector)
+	result, err := c.local.Read(ctx, revision, environment, selector)
 	if err != nil {
 		return nil, err
 	}
-	files, data := Split(reading.Files)
-	return &Version{Environment: environment, Reading: reading, Files: files, Data: data, cache: c.cache}, nil
+	files, data := Split(result.Files)
+	return &Version{Environment: environment, Git: result, Files: files, Data: data, cache: c.cache}, nil
 }
 
 // Match returns the files in the working tree that a new data source would read if its path setting were `name`. The

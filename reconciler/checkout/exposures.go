@@ -17,7 +17,7 @@ func (c *Checkout) Exposures(ctx context.Context, revision string, version *Vers
 		return nil
 	}
 	var others []*model.Model
-	for _, name := range version.Reading.Environments {
+	for _, name := range version.Git.Environments {
 		if name == version.Environment || (m.FirstPrivateLayer() == nil && !c.mentionsPrivate(ctx, revision, name)) {
 			continue
 		}

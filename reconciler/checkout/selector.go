@@ -33,10 +33,10 @@ func Split(read []gitsync.File) (files []parser.File, data []model.DataFile) {
 	return files, data
 }
 
-// Unread returns the files that a reading passed by, as parser.ParseWith takes them.
-func Unread(reading *gitsync.Reading) []model.DataFile {
-	files := make([]model.DataFile, len(reading.Unread))
-	for i, name := range reading.Unread {
+// Unread returns the files that a read of Git passed by, as parser.ParseWith takes them.
+func Unread(result *gitsync.Result) []model.DataFile {
+	files := make([]model.DataFile, len(result.Unread))
+	for i, name := range result.Unread {
 		files[i].Path = name
 	}
 	return files

@@ -60,7 +60,7 @@ func TestCandidateIsPlannedAgainstWhatIsActive(t *testing.T) {
 	r.watcher.tag = "v2"
 	for synced, from := range map[string]string{"": "c1", "c1 with another README": "c1 with another README"} {
 		r.env().SyncedCommit = synced
-		c := r.watcher.fork().Find(r.store.State(), r.env(), "c2", func(request gitsync.Request) (*gitsync.Reading, error) {
+		c := r.watcher.fork().Find(r.store.State(), r.env(), "c2", func(request gitsync.Request) (*gitsync.Result, error) {
 			reading, err := r.read(request)
 			reading.Commits = []gitsync.CommitInfo{{SHA: "c2", Author: "Ada", Message: "Add rivers\n\nThey were missing."}}
 			return reading, err
@@ -76,7 +76,7 @@ func TestCommitThatCannotBeReadKeepsItsBaseAndReason(t *testing.T) {
 	r := newReviewRig(t, nil)
 	r.push("c1", "roads")
 	r.deploy()
-	c := r.watcher.Find(r.store.State(), r.env(), "c2", func(gitsync.Request) (*gitsync.Reading, error) { return nil, gitsync.ErrUnavailable }).Candidate
+	c := r.watcher.Find(r.store.State(), r.env(), "c2", func(gitsync.Request) (*gitsync.Result, error) { return nil, gitsync.ErrUnavailable }).Candidate
 	if !c.Current(r.env()) || c.Err != gitsync.ErrUnavailable.Error() {
 		t.Errorf("%+v", c)
 	}
@@ -109,7 +109,7 @@ func TestPolicyIsComparedWithThatOfTheActiveVersion(t *testing.T) {
 	find := func(commit, policy string) *Candidate {
 		r.branch = append(r.branch, commit)
 		r.layers[commit] = []string{"roads"}
-		return r.watcher.Find(r.store.State(), r.env(), commit, func(request gitsync.Request) (*gitsync.Reading, error) {
+		return r.watcher.Find(r.store.State(), r.env(), commit, func(request gitsync.Request) (*gitsync.Result, error) {
 			reading, err := r.read(request)
 			reading.Policy = []byte("environments: {prod: {" + policy + "}}")
 			return reading, err

@@ -36,7 +36,7 @@ func (c *Candidate) repeat(earlier *Candidate) bool {
 	return true
 }
 
-func sameFiles(a, b *gitsync.Reading) bool {
+func sameFiles(a, b *gitsync.Result) bool {
 	return slices.Equal(a.Unread, b.Unread) && slices.EqualFunc(a.Files, b.Files, func(x, y gitsync.File) bool {
 		return x.Path == y.Path && x.SHA256 == y.SHA256 && bytes.Equal(x.Content, y.Content)
 	})

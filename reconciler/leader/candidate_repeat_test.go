@@ -26,7 +26,7 @@ func TestI12UnchangedFilesArePlannedOnlyIfTheyNeedARecord(t *testing.T) {
 	if len(decided.Reread) != 1 || len(decided.Proposals)+len(decided.Uploads) > 0 {
 		t.Errorf("a candidate without a plan leads to %+v", decided)
 	}
-	found := watcher.Find(empty, env, "c2", func(request gitsync.Request) (*gitsync.Reading, error) { return r.read(request), nil })
+	found := watcher.Find(empty, env, "c2", func(request gitsync.Request) (*gitsync.Result, error) { return r.read(request), nil })
 	if found.Candidate.planJSON == nil {
 		t.Error("the commit is not planned")
 	}

@@ -18,8 +18,8 @@ const emptyCatalog = `{"services": []}`
 
 // readingOf returns a commit with a metadata.json and a policy file. A file is
 // left out if its text is empty.
-func readingOf(metadata, policyFile string) *gitsync.Reading {
-	r := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "c1", Message: "subject\n\nbody"}, NoEnvironment: metadata == ""}
+func readingOf(metadata, policyFile string) *gitsync.Result {
+	r := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: "c1", Message: "subject\n\nbody"}, NoEnvironment: metadata == ""}
 	if metadata != "" {
 		r.Files = []gitsync.File{{Path: "environments/prod/metadata.json", Content: []byte(metadata)}}
 	}
@@ -33,7 +33,7 @@ func TestPrepare(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		baseline baseline
-		from     *gitsync.Reading
+		from     *gitsync.Result
 		reason   string
 		// problem is a part of the first problem.
 		problem string
@@ -191,7 +191,7 @@ func TestActiveVersionThatCannotBeRead(t *testing.T) {
 
 // The files that a reading has with a hash are data files.
 func TestCandidateClassifiesDataFiles(t *testing.T) {
-	c := newCommitFiles(&gitsync.Reading{Files: []gitsync.File{
+	c := newCommitFiles(&gitsync.Result{Files: []gitsync.File{
 		{Path: "environments/prod/metadata.json", Content: []byte("{}")}, {Path: "environments/prod/data/a.geojson", SHA256: "b"},
 		{Path: "environments/prod/data/b.json", Content: []byte("{}")},
 	}}, nil)

@@ -17,11 +17,11 @@ import (
 // a slow log can hide one proposal for each environment, because the queue then merges them.
 type slowGraphs struct{ *fakes }
 
-func (slowGraphs) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+func (slowGraphs) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Result, error)) {
 	for i, request := range requests {
 		time.Sleep(time.Millisecond)
 		graph := &gitsync.Graph{Commits: []gitsync.GraphCommit{{SHA: request.Commit}}}
-		each(i, &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: request.Commit}, NoEnvironment: true, Graph: graph}, nil)
+		each(i, &gitsync.Result{Commit: gitsync.CommitInfo{SHA: request.Commit}, NoEnvironment: true, Graph: graph}, nil)
 	}
 }
 

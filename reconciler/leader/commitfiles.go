@@ -39,7 +39,7 @@ type commitFiles struct {
 const codeDataMissing = "data_missing"
 
 // newCommitFiles separates the data files of a reading from the others.
-func newCommitFiles(reading *gitsync.Reading, stored func(sha256 string) io.WriterTo) commitFiles {
+func newCommitFiles(reading *gitsync.Result, stored func(sha256 string) io.WriterTo) commitFiles {
 	c := commitFiles{contents: map[string][]byte{}, stored: stored, unread: checkout.Unread(reading)}
 	c.files, c.data = checkout.Split(reading.Files)
 	for _, f := range reading.Files {

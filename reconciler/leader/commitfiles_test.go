@@ -15,12 +15,12 @@ import (
 func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 	const name = "environments/common/data/a.geojson"
 	const named = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
-	withData := func(metadata string) *gitsync.Reading {
+	withData := func(metadata string) *gitsync.Result {
 		r := readingOf(metadata, "")
 		r.Files = append(r.Files, gitsync.File{Path: name, Content: []byte("{}"), SHA256: versioncodec.Digest([]byte("{}")), Size: 2})
 		return r
 	}
-	unread := func(metadata string) *gitsync.Reading {
+	unread := func(metadata string) *gitsync.Result {
 		r := readingOf(metadata, "")
 		r.Unread = []string{name}
 		return r
@@ -28,7 +28,7 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 	unnamed := []parser.File{{Path: name, Content: []byte("{}")}}
 	for _, c := range []struct {
 		metadata string
-		read     func(string) *gitsync.Reading
+		read     func(string) *gitsync.Result
 		next     model.Dialect
 	}{{named, withData, model.NewestDialect}, {emptyCatalog, unread, model.Dialect(1)}} {
 		old := prepare("prod", "main", baseline{dialect: model.Dialect(3)}, withData(c.metadata)).Digest
@@ -53,7 +53,7 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 // every node can read it, and their plan reads the data in the dialect that is stored.
 func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 	const metadata = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
-	read := func(metadata string) *gitsync.Reading {
+	read := func(metadata string) *gitsync.Result {
 		r := readingOf(metadata, "")
 		r.Files = append(r.Files, gitsync.File{
 			Path: "environments/common/data/a.geojson", Content: []byte("{}"), SHA256: versioncodec.Digest([]byte("{}")), Size: 2,
@@ -80,7 +80,7 @@ func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 
 // 0.4.0 read a .csvt outside the data folders as an ordinary file. That it is data now must deploy nothing.
 func TestSidecarKeepsTheDigestOfTheFourthDialect(t *testing.T) {
-	read := func(sidecarIsData bool) *gitsync.Reading {
+	read := func(sidecarIsData bool) *gitsync.Result {
 		r := readingOf(`{"services":[],"dataSources":[{"id":"d","type":"CSV","path":"a.csv"}]}`, "")
 		asData := func(path, content string) gitsync.File {
 			return gitsync.File{Path: path, Content: []byte(content), SHA256: versioncodec.Digest([]byte(content)), Size: int64(len(content))}

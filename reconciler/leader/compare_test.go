@@ -9,7 +9,7 @@ import (
 
 func candidateOf(t *testing.T, policy string) *Candidate {
 	t.Helper()
-	reading := &gitsync.Reading{
+	reading := &gitsync.Result{
 		Commit: gitsync.CommitInfo{SHA: "c1"},
 		Files:  []gitsync.File{{Path: "environments/production/metadata.json", Content: []byte(`{"services": []}`)}},
 	}
@@ -18,7 +18,7 @@ func candidateOf(t *testing.T, policy string) *Candidate {
 	}
 	r := newRig(t)
 	return r.newWatcher().Find(r.store.State(), &fsm.Environment{Name: "production", Branch: "main"}, "c1",
-		func(gitsync.Request) (*gitsync.Reading, error) { return reading, nil }).Candidate
+		func(gitsync.Request) (*gitsync.Result, error) { return reading, nil }).Candidate
 }
 
 // A commit whose policy cannot be read must not get the digest of the same

@@ -51,7 +51,7 @@ type Repository interface {
 	TaggedCommits(ctx context.Context, tags []string) (map[string]string, error)
 	// ReadEach reads one commit for several environments; each is called for every request, in their order. Calls may
 	// overlap.
-	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Reading, err error))
+	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Result, err error))
 	Close()
 }
 

@@ -41,9 +41,9 @@ func (r *dataRig) poll(commit string, texts ...string) *Candidate {
 		files = append(files, gitsync.File{Path: fmt.Sprintf("environments/prod/data/%d.geojson", i), Content: []byte(text), SHA256: versioncodec.Digest([]byte(text)), Size: int64(len(text))})
 	}
 	files = append(files, gitsync.File{Path: parser.DataSourcesPath("prod"), Content: []byte(`{"datasources": [` + strings.Join(sources, ",") + `]}`)})
-	r.in.Candidates["prod"] = r.watcher.Find(r.store.State(), r.env(), commit, func(gitsync.Request) (*gitsync.Reading, error) {
+	r.in.Candidates["prod"] = r.watcher.Find(r.store.State(), r.env(), commit, func(gitsync.Request) (*gitsync.Result, error) {
 		r.reads++
-		return &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: commit}, Files: files}, nil
+		return &gitsync.Result{Commit: gitsync.CommitInfo{SHA: commit}, Files: files}, nil
 	}).Candidate
 	return r.in.Candidates["prod"]
 }

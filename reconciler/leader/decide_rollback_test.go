@@ -80,7 +80,7 @@ func TestRollbackAcrossHostsReplacesTheRestriction(t *testing.T) {
 		r.see(host, "all:private", "open")
 		r.propose("head/")
 		shared := strings.NewReplacer("Host=db", "Host="+host, `"table":"open"`, `"table":"all","filter":"a = 1"`)
-		c := r.watcher.Find(r.store.State(), r.env(), host, func(request gitsync.Request) (*gitsync.Reading, error) {
+		c := r.watcher.Find(r.store.State(), r.env(), host, func(request gitsync.Request) (*gitsync.Result, error) {
 			reading, err := r.read(request)
 			for i, file := range reading.Files {
 				reading.Files[i].Content = []byte(shared.Replace(string(file.Content)))

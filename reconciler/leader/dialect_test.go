@@ -22,17 +22,17 @@ const sources = `{"datasources": [{"id": "pg", "type": "PostgreSQL", "connection
 const hiding = `{"services": [{"id": "s", "title": "S", "layers": [{"id": "cities", "title": "Cities", "datasource": "pg", "table": "cities",
 "geometryColumn": "geom", "geometryType": "Point", "srid": 4326, "fields": [{"name": "name", "type": "string"}]}]}]}`
 
-func commitOf(sha, metadata string) *gitsync.Reading {
-	return &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: sha}, Files: []gitsync.File{
+func commitOf(sha, metadata string) *gitsync.Result {
+	return &gitsync.Result{Commit: gitsync.CommitInfo{SHA: sha}, Files: []gitsync.File{
 		{Path: "environments/prod/datasources.json", Content: []byte(sources)},
 		{Path: "environments/prod/metadata.json", Content: []byte(metadata)},
 	}}
 }
 
 // find has a watcher evaluate a commit, and checks how often it reads the repository.
-func find(t *testing.T, l *BranchWatcher, r *rig, reading *gitsync.Reading, asked int) *Candidate {
+func find(t *testing.T, l *BranchWatcher, r *rig, reading *gitsync.Result, asked int) *Candidate {
 	t.Helper()
-	found := l.Find(r.store.State(), r.env(), reading.Commit.SHA, func(gitsync.Request) (*gitsync.Reading, error) {
+	found := l.Find(r.store.State(), r.env(), reading.Commit.SHA, func(gitsync.Request) (*gitsync.Result, error) {
 		asked--
 		if asked < 0 {
 			return nil, errors.New("the repository is asked again")
@@ -188,7 +188,7 @@ func TestWarningsAreBounded(t *testing.T) {
 // releases omit it. The stored policy is part of the version's digest, which an upgrade alone must not change. After an
 // upgrade, the setting is therefore stored only with the next commit that changes the environment's files.
 func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
-	commit := func(trees int) *gitsync.Reading {
+	commit := func(trees int) *gitsync.Result {
 		reading := treesOf("c1", trees)
 		reading.Policy = []byte("environments: {prod: {removedFeaturesRisk: {share: 0.5, risk: High}}}")
 		return reading

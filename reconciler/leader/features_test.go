@@ -18,7 +18,7 @@ import (
 )
 
 // treesOf is a commit with a layer of as many trees.
-func treesOf(sha string, trees int) *gitsync.Reading {
+func treesOf(sha string, trees int) *gitsync.Result {
 	features := make([]string, trees)
 	for i := range features {
 		features[i] = fmt.Sprintf(`{"type":"Feature","id":%d,"geometry":{"type":"Point","coordinates":[7,47]},"properties":{"name":"a tree"}}`, i)

@@ -82,7 +82,7 @@ func (w *gitWay) Resolve(ctx context.Context) (commit, tag string, err error) {
 	return w.fakes.Resolve(ctx)
 }
 
-func (w *gitWay) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+func (w *gitWay) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Result, error)) {
 	if hook := w.onRead.Load(); hook != nil {
 		if err := (*hook)(ctx); err != nil {
 			for i := range requests {

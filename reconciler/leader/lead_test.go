@@ -112,7 +112,7 @@ func (f *fakes) Prepare() {
 	f.prepared++
 }
 
-func (f *fakes) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+func (f *fakes) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Result, error)) {
 	for i, request := range requests {
 		reading, err := f.read(request)
 		each(i, reading, err)
@@ -122,7 +122,7 @@ func (f *fakes) ReadEach(_ context.Context, requests []gitsync.Request, each fun
 	}
 }
 
-func (f *fakes) read(request gitsync.Request) (*gitsync.Reading, error) {
+func (f *fakes) read(request gitsync.Request) (*gitsync.Result, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	r := readingOf(f.text, "")

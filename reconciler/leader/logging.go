@@ -65,7 +65,7 @@ func (p *poller) recorded() string {
 }
 
 // logReading logs the messages about a commit that was read.
-func (p *poller) logReading(ctx context.Context, c *Candidate, r *gitsync.Reading) {
+func (p *poller) logReading(ctx context.Context, c *Candidate, r *gitsync.Result) {
 	p.Logger.InfoContext(ctx, sprintf(msgAuthor, r.Commit.Author))
 	p.Logger.InfoContext(ctx, sprintf(msgMessage, firstLine(r.Commit.Message)))
 	p.Logger.InfoContext(ctx, sprintf(msgChanged, r.ChangedFiles))

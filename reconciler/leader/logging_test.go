@@ -35,8 +35,8 @@ func TestNewLeaderLogsChangesFromTheRecordedHead(t *testing.T) {
 }
 
 func TestFindingsAreLogged(t *testing.T) {
-	signed := func(status gitsync.SignatureStatus) *gitsync.Reading {
-		return &gitsync.Reading{Signature: gitsync.Signature{Status: status}}
+	signed := func(status gitsync.SignatureStatus) *gitsync.Result {
+		return &gitsync.Result{Signature: gitsync.Signature{Status: status}}
 	}
 	for name, test := range map[string]struct {
 		found Finding

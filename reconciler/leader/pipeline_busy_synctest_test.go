@@ -34,7 +34,7 @@ func (s *slowFeed) Resolve(ctx context.Context) (commit, tag string, err error) 
 	return commit, tag, err
 }
 
-func (s *slowFeed) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+func (s *slowFeed) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Result, error)) {
 	for i, request := range requests {
 		if _, known := s.fetched.LoadOrStore(request.Commit, true); !known {
 			time.Sleep(gitLatency)

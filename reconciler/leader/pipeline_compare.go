@@ -92,7 +92,7 @@ func (line *pipeline) abandonComparisons() {
 
 // supersede abandons a pipeline's comparisons for a newer commit, whose reading may be nil. The one in progress continues
 // only as long as it works on files that the newer commit has too.
-func (line *pipeline) supersede(successor *gitsync.Reading) {
+func (line *pipeline) supersede(successor *gitsync.Result) {
 	line.abandonComparisons()
 	job := line.running
 	if job == nil {

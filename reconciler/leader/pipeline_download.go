@@ -23,7 +23,7 @@ type download struct {
 
 	// dropped is set once no environment waits for it, and done when it has ended.
 	dropped, done bool
-	reading       *gitsync.Reading
+	reading       *gitsync.Result
 	err           error
 }
 

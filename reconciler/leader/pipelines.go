@@ -17,9 +17,9 @@ type Executor interface {
 	// State returns the newest state of this node.
 	State() *fsm.State
 	// ReadEach is Repository.ReadEach.
-	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Reading, err error))
+	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Result, err error))
 	// Download is a read that may take long. It is called from work that was given to Go.
-	Download(ctx context.Context, request gitsync.Request) (*gitsync.Reading, error)
+	Download(ctx context.Context, request gitsync.Request) (*gitsync.Result, error)
 	// Go calls work in the background. It calls the result on the goroutine that owns the Pipelines, when no other call to
 	// them is in progress.
 	Go(work func() (then func()))
@@ -197,7 +197,7 @@ func (p *Pipelines) readTogether(ctx context.Context, steps []step, found func(*
 	}
 	var incomplete []step
 	begun := time.Now()
-	p.executor.ReadEach(ctx, requests, func(i int, reading *gitsync.Reading, err error) {
+	p.executor.ReadEach(ctx, requests, func(i int, reading *gitsync.Result, err error) {
 		s := steps[i]
 		if err != nil || len(reading.Deferred) == 0 {
 			found(p.evaluate(ctx, s, reading, err, begun))
@@ -214,7 +214,7 @@ func (p *Pipelines) readTogether(ctx context.Context, steps []step, found func(*
 }
 
 // evaluate returns the candidate for the result of a read.
-func (p *Pipelines) evaluate(ctx context.Context, s step, reading *gitsync.Reading, err error, begun time.Time) *Candidate {
+func (p *Pipelines) evaluate(ctx context.Context, s step, reading *gitsync.Result, err error, begun time.Time) *Candidate {
 	s.pending.baseline.deferred = p.compare != nil
 	ended := time.Now()
 	finding := p.watcher.Judge(s.pending, reading, err)

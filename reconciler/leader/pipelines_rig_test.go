@@ -70,7 +70,7 @@ func (r *pipelineRig) Found(_ context.Context, c *Candidate) { r.decider.Found([
 
 func (r *pipelineRig) Go(work func() func()) { r.jobs = append(r.jobs, work) }
 
-func (r *pipelineRig) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+func (r *pipelineRig) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Result, error)) {
 	for i, request := range requests {
 		if r.readFailure != nil {
 			each(i, nil, r.readFailure)
@@ -80,7 +80,7 @@ func (r *pipelineRig) ReadEach(_ context.Context, requests []gitsync.Request, ea
 	}
 }
 
-func (r *pipelineRig) Download(ctx context.Context, request gitsync.Request) (*gitsync.Reading, error) {
+func (r *pipelineRig) Download(ctx context.Context, request gitsync.Request) (*gitsync.Result, error) {
 	if ctx.Err() != nil {
 		r.log = append(r.log, "cancelled download "+request.Fetch)
 		return nil, ctx.Err()
@@ -114,8 +114,8 @@ func (r *pipelineRig) compare(ctx context.Context, before, after *model.Model, o
 	return layers
 }
 
-func (r *pipelineRig) read(request gitsync.Request) *gitsync.Reading {
-	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: request.Commit}, Relation: gitsync.FastForward}
+func (r *pipelineRig) read(request gitsync.Request) *gitsync.Result {
+	reading := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: request.Commit}, Relation: gitsync.FastForward}
 	if request.Deployed != "" && !slices.Contains(r.branch, request.Deployed) {
 		reading.Relation = gitsync.Rewritten
 	}

@@ -16,12 +16,12 @@ const downloadMemory = 64 << 20
 func (p *poller) State() *fsm.State { return p.Store.State() }
 
 // ReadEach implements Executor.
-func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Result, error)) {
 	p.repository.ReadEach(ctx, requests, each)
 }
 
 // Download implements Executor.
-func (p *poller) Download(ctx context.Context, request gitsync.Request) (reading *gitsync.Reading, err error) {
+func (p *poller) Download(ctx context.Context, request gitsync.Request) (reading *gitsync.Result, err error) {
 	job := &scheduler.Job{Class: scheduler.Download, Memory: downloadMemory}
 	err = p.jobs.Run(ctx, job, func(ctx context.Context) (err error) {
 		request.Progress.Fetched(0, 0) // it is no longer queued
@@ -76,11 +76,11 @@ func (p *poller) startRead(ctx context.Context, read func(context.Context, Repos
 
 // commitReader is a Repository or an Executor.
 type commitReader interface {
-	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Reading, err error))
+	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Result, err error))
 }
 
-func readOne(ctx context.Context, from commitReader, request gitsync.Request) (reading *gitsync.Reading, err error) {
-	from.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Reading, failure error) {
+func readOne(ctx context.Context, from commitReader, request gitsync.Request) (reading *gitsync.Result, err error) {
+	from.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Result, failure error) {
 		reading = found
 		err = failure
 	})

@@ -26,12 +26,12 @@ const (
 )
 
 // concertCommit returns a commit with one concert. layerKeys are further keys of its layer, each followed by a comma.
-func concertCommit(sha, begins, layerKeys string) *gitsync.Reading {
+func concertCommit(sha, begins, layerKeys string) *gitsync.Result {
 	data := fmt.Appendf(nil, `{"type":"FeatureCollection","features":[
 		{"type":"Feature","id":1,"geometry":{"type":"Point","coordinates":[139.7,35.7]},"properties":{"begins":%q}}]}`, begins)
 	metadata := `{"services": [{"id": "s", "title": "S", "layers": [{` + layerKeys + `"id": "concerts", "title": "Concerts",
 		"datasource": "concerts", "geometryType": "Point", "srid": 4326, "properties": [{"name": "begins", "type": "datetime"}]}]}]}`
-	return &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: sha}, Files: []gitsync.File{
+	return &gitsync.Result{Commit: gitsync.CommitInfo{SHA: sha}, Files: []gitsync.File{
 		{Path: "environments/prod/data/concerts.geojson", Content: data, SHA256: versioncodec.Digest(data), Size: int64(len(data))},
 		{Path: "environments/prod/datasources.json", Content: []byte(`{"datasources": [{"id": "concerts", "type": "GeoJSON", "path": "data/concerts.geojson"}]}`)},
 		{Path: "environments/prod/metadata.json", Content: []byte(metadata)},
@@ -45,7 +45,7 @@ type readingsRig struct {
 	readings *readings
 }
 
-func newReadingsRig(t *testing.T, dialect model.Dialect, deployed *gitsync.Reading) *readingsRig {
+func newReadingsRig(t *testing.T, dialect model.Dialect, deployed *gitsync.Result) *readingsRig {
 	r := &readingsRig{rig: newRigIn(t, uint32(dialect)), readings: &readings{}}
 	if err := spill(r.blobs, deployed); err != nil {
 		t.Fatal(err)
@@ -162,7 +162,7 @@ func TestCommitThatCarriesANewReadingNeedsApproval(t *testing.T) {
 	if !slices.Equal(d.ApprovalReasons, []string{fsm.ReasonNewReading}) {
 		t.Fatalf("the deployment is %s for %q", d.State, d.ApprovalReasons)
 	}
-	replanned, err := r.watcher.replan(r.store.State(), r.env(), d, func(gitsync.Request) (*gitsync.Reading, error) {
+	replanned, err := r.watcher.replan(r.store.State(), r.env(), d, func(gitsync.Request) (*gitsync.Result, error) {
 		return nil, errors.New("the repository is not needed")
 	})
 	if err != nil || !replanned.GetNewReading() {
@@ -200,7 +200,7 @@ func TestIgnoredCaptureKeyIsAnOldReading(t *testing.T) {
 	const metadata = `{"services": [{"id": "s", "title": "S", "layers": [{"id": "roads", "title": "Roads", "datasource": "gis",
 		"table": "roads", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326}]}]}`
 	const sources = `{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": "Host=db", "capture": {"every": "1h"}}]}`
-	r := newReadingsRig(t, dialects.Captures-1, &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "c1"}, Files: []gitsync.File{
+	r := newReadingsRig(t, dialects.Captures-1, &gitsync.Result{Commit: gitsync.CommitInfo{SHA: "c1"}, Files: []gitsync.File{
 		{Path: "environments/prod/datasources.json", Content: []byte(sources)},
 		{Path: "environments/prod/metadata.json", Content: []byte(metadata)},
 	}})

@@ -99,7 +99,7 @@ func TestReleasedDialectsKeepDigestsRestrictionsAndIndexKeys(t *testing.T) {
 }
 
 // read returns a commit with a layer of the source. If the dialect has private layers, it has two of those.
-func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
+func (s pinnedSource) read(dialect model.Dialect) *gitsync.Result {
 	const layer = `"title": "T", "datasource": "d", "table": "Wells", "geometryColumn": "geom", "geometryType": "Point"`
 	layers := `{"id": "all", "srid": 4326, ` + layer + `}`
 	if dialect >= model.Dialect(4) {
@@ -133,7 +133,7 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Reading {
 }
 
 // describeVersion writes what a leader stores for a commit, and what a node derives from that.
-func describeVersion(t *testing.T, w io.Writer, dialect model.Dialect, reading *gitsync.Reading) {
+func describeVersion(t *testing.T, w io.Writer, dialect model.Dialect, reading *gitsync.Result) {
 	t.Helper()
 	candidate := prepare("prod", "main", baseline{dialect: dialect}, reading)
 	if candidate.Encoded == nil {

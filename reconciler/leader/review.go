@@ -49,10 +49,10 @@ const (
 func (r Review) key() string { return string(r.kind) + "/" + r.environment + "/" + r.object }
 
 // readFunc reads the repository.
-type readFunc = func(gitsync.Request) (*gitsync.Reading, error)
+type readFunc = func(gitsync.Request) (*gitsync.Result, error)
 
 // Review evaluates a review, and returns the resulting commands in order. There are none if the review is obsolete.
-func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Request) (*gitsync.Reading, error)) ([]*pb.Payload, error) {
+func (w *BranchWatcher) Review(state *fsm.State, r Review, read func(gitsync.Request) (*gitsync.Result, error)) ([]*pb.Payload, error) {
 	env := state.Environment(r.environment)
 	d := state.Deployment(r.object)
 	switch {
@@ -101,7 +101,7 @@ func (w *BranchWatcher) descends(environment, head, commit string, read readFunc
 	if proven := w.proven.Load(); proven != nil && *proven == question {
 		return true, nil
 	}
-	history := func(commit, deployed string) (*gitsync.Reading, error) {
+	history := func(commit, deployed string) (*gitsync.Result, error) {
 		request := w.request(environment, commit, deployed)
 		request.Defer = true
 		return read(request)
@@ -146,7 +146,7 @@ type reviewer struct {
 
 var errPollerStopped = errors.New("the settings changed, or the term ended")
 
-func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Reading, err error) {
+func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Result, err error) {
 	done := make(chan struct{})
 	err = fmt.Errorf("%w: the repository is not open", gitsync.ErrUnavailable)
 	select {

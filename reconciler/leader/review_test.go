@@ -33,14 +33,14 @@ func newReviewRig(t *testing.T, gate *pb.GateValue) *reviewRig {
 }
 
 // read responds as Git would. The author of a commit has the commit's name.
-func (r *reviewRig) read(request gitsync.Request) (*gitsync.Reading, error) {
+func (r *reviewRig) read(request gitsync.Request) (*gitsync.Result, error) {
 	var layers []string
 	for _, layer := range r.layers[request.Commit] {
 		id, access, _ := strings.Cut(layer+":public", ":")
 		access, _, _ = strings.Cut(access, ":")
 		layers = append(layers, fmt.Sprintf(`{"id":%q,"title":"T","datasource":"d","table":%[1]q,"geometryColumn":"g","geometryType":"Point","srid":4326,"access":%q}`, id, access))
 	}
-	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: request.Commit}, ChangedFiles: 3, RelevantFiles: 2, Files: []gitsync.File{
+	reading := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: request.Commit}, ChangedFiles: 3, RelevantFiles: 2, Files: []gitsync.File{
 		{Path: parser.DataSourcesPath(request.Environment), Content: []byte(`{"datasources":[{"id":"d","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
 		{Path: parser.MetadataPath(request.Environment), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
 		{Path: parser.AppSettingsPath(request.Environment), Content: []byte(`{"Ogc":{"Access":"public"}}`)},
@@ -253,11 +253,11 @@ func TestAncestryBehindAHeadThatCannotBeRead(t *testing.T) {
 		"Git is down": {head: gitsync.ErrUnavailable, fails: true},
 		"it went":     {head: gitsync.ErrRejectedTree, own: gitsync.ErrUnavailable, fails: true},
 	} {
-		got, err := r.watcher.onBranch(&fsm.Environment{Name: "prod", LatestCommit: "c2"}, &fsm.Deployment{Commit: "c1"}, func(request gitsync.Request) (*gitsync.Reading, error) {
+		got, err := r.watcher.onBranch(&fsm.Environment{Name: "prod", LatestCommit: "c2"}, &fsm.Deployment{Commit: "c1"}, func(request gitsync.Request) (*gitsync.Result, error) {
 			if request.Commit == "c2" {
 				return nil, test.head
 			}
-			return &gitsync.Reading{Contributors: test.since}, test.own
+			return &gitsync.Result{Contributors: test.since}, test.own
 		})
 		if got != test.onBranch || (err != nil) != test.fails {
 			t.Errorf("%s: %t, %v", name, got, err)

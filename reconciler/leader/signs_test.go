@@ -12,7 +12,7 @@ import (
 )
 
 // treesWith is treesOf with more members in the layer.
-func treesWith(sha string, trees int, members string) *gitsync.Reading {
+func treesWith(sha string, trees int, members string) *gitsync.Result {
 	reading := treesOf(sha, trees)
 	for i, file := range reading.Files {
 		if strings.HasSuffix(file.Path, "metadata.json") {

@@ -34,7 +34,7 @@ func afterEitherRelease(t *testing.T, gate *pb.GateValue, test func(*testing.T, 
 
 func (r *unicodeRig) upgrade() { r.upgraded = true }
 
-func (r *unicodeRig) read(request gitsync.Request) (*gitsync.Reading, error) {
+func (r *unicodeRig) read(request gitsync.Request) (*gitsync.Result, error) {
 	read, err := r.reviewRig.read(request)
 	fields := `"title":"` + riyal + `","filter":"currency = '` + riyal + `'"`
 	for i, file := range read.Files {

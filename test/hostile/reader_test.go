@@ -70,7 +70,7 @@ func newReader(t *testing.T, url string) *reader {
 // outcome is the result of reading the head of the branch for an environment.
 type outcome struct {
 	code, text string
-	reading    *gitsync.Reading
+	result     *gitsync.Result
 }
 
 // look polls the site and reads the head of its branch for both environments at once, within these limits. deployed
@@ -94,22 +94,22 @@ func (r *reader) look(deployed string, limits gitsync.Limits) (attacked, neighbo
 	for _, name := range []string{Environment, Neighbour} {
 		requests = append(requests, gitsync.Request{Commit: head, Deployed: deployed, Environment: name})
 	}
-	m.ReadEach(context.Background(), requests, func(i int, reading *gitsync.Reading, err error) {
-		found[requests[i].Environment] = r.meaning(requests[i], reading, err)
+	m.ReadEach(context.Background(), requests, func(i int, result *gitsync.Result, err error) {
+		found[requests[i].Environment] = r.meaning(requests[i], result, err)
 	})
 	return found[Environment], found[Neighbour]
 }
 
 // meaning returns how a leader judges what was read.
-func (r *reader) meaning(request gitsync.Request, reading *gitsync.Reading, err error) outcome {
+func (r *reader) meaning(request gitsync.Request, result *gitsync.Result, err error) outcome {
 	env := &fsm.Environment{Name: request.Environment, Branch: branch}
 	blobs, openErr := blobstore.Open(blobstore.Config{Directory: filepath.Join(r.t.TempDir(), "data")})
 	if openErr != nil {
 		r.t.Fatal(openErr)
 	}
 	watcher := leader.NewBranchWatcher(&fsm.Settings{}, branch, blobs)
-	c := watcher.Find(fsm.New(), env, request.Commit, func(gitsync.Request) (*gitsync.Reading, error) { return reading, err }).Candidate
-	o := outcome{code: Accepted, text: strings.Join(append(c.Problems, c.Err), "\n"), reading: reading}
+	c := watcher.Find(fsm.New(), env, request.Commit, func(gitsync.Request) (*gitsync.Result, error) { return result, err }).Candidate
+	o := outcome{code: Accepted, text: strings.Join(append(c.Problems, c.Err), "\n"), result: result}
 	switch {
 	case c.Absent:
 		o.code = Absent
@@ -164,7 +164,7 @@ func TestHostileRepositories(t *testing.T) {
 				t.Errorf("the other environment comes to %s: %s", neighbour.code, neighbour.text)
 			}
 			if c.Check != nil {
-				if err := c.Check(o.reading); err != nil {
+				if err := c.Check(o.result); err != nil {
 					t.Error(err)
 				}
 			}
@@ -175,7 +175,7 @@ func TestHostileRepositories(t *testing.T) {
 				t.Errorf("it took %d MiB", bytes>>20)
 			}
 			s.Recover()
-			if o, _ := r.look(deployed, gitsync.Limits{}); o.code != Accepted || len(o.reading.Files) != 1 || o.reading.Relation != gitsync.FastForward {
+			if o, _ := r.look(deployed, gitsync.Limits{}); o.code != Accepted || len(o.result.Files) != 1 || o.result.Relation != gitsync.FastForward {
 				t.Errorf("afterwards: %s: %s", o.code, o.text)
 			}
 			t.Logf("%s; at most %d MiB", o.code, r.peak.highest()>>20)

@@ -86,7 +86,7 @@ type Case struct {
 	// one.
 	Slow bool
 	// Check looks at what was read in a case that is accepted.
-	Check func(r *gitsync.Reading) error
+	Check func(r *gitsync.Result) error
 	// Limits changes the limits for the case, so that the case does not have to
 	// be large.
 	Limits func(*gitsync.Limits)

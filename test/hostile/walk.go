@@ -113,7 +113,7 @@ func walkCases() []Case {
 	}
 }
 
-func isRewritten(r *gitsync.Reading) error {
+func isRewritten(r *gitsync.Result) error {
 	if r.Relation != gitsync.Rewritten {
 		return fmt.Errorf("it is taken for %s", r.Relation)
 	}

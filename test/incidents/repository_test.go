@@ -53,19 +53,19 @@ func (r *repository) lookup(id string) *commit {
 	return r.commits[slices.IndexFunc(r.commits, func(c *commit) bool { return c.id == id })]
 }
 
-func (r *repository) read(request gitsync.Request) (*gitsync.Reading, error) {
+func (r *repository) read(request gitsync.Request) (*gitsync.Result, error) {
 	c := r.lookup(request.Commit)
-	reading := &gitsync.Reading{
+	result := &gitsync.Result{
 		Commit: gitsync.CommitInfo{SHA: c.id, Author: "author"}, Files: c.version.files(request.Environment),
 		Relation: gitsync.Rewritten, ChangedFiles: 1, RelevantFiles: 1,
 	}
 	switch {
 	case request.Deployed == "":
-		reading.Relation = gitsync.New
+		result.Relation = gitsync.New
 	case request.Deployed == c.id:
-		reading.Relation = gitsync.Same
+		result.Relation = gitsync.Same
 	case c.contains(request.Deployed):
-		reading.Relation = gitsync.FastForward
+		result.Relation = gitsync.FastForward
 	}
-	return reading, nil
+	return result, nil
 }

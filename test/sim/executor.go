@@ -13,7 +13,7 @@ import (
 func (p *poller) State() *fsm.State { return p.t.n.state }
 
 // ReadEach implements leader.Executor. Each read takes simulated time, and some versions turn out to need a download.
-func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Reading, error)) {
+func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each func(int, *gitsync.Result, error)) {
 	w := p.t.n.w
 	for i, request := range requests {
 		delay := w.between(1, 10)
@@ -25,12 +25,12 @@ func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each 
 			each(i, nil, ctx.Err())
 			continue
 		}
-		reading, err := w.read(p.branch, request)
+		result, err := w.read(p.branch, request)
 		if id := p.contentID(request); err == nil && p.isLarge(id) {
-			reading.Files = nil
-			reading.Deferred = []string{id}
+			result.Files = nil
+			result.Deferred = []string{id}
 		}
-		each(i, reading, err)
+		each(i, result, err)
 	}
 }
 
@@ -64,7 +64,7 @@ func (p *poller) isLarge(id string) bool {
 }
 
 // Download implements leader.Executor. It is slow, and may be cancelled or killed.
-func (p *poller) Download(ctx context.Context, request gitsync.Request) (*gitsync.Reading, error) {
+func (p *poller) Download(ctx context.Context, request gitsync.Request) (*gitsync.Result, error) {
 	w := p.t.n.w
 	for range w.between(1, 12) {
 		w.sleep(w.between(500, 1500))

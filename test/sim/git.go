@@ -91,7 +91,7 @@ func (g *git) askHead(name string) (string, error) {
 }
 
 // read returns what a commit holds for an environment.
-func (g *git) read(branchName, environment, sha, deployed string) (*gitsync.Reading, error) {
+func (g *git) read(branchName, environment, sha, deployed string) (*gitsync.Result, error) {
 	if fault := g.branches[branchName].fault; fault != nil {
 		return nil, fault
 	}
@@ -100,7 +100,7 @@ func (g *git) read(branchName, environment, sha, deployed string) (*gitsync.Read
 		return nil, gitsync.ErrCommitNotFound
 	}
 	c := g.commits[n]
-	r := &gitsync.Reading{
+	r := &gitsync.Result{
 		Commit:   gitsync.CommitInfo{SHA: sha, Author: c.author, AuthorEmail: c.author + "@example.org", Message: "change " + sha[:7], Time: time.UnixMilli(epochMs)},
 		Relation: g.relation(sha, deployed),
 	}

@@ -203,10 +203,10 @@ func newPacker(directory string) (packer, error) {
 
 // pack lets the leader's code make a version of a variant, and keeps it packed.
 func (l *Library) pack(with packer, environment string, v *variant) error {
-	reading := &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: "0"}, Files: v.files, Policy: v.policy}
+	result := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: "0"}, Files: v.files, Policy: v.policy}
 	watcher := leader.NewBranchWatcher(&fsm.Settings{}, "main", with.blobs)
 	c := watcher.Find(with.state, &fsm.Environment{Name: environment}, "0",
-		func(gitsync.Request) (*gitsync.Reading, error) { return reading, nil }).Candidate
+		func(gitsync.Request) (*gitsync.Result, error) { return result, nil }).Candidate
 	if len(c.Problems) > 0 || c.Digest == "" {
 		return fmt.Errorf("variant %s of %s is no valid content: %v", v.name, environment, c.Problems)
 	}

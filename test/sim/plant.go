@@ -254,14 +254,14 @@ func (n *node) plantJournal() {
 // plantAhead lets a node act before it has caught up.
 func (n *node) plantAhead() bool { return n.w.planted(ActOnOld) }
 
-// plantReading returns, for a commit, a version that no head ever had.
-func (w *world) plantReading(environment, sha string) *gitsync.Reading {
+// plantResult returns, for a commit, a version that no head ever had.
+func (w *world) plantResult(environment, sha string) *gitsync.Result {
 	for _, v := range w.library.variants[environment] {
 		if !w.book.heads[environment+"/"+v.digest] {
-			return &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: sha}, Files: v.files, Policy: v.policy}
+			return &gitsync.Result{Commit: gitsync.CommitInfo{SHA: sha}, Files: v.files, Policy: v.policy}
 		}
 	}
-	return &gitsync.Reading{Commit: gitsync.CommitInfo{SHA: sha}, NoEnvironment: true}
+	return &gitsync.Result{Commit: gitsync.CommitInfo{SHA: sha}, NoEnvironment: true}
 }
 
 // plantWeight makes a rollback to any deployment more likely for the fault that

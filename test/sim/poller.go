@@ -122,20 +122,20 @@ func (p *poller) poll() {
 
 // read reads a commit from the repository, which may fail or return something
 // wrong.
-func (w *world) read(branch string, request gitsync.Request) (*gitsync.Reading, error) {
+func (w *world) read(branch string, request gitsync.Request) (*gitsync.Result, error) {
 	if w.planted(MisreadCommit) && w.chance(0.3) {
-		return w.plantReading(request.Environment, request.Commit), nil
+		return w.plantResult(request.Environment, request.Commit), nil
 	}
 	if w.harm(0.03, "unreadable commits") {
 		return nil, pick(w, []error{gitsync.ErrMissingObject, gitsync.ErrDamaged, gitsync.ErrGarbage})
 	}
-	reading, err := w.git.read(branch, request.Environment, request.Commit, request.Deployed)
+	result, err := w.git.read(branch, request.Environment, request.Commit, request.Deployed)
 	if err != nil {
 		w.count("read errors")
-	} else if w.planted(HideRewrite) && reading.Relation == gitsync.Rewritten {
-		reading.Relation = gitsync.FastForward
+	} else if w.planted(HideRewrite) && result.Relation == gitsync.Rewritten {
+		result.Relation = gitsync.FastForward
 	}
-	return reading, err
+	return result, err
 }
 
 // finish hands the poll to the decider and schedules the next one.

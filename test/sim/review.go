@@ -17,7 +17,7 @@ const (
 // review lets the product's watcher answer a review. Time passes before the answer is proposed.
 func (t *tenure) review(r leader.Review, done finish) {
 	w := t.n.w
-	commands, err := t.pollers[r.Branch].watcher.Review(t.n.state, r, func(request gitsync.Request) (*gitsync.Reading, error) {
+	commands, err := t.pollers[r.Branch].watcher.Review(t.n.state, r, func(request gitsync.Request) (*gitsync.Result, error) {
 		return w.read(r.Branch, request)
 	})
 	if err != nil {

@@ -38,15 +38,15 @@ type Problem struct {
 
 // Check checks an environment's files, and the policy file of the repository.
 func Check(version *checkout.Version) Result {
-	reading := version.Reading
+	result := version.Git
 	parsed := version.Parse()
 	m := parsed.Model
 	problems := parsed.Problems
-	if reading.Policy != nil {
-		rules, more := policy.Parse(policy.File, reading.Policy)
+	if result.Policy != nil {
+		rules, more := policy.Parse(policy.File, result.Policy)
 		problems = append(problems, more...)
-		if reading.Environments != nil {
-			problems = append(problems, rules.Unknown(reading.Environments)...)
+		if result.Environments != nil {
+			problems = append(problems, rules.Unknown(result.Environments)...)
 		}
 	}
 	if m != nil {

@@ -188,13 +188,13 @@ const workingTree = ""
 // uncommitted reports whether the files of an environment on disk are known to differ from those of HEAD.
 func uncommitted(ctx context.Context, local *checkout.Checkout, environment string) bool {
 	disk, err := local.Read(ctx, workingTree, environment)
-	if err != nil || disk.Reading.NoEnvironment { // as in a bare repository
+	if err != nil || disk.Git.NoEnvironment { // as in a bare repository
 		return false
 	}
 	head, err := local.Read(ctx, "HEAD", environment)
 	sameFile := func(a, b parser.File) bool { return a.Path == b.Path && bytes.Equal(a.Content, b.Content) }
 	return err == nil &&
-		!(slices.EqualFunc(disk.Files, head.Files, sameFile) && slices.Equal(disk.Data, head.Data) && bytes.Equal(disk.Reading.Policy, head.Reading.Policy))
+		!(slices.EqualFunc(disk.Files, head.Files, sameFile) && slices.Equal(disk.Data, head.Data) && bytes.Equal(disk.Git.Policy, head.Git.Policy))
 }
 
 // since compares two revisions of an environment.
@@ -281,15 +281,15 @@ func (p planner) readRevision(ctx context.Context, name, environment string) (pl
 	if err != nil {
 		return planning.Version{}, err
 	}
-	reading := version.Reading
-	found := planning.Version{Commit: reading.Commit.SHA, Time: reading.Commit.Time}
-	if reading.NoEnvironment {
+	result := version.Git
+	found := planning.Version{Commit: result.Commit.SHA, Time: result.Commit.Time}
+	if result.NoEnvironment {
 		return found, nil
 	}
 	parsed := version.Parse()
 	model := parsed.Model
 	problems := parsed.Problems
-	rules, more := normalisedPolicy(environment, reading.Policy)
+	rules, more := normalisedPolicy(environment, result.Policy)
 	problems = append(problems, more...)
 	if err := refuseRevision(p.session, environment, name, problems); err != nil {
 		return planning.Version{}, err
@@ -297,8 +297,8 @@ func (p planner) readRevision(ctx context.Context, name, environment string) (pl
 	found.Model = model
 	found.Policy = rules
 	found.Exposures = p.local.Exposures(ctx, name, version, model)
-	if reading.Policy != nil {
-		found.PolicyFile, _ = policy.Parse(policy.File, reading.Policy) // its problems were reported above
+	if result.Policy != nil {
+		found.PolicyFile, _ = policy.Parse(policy.File, result.Policy) // its problems were reported above
 	}
 	found.Warnings = problems // only warnings are left here
 	return found, nil

@@ -229,7 +229,7 @@ func (m *migration) repository(ctx context.Context, dir string, c *config.Config
 		}
 		if found.Valid {
 			m.access(c, e.Name, version.Parse().Model)
-			m.add(isInformation, clone, firstStep(e.Name, version.Reading.Policy, c.GitOps.PolicyFor(e.Name)),
+			m.add(isInformation, clone, firstStep(e.Name, version.Git.Policy, c.GitOps.PolicyFor(e.Name)),
 				"environment %s is valid: %s, %s", e.Name, english.Plural(found.Services, "service", ""), english.Plural(found.Layers, "layer", ""))
 		}
 	}

@@ -18,22 +18,22 @@ type Request struct {
 	// Stored are the hashes of data files that the caller has, with spaces between them: one text, because requests can be
 	// compared. The contents of these files are left out.
 	Stored string
-	// Store takes the contents of data files. If it is nil, they are in the Reading.
+	// Store takes the contents of data files. If it is nil, they are in the Result.
 	Store DataStore `json:"-"`
 	// Selector says which files are data. If it is nil, they are all files in the folders for data.
 	Selector Selector `json:"-"`
 	// DeployedData has Selection.Data of the deployed commit, one on each line.
 	DeployedData string
 	// Defer keeps the read short: data files that Store lacks are left out if they are large or have to be downloaded. See
-	// Reading.Deferred.
+	// Result.Deferred.
 	Defer bool
 	// Fetch are the Git ids of data files that are stored despite Defer, with spaces between them.
 	Fetch string
-	// Graph requests the recent history of the commit, which is returned in Reading.Graph.
+	// Graph requests the recent history of the commit, which is returned in Result.Graph.
 	Graph GraphRequest `json:",omitzero"`
 	// Progress may be nil.
 	Progress ProgressReporter `json:"-"`
-	// Cache may be nil. If a Mirror uses it, the files of the Reading are shared, and must not be changed.
+	// Cache may be nil. If a Mirror uses it, the files of the Result are shared, and must not be changed.
 	Cache *ReadCache `json:"-"`
 }
 
@@ -65,13 +65,13 @@ type DataStore interface {
 	Put(size int64, content io.Reader) (sha256 string, err error)
 }
 
-// Reading has the files of one environment at one commit, and says how the commit follows the deployed one.
-type Reading struct {
+// Result has the files of one environment at one commit, and says how the commit follows the deployed one.
+type Result struct {
 	Commit CommitInfo
 	// Files are the data files, and the files of environments/<environment>/ and environments/common/ outside their
 	// folders for data, sorted by path.
 	Files []File
-	// Deferred are the Git ids of the data files that Request.Defer left out of Files. Unless there are none, the Reading
+	// Deferred are the Git ids of the data files that Request.Defer left out of Files. Unless there are none, the Result
 	// must not be deployed.
 	Deferred []string
 	// Unread are up to 1,000 files that lie where data files were looked for, to suggest one for a misspelt path.
