@@ -22,6 +22,7 @@ func TestReturnUndoesExactlyTheRollbacksSinceItsTarget(t *testing.T) {
 		{"c1 c2 c3 c4 back back to:c3 to:c4", "c4", "c3", ""},
 		{"c1 c2 c3 c4 back back to:c4", "c4", "c3", ""},
 		{"c1 c2 back c3 back to:c3", "c3", "c1", "c2"},
+		{"c1 c2 back c3 back to:c2", "c2", "c1", "c3"},
 		// A commit that was deployed since the rollback is rolled back as usual.
 		{"c1 c2 back c3 to:c2 c4", "c4", "c2", "c3"},
 	} {
