@@ -29,7 +29,9 @@ func TestSavedShapesWinUntilTheNodeHasCaughtUp(t *testing.T) {
 		caughtUp bool
 		want     shapes
 	}{
-		"replaying":                   {recorded, false, shapes{"roads": keyed("saved"), "parks": keyed("saved"), "wells": twoTables}},
+		"replaying": {
+			recorded, false, shapes{"roads": keyed("saved"), "parks": keyed("saved"), "wells": twoTables},
+		},
 		"replaying, before a record":  {nil, false, saved[labEnvironment]},
 		"caught up":                   {recorded, true, shapes{"roads": keyed("recorded"), "wells": twoTables}},
 		"caught up, without a record": {nil, true, nil},

@@ -59,7 +59,8 @@ func lostInTwoEnvironments(t *testing.T) *lab {
 	t.Helper()
 	l := newLabOf(t, "one", "two")
 	deployBoth := func(layer string) {
-		for _, l.focus = range []string{"one", "two"} {
+		for _, name := range []string{"one", "two"} {
+			l.focus = name
 			l.complete(layer)
 		}
 	}

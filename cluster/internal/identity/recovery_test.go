@@ -20,7 +20,8 @@ func TestRecoveryIsUnfinishedFromItsBeginningToItsEnd(t *testing.T) {
 		if err := step.do(); err != nil {
 			t.Fatal(err)
 		}
-		if snapshot, found, err := UnfinishedRecovery(directory); snapshot != step.snapshot || found != step.found || err != nil {
+		snapshot, found, err := UnfinishedRecovery(directory)
+		if snapshot != step.snapshot || found != step.found || err != nil {
 			t.Errorf("after %s: %q, %t, %v", step.name, snapshot, found, err)
 		}
 	}

@@ -54,7 +54,9 @@ func TestOutlierOfAFirstVersionAtItsThresholds(t *testing.T) {
 
 func TestFirstVersionNamesEveryRowWithGarbledText(t *testing.T) {
 	var features []feature
-	for _, names := range [][2]string{{"Köln", "Bonn"}, {"KÃ¶ln", "Bonn"}, {"Köln", "Bonn"}, {"KÃ¶ln", "ZÃ¼rich"}, {"Köln", "ZÃ¼rich"}} {
+	for _, names := range [][2]string{
+		{"Köln", "Bonn"}, {"KÃ¶ln", "Bonn"}, {"Köln", "Bonn"}, {"KÃ¶ln", "ZÃ¼rich"}, {"Köln", "ZÃ¼rich"},
+	} {
 		values := map[string]any{"city": names[0], "province": names[1]}
 		features = append(features, feature{positions: [][2]float64{{30, 10}}, values: values})
 	}

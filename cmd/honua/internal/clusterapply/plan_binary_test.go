@@ -13,7 +13,10 @@ func conflictOf(plan Plan, node string) string {
 }
 
 func TestUploadsMustLeaveTheNodeItsReserve(t *testing.T) {
-	const reserve, size = 256 << 20, 60 << 20
+	const (
+		reserve = 256 << 20
+		size    = 60 << 20
+	)
 	for name, test := range map[string]struct {
 		free uint64
 		// old means that neither the host's binary nor the next can perform the steps, so the CLI is uploaded too.

@@ -108,7 +108,8 @@ func TestFailedRestoreOfOneFileLeavesOutNoOther(t *testing.T) {
 	}
 	starts := h.starts
 	failure := h.perform(Request{Operation: Revert}).Error
-	if got := h.read("etc/honua/files/a") + h.read("etc/honua/files/c"); failure == "" || got != "oldold" || h.starts != starts+1 {
+	got := h.read("etc/honua/files/a") + h.read("etc/honua/files/c")
+	if failure == "" || got != "oldold" || h.starts != starts+1 {
 		t.Errorf("the other files have %q after %d starts; the error is %q", got, h.starts-starts, failure)
 	}
 }
@@ -129,7 +130,8 @@ func TestPortsOfTheInstalledAndTheLoadedSettingsAreTheNodesOwn(t *testing.T) {
 		port          int
 		running, want bool
 	}{
-		{loaded, true, true}, {installed, true, true}, {busyPort(t), true, false}, {loaded, false, false}, {installed, false, false},
+		{loaded, true, true}, {installed, true, true}, {busyPort(t), true, false},
+		{loaded, false, false}, {installed, false, false},
 	} {
 		h.running = test.running
 		usePort(test.port)

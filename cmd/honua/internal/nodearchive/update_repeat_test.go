@@ -8,7 +8,9 @@ import (
 )
 
 func TestArchiveDeletesOnlyExtraFilesThatAnEarlierOneInstalled(t *testing.T) {
-	installed := Installed{Digests: map[string]string{"files/a": "1", "files/b": "2", "files/c": "3", Environment: "4", GitCA: "5"}}
+	installed := Installed{Digests: map[string]string{
+		"files/a": "1", "files/b": "2", "files/c": "3", Environment: "4", GitCA: "5",
+	}}
 	for names, want := range map[string]string{
 		"files/a files/b files/c": "",
 		"files/b":                 "files/a files/c",
@@ -63,7 +65,8 @@ func TestNodeHasOnlyTheRevisionThatItLastReceived(t *testing.T) {
 
 func TestEnvironmentReportsItsFirstInvalidLineAndKeepsTheOthers(t *testing.T) {
 	got, err := ParseEnvironment([]byte("A=1\nexport B=2\nC=\"\"\n3=4\nD=\"\n"))
-	if want := []string{"A=1", "C=", `D="`}; !slices.Equal(got, want) || err == nil || !strings.Contains(err.Error(), "line 2 ") {
+	want := []string{"A=1", "C=", `D="`}
+	if !slices.Equal(got, want) || err == nil || !strings.Contains(err.Error(), "line 2 ") {
 		t.Errorf("got %q, %v; want %q and an error about line 2", got, err, want)
 	}
 }

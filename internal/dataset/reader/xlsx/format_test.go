@@ -6,7 +6,11 @@ import (
 )
 
 func TestNumbersAtTheEndsOfTheirFormats(t *testing.T) {
-	const date, dateTime, second = "yyyy-mm-dd", "yyyy-mm-dd hh:mm", 1.0 / 86400
+	const (
+		date     = "yyyy-mm-dd"
+		dateTime = "yyyy-mm-dd hh:mm"
+		second   = 1.0 / 86400
+	)
 	for _, test := range []struct {
 		format string
 		value  float64
@@ -48,11 +52,14 @@ func TestNumbersAtTheEndsOfTheirFormats(t *testing.T) {
 
 // The numbers are those of ECMA-376, part 1, 18.8.30.
 func TestBuiltInFormatsOfAllLanguages(t *testing.T) {
-	dates := []int{14, 15, 16, 17, 22, 27, 28, 29, 30, 31, 34, 35, 36, 50, 51, 52, 53, 54, 55, 56, 57, 58, 71, 72, 73, 74, 77, 81}
+	dates := []int{
+		14, 15, 16, 17, 22, 27, 28, 29, 30, 31, 34, 35, 36, 50, 51, 52, 53, 54, 55, 56, 57, 58, 71, 72, 73, 74, 77, 81,
+	}
 	times := []int{18, 19, 20, 21, 22, 32, 33, 45, 46, 47, 75, 76, 77, 78, 79, 80}
 	for id := range 164 {
 		f := builtInFormat(id)
-		if f.hasDate != slices.Contains(dates, id) || f.hasTime != slices.Contains(times, id) || f.isDuration != (id == 46 || id == 79) {
+		isDuration := id == 46 || id == 79
+		if f.hasDate != slices.Contains(dates, id) || f.hasTime != slices.Contains(times, id) || f.isDuration != isDuration {
 			t.Errorf("format %d is %+v", id, f)
 		}
 	}

@@ -137,7 +137,8 @@ func TestSheetsShareTheRoomOfTheCache(t *testing.T) {
 			t.Fatal(err)
 		}
 		book.cacheRoom = 350
-		if err := errors.Join(book.readValues(), book.sheets[0].survey(t.Context()), book.sheets[1].survey(t.Context())); err != nil {
+		err = errors.Join(book.readValues(), book.sheets[0].survey(t.Context()), book.sheets[1].survey(t.Context()))
+		if err != nil {
 			t.Fatal(err)
 		}
 		for i, s := range book.sheets {

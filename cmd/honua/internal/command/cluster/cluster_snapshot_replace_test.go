@@ -16,8 +16,12 @@ import (
 // backupOfCluster returns the backup of a cluster that has applied some commands after its founding.
 func backupOfCluster(t *testing.T, id string, commands ...*pb.Payload) []byte {
 	t.Helper()
-	settings := &pb.SettingsValue{Environments: []*pb.EnvironmentValue{{Name: "production", Branch: "main", Policy: &pb.PolicyValue{}}}}
-	founding := &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: id, ClusterName: "honua", Settings: settings}}}
+	settings := &pb.SettingsValue{Environments: []*pb.EnvironmentValue{
+		{Name: "production", Branch: "main", Policy: &pb.PolicyValue{}},
+	}}
+	founding := &pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{
+		ClusterId: id, ClusterName: "honua", Settings: settings,
+	}}}
 	store := fsm.NewStore(fsm.New())
 	for i, command := range append([]*pb.Payload{founding}, commands...) {
 		header := fsm.Header{Term: 1, Proposer: "n1", ProposedAt: 1}
@@ -28,7 +32,8 @@ func backupOfCluster(t *testing.T, id string, commands ...*pb.Payload) []byte {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if result, err := store.Apply(fsm.Entry{Index: uint64(i + 1), Term: 1, Data: data}); err != nil || result.Err() != nil {
+		result, err := store.Apply(fsm.Entry{Index: uint64(i + 1), Term: 1, Data: data})
+		if err != nil || result.Err() != nil {
 			t.Fatal(err, result.Err())
 		}
 	}
@@ -45,8 +50,12 @@ func TestBackupReplacesThatOfAnotherClusterOnlyAfterItsRestore(t *testing.T) {
 	existing := backupOfCluster(t, "first", pause)
 	digest := fmt.Sprintf("%x", sha256.Sum256(existing))
 	restored := backupOfCluster(t, "second",
-		&pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: &pb.StoreBackup{UploadId: "u", Digest: digest, Total: 1, Data: existing}}},
-		&pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: &pb.RestoreBackup{UploadId: "u", Digest: digest, Reason: "a loss"}}},
+		&pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: &pb.StoreBackup{
+			UploadId: "u", Digest: digest, Total: 1, Data: existing,
+		}}},
+		&pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: &pb.RestoreBackup{
+			UploadId: "u", Digest: digest, Reason: "a loss",
+		}}},
 	)
 	for name, test := range map[string]struct {
 		existing, saved []byte

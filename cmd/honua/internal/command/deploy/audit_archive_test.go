@@ -26,7 +26,10 @@ import (
 )
 
 // The audit log of these tests has the records up to newestRecord, and the state retains those from oldestRetained on.
-const oldestRetained, newestRecord = 10, 14
+const (
+	oldestRetained = 10
+	newestRecord   = 14
+)
 
 // auditNode is a node with a short audit log, which it lists two records at a time.
 type auditNode struct {
