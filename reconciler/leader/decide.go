@@ -9,41 +9,60 @@ import (
 
 // Decide decides what the leader does next. It is pure: equal inputs, equal decisions. Its proposals are fenced by the
 // environment's sequence and the term, so that a decision on an old state is refused, not executed (I10).
+//
+// All steps see the same state. Their order matters only among proposals with the same key, of which the first is made.
+// The others are decided again on the state that results from it.
 func Decide(in Inputs) Decisions {
 	d := Decisions{now: in.Now, upcoming: map[string]string{}}
-	if in.State.Settings() == nil {
+	if in.State.Settings() == nil { // the cluster is still being founded
 		return d
 	}
-	decideNodes(in, &d)
-	decideFormat(in, &d)
-	decideClock(in, &d)
-	decideSettings(in, &d)
-	decideFreeze(in, &d)
-	decideHeads(in, &d)
+
+	// These record what the decisions about environments rest on, so they never wait for one of those. Each has keys
+	// of its own.
+	decideNodes(in, &d)    // which voters can stage a version
+	decideFormat(in, &d)   // which rules all nodes know
+	decideClock(in, &d)    // the time of gates and timeouts
+	decideSettings(in, &d) // the environments, and their default policies
+	decideFreeze(in, &d)   // the end of a pause of all environments
+	decideHeads(in, &d)    // a new head, which stops waiting deployments until they are checked against it (I21)
+
 	for env := range in.State.Environments() {
-		if env.Retired || in.deciding(env.Name) {
-			continue
+		if !env.Retired && !in.deciding(env.Name) {
+			decideEnvironment(in, env, &d)
 		}
-		d.upcoming[env.Name] = ""
-		decidePause(in, env, &d)
-		decideComparison(in, env, &d)
-		decideHealth(in, env, &d)
-		decideTrials(in, env, &d)
-		if env.Operation != nil {
-			decideOperation(in, env, &d)
-		} else {
-			decideWaiting(in, env, &d)
-		}
-		decideCandidate(in, env, &d)
-		decideReviews(in, env, &d)
 	}
-	decideGates(in, &d)
-	decideReservations(in, &d)
-	decideDetach(in, &d)
-	decidePolls(in, &d)
-	decideFaults(in, &d)
-	decideOutages(in, &d)
+
+	// These concern several environments, or none, so they also run while a decision about one is in progress.
+	decideGates(in, &d)        // manifests and the time, for the environments on both sides of a gate
+	decideReservations(in, &d) // disk space, which all environments share
+	decideDetach(in, &d)       // the data files that the state still has from before format 4
+	decidePolls(in, &d)        // one record for a branch, once the findings of its environments are settled
+	decideFaults(in, &d)       // one fault for a branch, if all its environments have it
+	decideOutages(in, &d)      // the loss of a node or of the Git server
 	return d
+}
+
+// decideEnvironment decides the next step of one environment. The steps that change its deployments share one key.
+func decideEnvironment(in Inputs, env *fsm.Environment, d *Decisions) {
+	d.upcoming[env.Name] = ""
+	// A pause expires under a key of its own, so that a busy environment cannot prolong it.
+	decidePause(in, env, d)
+	// Before decideWaiting, so that no deployment begins until it is compared with the head (I21, I39).
+	decideComparison(in, env, d)
+	// Health and trials depend on the time, so they are recorded whether or not an operation is in progress.
+	decideHealth(in, env, d)
+	decideTrials(in, env, d)
+	// An environment has one operation at a time.
+	if env.Operation != nil {
+		decideOperation(in, env, d)
+	} else {
+		decideWaiting(in, env, d)
+	}
+	// After the operation and the waiting deployments, so that a stream of commits cannot starve them.
+	decideCandidate(in, env, d)
+	// Reviews may need Git, so they run in the background, and propose their results later.
+	decideReviews(in, env, d)
 }
 
 func decideFreeze(in Inputs, d *Decisions) {
