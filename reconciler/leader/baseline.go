@@ -56,7 +56,7 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.signs = planning.SignRulesOf(state, env.Name)
 	b.signs.ServedCapture = func(layerID string) *model.Model { return capture.ServedModel(w.versions, state, env.Name, layerID) }
 	b.oldReading = func(compare planning.Compare) *pb.OldReading {
-		return w.readings.compare(w.versions, state, env, compare)
+		return w.dialectChecks.compare(w.versions, state, env, compare)
 	}
 	b.commit = env.SyncedCommit
 	if b.commit == "" {

@@ -61,9 +61,9 @@ func TestCandidateIsPlannedAgainstWhatIsActive(t *testing.T) {
 	for synced, from := range map[string]string{"": "c1", "c1 with another README": "c1 with another README"} {
 		r.env().SyncedCommit = synced
 		c := r.watcher.fork().Find(r.store.State(), r.env(), "c2", func(request gitsync.Request) (*gitsync.Result, error) {
-			reading, err := r.read(request)
-			reading.Commits = []gitsync.CommitInfo{{SHA: "c2", Author: "Ada", Message: "Add rivers\n\nThey were missing."}}
-			return reading, err
+			fetched, err := r.read(request)
+			fetched.Commits = []gitsync.CommitInfo{{SHA: "c2", Author: "Ada", Message: "Add rivers\n\nThey were missing."}}
+			return fetched, err
 		}).Candidate
 		prototest.Has(t, c.command(1, start), `previous_commit: %q tag: "v2" estimated_ms: 3000`, from)
 		if want := []plans.PlannedCommit{{Commit: "c2", Author: "Ada", Message: "Add rivers"}}; c.plan.Environment != "prod" || c.plan.ToCommit != "c2" || !slices.Equal(c.plan.Commits, want) {
@@ -110,9 +110,9 @@ func TestPolicyIsComparedWithThatOfTheActiveVersion(t *testing.T) {
 		r.branch = append(r.branch, commit)
 		r.layers[commit] = []string{"roads"}
 		return r.watcher.Find(r.store.State(), r.env(), commit, func(request gitsync.Request) (*gitsync.Result, error) {
-			reading, err := r.read(request)
-			reading.Policy = []byte("environments: {prod: {" + policy + "}}")
-			return reading, err
+			fetched, err := r.read(request)
+			fetched.Policy = []byte("environments: {prod: {" + policy + "}}")
+			return fetched, err
 		}).Candidate
 	}
 	first := find("c1", "minimumApprovers: 2")

@@ -9,7 +9,7 @@ import (
 
 // mayRepeat reports whether a candidate is valid, and its files would get the same digest against a baseline. c may be nil.
 func (c *Candidate) mayRepeat(b *baseline) bool {
-	if c == nil || c.reading == nil || c.Digest == "" || c.Code != "" || len(c.Problems) > 0 || c.newestDialect != b.dialect {
+	if c == nil || c.fetched == nil || c.Digest == "" || c.Code != "" || len(c.Problems) > 0 || c.newestDialect != b.dialect {
 		return false
 	}
 	if c.replacesActive != b.replaceActive {
@@ -25,7 +25,7 @@ func (c *Candidate) repeat(earlier *Candidate) bool {
 		return false
 	}
 	samePolicy := bytes.Equal(c.next.GetCanonical(), earlier.next.GetCanonical())
-	if !samePolicy || !sameFiles(c.reading, earlier.reading) {
+	if !samePolicy || !sameFiles(c.fetched, earlier.fetched) {
 		return false
 	}
 	c.unplanned = true

@@ -34,7 +34,7 @@ func TestI12UnchangedFilesArePlannedOnlyIfTheyNeedARecord(t *testing.T) {
 
 func TestCandidateRepeatsOnlyTheSameFilesAndPolicy(t *testing.T) {
 	b := baseline{dialect: model.NewestDialect}
-	earlier := prepare("prod", "main", b, readingOf(emptyCatalog, ""))
+	earlier := prepare("prod", "main", b, fetchedWith(emptyCatalog, ""))
 	for _, test := range []struct {
 		catalog, policy string
 		want            bool
@@ -45,7 +45,7 @@ func TestCandidateRepeatsOnlyTheSameFilesAndPolicy(t *testing.T) {
 		{emptyCatalog, "environments: [", false},
 	} {
 		b.earlier = earlier
-		c := prepare("prod", "main", b, readingOf(test.catalog, test.policy))
+		c := prepare("prod", "main", b, fetchedWith(test.catalog, test.policy))
 		if c.unplanned != test.want || (c.Digest == earlier.Digest) != test.want {
 			t.Errorf("%+v: unplanned is %t, with the digest %q", test, c.unplanned, c.Digest)
 		}

@@ -16,9 +16,9 @@ import (
 
 const emptyCatalog = `{"services": []}`
 
-// readingOf returns a commit with a metadata.json and a policy file. A file is
+// fetchedWith returns a commit with a metadata.json and a policy file. A file is
 // left out if its text is empty.
-func readingOf(metadata, policyFile string) *gitsync.Result {
+func fetchedWith(metadata, policyFile string) *gitsync.Result {
 	r := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: "c1", Message: "subject\n\nbody"}, NoEnvironment: metadata == ""}
 	if metadata != "" {
 		r.Files = []gitsync.File{{Path: "environments/prod/metadata.json", Content: []byte(metadata)}}
@@ -39,11 +39,11 @@ func TestPrepare(t *testing.T) {
 		problem string
 		absent  bool
 	}{
-		{"good", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, ""), "", "", false},
-		{"broken JSON", baseline{dialect: model.NewestDialect}, readingOf(`{"services": [`, ""), "validation_failed", "metadata.json", false},
-		{"no such environment", baseline{dialect: model.NewestDialect}, readingOf("", ""), "", "", true},
-		{"I17: an environment that vanished", baseline{dialect: model.NewestDialect, digest: "active"}, readingOf("", ""), "validation_failed", "metadata.json", false},
-		{"unreadable policy", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, "environments: ["), "policy_invalid", policy.File, false},
+		{"good", baseline{dialect: model.NewestDialect}, fetchedWith(emptyCatalog, ""), "", "", false},
+		{"broken JSON", baseline{dialect: model.NewestDialect}, fetchedWith(`{"services": [`, ""), "validation_failed", "metadata.json", false},
+		{"no such environment", baseline{dialect: model.NewestDialect}, fetchedWith("", ""), "", "", true},
+		{"I17: an environment that vanished", baseline{dialect: model.NewestDialect, digest: "active"}, fetchedWith("", ""), "validation_failed", "metadata.json", false},
+		{"unreadable policy", baseline{dialect: model.NewestDialect}, fetchedWith(emptyCatalog, "environments: ["), "policy_invalid", policy.File, false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := prepare("prod", "main", test.baseline, test.from)
@@ -62,7 +62,7 @@ func TestPrepare(t *testing.T) {
 
 func TestPreparedVersionIsWhatWasRead(t *testing.T) {
 	file := "environments:\n  prod:\n    minimumApprovers: 2\n"
-	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, file))
+	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, fetchedWith(emptyCatalog, file))
 	if len(c.Problems) > 0 {
 		t.Fatal(c.Problems)
 	}
@@ -77,7 +77,7 @@ func TestPreparedVersionIsWhatWasRead(t *testing.T) {
 	if m.GetIdStem() != "prod-20231114-221320" || m.GetExpectedSequence() != 7 || m.GetNextPolicy().GetMinimumApprovers() != 2 {
 		t.Fatalf("the command is %+v", m)
 	}
-	again := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: c.Digest}, readingOf(emptyCatalog, file))
+	again := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: c.Digest}, fetchedWith(emptyCatalog, file))
 	if again.Digest != c.Digest {
 		t.Fatal("equal files, another digest")
 	}
@@ -86,8 +86,8 @@ func TestPreparedVersionIsWhatWasRead(t *testing.T) {
 // A policy that no longer requires approval raises the risk of a plan, even if nothing else changes.
 func TestChangeOfPolicyRaisesTheRisk(t *testing.T) {
 	m, _ := parser.Parse("prod", []parser.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
-	plain := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, readingOf(emptyCatalog, ""))
-	changed := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, readingOf(emptyCatalog, "environments:\n  prod:\n    requiresApproval: false\n"))
+	plain := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, fetchedWith(emptyCatalog, ""))
+	changed := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, fetchedWith(emptyCatalog, "environments:\n  prod:\n    requiresApproval: false\n"))
 	if len(plain.Problems)+len(changed.Problems) > 0 {
 		t.Fatal(plain.Problems, changed.Problems)
 	}
@@ -99,7 +99,7 @@ func TestChangeOfPolicyRaisesTheRisk(t *testing.T) {
 	}
 }
 
-func TestProblemsOfReading(t *testing.T) {
+func TestProblemsOfFetchedFiles(t *testing.T) {
 	c := unread("prod", "main", "c1", baseline{dialect: model.NewestDialect}, errors.New("no route"))
 	if c.Code == "" || len(c.Problems) > 0 {
 		t.Fatalf("%+v would be taken for a commit", c)
@@ -147,7 +147,7 @@ func TestRemovedDataFileIsInNoVersion(t *testing.T) {
 		{"beside the file that is read", source("public.geojson"), false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			r := readingOf(emptyCatalog, "")
+			r := fetchedWith(emptyCatalog, "")
 			for _, name := range []string{"private", "public"} {
 				r.Files = append(r.Files, gitsync.File{
 					Path: "environments/prod/data/" + name + ".geojson", Content: []byte(`{"type":"FeatureCollection","features":[]}`),
@@ -189,7 +189,7 @@ func TestActiveVersionThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// The files that a reading has with a hash are data files.
+// The files that a fetched commit has with a hash are data files.
 func TestCandidateClassifiesDataFiles(t *testing.T) {
 	c := newCommitFiles(&gitsync.Result{Files: []gitsync.File{
 		{Path: "environments/prod/metadata.json", Content: []byte("{}")}, {Path: "environments/prod/data/a.geojson", SHA256: "b"},

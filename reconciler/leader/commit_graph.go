@@ -39,14 +39,14 @@ func (w *BranchWatcher) needsGraph(state *fsm.State, environment, head string) b
 	return w.graphSteps[environment] != graphStep{request.Known, head}
 }
 
-// graphValue converts found.Reading.Graph to a message for the RecordCommits command. It returns nil if there is no
+// graphValue converts found.Fetched.Graph to a message for the RecordCommits command. It returns nil if there is no
 // graph, or the graph is empty.
 func graphValue(found Finding) *pb.CommitGraphValue {
-	if found.Reading == nil || found.Reading.Graph == nil || len(found.Reading.Graph.Commits) == 0 {
+	if found.Fetched == nil || found.Fetched.Graph == nil || len(found.Fetched.Graph.Commits) == 0 {
 		return nil
 	}
-	value := &pb.CommitGraphValue{Environment: found.Candidate.Environment, Partial: found.Reading.Graph.Partial}
-	for _, c := range found.Reading.Graph.Commits {
+	value := &pb.CommitGraphValue{Environment: found.Candidate.Environment, Partial: found.Fetched.Graph.Partial}
+	for _, c := range found.Fetched.Graph.Commits {
 		value.Commits = append(value.Commits, &pb.CommitValue{Id: c.SHA, Parents: c.Parents, Files: c.Files})
 	}
 	value.Commits[0].Digest = found.Candidate.Digest

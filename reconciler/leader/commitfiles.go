@@ -38,11 +38,11 @@ type commitFiles struct {
 // codeDataMissing marks a commit that has to be read again.
 const codeDataMissing = "data_missing"
 
-// newCommitFiles separates the data files of a reading from the others.
-func newCommitFiles(reading *gitsync.Result, stored func(sha256 string) io.WriterTo) commitFiles {
-	c := commitFiles{contents: map[string][]byte{}, stored: stored, unread: checkout.Unread(reading)}
-	c.files, c.data = checkout.Split(reading.Files)
-	for _, f := range reading.Files {
+// newCommitFiles separates the data files of a fetched commit from the others.
+func newCommitFiles(fetched *gitsync.Result, stored func(sha256 string) io.WriterTo) commitFiles {
+	c := commitFiles{contents: map[string][]byte{}, stored: stored, unread: checkout.Unread(fetched)}
+	c.files, c.data = checkout.Split(fetched.Files)
+	for _, f := range fetched.Files {
 		if f.SHA256 != "" && f.Content != nil {
 			c.contents[f.SHA256] = f.Content
 		}

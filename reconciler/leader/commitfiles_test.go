@@ -16,12 +16,12 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 	const name = "environments/common/data/a.geojson"
 	const named = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
 	withData := func(metadata string) *gitsync.Result {
-		r := readingOf(metadata, "")
+		r := fetchedWith(metadata, "")
 		r.Files = append(r.Files, gitsync.File{Path: name, Content: []byte("{}"), SHA256: versioncodec.Digest([]byte("{}")), Size: 2})
 		return r
 	}
 	unread := func(metadata string) *gitsync.Result {
-		r := readingOf(metadata, "")
+		r := fetchedWith(metadata, "")
 		r.Unread = []string{name}
 		return r
 	}
@@ -42,7 +42,7 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 			if err != nil || next.Dialect != c.next || len(next.Files) != 1 {
 				t.Errorf("%s: the next version has dialect %d and %d files; %v", c.metadata, next.Dialect, len(next.Files), err)
 			}
-			if prepare("prod", "main", b, readingOf(c.metadata, "")).Digest == old {
+			if prepare("prod", "main", b, fetchedWith(c.metadata, "")).Digest == old {
 				t.Errorf("%s: a deleted file stays", c.metadata)
 			}
 		}
@@ -54,7 +54,7 @@ func TestDigestsOfTheThirdDialectSurviveAnUpgrade(t *testing.T) {
 func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 	const metadata = `{"services":[],"dataSources":[{"id":"d","type":"GeoJSON","path":"data/a.geojson"}]}`
 	read := func(metadata string) *gitsync.Result {
-		r := readingOf(metadata, "")
+		r := fetchedWith(metadata, "")
 		r.Files = append(r.Files, gitsync.File{
 			Path: "environments/common/data/a.geojson", Content: []byte("{}"), SHA256: versioncodec.Digest([]byte("{}")), Size: 2,
 		})
@@ -81,7 +81,7 @@ func TestDigestsOfTheFourthDialectSurviveAnUpgrade(t *testing.T) {
 // 0.4.0 read a .csvt outside the data folders as an ordinary file. That it is data now must deploy nothing.
 func TestSidecarKeepsTheDigestOfTheFourthDialect(t *testing.T) {
 	read := func(sidecarIsData bool) *gitsync.Result {
-		r := readingOf(`{"services":[],"dataSources":[{"id":"d","type":"CSV","path":"a.csv"}]}`, "")
+		r := fetchedWith(`{"services":[],"dataSources":[{"id":"d","type":"CSV","path":"a.csv"}]}`, "")
 		asData := func(path, content string) gitsync.File {
 			return gitsync.File{Path: path, Content: []byte(content), SHA256: versioncodec.Digest([]byte(content)), Size: int64(len(content))}
 		}

@@ -9,16 +9,16 @@ import (
 
 func candidateOf(t *testing.T, policy string) *Candidate {
 	t.Helper()
-	reading := &gitsync.Result{
+	fetched := &gitsync.Result{
 		Commit: gitsync.CommitInfo{SHA: "c1"},
 		Files:  []gitsync.File{{Path: "environments/production/metadata.json", Content: []byte(`{"services": []}`)}},
 	}
 	if policy != "" {
-		reading.Policy = []byte(policy)
+		fetched.Policy = []byte(policy)
 	}
 	r := newRig(t)
 	return r.newWatcher().Find(r.store.State(), &fsm.Environment{Name: "production", Branch: "main"}, "c1",
-		func(gitsync.Request) (*gitsync.Result, error) { return reading, nil }).Candidate
+		func(gitsync.Request) (*gitsync.Result, error) { return fetched, nil }).Candidate
 }
 
 // A commit whose policy cannot be read must not get the digest of the same

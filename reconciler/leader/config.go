@@ -51,7 +51,7 @@ type Repository interface {
 	TaggedCommits(ctx context.Context, tags []string) (map[string]string, error)
 	// ReadEach reads one commit for several environments; each is called for every request, in their order. Calls may
 	// overlap.
-	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Result, err error))
+	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, fetched *gitsync.Result, err error))
 	Close()
 }
 
@@ -119,10 +119,10 @@ func (c Config) Validate() error {
 type Leader struct {
 	config Config
 	// transferred has, by branch, the commit for which this node last gave up the leadership.
-	transferred sync.Map
-	access      gitAccess
-	steps       stepWatch
-	readings    readings
+	transferred   sync.Map
+	access        gitAccess
+	steps         stepWatch
+	dialectChecks dialectChecks
 	// jobs admits the downloads.
 	jobs *scheduler.Scheduler
 	// rows is nil without Config.WatchRows.

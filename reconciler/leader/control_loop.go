@@ -42,19 +42,19 @@ const (
 // Lead runs the control loop for one term. It returns once ctx has ended, and all its goroutines have exited.
 func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	t := &controlLoop{
-		Config:      l.config,
-		term:        term,
-		begun:       l.config.Now(),
-		decider:     NewDecider(),
-		transferred: &l.transferred,
-		access:      &l.access,
-		steps:       &l.steps,
-		readings:    &l.readings,
-		graphs:      newGraphQueue(),
-		jobs:        l.jobs,
-		events:      make(chan func()),
-		pollers:     map[string]*poller{},
-		watched:     map[string]context.CancelFunc{},
+		Config:        l.config,
+		term:          term,
+		begun:         l.config.Now(),
+		decider:       NewDecider(),
+		transferred:   &l.transferred,
+		access:        &l.access,
+		steps:         &l.steps,
+		dialectChecks: &l.dialectChecks,
+		graphs:        newGraphQueue(),
+		jobs:          l.jobs,
+		events:        make(chan func()),
+		pollers:       map[string]*poller{},
+		watched:       map[string]context.CancelFunc{},
 
 		compressor: sync.OnceValue(versioncodec.NewCompressor),
 
@@ -77,7 +77,7 @@ func (l *Leader) Lead(ctx context.Context, term uint64) error {
 	}
 	t.workers.Go(func() { t.handOverWhenStuck(ctx) })
 	t.workers.Go(func() { t.recordGraphs(ctx) })
-	t.workers.Go(func() { t.compareReadings(ctx) })
+	t.workers.Go(func() { t.checkDialects(ctx) })
 	t.run(ctx)
 	return nil
 }
@@ -102,13 +102,13 @@ type controlLoop struct {
 	uploads    *semaphore.Weighted
 	// requestSlots has a semaphore for each node, which limits the requests in flight.
 	requestSlots map[string]*semaphore.Weighted
-	// `transferred`, `access`, `steps` and `readings` point to fields of the Leader, so that their contents outlive this Raft term.
-	transferred *sync.Map
-	access      *gitAccess
-	steps       *stepWatch
-	readings    *readings
-	graphs      *graphQueue
-	jobs        *scheduler.Scheduler
+	// `transferred`, `access`, `steps` and `dialectChecks` point to fields of the Leader, so that their contents outlive this Raft term.
+	transferred   *sync.Map
+	access        *gitAccess
+	steps         *stepWatch
+	dialectChecks *dialectChecks
+	graphs        *graphQueue
+	jobs          *scheduler.Scheduler
 	// captures may be nil.
 	captures *captures.Controller
 }
@@ -158,7 +158,7 @@ func (l *controlLoop) reconcile(ctx context.Context) time.Duration {
 	actions := l.decider.Look(Observation{
 		State: state, Format: fsm.FormatVersion, Now: now.UnixMilli(), Uptime: now.Sub(l.begun),
 		Voters: l.Group.Voters(), Members: members, Silence: l.Group.Silence,
-		OldReadings: !state.FormatEnabled(fsm.FormatVersion) && len(l.readings.unconfirmed(state)) > 0,
+		OldReadings: !state.FormatEnabled(fsm.FormatVersion) && len(l.dialectChecks.unconfirmed(state)) > 0,
 	})
 	l.publishTime(ctx, actions, now.Sub(l.begun))
 	if l.captures != nil {

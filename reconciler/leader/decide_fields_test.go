@@ -22,7 +22,7 @@ func TestCommandHasAllOfACandidate(t *testing.T) {
 	c := &Candidate{
 		Environment: "prod", Branch: "main", Commit: "c2", Digest: "d2", plan: plans.Plan{Risk: model.RiskHigh, FromCommit: "c1", EstimatedDurationSeconds: 2},
 		planJSON: []byte("{}"), services: 4, next: next, Problems: []string{"one"}, ReasonCode: "why",
-		reading: &gitsync.Result{
+		fetched: &gitsync.Result{
 			Commit: gitsync.CommitInfo{SHA: "c2", Author: "Ann", AuthorEmail: "ann@example.org", Message: "subject\n\nbody", Time: time.UnixMilli(5000)},
 			Contributions: []gitsync.Contribution{
 				{Name: "Ann", Email: "ann@example.org", Role: gitsync.Author},

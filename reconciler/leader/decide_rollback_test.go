@@ -81,11 +81,11 @@ func TestRollbackAcrossHostsReplacesTheRestriction(t *testing.T) {
 		r.propose("head/")
 		shared := strings.NewReplacer("Host=db", "Host="+host, `"table":"open"`, `"table":"all","filter":"a = 1"`)
 		c := r.watcher.Find(r.store.State(), r.env(), host, func(request gitsync.Request) (*gitsync.Result, error) {
-			reading, err := r.read(request)
-			for i, file := range reading.Files {
-				reading.Files[i].Content = []byte(shared.Replace(string(file.Content)))
+			fetched, err := r.read(request)
+			for i, file := range fetched.Files {
+				fetched.Files[i].Content = []byte(shared.Replace(string(file.Content)))
 			}
-			return reading, err
+			return fetched, err
 		}).Candidate
 		r.upload(c)
 		r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(r.env().Sequence, r.in.Now)}})

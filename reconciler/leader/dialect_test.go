@@ -30,14 +30,14 @@ func commitOf(sha, metadata string) *gitsync.Result {
 }
 
 // find has a watcher evaluate a commit, and checks how often it reads the repository.
-func find(t *testing.T, l *BranchWatcher, r *rig, reading *gitsync.Result, asked int) *Candidate {
+func find(t *testing.T, l *BranchWatcher, r *rig, fetched *gitsync.Result, asked int) *Candidate {
 	t.Helper()
-	found := l.Find(r.store.State(), r.env(), reading.Commit.SHA, func(gitsync.Request) (*gitsync.Result, error) {
+	found := l.Find(r.store.State(), r.env(), fetched.Commit.SHA, func(gitsync.Request) (*gitsync.Result, error) {
 		asked--
 		if asked < 0 {
 			return nil, errors.New("the repository is asked again")
 		}
-		return reading, nil
+		return fetched, nil
 	})
 	if asked != 0 || found.Candidate == nil {
 		t.Fatalf("asked %d times too few, found %+v", asked, found)
@@ -52,18 +52,18 @@ func TestCommitWaitsForTheFormat(t *testing.T) {
 	l := r.newWatcher()
 	r.says("a", 2)
 	r.says("b", 2)
-	reading := commitOf("c1", hiding)
-	c := find(t, l, r, reading, 1)
+	fetched := commitOf("c1", hiding)
+	c := find(t, l, r, fetched, 1)
 	if c.Code != codeFormat || c.Encoded != nil || !strings.Contains(c.Err, "metadata.json:2:") || !strings.HasSuffix(c.Err, "upgrade c") {
 		t.Fatalf("it does not wait for the node c: %q %q", c.Code, c.Err)
 	}
 	r.says("c", 2)
-	c = find(t, l, r, reading, 0)
+	c = find(t, l, r, fetched, 0)
 	if !strings.HasSuffix(c.Err, "run `honua cluster finish-upgrade`") {
 		t.Fatalf("it does not name the command: %q", c.Err)
 	}
 	r.raise(fsm.FormatVersion)
-	c = find(t, l, r, reading, 1)
+	c = find(t, l, r, fetched, 1)
 	opened, err := planning.DecodeVersion(c.Encoded)
 	if c.Code != "" || err != nil || opened.Dialect != model.Dialect(2) {
 		t.Fatalf("it still waits: %q %q, %v", c.Code, c.Err, err)
@@ -92,10 +92,10 @@ func TestWaitingIsNoFailure(t *testing.T) {
 // its digest, whatever format is in effect.
 func TestI12OneDigestInEveryFormat(t *testing.T) {
 	r := newRigIn(t, format.Initial)
-	reading := commitOf("c1", emptyCatalog)
-	before := find(t, r.newWatcher(), r, reading, 1)
+	fetched := commitOf("c1", emptyCatalog)
+	before := find(t, r.newWatcher(), r, fetched, 1)
 	r.raise(fsm.FormatVersion)
-	after := find(t, r.newWatcher(), r, reading, 1)
+	after := find(t, r.newWatcher(), r, fetched, 1)
 	if before.Digest == "" || before.Digest != after.Digest {
 		t.Fatalf("one commit has the digests %.7s and %.7s", before.Digest, after.Digest)
 	}
@@ -104,19 +104,19 @@ func TestI12OneDigestInEveryFormat(t *testing.T) {
 // A setting that earlier releases ignored has no effect on a version that they activated, only a warning. It takes
 // effect with the next commit under the new format.
 func TestActiveVersionIsObeyedFromTheNextCommitOn(t *testing.T) {
-	reading := commitOf("c2", hiding)
-	files, _ := checkout.Split(reading.Files)
+	fetched := commitOf("c2", hiding)
+	files, _ := checkout.Split(fetched.Files)
 	_, digest, err := planning.EncodeVersion(planning.StoredVersion{Files: files})
 	if err != nil {
 		t.Fatal(err)
 	}
 	b := baseline{digest: digest, model: parser.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.Dialect(1)}
-	c := prepare("prod", "main", b, reading)
+	c := prepare("prod", "main", b, fetched)
 	if c.Code != "" || c.Digest != digest || !c.plan.Empty() || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "fields") {
 		t.Fatalf("code %q, digest %.7s, warnings %q", c.Code, c.Digest, c.Warnings)
 	}
 	b.dialect = model.NewestDialect
-	c = prepare("prod", "main", b, reading)
+	c = prepare("prod", "main", b, fetched)
 	if c.Code != "" || c.Digest == digest || len(c.plan.Modified) != 1 {
 		t.Fatalf("code %q, digest %.7s, plan %+v", c.Code, c.Digest, c.plan)
 	}
@@ -124,40 +124,40 @@ func TestActiveVersionIsObeyedFromTheNextCommitOn(t *testing.T) {
 
 // Rules that are newer than the active version do not refuse a commit that leaves the version unchanged.
 func TestNewRulesSpareWhatIsActive(t *testing.T) {
-	reading := commitOf("c2", `{"services": [], "Services": []}`)
-	files, _ := checkout.Split(reading.Files)
+	fetched := commitOf("c2", `{"services": [], "Services": []}`)
+	files, _ := checkout.Split(fetched.Files)
 	_, digest, err := planning.EncodeVersion(planning.StoredVersion{Files: files})
 	if err != nil {
 		t.Fatal(err)
 	}
 	b := baseline{digest: digest, model: parser.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.NewestDialect}
-	if c := prepare("prod", "main", b, reading); len(c.Problems) > 0 || c.Digest != digest || len(c.Warnings) == 0 {
+	if c := prepare("prod", "main", b, fetched); len(c.Problems) > 0 || c.Digest != digest || len(c.Warnings) == 0 {
 		t.Errorf("problems %q, warnings %q", c.Problems, c.Warnings)
 	}
 	b = baseline{dialect: model.NewestDialect}
-	if c := prepare("prod", "main", b, reading); len(c.Problems) == 0 {
+	if c := prepare("prod", "main", b, fetched); len(c.Problems) == 0 {
 		t.Error("a new commit is let in")
 	}
 }
 
 // A commit is refused if its policy file names an environment that does not exist, unless the commit changes nothing.
 func TestPolicyOfNoEnvironment(t *testing.T) {
-	reading := readingOf(emptyCatalog, "environments:\n  Prod: {requiresApproval: true}\n")
-	reading.Environments = []string{"prod"}
-	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, reading)
+	fetched := fetchedWith(emptyCatalog, "environments:\n  Prod: {requiresApproval: true}\n")
+	fetched.Environments = []string{"prod"}
+	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, fetched)
 	if c.ReasonCode != "policy_invalid" || len(c.Problems) != 1 || !strings.Contains(c.Problems[0], `did you mean "prod"?`) {
 		t.Fatalf("%q %q", c.ReasonCode, c.Problems)
 	}
 	if c.Digest != "" {
 		t.Error("the same files without a policy would be held")
 	}
-	plain := prepare("prod", "main", baseline{dialect: model.NewestDialect}, readingOf(emptyCatalog, ""))
-	c = prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: plain.Digest}, reading)
+	plain := prepare("prod", "main", baseline{dialect: model.NewestDialect}, fetchedWith(emptyCatalog, ""))
+	c = prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: plain.Digest}, fetched)
 	if len(c.Problems) > 0 {
 		t.Errorf("a commit that changes nothing is refused: %q", c.Problems)
 	}
-	reading.Environments = []string{"test"}
-	c = prepare("prod", "main", baseline{dialect: model.NewestDialect, environments: map[string]policy.Follower{"Prod": {}}}, reading)
+	fetched.Environments = []string{"test"}
+	c = prepare("prod", "main", baseline{dialect: model.NewestDialect, environments: map[string]policy.Follower{"Prod": {}}}, fetched)
 	if len(c.Problems) > 0 {
 		t.Errorf("an environment of the settings is taken for none: %q", c.Problems)
 	}
@@ -165,8 +165,8 @@ func TestPolicyOfNoEnvironment(t *testing.T) {
 
 // I5: prod has the same default policy as production.
 func TestI5ShortNamesHaveTheDefaultsOfLongOnes(t *testing.T) {
-	reading := readingOf(emptyCatalog, "environments:\n  prod: {minimumApprovers: 2}\n")
-	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, reading)
+	fetched := fetchedWith(emptyCatalog, "environments:\n  prod: {minimumApprovers: 2}\n")
+	c := prepare("prod", "main", baseline{dialect: model.NewestDialect}, fetched)
 	if len(c.Problems) > 0 || !c.next.GetRequiresApproval() {
 		t.Errorf("approval %t, problems %q", c.next.GetRequiresApproval(), c.Problems)
 	}
@@ -189,9 +189,9 @@ func TestWarningsAreBounded(t *testing.T) {
 // upgrade, the setting is therefore stored only with the next commit that changes the environment's files.
 func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 	commit := func(trees int) *gitsync.Result {
-		reading := treesOf("c1", trees)
-		reading.Policy = []byte("environments: {prod: {removedFeaturesRisk: {share: 0.5, risk: High}}}")
-		return reading
+		fetched := treesOf("c1", trees)
+		fetched.Policy = []byte("environments: {prod: {removedFeaturesRisk: {share: 0.5, risk: High}}}")
+		return fetched
 	}
 	released := prepare("prod", "main", baseline{dialect: dialects.ChangeLimits}, commit(10))
 	upgraded := baseline{dialect: model.NewestDialect, digest: released.Digest}
@@ -205,9 +205,9 @@ func TestStatedDefaultLossRuleIsStoredFromTheNextChangeOn(t *testing.T) {
 }
 
 func TestPolicyInDaysHasTheDigestOfOneInHours(t *testing.T) {
-	reading := readingOf(emptyCatalog, "environments:\n  prod: {approvalTimeout: 3d}\n")
-	c := prepare("prod", "main", baseline{dialect: dialects.DayUnit}, reading)
-	inHours := prepare("prod", "main", baseline{dialect: dialects.DayUnit}, readingOf(emptyCatalog, "environments:\n  prod: {approvalTimeout: 72h}\n"))
+	fetched := fetchedWith(emptyCatalog, "environments:\n  prod: {approvalTimeout: 3d}\n")
+	c := prepare("prod", "main", baseline{dialect: dialects.DayUnit}, fetched)
+	inHours := prepare("prod", "main", baseline{dialect: dialects.DayUnit}, fetchedWith(emptyCatalog, "environments:\n  prod: {approvalTimeout: 72h}\n"))
 	if c.Code != "" || c.Digest == "" || c.Digest != inHours.Digest {
 		t.Errorf("got the code %q and the digest %q, want the digest %q", c.Code, c.Digest, inHours.Digest)
 	}

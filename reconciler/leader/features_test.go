@@ -25,12 +25,12 @@ func treesOf(sha string, trees int) *gitsync.Result {
 	}
 	data := []byte(`{"type":"FeatureCollection","features":[` + strings.Join(features, ",") + `]}`)
 	sum := sha256.Sum256(data)
-	reading := commitOf(sha, `{"services": [{"id": "s", "title": "S", "layers": [{"id": "trees", "title": "Trees", "datasource": "pg", "geometryType": "Point", "srid": 4326}]}]}`)
-	reading.Files[0].Content = []byte(`{"datasources": [{"id": "pg", "type": "GeoJSON", "path": "data/trees.geojson"}]}`)
-	reading.Files = append(reading.Files, gitsync.File{
+	fetched := commitOf(sha, `{"services": [{"id": "s", "title": "S", "layers": [{"id": "trees", "title": "Trees", "datasource": "pg", "geometryType": "Point", "srid": 4326}]}]}`)
+	fetched.Files[0].Content = []byte(`{"datasources": [{"id": "pg", "type": "GeoJSON", "path": "data/trees.geojson"}]}`)
+	fetched.Files = append(fetched.Files, gitsync.File{
 		Path: "environments/prod/data/trees.geojson", Content: data, SHA256: hex.EncodeToString(sum[:]), Size: int64(len(data)),
 	})
-	return reading
+	return fetched
 }
 
 // activate brings a candidate to all nodes.

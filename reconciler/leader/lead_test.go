@@ -37,7 +37,7 @@ type fakes struct {
 	reads     []gitsync.Request
 	// fails has the errors of reading, by environment.
 	fails map[string]error
-	// between is called after each reading of ReadEach, unless it is nil.
+	// between is called after each result of ReadEach, unless it is nil.
 	between func(i int)
 	// polls are the times at which the head was requested.
 	polls []time.Time
@@ -114,8 +114,8 @@ func (f *fakes) Prepare() {
 
 func (f *fakes) ReadEach(_ context.Context, requests []gitsync.Request, each func(int, *gitsync.Result, error)) {
 	for i, request := range requests {
-		reading, err := f.read(request)
-		each(i, reading, err)
+		fetched, err := f.read(request)
+		each(i, fetched, err)
 		if f.between != nil {
 			f.between(i)
 		}
@@ -125,7 +125,7 @@ func (f *fakes) ReadEach(_ context.Context, requests []gitsync.Request, each fun
 func (f *fakes) read(request gitsync.Request) (*gitsync.Result, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	r := readingOf(f.text, "")
+	r := fetchedWith(f.text, "")
 	r.Commit.SHA = request.Commit
 	f.reads = append(f.reads, request)
 	if err := f.fails[request.Environment]; err != nil {

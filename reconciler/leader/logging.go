@@ -64,8 +64,8 @@ func (p *poller) recorded() string {
 	return ""
 }
 
-// logReading logs the messages about a commit that was read.
-func (p *poller) logReading(ctx context.Context, c *Candidate, r *gitsync.Result) {
+// logFetched logs the messages about a commit that was read.
+func (p *poller) logFetched(ctx context.Context, c *Candidate, r *gitsync.Result) {
 	p.Logger.InfoContext(ctx, sprintf(msgAuthor, r.Commit.Author))
 	p.Logger.InfoContext(ctx, sprintf(msgMessage, firstLine(r.Commit.Message)))
 	p.Logger.InfoContext(ctx, sprintf(msgChanged, r.ChangedFiles))
@@ -92,8 +92,8 @@ func (p *poller) logReading(ctx context.Context, c *Candidate, r *gitsync.Result
 func (p *poller) logFinding(ctx context.Context, found Finding) {
 	c := found.Candidate
 	switch {
-	case found.Reading != nil:
-		p.logReading(ctx, c, found.Reading)
+	case found.Fetched != nil:
+		p.logFetched(ctx, c, found.Fetched)
 	case found.Err != nil && c.Code == "":
 		p.Logger.ErrorContext(ctx, msgChecksFailed, "environment", c.Environment, "commit", c.Commit, "error", found.Err)
 	case found.Err != nil:

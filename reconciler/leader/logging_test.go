@@ -42,11 +42,11 @@ func TestFindingsAreLogged(t *testing.T) {
 		found Finding
 		want  string
 	}{
-		"unchecked":        {Finding{Candidate: &Candidate{}, Reading: signed(gitsync.SignatureUnchecked)}, ""},
-		"signed":           {Finding{Candidate: &Candidate{}, Reading: signed(gitsync.SignatureGood)}, ""},
-		"let in unsigned":  {Finding{Candidate: &Candidate{}, Reading: signed(gitsync.SignatureMissing)}, `WARN msg="the commit's signature is not good`},
-		"refused unsigned": {Finding{Candidate: &Candidate{Problems: []string{"no"}}, Reading: signed(gitsync.SignatureMissing)}, `ERROR msg="` + msgChecksFailed},
-		"no JSON":          {Finding{Candidate: &Candidate{Problems: []string{msgInvalidJSON}}, Reading: signed(gitsync.SignatureGood)}, `ERROR msg="` + msgInvalidJSON},
+		"unchecked":        {Finding{Candidate: &Candidate{}, Fetched: signed(gitsync.SignatureUnchecked)}, ""},
+		"signed":           {Finding{Candidate: &Candidate{}, Fetched: signed(gitsync.SignatureGood)}, ""},
+		"let in unsigned":  {Finding{Candidate: &Candidate{}, Fetched: signed(gitsync.SignatureMissing)}, `WARN msg="the commit's signature is not good`},
+		"refused unsigned": {Finding{Candidate: &Candidate{Problems: []string{"no"}}, Fetched: signed(gitsync.SignatureMissing)}, `ERROR msg="` + msgChecksFailed},
+		"no JSON":          {Finding{Candidate: &Candidate{Problems: []string{msgInvalidJSON}}, Fetched: signed(gitsync.SignatureGood)}, `ERROR msg="` + msgInvalidJSON},
 		"refused by Git":   {Finding{Candidate: &Candidate{}, Err: errors.ErrUnsupported}, `ERROR msg="` + msgChecksFailed},
 		"not read":         {Finding{Candidate: &Candidate{Code: "unavailable"}, Err: errors.ErrUnsupported}, `WARN msg="` + msgReadFailed},
 		"known":            {Finding{Candidate: &Candidate{}}, ""},

@@ -40,10 +40,10 @@ func (s *slowFeed) ReadEach(_ context.Context, requests []gitsync.Request, each 
 			time.Sleep(gitLatency)
 		}
 		number, _ := strconv.Atoi(request.Commit) // the first commit counts as 0
-		reading := readingOf(emptyCatalog+strings.Repeat(" ", number), "")
-		reading.Commit.SHA = request.Commit
+		fetched := fetchedWith(emptyCatalog+strings.Repeat(" ", number), "")
+		fetched.Commit.SHA = request.Commit
 		if request.Deployed != "" && request.Deployed == s.dropped {
-			reading.Relation = gitsync.Rewritten
+			fetched.Relation = gitsync.Rewritten
 		}
 		file := "file" + request.Commit
 		if request.Fetch != "" {
@@ -52,9 +52,9 @@ func (s *slowFeed) ReadEach(_ context.Context, requests []gitsync.Request, each 
 			s.fetched.Store(file, true)
 		}
 		if _, stored := s.fetched.Load(file); !stored {
-			reading.Deferred = []string{file}
+			fetched.Deferred = []string{file}
 		}
-		each(i, reading, nil)
+		each(i, fetched, nil)
 	}
 }
 

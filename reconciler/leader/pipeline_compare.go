@@ -90,7 +90,7 @@ func (line *pipeline) abandonComparisons() {
 	}
 }
 
-// supersede abandons a pipeline's comparisons for a newer commit, whose reading may be nil. The one in progress continues
+// supersede abandons a pipeline's comparisons for a newer commit, whose files may not be fetched yet. The one in progress continues
 // only as long as it works on files that the newer commit has too.
 func (line *pipeline) supersede(successor *gitsync.Result) {
 	line.abandonComparisons()

@@ -23,7 +23,7 @@ type download struct {
 
 	// dropped is set once no environment waits for it, and done when it has ended.
 	dropped, done bool
-	reading       *gitsync.Result
+	fetched       *gitsync.Result
 	err           error
 }
 
@@ -97,10 +97,10 @@ func (p *Pipelines) startDownload(ctx context.Context, s step, ids []string) *do
 	p.downloads = append(p.downloads, d)
 	p.executor.Go(func() func() {
 		defer cancel()
-		reading, err := p.executor.Download(work, d.request)
+		fetched, err := p.executor.Download(work, d.request)
 		return func() {
 			d.done = true
-			d.reading = reading
+			d.fetched = fetched
 			d.err = err
 			p.continueAfter(ctx, d)
 		}
@@ -178,7 +178,7 @@ func (line *pipeline) downloadWithResult(request gitsync.Request) *download {
 		case !d.done:
 		case d.err != nil && (same || gitsync.KindOf(d.err) != gitsync.Content):
 			return d
-		case d.err == nil && same && d.request.Deployed == request.Deployed && len(d.reading.Deferred) == 0:
+		case d.err == nil && same && d.request.Deployed == request.Deployed && len(d.fetched.Deferred) == 0:
 			return d
 		}
 	}
@@ -188,10 +188,10 @@ func (line *pipeline) downloadWithResult(request gitsync.Request) *download {
 // leaseFilesTo adds the downloaded files to a candidate's lease, so that they outlive the download's own.
 func (d *download) leaseFilesTo(store gitsync.DataStore) {
 	lease, ok := store.(*blobstore.Lease)
-	if !ok || d.reading == nil {
+	if !ok || d.fetched == nil {
 		return
 	}
-	for _, file := range d.reading.Files {
+	for _, file := range d.fetched.Files {
 		if file.SHA256 != "" {
 			lease.Add(file.SHA256)
 		}

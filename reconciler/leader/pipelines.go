@@ -17,7 +17,7 @@ type Executor interface {
 	// State returns the newest state of this node.
 	State() *fsm.State
 	// ReadEach is Repository.ReadEach.
-	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Result, err error))
+	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, fetched *gitsync.Result, err error))
 	// Download is a read that may take long. It is called from work that was given to Go.
 	Download(ctx context.Context, request gitsync.Request) (*gitsync.Result, error)
 	// Go calls work in the background. It calls the result on the goroutine that owns the Pipelines, when no other call to
@@ -165,7 +165,7 @@ func (p *Pipelines) read(ctx context.Context, lines []*pipeline) (candidates []*
 			found(p.accept(ctx, s, finding))
 		} else if d := line.downloadWithResult(s.pending.Request); d != nil {
 			d.leaseFilesTo(s.pending.Request.Store)
-			found(p.evaluate(ctx, s, d.reading, d.err, d.begun))
+			found(p.evaluate(ctx, s, d.fetched, d.err, d.begun))
 		} else {
 			byCommit[line.poll.Head] = append(byCommit[line.poll.Head], s)
 		}
@@ -197,14 +197,14 @@ func (p *Pipelines) readTogether(ctx context.Context, steps []step, found func(*
 	}
 	var incomplete []step
 	begun := time.Now()
-	p.executor.ReadEach(ctx, requests, func(i int, reading *gitsync.Result, err error) {
+	p.executor.ReadEach(ctx, requests, func(i int, fetched *gitsync.Result, err error) {
 		s := steps[i]
-		if err != nil || len(reading.Deferred) == 0 {
-			found(p.evaluate(ctx, s, reading, err, begun))
+		if err != nil || len(fetched.Deferred) == 0 {
+			found(p.evaluate(ctx, s, fetched, err, begun))
 			return
 		}
-		s.deferred = reading.Deferred
-		s.supersede(reading)
+		s.deferred = fetched.Deferred
+		s.supersede(fetched)
 		incomplete = append(incomplete, s)
 	})
 	p.startDownloads(ctx, incomplete)
@@ -214,10 +214,10 @@ func (p *Pipelines) readTogether(ctx context.Context, steps []step, found func(*
 }
 
 // evaluate returns the candidate for the result of a read.
-func (p *Pipelines) evaluate(ctx context.Context, s step, reading *gitsync.Result, err error, begun time.Time) *Candidate {
+func (p *Pipelines) evaluate(ctx context.Context, s step, fetched *gitsync.Result, err error, begun time.Time) *Candidate {
 	s.pending.baseline.deferred = p.compare != nil
 	ended := time.Now()
-	finding := p.watcher.Judge(s.pending, reading, err)
+	finding := p.watcher.Judge(s.pending, fetched, err)
 	p.evaluated(ctx, finding, begun, ended)
 	p.backOff(s.pipeline, finding.Candidate)
 	return p.accept(ctx, s, finding)
@@ -238,7 +238,7 @@ func (p *Pipelines) accept(ctx context.Context, s step, finding Finding) *Candid
 	if unknown {
 		s.abandonComparisons()
 	} else {
-		s.supersede(finding.Reading)
+		s.supersede(finding.Fetched)
 	}
 	if c == nil && s.earlier != nil && s.earlier.inProgress() {
 		delete(p.watcher.known, s.name) // it will never be complete

@@ -115,9 +115,9 @@ func (r *pipelineRig) compare(ctx context.Context, before, after *model.Model, o
 }
 
 func (r *pipelineRig) read(request gitsync.Request) *gitsync.Result {
-	reading := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: request.Commit}, Relation: gitsync.FastForward}
+	fetched := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: request.Commit}, Relation: gitsync.FastForward}
 	if request.Deployed != "" && !slices.Contains(r.branch, request.Deployed) {
-		reading.Relation = gitsync.Rewritten
+		fetched.Relation = gitsync.Rewritten
 	}
 	folder := "environments/" + request.Environment + "/"
 	var sources, layers []string
@@ -125,19 +125,19 @@ func (r *pipelineRig) read(request gitsync.Request) *gitsync.Result {
 		sources = append(sources, fmt.Sprintf(`{"id": %[1]q, "type": "GeoJSON", "path": "data/%[1]s.geojson"}`, name))
 		layers = append(layers, fmt.Sprintf(`{"id": %[1]q, "title": "T", "datasource": %[1]q, "geometryType": "Point", "srid": 4326}`, name))
 		if strings.HasPrefix(name, "large") && !r.stored[name] && !slices.Contains(strings.Fields(request.Fetch), name) {
-			reading.Deferred = append(reading.Deferred, name)
+			fetched.Deferred = append(fetched.Deferred, name)
 			continue
 		}
 		data := fmt.Appendf(nil, `{"type":"FeatureCollection","features":[{"type":"Feature","geometry":{"type":"Point","coordinates":[7,47]},"properties":{"name":%q}}]}`, name)
 		if strings.HasSuffix(name, "broken") {
 			data = data[:60]
 		}
-		reading.Files = append(reading.Files, gitsync.File{Path: folder + "data/" + name + ".geojson", Content: data, SHA256: versioncodec.Digest(data), Size: int64(len(data))})
+		fetched.Files = append(fetched.Files, gitsync.File{Path: folder + "data/" + name + ".geojson", Content: data, SHA256: versioncodec.Digest(data), Size: int64(len(data))})
 	}
-	reading.Files = append(reading.Files,
+	fetched.Files = append(fetched.Files,
 		gitsync.File{Path: folder + "datasources.json", Content: []byte(`{"datasources": [` + strings.Join(sources, ",") + `]}`)},
 		gitsync.File{Path: folder + "metadata.json", Content: []byte(`{"services": [{"id": "s", "title": "S", "layers": [` + strings.Join(layers, ",") + `]}]}`)})
-	return reading
+	return fetched
 }
 
 // push adds a commit, given as "environment: file file", and polls.

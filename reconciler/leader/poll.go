@@ -73,7 +73,7 @@ func (l *controlLoop) newPoller(ctx context.Context, settings *fsm.Settings, bra
 	p := &poller{controlLoop: l, watcher: watcher, stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
 	p.auditSeen = l.Store.State().Meta().AuditSequence
 	p.watcher.versions = l.Versions
-	p.watcher.readings = l.readings
+	p.watcher.dialectChecks = l.dialectChecks
 	p.watcher.graphSteps = map[string]graphStep{}
 	p.watcher.withoutAuth = l.WithoutAuth
 	p.watcher.Compare = func(before, after *model.Model, open func(sha256 string) io.WriterTo) []plans.LayerData {

@@ -21,14 +21,14 @@ func (p *poller) ReadEach(ctx context.Context, requests []gitsync.Request, each 
 }
 
 // Download implements Executor.
-func (p *poller) Download(ctx context.Context, request gitsync.Request) (reading *gitsync.Result, err error) {
+func (p *poller) Download(ctx context.Context, request gitsync.Request) (fetched *gitsync.Result, err error) {
 	job := &scheduler.Job{Class: scheduler.Download, Memory: downloadMemory}
 	err = p.jobs.Run(ctx, job, func(ctx context.Context) (err error) {
 		request.Progress.Fetched(0, 0) // it is no longer queued
-		reading, err = readOne(ctx, p.repository, request)
+		fetched, err = readOne(ctx, p.repository, request)
 		return err
 	})
-	return reading, err
+	return fetched, err
 }
 
 // Go implements Executor.
@@ -59,7 +59,7 @@ func (p *poller) evaluated(ctx context.Context, found Finding, begun, ended time
 	if graph := graphValue(found); graph != nil {
 		p.newGraphs = append(p.newGraphs, graph)
 	}
-	p.traceReading(ctx, begun, ended, found)
+	p.traceFetch(ctx, begun, ended, found)
 }
 
 // queueGraphs queues the commit graphs of one read together, so that all environments share one log entry.
@@ -76,15 +76,15 @@ func (p *poller) startRead(ctx context.Context, read func(context.Context, Repos
 
 // commitReader is a Repository or an Executor.
 type commitReader interface {
-	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, reading *gitsync.Result, err error))
+	ReadEach(ctx context.Context, requests []gitsync.Request, each func(i int, fetched *gitsync.Result, err error))
 }
 
-func readOne(ctx context.Context, from commitReader, request gitsync.Request) (reading *gitsync.Result, err error) {
+func readOne(ctx context.Context, from commitReader, request gitsync.Request) (fetched *gitsync.Result, err error) {
 	from.ReadEach(ctx, []gitsync.Request{request}, func(_ int, found *gitsync.Result, failure error) {
-		reading = found
+		fetched = found
 		err = failure
 	})
-	return reading, err
+	return fetched, err
 }
 
 // candidateQueue gives candidates to the decider while their poll continues. It does not wait for the decider.

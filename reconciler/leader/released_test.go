@@ -106,12 +106,12 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Result {
 		layers = `{"id": "all", "access": "private", "srid": 4326, ` + layer + `}, {"id": "extract", "access": "private",
 "srid": 3857, "idColumn": "code", "filter": "depth > 1", "properties": [{"name": "name", "type": "string"}], ` + layer + `}`
 	}
-	reading := readingOf(`{"services": [{"id": "s", "title": "S", "layers": [`+layers+`]}]}`, "")
-	reading.Files = append(reading.Files, gitsync.File{
+	fetched := fetchedWith(`{"services": [{"id": "s", "title": "S", "layers": [`+layers+`]}]}`, "")
+	fetched.Files = append(fetched.Files, gitsync.File{
 		Path:    parser.DataSourcesPath("prod"),
 		Content: fmt.Appendf(nil, `{"datasources": [{"id": "d", "type": %q, %s}]}`, s.format, s.keys),
 	})
-	selected := checkout.Selector{}.Select("prod", reading.Files)
+	selected := checkout.Selector{}.Select("prod", fetched.Files)
 	for name := range strings.FieldsSeq(s.files) {
 		file := gitsync.File{Path: s.folder + name, Content: []byte(s.folder + name)}
 		if strings.HasPrefix(name, "empty.") {
@@ -126,16 +126,16 @@ func (s pinnedSource) read(dialect model.Dialect) *gitsync.Result {
 		case inDataFolder, !strings.HasPrefix(file.Path, "environments/"):
 			continue
 		}
-		reading.Files = append(reading.Files, file)
+		fetched.Files = append(fetched.Files, file)
 	}
-	slices.SortFunc(reading.Files, func(a, b gitsync.File) int { return strings.Compare(a.Path, b.Path) })
-	return reading
+	slices.SortFunc(fetched.Files, func(a, b gitsync.File) int { return strings.Compare(a.Path, b.Path) })
+	return fetched
 }
 
 // describeVersion writes what a leader stores for a commit, and what a node derives from that.
-func describeVersion(t *testing.T, w io.Writer, dialect model.Dialect, reading *gitsync.Result) {
+func describeVersion(t *testing.T, w io.Writer, dialect model.Dialect, fetched *gitsync.Result) {
 	t.Helper()
-	candidate := prepare("prod", "main", baseline{dialect: dialect}, reading)
+	candidate := prepare("prod", "main", baseline{dialect: dialect}, fetched)
 	if candidate.Encoded == nil {
 		fmt.Fprintf(w, "\trefused: %s%s\n", candidate.Code, candidate.ReasonCode)
 		return

@@ -106,9 +106,9 @@ func (w *BranchWatcher) descends(environment, head, commit string, read readFunc
 		request.Defer = true
 		return read(request)
 	}
-	reading, err := history(head, commit)
+	fetched, err := history(head, commit)
 	if err == nil {
-		if reading.Relation == gitsync.Rewritten {
+		if fetched.Relation == gitsync.Rewritten {
 			return false, nil
 		}
 		w.proven.Store(&question)
@@ -118,11 +118,11 @@ func (w *BranchWatcher) descends(environment, head, commit string, read readFunc
 		return false, err
 	}
 	// The files of the head are refused, but its history is there. An ancestor has no commit that the head lacks.
-	reading, err = history(commit, head)
+	fetched, err = history(commit, head)
 	if errors.Is(err, gitsync.ErrCommitNotFound) {
 		return false, nil
 	}
-	return err == nil && len(reading.Contributors) == 0, err
+	return err == nil && len(fetched.Contributors) == 0, err
 }
 
 // fork returns a watcher with the same configuration for another goroutine.
@@ -146,18 +146,18 @@ type reviewer struct {
 
 var errPollerStopped = errors.New("the settings changed, or the term ended")
 
-func (r *reviewer) read(request gitsync.Request) (reading *gitsync.Result, err error) {
+func (r *reviewer) read(request gitsync.Request) (fetched *gitsync.Result, err error) {
 	done := make(chan struct{})
 	err = fmt.Errorf("%w: the repository is not open", gitsync.ErrUnavailable)
 	select {
 	case r.reads <- func(ctx context.Context, repository Repository) {
 		defer close(done)
 		if repository != nil {
-			reading, err = readOne(ctx, repository, request)
+			fetched, err = readOne(ctx, repository, request)
 		}
 	}:
 		<-done
-		return reading, err
+		return fetched, err
 	case <-r.stopped:
 		return nil, errPollerStopped
 	}

@@ -40,19 +40,19 @@ func (r *reviewRig) read(request gitsync.Request) (*gitsync.Result, error) {
 		access, _, _ = strings.Cut(access, ":")
 		layers = append(layers, fmt.Sprintf(`{"id":%q,"title":"T","datasource":"d","table":%[1]q,"geometryColumn":"g","geometryType":"Point","srid":4326,"access":%q}`, id, access))
 	}
-	reading := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: request.Commit}, ChangedFiles: 3, RelevantFiles: 2, Files: []gitsync.File{
+	fetched := &gitsync.Result{Commit: gitsync.CommitInfo{SHA: request.Commit}, ChangedFiles: 3, RelevantFiles: 2, Files: []gitsync.File{
 		{Path: parser.DataSourcesPath(request.Environment), Content: []byte(`{"datasources":[{"id":"d","type":"PostgreSQL","connectionString":"Host=db"}]}`)},
 		{Path: parser.MetadataPath(request.Environment), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[` + strings.Join(layers, ",") + `]}]}`)},
 		{Path: parser.AppSettingsPath(request.Environment), Content: []byte(`{"Ogc":{"Access":"public"}}`)},
 	}}
 	deployed := slices.Index(r.branch, request.Deployed)
 	if request.Deployed != "" && deployed < 0 {
-		reading.Relation = gitsync.Rewritten
+		fetched.Relation = gitsync.Rewritten
 	}
 	for _, commit := range r.branch[deployed+1 : max(deployed, slices.Index(r.branch, request.Commit))+1] {
-		reading.Contributions = append(reading.Contributions, gitsync.Contribution{Name: commit, Email: commit, Role: "author", Commit: commit})
+		fetched.Contributions = append(fetched.Contributions, gitsync.Contribution{Name: commit, Email: commit, Role: "author", Commit: commit})
 	}
-	return reading, nil
+	return fetched, nil
 }
 
 // push records a new commit, and returns the id of its deployment in prod. A layer is an id, such as "roads", or an id

@@ -19,14 +19,14 @@ func verification(settings *fsm.Settings, environment string) gitsync.Verificati
 
 // unsigned returns a candidate without the required signature. Its record has the digest of its version (I12), but the
 // hold is on the commit, because the same version in a signed commit may be deployed.
-func unsigned(environment, branch string, b baseline, reading *gitsync.Result) *Candidate {
+func unsigned(environment, branch string, b baseline, fetched *gitsync.Result) *Candidate {
 	b.earlier = nil // the commit is recorded even if its version is active
-	c := prepare(environment, branch, b, reading)
+	c := prepare(environment, branch, b, fetched)
 	c.Code = "" // it is refused, so it need not wait for a format
 	c.Unsigned = true
 	c.Encoded = nil
-	c.ReasonCode = "signature_" + string(reading.Signature.Status)
-	c.Problems = append([]string{signatureProblem(reading.Signature)}, c.Problems...)
+	c.ReasonCode = "signature_" + string(fetched.Signature.Status)
+	c.Problems = append([]string{signatureProblem(fetched.Signature)}, c.Problems...)
 	return c
 }
 

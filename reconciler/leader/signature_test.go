@@ -9,9 +9,9 @@ import (
 )
 
 func TestUnsignedCommitIsRefusedBeforeItWaitsForAFormat(t *testing.T) {
-	reading := readingOf(emptyCatalog, "environments: {prod: {after: {environment: stage}}}")
-	reading.Signature.Commit = "c1"
-	if c := unsigned("prod", "main", baseline{}, reading); c.Code != "" || !slices.Equal(c.Problems, []string{"commit c1 was not verified"}) {
+	fetched := fetchedWith(emptyCatalog, "environments: {prod: {after: {environment: stage}}}")
+	fetched.Signature.Commit = "c1"
+	if c := unsigned("prod", "main", baseline{}, fetched); c.Code != "" || !slices.Equal(c.Problems, []string{"commit c1 was not verified"}) {
 		t.Errorf("%q, %q", c.Code, c.Problems)
 	}
 	settings := &fsm.Settings{Environments: []fsm.EnvironmentSettings{{Name: "prod", Verification: fsm.Verification{Mode: "required", EveryCommit: true}}}}

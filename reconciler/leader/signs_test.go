@@ -13,13 +13,13 @@ import (
 
 // treesWith is treesOf with more members in the layer.
 func treesWith(sha string, trees int, members string) *gitsync.Result {
-	reading := treesOf(sha, trees)
-	for i, file := range reading.Files {
+	fetched := treesOf(sha, trees)
+	for i, file := range fetched.Files {
 		if strings.HasSuffix(file.Path, "metadata.json") {
-			reading.Files[i].Content = []byte(strings.Replace(string(file.Content), `"srid"`, members+`"srid"`, 1))
+			fetched.Files[i].Content = []byte(strings.Replace(string(file.Content), `"srid"`, members+`"srid"`, 1))
 		}
 	}
-	return reading
+	return fetched
 }
 
 func compareInProcess(t *testing.T) Compare {

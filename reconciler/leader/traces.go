@@ -47,8 +47,8 @@ func (l *controlLoop) requestSpan(ctx context.Context, state *fsm.State, q Quest
 	return l.span(ctx, name, q.Environment, commit, attribute.String("honua.node", q.Node))
 }
 
-// traceReading sends spans for the poll, the read and the check of a commit.
-func (p *poller) traceReading(ctx context.Context, begun, ended time.Time, found Finding) {
+// traceFetch sends spans for the poll, the read and the check of a commit.
+func (p *poller) traceFetch(ctx context.Context, begun, ended time.Time, found Finding) {
 	past := func(name string, begun, ended time.Time, err error, more ...attribute.KeyValue) {
 		subject := p.subject(found.Candidate.Environment, found.Candidate.Commit)
 		_, span := p.Tracer.Start(subject.Context(ctx), name, trace.WithTimestamp(begun), subject.Attributes(more...))
@@ -56,7 +56,7 @@ func (p *poller) traceReading(ctx context.Context, begun, ended time.Time, found
 	}
 	past(spanPoll, p.begun, p.responded, nil)
 	past(spanRead, begun, ended, found.Err)
-	if c := found.Candidate; found.Reading != nil {
+	if c := found.Candidate; found.Fetched != nil {
 		past(spanCheck, ended, time.Now(), nil, attribute.String("honua.digest", c.Digest), attribute.StringSlice("honua.problems", limitProblems(c.Problems)))
 	}
 }

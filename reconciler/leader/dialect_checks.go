@@ -17,24 +17,24 @@ import (
 )
 
 const (
-	// readingInterval is the least time between two searches for active versions whose readings have not been compared.
-	readingInterval = time.Second
-	// readingBackoff is the time after a failed comparison of two readings, which may have imported large files.
-	readingBackoff = 5 * time.Minute
+	// dialectCheckInterval is the least time between two searches for active versions whose dialects have not been checked.
+	dialectCheckInterval = time.Second
+	// dialectCheckBackoff is the time after a failed comparison of two dialects, which may have imported large files.
+	dialectCheckBackoff = 5 * time.Minute
 )
 
-// readings remembers how the newest dialect would read each active version differently. A stored version is always
+// dialectChecks remembers how the newest dialect would read each active version differently. A stored version is always
 // served as its own dialect reads it, so without a new deployment no fix of a reader would ever reach it.
 //
 // The results are in memory only, because the format that could store them is not enabled when they are first needed.
-// It is safe for concurrent use, and a nil readings remembers nothing.
-type readings struct {
+// It is safe for concurrent use, and a nil dialectChecks remembers nothing.
+type dialectChecks struct {
 	mu            sync.Mutex
 	byEnvironment map[string]*pb.OldReading
 }
 
 // of returns the result for an environment's active version, which is pending if there is none yet.
-func (r *readings) of(env *fsm.Environment) *pb.OldReading {
+func (r *dialectChecks) of(env *fsm.Environment) *pb.OldReading {
 	digest := activeDigest(env)
 	if r != nil {
 		r.mu.Lock()
@@ -47,7 +47,7 @@ func (r *readings) of(env *fsm.Environment) *pb.OldReading {
 }
 
 // compare returns the result for an environment's active version, and computes it unless that has succeeded before.
-func (r *readings) compare(versions *planning.Versions, state *fsm.State, env *fsm.Environment, compare planning.Compare) *pb.OldReading {
+func (r *dialectChecks) compare(versions *planning.Versions, state *fsm.State, env *fsm.Environment, compare planning.Compare) *pb.OldReading {
 	if known := r.of(env); !known.GetPending() && known.GetError() == "" {
 		return known
 	}
@@ -61,7 +61,7 @@ func (r *readings) compare(versions *planning.Versions, state *fsm.State, env *f
 	return result
 }
 
-func (r *readings) remember(result *pb.OldReading) {
+func (r *dialectChecks) remember(result *pb.OldReading) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.byEnvironment == nil {
@@ -71,7 +71,7 @@ func (r *readings) remember(result *pb.OldReading) {
 }
 
 // unconfirmed returns the results of the active versions that are not known to read the same in the newest dialect.
-func (r *readings) unconfirmed(state *fsm.State) (results []*pb.OldReading) {
+func (r *dialectChecks) unconfirmed(state *fsm.State) (results []*pb.OldReading) {
 	for env := range state.Environments() {
 		if result := r.of(env); !env.Retired && mayDiffer(result) {
 			results = append(results, result)
@@ -86,7 +86,7 @@ func mayDiffer(result *pb.OldReading) bool {
 }
 
 // replaceable reports whether the files of an environment's active version are to be deployed again, in the newest dialect.
-func (r *readings) replaceable(versions *planning.Versions, state *fsm.State, env *fsm.Environment) bool {
+func (r *dialectChecks) replaceable(versions *planning.Versions, state *fsm.State, env *fsm.Environment) bool {
 	differences := r.of(env).GetDifferences()
 	refused := slices.ContainsFunc(differences, (*pb.ReadingDifference).GetRefused)
 	held := state.Hold(env.Name, activeDigest(env)) != nil
@@ -96,12 +96,12 @@ func (r *readings) replaceable(versions *planning.Versions, state *fsm.State, en
 // OldReadings returns the active versions that this release may read differently than the one that deployed them. Only
 // the leader compares them.
 func (l *Leader) OldReadings() []*pb.OldReading {
-	return l.readings.unconfirmed(l.config.Store.State())
+	return l.dialectChecks.unconfirmed(l.config.Store.State())
 }
 
-// compareReadings compares the readings of each active version once, one after another, until the term ends. It polls a
+// checkDialects compares each active version with its newest dialect once, one after another, until the term ends. It polls a
 // branch as soon as a version of it can be replaced.
-func (l *controlLoop) compareReadings(ctx context.Context) {
+func (l *controlLoop) checkDialects(ctx context.Context) {
 	compare := func(before, after *model.Model) []plans.LayerData {
 		return l.Comparer.Models(ctx, before, after, func(sha256 string) io.WriterTo { return l.Data.File(ctx, sha256) })
 	}
@@ -110,25 +110,25 @@ func (l *controlLoop) compareReadings(ctx context.Context) {
 	for {
 		changed := l.Store.Changed()
 		state := l.Store.State()
-		for _, known := range l.readings.unconfirmed(state) {
+		for _, known := range l.dialectChecks.unconfirmed(state) {
 			env := state.Environment(known.GetEnvironment())
 			retryDue := known.GetError() != "" && l.Now().After(retryAt[known.GetDigest()])
 			if known.GetPending() || retryDue {
-				result := l.readings.compare(l.Versions, state, env, compare)
+				result := l.dialectChecks.compare(l.Versions, state, env, compare)
 				if ctx.Err() != nil { // it was cut short
 					return
 				}
-				l.readings.remember(result)
+				l.dialectChecks.remember(result)
 				if result.GetError() != "" {
-					retryAt[known.GetDigest()] = l.Now().Add(readingBackoff)
+					retryAt[known.GetDigest()] = l.Now().Add(dialectCheckBackoff)
 				}
 			}
-			if l.readings.replaceable(l.Versions, state, env) && polled[env.Name] != known.GetDigest() {
+			if l.dialectChecks.replaceable(l.Versions, state, env) && polled[env.Name] != known.GetDigest() {
 				polled[env.Name] = known.GetDigest()
 				l.post(ctx, func() { l.pollSoon(env.Branch) })
 			}
 		}
-		if !clock.Sleep(ctx, readingInterval) {
+		if !clock.Sleep(ctx, dialectCheckInterval) {
 			return
 		}
 		select {

@@ -30,15 +30,15 @@ func (d *unreachableData) File(ctx context.Context, sha256 string) io.WriterTo {
 // A comparison can import large files, so the leader does not repeat a failed one at each change of the state.
 func TestFailedComparisonOfReadingsIsRetriedAfterABackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", utcTime, ""))
+		r := newDialectRig(t, dialects.LocalTimes-1, concertCommit("c1", utcTime, ""))
 		data := &unreachableData{localData: localData{r.blobs}}
-		loop := &controlLoop{Store: r.store, Data: data, Comparer: new(compare.Comparer), Now: time.Now, readings: r.readings}
-		go loop.compareReadings(t.Context())
+		loop := &controlLoop{Store: r.store, Data: data, Comparer: new(compare.Comparer), Now: time.Now, dialectChecks: r.dialectChecks}
+		go loop.checkDialects(t.Context())
 		resultAfter := func(pause time.Duration) *pb.OldReading {
 			time.Sleep(pause)
 			r.apply(observe(&pb.ObserveNode{NodeId: "a", Incarnation: "a1", Available: true, Format: format.Floor}))
 			synctest.Wait()
-			return r.readings.of(r.env())
+			return r.dialectChecks.of(r.env())
 		}
 
 		if result := resultAfter(time.Minute); result.GetError() == "" {
@@ -48,7 +48,7 @@ func TestFailedComparisonOfReadingsIsRetriedAfterABackoff(t *testing.T) {
 		if result := resultAfter(time.Minute); result.GetError() == "" {
 			t.Errorf("the comparison was retried during the backoff: %v", result)
 		}
-		if result := resultAfter(readingBackoff); mayDiffer(result) {
+		if result := resultAfter(dialectCheckBackoff); mayDiffer(result) {
 			t.Errorf("after the backoff, the result is %v", result)
 		}
 	})

@@ -38,15 +38,15 @@ func concertCommit(sha, begins, layerKeys string) *gitsync.Result {
 	}}
 }
 
-// readingsRig is a cluster whose policy needs no approval, and whose format is still that of its active version.
-type readingsRig struct {
+// dialectRig is a cluster whose policy needs no approval, and whose format is still that of its active version.
+type dialectRig struct {
 	*rig
-	watcher  *BranchWatcher
-	readings *readings
+	watcher       *BranchWatcher
+	dialectChecks *dialectChecks
 }
 
-func newReadingsRig(t *testing.T, dialect model.Dialect, deployed *gitsync.Result) *readingsRig {
-	r := &readingsRig{rig: newRigIn(t, uint32(dialect)), readings: &readings{}}
+func newDialectRig(t *testing.T, dialect model.Dialect, deployed *gitsync.Result) *dialectRig {
+	r := &dialectRig{rig: newRigIn(t, uint32(dialect)), dialectChecks: &dialectChecks{}}
 	if err := spill(r.blobs, deployed); err != nil {
 		t.Fatal(err)
 	}
@@ -62,16 +62,16 @@ func newReadingsRig(t *testing.T, dialect model.Dialect, deployed *gitsync.Resul
 }
 
 // lead replaces the watcher, as a new term does.
-func (r *readingsRig) lead() {
+func (r *dialectRig) lead() {
 	r.watcher = r.newWatcher()
-	r.watcher.readings = r.readings
+	r.watcher.dialectChecks = r.dialectChecks
 	r.watcher.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []plans.LayerData {
 		return new(compare.Comparer).Models(r.t.Context(), before, after, open)
 	}
 }
 
 // holdData lets the voters hold a candidate's data files.
-func (r *readingsRig) holdData(c *Candidate) {
+func (r *dialectRig) holdData(c *Candidate) {
 	r.in.Candidates["prod"] = c
 	for _, proposal := range r.decide().Proposals {
 		if reservation := proposal.Payload.GetReserveData(); reservation != nil {
@@ -82,18 +82,18 @@ func (r *readingsRig) holdData(c *Candidate) {
 	delete(r.in.Candidates, "prod")
 }
 
-// compareReadings does what the control loop does in the background.
-func (r *readingsRig) compareReadings() *pb.OldReading {
+// checkDialects does what the control loop does in the background.
+func (r *dialectRig) checkDialects() *pb.OldReading {
 	state := r.store.State()
-	result := r.readings.compare(nil, state, r.env(), func(before, after *model.Model) []plans.LayerData {
+	result := r.dialectChecks.compare(nil, state, r.env(), func(before, after *model.Model) []plans.LayerData {
 		return r.watcher.Compare(before, after, r.watcher.storedData(state))
 	})
-	r.readings.remember(result)
+	r.dialectChecks.remember(result)
 	return result
 }
 
 // record records a candidate, and returns its deployment.
-func (r *readingsRig) record(c *Candidate) *fsm.Deployment {
+func (r *dialectRig) record(c *Candidate) *fsm.Deployment {
 	r.holdData(c)
 	r.upload(c)
 	create := c.command(r.env().Sequence, r.in.Now)
@@ -104,11 +104,11 @@ func (r *readingsRig) record(c *Candidate) *fsm.Deployment {
 
 func TestUpgradeDeploysNothingIfReadersGetTheSame(t *testing.T) {
 	head := concertCommit("c1", utcTime, "")
-	r := newReadingsRig(t, dialects.LocalTimes-1, head)
-	if len(r.readings.unconfirmed(r.store.State())) != 1 {
+	r := newDialectRig(t, dialects.LocalTimes-1, head)
+	if len(r.dialectChecks.unconfirmed(r.store.State())) != 1 {
 		t.Error("a version counts as compared before it is")
 	}
-	if result := r.compareReadings(); mayDiffer(result) {
+	if result := r.checkDialects(); mayDiffer(result) {
 		t.Fatalf("the readings differ: %v", result)
 	}
 	r.raise(format.Newest)
@@ -123,9 +123,9 @@ func TestUpgradeDeploysNothingIfReadersGetTheSame(t *testing.T) {
 // I5, I12: the new reading is a deployment of the same commit, which a person has to approve.
 func TestOldReadingIsReplacedOnlyWithAnApproval(t *testing.T) {
 	head := concertCommit("c1", localTime, "")
-	r := newReadingsRig(t, dialects.LocalTimes-1, head)
+	r := newDialectRig(t, dialects.LocalTimes-1, head)
 	active := r.env().Active.Digest
-	differences := r.compareReadings().GetDifferences()
+	differences := r.checkDialects().GetDifferences()
 	if len(differences) != 1 || differences[0].GetSubject() != "Layer concerts" || !strings.Contains(differences[0].GetMessage(), "begins") {
 		t.Fatalf("the differences are %v", differences)
 	}
@@ -156,7 +156,7 @@ func TestOldReadingIsReplacedOnlyWithAnApproval(t *testing.T) {
 
 // The commit comes before the background comparison has a result.
 func TestCommitThatCarriesANewReadingNeedsApproval(t *testing.T) {
-	r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", localTime, ""))
+	r := newDialectRig(t, dialects.LocalTimes-1, concertCommit("c1", localTime, ""))
 	r.raise(format.Newest)
 	d := r.record(find(t, r.watcher, r.rig, concertCommit("c2", localTime, `"description": "Live",`), 1))
 	if !slices.Equal(d.ApprovalReasons, []string{fsm.ReasonNewReading}) {
@@ -171,11 +171,11 @@ func TestCommitThatCarriesANewReadingNeedsApproval(t *testing.T) {
 }
 
 func TestVersionOnHoldStaysOnHoldAfterTheUpgrade(t *testing.T) {
-	r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", localTime, ""))
+	r := newDialectRig(t, dialects.LocalTimes-1, concertCommit("c1", localTime, ""))
 	head := concertCommit("c2", localTime, `"description": "Wrong",`)
 	d := r.record(find(t, r.watcher, r.rig, head, 1))
 	r.apply(&pb.Payload{Command: &pb.Payload_Cancel{Cancel: &pb.CancelCommand{DeploymentId: d.ID, Reason: "wrong"}}})
-	r.compareReadings()
+	r.checkDialects()
 	r.raise(format.Newest)
 	if c := find(t, r.watcher, r.rig, head, 1); c.Digest != d.Digest || !c.settled(r.store.State(), r.env()) {
 		t.Error("the cancelled files are proposed again")
@@ -184,8 +184,8 @@ func TestVersionOnHoldStaysOnHoldAfterTheUpgrade(t *testing.T) {
 
 func TestRefusedReadingKeepsTheActiveVersion(t *testing.T) {
 	head := concertCommit("c1", utcTime, `"minZoom": "auto",`)
-	r := newReadingsRig(t, dialects.ZoomRange-1, head)
-	differences := r.compareReadings().GetDifferences()
+	r := newDialectRig(t, dialects.ZoomRange-1, head)
+	differences := r.checkDialects().GetDifferences()
 	if len(differences) != 1 || !differences[0].GetRefused() || !strings.Contains(differences[0].GetMessage(), "minZoom") {
 		t.Fatalf("the differences are %v", differences)
 	}
@@ -200,11 +200,11 @@ func TestIgnoredCaptureKeyIsAnOldReading(t *testing.T) {
 	const metadata = `{"services": [{"id": "s", "title": "S", "layers": [{"id": "roads", "title": "Roads", "datasource": "gis",
 		"table": "roads", "geometryColumn": "geom", "geometryType": "Point", "srid": 4326}]}]}`
 	const sources = `{"datasources": [{"id": "gis", "type": "PostgreSQL", "connectionString": "Host=db", "capture": {"every": "1h"}}]}`
-	r := newReadingsRig(t, dialects.Captures-1, &gitsync.Result{Commit: gitsync.CommitInfo{SHA: "c1"}, Files: []gitsync.File{
+	r := newDialectRig(t, dialects.Captures-1, &gitsync.Result{Commit: gitsync.CommitInfo{SHA: "c1"}, Files: []gitsync.File{
 		{Path: "environments/prod/datasources.json", Content: []byte(sources)},
 		{Path: "environments/prod/metadata.json", Content: []byte(metadata)},
 	}})
-	result := r.compareReadings()
+	result := r.checkDialects()
 	namesCapture := func(d *pb.ReadingDifference) bool { return strings.Contains(d.GetMessage(), "capture") }
 	if !slices.ContainsFunc(result.GetDifferences(), namesCapture) {
 		t.Errorf("the result is %v", result)
@@ -212,7 +212,7 @@ func TestIgnoredCaptureKeyIsAnOldReading(t *testing.T) {
 }
 
 func TestUncomparedReadingCountsAsADifference(t *testing.T) {
-	r := newReadingsRig(t, dialects.LocalTimes-1, concertCommit("c1", utcTime, ""))
+	r := newDialectRig(t, dialects.LocalTimes-1, concertCommit("c1", utcTime, ""))
 	r.raise(format.Newest)
 	working := r.watcher.Compare
 	r.watcher.Compare = func(before, after *model.Model, open func(string) io.WriterTo) []plans.LayerData {
@@ -220,14 +220,14 @@ func TestUncomparedReadingCountsAsADifference(t *testing.T) {
 		layers[0].Failure = "the comparison took longer than 5m0s"
 		return layers
 	}
-	if result := r.compareReadings(); result.GetError() == "" || len(r.readings.unconfirmed(r.store.State())) != 1 {
+	if result := r.checkDialects(); result.GetError() == "" || len(r.dialectChecks.unconfirmed(r.store.State())) != 1 {
 		t.Fatalf("the result is %v", result)
 	}
 	if c := find(t, r.watcher, r.rig, concertCommit("c2", utcTime, `"description": "Live",`), 1); !c.newReading {
 		t.Error("the next commit needs no approval")
 	}
 	r.watcher.Compare = working
-	if result := r.compareReadings(); mayDiffer(result) {
+	if result := r.checkDialects(); mayDiffer(result) {
 		t.Errorf("the next attempt has the result %v", result)
 	}
 }
@@ -249,12 +249,12 @@ func TestEqualReadingsAreNotComparedLayerByLayer(t *testing.T) {
 	head := concertCommit("c1", utcTime, "")
 	head.Files = head.Files[1:]
 	head.Files[0].Content = []byte(`{"datasources": [{"id": "concerts", "type": "GeoJSON", "connectionString": "concerts.geojson"}]}`)
-	r := newReadingsRig(t, dialects.Newest-1, head)
+	r := newDialectRig(t, dialects.Newest-1, head)
 	r.watcher.Compare = func(_, _ *model.Model, _ func(string) io.WriterTo) []plans.LayerData {
 		t.Error("equal models are compared")
 		return nil
 	}
-	if result := r.compareReadings(); mayDiffer(result) {
+	if result := r.checkDialects(); mayDiffer(result) {
 		t.Errorf("the readings differ: %v", result)
 	}
 }
