@@ -166,9 +166,9 @@ func (p *planner) installerFor(node Node, next *Binary) installerSource {
 	host := node.Host
 	own := p.Request.Own
 	switch {
-	case next != nil && next.PerformsSteps:
+	case next != nil && next.performsSteps():
 		return installerSource{path: installer.UploadedBinary}
-	case host.PerformsSteps:
+	case host.performsSteps():
 		return installerSource{path: host.binaryPath()}
 	case own.Platform != host.Platform:
 		p.conflict("platform", node.name(), "its version, %s, cannot perform the steps of this CLI, which does not run on %s either: "+

@@ -33,8 +33,11 @@ func TestUploadsMustLeaveTheNodeItsReserve(t *testing.T) {
 		s.Request.Upgrade = testBinary("next", "2.0.0")
 		s.Request.Upgrade.Size = size
 		s.Request.Own.Size = size
-		s.Request.Upgrade.PerformsSteps = !test.old
-		s.host(3).PerformsSteps = !test.old
+		if test.old {
+			s.Request.Upgrade.NewestFormat = 0
+			s.host(3).NewestFormat = 0
+			s.Cluster = nil // with a leader, the unknown formats are a conflict
+		}
 		s.host(3).Disk.Free = test.free
 		if got := conflictOf(NewPlan(s.Facts), "n3"); got != test.want {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)

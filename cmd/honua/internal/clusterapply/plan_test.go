@@ -41,7 +41,7 @@ func shared(historyLimit uint32) view.Settings {
 }
 
 func testBinary(name, version string) *Binary {
-	release := Release{Version: version, OldestFormat: 12, NewestFormat: 13, PerformsSteps: true}
+	release := Release{Version: version, OldestFormat: 12, NewestFormat: 13}
 	return &Binary{Path: name, Digest: name, Platform: "linux/amd64", Size: 60 << 20, Release: release}
 }
 
@@ -476,9 +476,9 @@ func TestPlanChangesVersionsOnlyOnRequest(t *testing.T) {
 			"conflict floor n1; conflict floor n2; conflict floor n3"},
 		"an upgrade from the floor": {func(s *site) { upgrade(s); s.runsFormat(12) },
 			"restart n3[swap restart]; restart n2[swap restart]; restart n1[swap restart]"},
-		"a host of 0.12, and a CLI for another system": {func(s *site) {
+		"a damaged binary, and a CLI for another system": {func(s *site) {
 			s.edit(lockout)
-			s.host(2).PerformsSteps = false
+			s.host(2).NewestFormat = 0
 			s.Request.Own.Platform = "darwin/arm64"
 		}, "conflict platform n2"},
 	})

@@ -13,12 +13,14 @@ type Release struct {
 	Version string
 	// OldestFormat and NewestFormat are the range of formats in which it runs a cluster. NewestFormat is 0 if it is unknown.
 	OldestFormat, NewestFormat uint32
-	// PerformsSteps is set if it can be the host's end of a run.
-	PerformsSteps bool
 }
 
+// performsSteps reports whether a binary can be the host's end of a run. One that reports no formats is damaged, or from
+// an unsupported release.
+func (r Release) performsSteps() bool { return r.NewestFormat > 0 }
+
 func ownRelease() Release {
-	return Release{Version: buildinfo.Get().Build(), OldestFormat: format.Floor, NewestFormat: format.Newest, PerformsSteps: true}
+	return Release{Version: buildinfo.Get().Build(), OldestFormat: format.Floor, NewestFormat: format.Newest}
 }
 
 func versionCommand(binary string) []string { return []string{binary, "version", "--output", "json"} }
@@ -33,12 +35,5 @@ func parseRelease(output []byte) (Release, error) {
 	if err := json.Unmarshal(output, &reported); err != nil {
 		return Release{}, fmt.Errorf("the binary does not report its version: %w", err)
 	}
-	release := Release{Version: reported.Build(), OldestFormat: reported.OldestFormat, NewestFormat: reported.NewestFormat}
-	release.PerformsSteps = release.NewestFormat > 0 // both came with 0.13
-	if release.PerformsSteps {
-		return release, nil
-	}
-	// Until then, release 0.N had all formats up to N.
-	_, _ = fmt.Sscanf(reported.Version, "0.%d", &release.NewestFormat) // those of any other version are unknown
-	return release, nil
+	return Release{Version: reported.Build(), OldestFormat: reported.OldestFormat, NewestFormat: reported.NewestFormat}, nil
 }

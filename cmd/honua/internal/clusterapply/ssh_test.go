@@ -290,8 +290,8 @@ func TestReadBinaryRefusesOtherPrograms(t *testing.T) {
 
 func TestReleaseHasItsFormats(t *testing.T) {
 	for output, want := range map[string]Release{
-		`{"version": "0.12.0"}`: {Version: "0.12.0", NewestFormat: 12},
-		`{"version": "1.4.0", "oldestFormat": 14, "newestFormat": 15}`: {Version: "1.4.0", OldestFormat: 14, NewestFormat: 15, PerformsSteps: true},
+		`{"version": "0.12.0"}`: {Version: "0.12.0"},
+		`{"version": "1.4.0", "oldestFormat": 14, "newestFormat": 15}`: {Version: "1.4.0", OldestFormat: 14, NewestFormat: 15},
 		`{"version": "our-build"}`:                                     {Version: "our-build"},
 		`Segmentation fault`:                                           {},
 	} {
