@@ -61,7 +61,7 @@ func (n *Node) warnOfDialectDifferences(environment, digest string, opened plann
 	warn := func(message, problem string) {
 		n.config.Logger.Warn(message, "environment", environment, "digest", digest, "problem", problem)
 	}
-	if today.Must {
+	if today.Must && today.Dialect > opened.Dialect {
 		warn(msgUnread, today.Need.Error())
 	}
 	if today.Model == nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
@@ -115,6 +116,21 @@ func TestI6ActiveVersionIsReadAsItWasActivated(t *testing.T) {
 	}
 	if text := log.String(); !strings.Contains(text, "fields") || !strings.Contains(text, "sqlView") {
 		t.Errorf("the log says:\n%s", text)
+	}
+}
+
+// An earlier dialect that already obeys a key, such as access, is no reason for a warning.
+func TestKeysThatTheStoredDialectObeysGetNoWarning(t *testing.T) {
+	stored := planning.StoredVersion{Dialect: model.NewestDialect - 1, Files: []parser.File{
+		{Path: parser.DataSourcesPath("prod"), Content: []byte(`{"datasources":[{"id":"files","type":"GeoJSON","connectionString":"a.geojson"}]}`)},
+		{Path: parser.MetadataPath("prod"), Content: []byte(`{"services":[{"id":"s","title":"s","layers":[{"id":"l","title":"l","datasource":"files",
+"geometryType":"Point","srid":4326,"access":"private"}]}]}`)},
+	}}
+	var log bytes.Buffer
+	n := &Node{config: Config{Logger: slog.New(slog.NewTextHandler(&log, nil))}}
+	n.warnOfDialectDifferences("prod", "digest", stored)
+	if log.Len() > 0 {
+		t.Errorf("the log says:\n%s", &log)
 	}
 }
 
