@@ -9,16 +9,23 @@ import (
 
 // VisibleDigest returns a digest that is equal for versions which differ in no layer, data source, access right, setting or policy,
 // such as those before and after a change of a README. Versions of different dialects differ.
-func (v Version) VisibleDigest() string {
+func (v Version) VisibleDigest() string { return v.digest(v.visibleValues()...) }
+
+func (v Version) visibleValues() []any {
 	settings := v.Model.Settings
 	settings.Sources = nil
 	settings.Overridden = nil
-	return v.digest(v.Dialect, v.Model.About, v.Model.Services, v.Model.DataSources, settings, string(v.Policy))
+	return []any{v.Dialect, v.Model.About, v.Model.Services, v.Model.DataSources, settings, string(v.Policy)}
 }
 
 // VisibleDigests returns the VisibleDigest as each release computes it.
 func (v Version) VisibleDigests() pinned.Variants {
-	return pinned.VariantsOf(func(tables pinned.Tables) string { return v.With(tables).VisibleDigest() })
+	var d digester
+	current := d.digest(v.visibleValues()...)
+	if !d.differs { // each commit needs this, and few models need a second pass
+		return pinned.Variants{current, current}
+	}
+	return pinned.Variants{pinned.Current: current, pinned.Unicode15: v.With(pinned.Unicode15).VisibleDigest()}
 }
 
 // format12Digests returns the digests of a layer's data, definition and access, as format 12 stores them for a rollback.
