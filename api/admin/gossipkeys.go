@@ -2,7 +2,6 @@ package admin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -108,7 +107,7 @@ func (s *clusters) recordKeyChange(ctx context.Context, operation, fingerprint s
 
 // keyChangeFailed says what is missing. The outcome is never unknown, because every step may be repeated.
 func (s *clusters) keyChangeFailed(err error) error {
-	if p, ok := errors.AsType[*problem](s.recognise(err)); ok {
+	if p := s.recognise(err); p != nil {
 		return p
 	}
 	return &problem{failure: Precondition, reason: codeGossipKey, message: err.Error() + "; the step may be repeated"}
