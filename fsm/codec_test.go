@@ -138,6 +138,8 @@ func checkSchema[T any](t *testing.T, c codec[T], schema proto.Message) {
 func schemaName(field string) string {
 	released := map[string]string{
 		"rolledBack": "withdrawals", "Digests": "forms", "visibleDigest": "form", "HasVersion": "hascontent", "Versions": "contents",
+		"AlertFiring": "troubled", "DegradedSince": "ailingsince", "DegradationAnnounced": "ailingannounced",
+		"UpstreamStatus": "crossing", "detail": "message",
 	}
 	if name, differs := released[field]; differs {
 		return name
@@ -366,4 +368,4 @@ func BenchmarkEncodeEnvironment(b *testing.B) {
 }
 
 // allFields makes a comparison of records include their unexported fields.
-var allFields = cmp.AllowUnexported(Approval{}, Pause{}, Activation{}, Deployment{}, Environment{}, Meta{})
+var allFields = cmp.AllowUnexported(Approval{}, Pause{}, Activation{}, Deployment{}, Environment{}, Meta{}, Result{})
