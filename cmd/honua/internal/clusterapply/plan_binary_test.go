@@ -36,7 +36,8 @@ func TestUploadsMustLeaveTheNodeItsReserve(t *testing.T) {
 		if test.old {
 			s.Request.Upgrade.NewestFormat = 0
 			s.host(3).NewestFormat = 0
-			s.Cluster = nil // with a leader, the unknown formats are a conflict
+			s.Cluster = nil             // with a leader, the unknown formats are a conflict
+			s.host(3).Service = Failing // without one, only a node that is down gets a step
 		}
 		s.host(3).Disk.Free = test.free
 		if got := conflictOf(NewPlan(s.Facts), "n3"); got != test.want {
