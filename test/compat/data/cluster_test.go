@@ -60,6 +60,7 @@ func compareAnswers(t *testing.T, c *harness.Cluster, name string) {
 			fields["deployments"] = settled(fields["deployments"])
 		}
 		forgetOpenVerdicts(recorded)
+		forgetTrialProgress(recorded)
 		for _, lost := range surface.Missing("", recorded, now) {
 			if !strings.HasPrefix(lost, ".appliedIndex") {
 				t.Errorf("honua %s: %s", question, lost)
@@ -80,6 +81,20 @@ func forgetOpenVerdicts(answer any) {
 		if capture, _ := c.(map[string]any); capture["state"] == "AwaitingApproval" {
 			delete(capture, "approvalReasons")
 			delete(capture, "revision")
+		}
+	}
+}
+
+// forgetTrialProgress deletes from an answer what the deployments at a gate wait for, because a trial starts again
+// after the cluster was down.
+func forgetTrialProgress(answer any) {
+	fields, _ := answer.(map[string]any)
+	deployments, _ := fields["deployments"].([]any)
+	for _, d := range deployments {
+		deployment, _ := d.(map[string]any)
+		if gate, ok := deployment["gate"].(map[string]any); ok {
+			delete(gate, "waitingFor")
+			delete(deployment, "waitingFor")
 		}
 	}
 }
