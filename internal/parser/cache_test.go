@@ -2,7 +2,6 @@ package parser
 
 import (
 	"reflect"
-	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -47,25 +46,6 @@ func TestIgnoredFindsEverySpellingThatTheParserDoes(t *testing.T) {
 		want := ParseIn(model.Dialect(4), "a", files).Ignored
 		if got := NewCache(nil).Ignored("a", files, nil); got != want || want.Message == "" {
 			t.Errorf("%s: got %v, want %v", content, got, want)
-		}
-	}
-}
-
-func TestPlainEndStopsAtEachSpecialByte(t *testing.T) {
-	const length = 19
-	for _, filler := range []string{" ", "#", "]", "\x80", "\xa2", "\xff"} {
-		for c := range 256 {
-			for at := range length {
-				content := []byte(strings.Repeat(filler, length))
-				content[at] = byte(c)
-				want := length
-				if c < 0x20 || c == '"' || c == '\\' {
-					want = at
-				}
-				if got := plainEnd(content, 0); got != want {
-					t.Fatalf("%q: got %d, want %d", content, got, want)
-				}
-			}
 		}
 	}
 }

@@ -2,7 +2,7 @@ package parser
 
 import (
 	"bytes"
-	"encoding/json"
+	"encoding/json/jsontext"
 	"sort"
 
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -65,11 +65,11 @@ func (d *document) text(at int32) []byte {
 	if !n.escaped {
 		return inner
 	}
-	var decoded string
-	if err := json.Unmarshal(d.content[n.start:n.end], &decoded); err != nil {
+	decoded, err := jsontext.AppendUnquote(make([]byte, 0, len(inner)), d.content[n.start:n.end])
+	if err != nil {
 		return inner
 	}
-	return []byte(decoded)
+	return decoded
 }
 
 // lineStarts returns the offsets at which the lines of content begin.

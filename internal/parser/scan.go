@@ -2,8 +2,8 @@ package parser
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"fmt"
-	"unicode/utf8"
 )
 
 const (
@@ -13,18 +13,13 @@ const (
 	smallObject = 24
 )
 
-// syntaxError describes the first place at which a text is not strict JSON.
-type syntaxError struct {
-	offset  int
-	message string
-}
-
-// scanner turns bytes into a tape of nodes.
+// scanner turns the tokens of a JSON text into a tape of nodes.
 type scanner struct {
 	comments   bool // the dialect allows comments; complete ones were removed before
 	content    []byte
-	pos        int
-	depth      int
+	tokens     *jsontext.Decoder
+	pos        int     // the end of the last token
+	open       []int32 // the containers that are not closed yet, the outermost first
 	nodes      []node
 	duplicates []int32
 }
@@ -32,16 +27,19 @@ type scanner struct {
 // scan reads content, which must be valid UTF-8, as one strict JSON value.
 func scan(content []byte, comments bool) (*scanner, *syntaxError) {
 	s := &scanner{content: content, comments: comments, nodes: make([]node, 0, estimate(content))}
-	s.space()
-	if s.pos == len(content) {
-		return nil, s.fail(0, "the file is empty")
+	// The decoder reads a bytes.Buffer in place. It would stop at the first duplicate key, and we report all of them.
+	s.tokens = jsontext.NewDecoder(bytes.NewBuffer(content), jsontext.AllowDuplicateNames(true))
+	for len(s.nodes) == 0 || len(s.open) > 0 {
+		token, err := s.tokens.ReadToken()
+		if err != nil {
+			return nil, s.explain(err)
+		}
+		if err := s.add(token.Kind()); err != nil {
+			return nil, err
+		}
 	}
-	if err := s.value(); err != nil {
-		return nil, err
-	}
-	s.space()
-	if s.pos < len(content) {
-		return nil, s.unexpected("nothing after the end of the value")
+	if s.skipSpace(s.pos) < len(content) {
+		return nil, s.explain(nil)
 	}
 	return s, nil
 }
@@ -55,164 +53,67 @@ func estimate(content []byte) int {
 	return min(count, len(content)/6+16)
 }
 
-func (s *scanner) value() *syntaxError {
-	if s.pos == len(s.content) {
-		return s.fail(s.pos, "the file ends where a value should be")
+// add puts the token that was just read on the tape.
+func (s *scanner) add(token jsontext.Kind) *syntaxError {
+	start := s.pos
+	s.pos = int(s.tokens.InputOffset())
+	if token == jsontext.KindEndObject || token == jsontext.KindEndArray {
+		s.closeContainer()
+		return nil
 	}
-	if len(s.nodes) >= maxValues {
-		return s.fail(s.pos, fmt.Sprintf("more than %d values in one file", maxValues))
+	// The decoder does not say where a token starts. Only white space and a separator can precede it.
+	for s.content[start] <= ' ' || s.content[start] == ',' || s.content[start] == ':' {
+		start++
 	}
-	c := s.content[s.pos]
-	switch {
-	case c == '{':
-		return s.container(kindObject, '}', s.member)
-	case c == '[':
-		return s.container(kindArray, ']', s.value)
-	case c == '"':
-		return s.string()
-	case c == '-' || isDigit(c):
-		return s.number()
-	case s.word("true"), s.word("false"):
-		return s.leaf(kindBoolean, s.wordEnd())
-	case s.word("null"):
-		return s.leaf(kindNull, s.wordEnd())
+	if len(s.nodes) >= maxValues && !s.awaitsMemberValue() { // the limit is reported at a value, and not at its key
+		return tooManyValues(start)
+	}
+	self := int32(len(s.nodes))
+	added := node{start: int32(start), end: int32(s.pos), next: self + 1, kind: kindOf(token)}
+	switch added.kind {
+	case kindString:
+		added.escaped = bytes.IndexByte(s.content[start:s.pos], '\\') >= 0
+	case kindObject, kindArray:
+		if len(s.open) == maxDepth {
+			return &syntaxError{start, fmt.Sprintf("nested deeper than %d levels", maxDepth)}
+		}
+		s.open = append(s.open, self)
 	default:
-		return s.unexpected("a value")
 	}
+	s.nodes = append(s.nodes, added)
+	return nil
 }
 
-// container reads the items between the opening character at pos and the closing one.
-func (s *scanner) container(k kind, closing byte, item func() *syntaxError) *syntaxError {
-	s.depth++
-	if s.depth > maxDepth {
-		return s.fail(s.pos, fmt.Sprintf("nested deeper than %d levels", maxDepth))
-	}
-	self := s.push(k, s.pos, s.pos)
-	s.pos++
-	s.space()
-	for first := true; ; first = false {
-		if first && s.at(closing) {
-			break
-		}
-		if err := item(); err != nil {
-			return err
-		}
-		s.space()
-		if s.at(closing) {
-			break
-		}
-		if err := s.comma(k, closing); err != nil {
-			return err
-		}
-	}
-	s.pos++
-	s.depth--
+func (s *scanner) closeContainer() {
+	self := s.open[len(s.open)-1]
+	s.open = s.open[:len(s.open)-1]
 	s.nodes[self].end = int32(s.pos)
 	s.nodes[self].next = int32(len(s.nodes))
-	if k == kindObject {
+	if s.nodes[self].kind == kindObject {
 		s.findDuplicates(self)
 	}
-	return nil
 }
 
-// comma reads the comma between two items; a closing character must not follow it.
-func (s *scanner) comma(k kind, closing byte) *syntaxError {
-	if !s.at(',') {
-		if s.pos == len(s.content) {
-			return s.fail(s.pos, fmt.Sprintf("the file ends inside %s: %q is missing", k, closing))
-		}
-		return s.unexpected(fmt.Sprintf("',' or %q after a value", closing))
-	}
-	comma := s.pos
-	s.pos++
-	s.space()
-	if s.at(closing) {
-		return s.fail(comma, fmt.Sprintf("a trailing comma before %q is not allowed", closing))
-	}
-	return nil
+// awaitsMemberValue reports whether the last token was a key.
+func (s *scanner) awaitsMemberValue() bool {
+	container, tokens := s.tokens.StackIndex(s.tokens.StackDepth())
+	return container == jsontext.KindBeginObject && tokens%2 == 1
 }
 
-func (s *scanner) member() *syntaxError {
-	if !s.at('"') {
-		if s.pos == len(s.content) {
-			return s.fail(s.pos, "the file ends inside an object")
-		}
-		return s.unexpected("a property name in double quotes")
-	}
-	if err := s.string(); err != nil {
-		return err
-	}
-	s.space()
-	if !s.at(':') {
-		return s.unexpected("':' after a property name")
-	}
-	s.pos++
-	s.space()
-	return s.value()
-}
-
-func (s *scanner) push(k kind, start, end int) int32 {
-	self := int32(len(s.nodes))
-	s.nodes = append(s.nodes, node{start: int32(start), end: int32(end), next: self + 1, kind: k})
-	return self
-}
-
-func (s *scanner) leaf(k kind, end int) *syntaxError {
-	s.push(k, s.pos, end)
-	s.pos = end
-	return nil
-}
-
-func (s *scanner) space() {
-	for s.pos < len(s.content) {
-		switch s.content[s.pos] {
-		case ' ', '\n', '\r', '\t':
-			s.pos++
-		default:
-			return
-		}
+// kindOf returns the kind of the value that begins with a token.
+func kindOf(token jsontext.Kind) kind {
+	switch token {
+	case jsontext.KindBeginObject:
+		return kindObject
+	case jsontext.KindBeginArray:
+		return kindArray
+	case jsontext.KindString:
+		return kindString
+	case jsontext.KindNumber:
+		return kindNumber
+	case jsontext.KindNull:
+		return kindNull
+	default:
+		return kindBoolean
 	}
 }
-
-func (s *scanner) at(c byte) bool { return s.pos < len(s.content) && s.content[s.pos] == c }
-
-// word reports whether the letters at pos are exactly w.
-func (s *scanner) word(w string) bool { return string(s.content[s.pos:s.wordEnd()]) == w }
-
-func (s *scanner) wordEnd() int {
-	end := s.pos
-	for end < len(s.content) && (isLetter(s.content[end]) || isDigit(s.content[end])) {
-		end++
-	}
-	return end
-}
-
-func (s *scanner) fail(offset int, message string) *syntaxError {
-	return &syntaxError{offset: offset, message: message}
-}
-
-// unexpected returns an error that names the text at pos and what was wanted instead.
-func (s *scanner) unexpected(wanted string) *syntaxError {
-	if s.pos == len(s.content) {
-		return s.fail(s.pos, "expected "+wanted+", but the file ends")
-	}
-	found, _ := utf8.DecodeRune(s.content[s.pos:])
-	hint := ""
-	switch found {
-	case '/', '#':
-		switch {
-		case !s.comments:
-			hint = "; comments are not allowed"
-		case found == '/':
-			hint = "; a comment must end with */"
-		default:
-			hint = "; comments begin with //"
-		}
-	case '\'':
-		hint = "; strings need double quotes"
-	}
-	return s.fail(s.pos, fmt.Sprintf("expected %s, found %q%s", wanted, found, hint))
-}
-
-func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
-func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
