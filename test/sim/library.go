@@ -119,6 +119,10 @@ func layersOf(environment string, i int) map[string]string {
 	return titles
 }
 
+// plainLayer takes an id and a title. It lists its properties, so that its version has the same digest in every format.
+const plainLayer = `{"id": %q, "title": %q, "datasource": "db", "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point",
+	"srid": 4326, "properties": [{"name": "name", "type": "string"}]}`
+
 func plain(environment string, i int) *variant {
 	// The text grows, so that the versions have one to five chunks.
 	var title strings.Builder
@@ -129,7 +133,7 @@ func plain(environment string, i int) *variant {
 	var layers []string
 	for _, name := range layerNames {
 		if title := layersOf(environment, i)[name]; title != "" {
-			layers = append(layers, fmt.Sprintf(`{"id": %q, "title": %q, "datasource": "db", "table": %[1]q, "geometryColumn": "geom", "geometryType": "Point", "srid": 4326}`, name, title))
+			layers = append(layers, fmt.Sprintf(plainLayer, name, title))
 		}
 	}
 	sources := gitsync.File{

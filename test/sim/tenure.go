@@ -407,6 +407,9 @@ const chunkBytes = 150
 // upload puts a candidate's version into the state, chunk by chunk.
 func (t *tenure) upload(c *leader.Candidate, done finish) {
 	w := t.n.w
+	if w.library.packedVersions[c.Digest] == nil {
+		w.broken("driver", "the library lacks the version %.7s of %s", c.Digest, c.Environment)
+	}
 	var chunks []*pb.Payload
 	for chunk := range leader.Chunks(c, w.id("upload"), w.library.packedVersions[c.Digest], chunkBytes) {
 		chunks = append(chunks, chunk)
