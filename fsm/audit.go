@@ -109,7 +109,7 @@ func VerifyAudit(s *State) AuditCheck {
 			return check
 		}
 		previous = r.Hash
-		next = next + 1
+		next++
 		check.Records++
 	}
 	check.Intact = previous == check.Head

@@ -39,7 +39,7 @@ func TestI16TamperingIsFound(t *testing.T) {
 		"newest removed": {func(c *change) { c.audits.drop(number(5)) }, 5},
 		"moved between fields": {func(c *change) {
 			r := *c.audits.get(number(2))
-			r.Object = r.Object + r.Reason
+			r.Object += r.Reason
 			r.Reason = ""
 			c.audits.put(&r)
 		}, 2},

@@ -70,7 +70,6 @@ func populate(v reflect.Value, s source) {
 		v.SetInt(int64(s.number(1<<64 - 2)))
 	case reflect.Struct:
 		for _, field := range v.Fields() {
-			field := field
 			populate(reflect.NewAt(field.Type(), field.Addr().UnsafePointer()).Elem(), s) // also if it is unexported
 		}
 	case reflect.Array:

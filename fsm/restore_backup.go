@@ -74,7 +74,8 @@ func (c *change) storedBackup(id, digest string) (*State, error) {
 		return nil, refuse(ClassInvalid, CodeBackupDigest, "the backup arrived with SHA-256 %s, not %s: nothing was changed", got, digest)
 	}
 	if newerThan(&chunkReader{left: upload.Chunks}, c.meta.Format) {
-		return nil, refuse(ClassPrecondition, CodeBackupNewer, "the backup is of a later format than the one in force, %d: `honua cluster status` shows which nodes to upgrade; nothing was changed",
+		return nil, refuse(ClassPrecondition, CodeBackupNewer,
+			"the backup is of a later format than the one in force, %d: `honua cluster status` shows which nodes to upgrade; nothing was changed",
 			c.meta.Format)
 	}
 	saved, err := ReadSnapshot(&chunkReader{left: upload.Chunks})

@@ -248,7 +248,7 @@ func (r *chunkReader) next() error {
 		return errOversized
 	case header.Size > 0:
 		r.inChunk = header.Size
-		r.afterChunk = r.afterChunk - header.Size
+		r.afterChunk -= header.Size
 	case r.afterChunk > 0:
 		return errTruncated
 	default:

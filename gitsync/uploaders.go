@@ -52,8 +52,8 @@ func (r *Result) addUploaders(ctx context.Context, store *objects, head commit, 
 	for open := []search{{head, paths}}; len(open) > 0 && len(paths) > 0; {
 		s := open[len(open)-1]
 		open = open[:len(open)-1]
-		steps = steps + len(s.paths)
-		commits = commits + 1
+		steps += len(s.paths)
+		commits++
 		cutOff := store.Shallow[s.at.info.SHA] && len(s.at.parents) > 0
 		if cutOff || steps > maxUploaderSteps || commits > maxHistory {
 			r.ContributionsUnknown = true

@@ -43,7 +43,7 @@ func TestListDeploymentsPagesTheNewestFirst(t *testing.T) {
 			t.Errorf("applied index %d", page.GetAppliedIndex())
 		}
 		got = append(got, ids(page.GetDeployments())...)
-		pages = pages + 1
+		pages++
 		token = page.GetNextPageToken()
 		if token == "" {
 			break

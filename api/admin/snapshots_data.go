@@ -106,7 +106,7 @@ func restoreRestrictions(state, saved *fsm.State) (all []*pb.RestrictionsValue) 
 		}
 		if len(added.GetEntries()) > 0 {
 			all = append(all, added)
-			size = size + proto.Size(added)
+			size += proto.Size(added)
 		}
 	}
 	return all

@@ -42,7 +42,7 @@ func (s *Saver) evict(budget int64, backups []backupFile) (int64, []backupFile, 
 			return budget, backups, err
 		}
 		s.cfg.Logger.Warn("deleted the oldest backup to free disk space", "file", oldest.path, "bytes", oldest.size)
-		budget = budget + oldest.size
+		budget += oldest.size
 		backups = backups[:len(backups)-1]
 	}
 	return budget, backups, nil

@@ -93,7 +93,7 @@ func (r *Replicator) missingOf(reservation *fsm.Reservation) (hashes []string, s
 	for _, f := range reservation.Files {
 		if !r.blobs.Has(f.SHA256) {
 			hashes = append(hashes, f.SHA256)
-			size = size + f.Size
+			size += f.Size
 		}
 	}
 	return hashes, size

@@ -336,8 +336,8 @@ func (b *bench) attributeCrowd(ctx context.Context, cluster *running, leader *ha
 	b.add("attributes/crowd/terms", "terms", atMost(1), float64(after.GetTerm()-before.GetTerm()+1))
 	var whole, refused float64
 	for _, v := range visitors {
-		whole = whole + v.whole
-		refused = refused + v.refused
+		whole += v.whole
+		refused += v.refused
 		err = errors.Join(err, v.err)
 	}
 	b.add("attributes/crowd/whole-answers", "answers", goal{}, whole)

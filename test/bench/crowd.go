@@ -107,8 +107,8 @@ func crowd(ctx context.Context, b *bench) error {
 	}
 	var whole, refused float64
 	for _, v := range visitors {
-		whole = whole + v.whole
-		refused = refused + v.refused
+		whole += v.whole
+		refused += v.refused
 		err = errors.Join(err, v.err)
 	}
 	b.add("crowd/peak-memory", "MB", atMost(500), peakRSS(leader.PID()))

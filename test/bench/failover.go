@@ -135,7 +135,7 @@ func elections(ctx context.Context, nodes []*harness.Node) (fast, term float64, 
 		if err := errors.Join(fastErr, termErr); err != nil {
 			return 0, 0, err
 		}
-		fast = fast + ownFast
+		fast += ownFast
 		term = max(term, ownTerm)
 	}
 	return fast, term, nil

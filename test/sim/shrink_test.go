@@ -27,9 +27,9 @@ func TestShrink(t *testing.T) {
 				if small.Violation == nil || small.Violation.Promise != failed.Violation.Promise {
 					t.Fatalf("the shrunk run breaks %v, the run %v", small.Violation, failed.Violation)
 				}
-				failures = failures + 1
-				before = before + len(failed.harms)
-				after = after + len(small.harms)
+				failures++
+				before += len(failed.harms)
+				after += len(small.harms)
 				if len(small.Trace) == 0 {
 					t.Error("the shrunk run has no trace")
 				}

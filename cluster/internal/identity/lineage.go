@@ -83,7 +83,7 @@ func (i *Identity) BeginTimeline() error {
 func (i *Identity) Begin(nodeID string) error {
 	return i.UpdateLineage(func(l *Lineage) {
 		l.NodeID = nodeID
-		l.Start = l.Start + 1
+		l.Start++
 		l.StartID = uuid.New().String()
 	})
 }

@@ -29,7 +29,7 @@ func TestSizesAgainstModel(t *testing.T) {
 			case dice == 0:
 				from := first * random.Uint64N(2) // 0 if Raft found the log empty, just before it grew
 				s.remove(from, first+uint64(count)-1)
-				first = first + uint64(count)
+				first += uint64(count)
 				model = model[count:]
 			default:
 				s.remove(next-uint64(count), next-1)

@@ -42,8 +42,8 @@ func TestKnownEditsSurviveAnotherFormat(t *testing.T) {
 				want.Moved++
 				place = fmt.Sprintf("%.6f,%.6f", y, x+0.001)
 			case 3:
-				want.Moved = want.Moved + 1
-				want.Lost = want.Lost + 1
+				want.Moved++
+				want.Lost++
 				place = ","
 			case 4:
 				want.Changed++

@@ -22,7 +22,7 @@ func (a *additions) add(entry string) (fits bool) {
 		return false
 	}
 	a.entries = append(a.entries, entry)
-	a.bytes = a.bytes + len(entry)
+	a.bytes += len(entry)
 	return true
 }
 

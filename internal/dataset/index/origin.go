@@ -27,7 +27,7 @@ func (m *metadata) origin(feature, line int) Origin {
 	o := Origin{Line: line, Record: feature + 1}
 	if after := sort.Search(len(m.Files), func(i int) bool { return m.Files[i].First > feature }); after > 0 {
 		o.File = m.Files[after-1].Path
-		o.Record = o.Record - m.Files[after-1].First
+		o.Record -= m.Files[after-1].First
 	}
 	return o
 }

@@ -99,7 +99,7 @@ func NewWriter(to io.Writer, options Options) *Writer {
 
 // File announces the file whose reader is called next.
 func (w *Writer) File(path string) {
-	w.files = w.files + 1
+	w.files++
 	w.path = path
 	if w.options.Several {
 		w.meta.Files = append(w.meta.Files, origin{Path: path, First: w.meta.Count})

@@ -36,7 +36,7 @@ func (r *Result) garbledText(t *tally) Evidence {
 	names := []string(nil)
 	for column, c := range m.columns {
 		if n := t.columns[column].garbled + max(0, unpaired[column]); n > 0 {
-			total = total + n
+			total += n
 			names = append(names, c.Name)
 		}
 	}

@@ -229,7 +229,7 @@ func (x *join) collect(i int32, key uint64) (complete bool) {
 			x.found = append(x.found, entry)
 		}
 		previous = entry
-		seen = seen + 1
+		seen++
 	}
 	return true
 }

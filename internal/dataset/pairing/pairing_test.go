@@ -164,8 +164,8 @@ func TestKnownEditsAreCountedExactly(t *testing.T) {
 				want.Moved++
 				f.positions[0][0] += 5e-6
 			case 6:
-				want.Moved = want.Moved + 1
-				want.Lost = want.Lost + 1
+				want.Moved++
+				want.Lost++
 				f.positions = nil
 			}
 			if edit == 3 || edit == 4 {

@@ -124,7 +124,7 @@ func (s *shape) addParts(text []byte, first partKind, partDepth int) {
 			if axis < len(at) {
 				at[axis], _ = strconv.ParseFloat(string(text[i:end]), 64) // 0 for a height of null
 			}
-			axis = axis + 1
+			axis++
 			i = end - 1
 		}
 	}
@@ -188,7 +188,7 @@ func sameRing(a, b []position, same func(a, b position) bool) bool {
 			i := 0
 			j := start
 			for i <= n && same(a[i], b[j]) {
-				i = i + 1
+				i++
 				j = (j + step) % n
 			}
 			if i > n {

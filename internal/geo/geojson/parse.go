@@ -182,13 +182,13 @@ func (p *parser) number() float64 {
 	digits := 0
 	for ; text[end]-'0' <= 9; end++ {
 		mantissa = mantissa*10 + int64(text[end]-'0')
-		digits = digits + 1
+		digits++
 	}
 	if text[end] == '.' {
 		for end++; text[end]-'0' <= 9; end++ {
 			mantissa = mantissa*10 + int64(text[end]-'0')
-			scale = scale * 10
-			digits = digits + 1
+			scale *= 10
+			digits++
 		}
 	}
 	if digits <= exactDigits && text[end] != 'e' && text[end] != 'E' {

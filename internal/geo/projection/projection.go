@@ -116,10 +116,10 @@ func enlarged(b geo.BBox) geo.BBox {
 	const margin = 0.02
 	wide := margin*(b.MaxX-b.MinX) + 1e-6
 	high := margin*(b.MaxY-b.MinY) + 1e-6
-	b.MinX = b.MinX - wide
-	b.MaxX = b.MaxX + wide
-	b.MinY = b.MinY - high
-	b.MaxY = b.MaxY + high
+	b.MinX -= wide
+	b.MaxX += wide
+	b.MinY -= high
+	b.MaxY += high
 	return b
 }
 

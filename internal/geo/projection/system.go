@@ -92,8 +92,8 @@ func (s *System) worldWidth() float64 {
 
 // unproject returns longitude and latitude on the system's own datum, in radians from Greenwich.
 func (s *System) unproject(x, y float64) (lon, lat float64) {
-	x = x * s.unit
-	y = y * s.unit
+	x *= s.unit
+	y *= s.unit
 	switch {
 	case s.axes == southWest, s.axes == bySign && x > 0:
 		x, y = -y, -x

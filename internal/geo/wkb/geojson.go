@@ -204,8 +204,8 @@ func (w *writer) isCounterclockwise(h header) bool {
 	py := 0.0
 	for i := int64(1); i < n; i++ {
 		x, y := at(i)
-		x = x - x0
-		y = y - y0
+		x -= x0
+		y -= y0
 		area += px*y - x*py
 		px = x
 		py = y

@@ -150,10 +150,10 @@ func wellInside(b geo.BBox) (geo.BBox, bool) {
 		least = 1e-37
 	)
 	margin := func(v float64) float64 { return math.Abs(v)*share + least }
-	b.MinX = b.MinX + margin(b.MinX)
-	b.MaxX = b.MaxX - margin(b.MaxX)
-	b.MinY = b.MinY + margin(b.MinY)
-	b.MaxY = b.MaxY - margin(b.MaxY)
+	b.MinX += margin(b.MinX)
+	b.MaxX -= margin(b.MaxX)
+	b.MinY += margin(b.MinY)
+	b.MaxY -= margin(b.MaxY)
 	return b, b.MinX < b.MaxX && b.MinY < b.MaxY
 }
 
@@ -181,10 +181,10 @@ func (p *mapping) near(s *statement, b geo.BBox) {
 	}
 	marginX := boxMargin*(b.MaxX-b.MinX) + 1e-6
 	marginY := boxMargin*(b.MaxY-b.MinY) + 1e-6
-	b.MinX = b.MinX - marginX
-	b.MaxX = b.MaxX + marginX
-	b.MinY = b.MinY - marginY
-	b.MaxY = b.MaxY + marginY
+	b.MinX -= marginX
+	b.MaxX += marginX
+	b.MinY -= marginY
+	b.MaxY += marginY
 	s.add(p.boxed(), p.table.operators, "&&) ", p.function("ST_Transform"), "(",
 		p.function("ST_Segmentize"), "(")
 	p.envelope(s, b, geo.WGS84)

@@ -120,7 +120,7 @@ func (r *Registry) Prepare(ctx context.Context, model *model.Model, progress fun
 			seen[key] = true
 			distinct = append(distinct, d)
 			sizes = append(sizes, size)
-			total = total + size
+			total += size
 		}
 	}
 	var first error

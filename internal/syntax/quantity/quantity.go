@@ -33,7 +33,7 @@ func Distance(metres float64) string {
 	}
 	unit := " m"
 	if metres >= 10_000 {
-		metres = metres / 1000
+		metres /= 1000
 		unit = " km"
 	}
 	step := math.Pow(10, max(0, math.Floor(math.Log10(metres))-1))

@@ -82,7 +82,7 @@ func (p *poller) note(seen *history.Poll) {
 	last := p.last[seen.Environment]
 	if last != nil && last.Digest == seen.Digest && last.Status == seen.Status && last.Error == seen.Error {
 		last.To = seen.To
-		last.Count = last.Count + 1
+		last.Count++
 		return
 	}
 	if last != nil {

@@ -76,7 +76,7 @@ func CheckCrowd(t *testing.T, geometryType string, draw func(matrix, row, column
 		if len(here) == 0 {
 			return
 		}
-		tiles = tiles + 1
+		tiles++
 		deepest = max(deepest, matrix)
 		found := shown(matrix, row, column, "")
 		for _, place := range here {

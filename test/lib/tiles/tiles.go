@@ -160,8 +160,8 @@ func paths(t testing.TB, commands []uint64) [][][2]int64 {
 			if i+1 >= len(commands) {
 				t.Fatal("a geometry that is cut off")
 			}
-			x = x + protowire.DecodeZigZag(commands[i])
-			y = y + protowire.DecodeZigZag(commands[i+1])
+			x += protowire.DecodeZigZag(commands[i])
+			y += protowire.DecodeZigZag(commands[i+1])
 			i += 2
 			if command == 1 {
 				all = append(all, nil)

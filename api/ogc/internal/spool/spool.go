@@ -58,8 +58,8 @@ func (b *Buffer) Len() int64 { return int64(b.inMemory) + b.onDisk }
 func (b *Buffer) Write(p []byte) (n int, err error) {
 	for n < len(p) && (b.inMemory < len(b.chunks)*chunkBytes || b.addChunk()) {
 		copied := copy(b.chunks[len(b.chunks)-1][b.inMemory%chunkBytes:], p[n:])
-		n = n + copied
-		b.inMemory = b.inMemory + copied
+		n += copied
+		b.inMemory += copied
 	}
 	if n == len(p) {
 		return n, nil

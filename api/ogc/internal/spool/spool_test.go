@@ -41,7 +41,7 @@ func TestWhereAResponseIsHeld(t *testing.T) {
 			written := 0
 			for part := range slices.Chunk(response, 10_000) {
 				n, err := b.Write(part)
-				written = written + n
+				written += n
 				failure = err
 				if err != nil {
 					break

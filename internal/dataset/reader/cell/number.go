@@ -79,7 +79,7 @@ func appendDigits(out, text []byte, mark byte) (_ []byte, _ Form, hasExponent bo
 	text = text[count:]
 	for len(whole) > 1 && whole[0] == '0' {
 		whole = whole[1:]
-		form = form | Code
+		form |= Code
 	}
 	out = append(out, whole...)
 	if count == 0 {
@@ -88,18 +88,18 @@ func appendDigits(out, text []byte, mark byte) (_ []byte, _ Form, hasExponent bo
 		for n := separator(text, mark); n > 0 && countDigits(text[n:]) == 3; n = separator(text, mark) {
 			out = append(out, text[n:n+3]...)
 			text = text[n+3:]
-			form = form | Grouped
+			form |= Grouped
 		}
 	}
 	if len(text) > 0 && text[0] == mark {
 		n := countDigits(text[1:])
 		if fraction := bytes.TrimRight(text[1:1+n], "0"); len(fraction) > 0 {
 			out = append(append(out, '.'), fraction...)
-			form = form &^ Whole
+			form &^= Whole
 		}
 		text = text[1+n:]
-		count = count + n
-		form = form | Decimal
+		count += n
+		form |= Decimal
 	}
 	if count == 0 || (len(text) > 0 && !isExponent(text)) {
 		return out[:begin], 0, false

@@ -96,8 +96,8 @@ func (s *scanner) split() bool {
 				return false
 			}
 			s.cells = append(s.cells, value)
-			end = end + n
-			lines = lines + bytes.Count(value, []byte{'\n'})
+			end += n
+			lines += bytes.Count(value, []byte{'\n'})
 		} else {
 			end = s.plain(text)
 			s.cells = append(s.cells, text[:end])
@@ -113,7 +113,7 @@ func (s *scanner) split() bool {
 			text = text[1:]
 		}
 		s.rest = text[min(1, len(text)):]
-		s.linesDone = s.linesDone + lines
+		s.linesDone += lines
 		return true
 	}
 	s.err = fmt.Errorf("line %d has more than %d cells", s.line, maxCells)
@@ -154,7 +154,7 @@ func (s *scanner) quoted(text []byte, line int) (value []byte, length int) {
 		if end == len(text) || text[end] != '"' {
 			break
 		}
-		end = end + 1
+		end++
 		escaped = true
 	}
 	value = text[1 : end-1]

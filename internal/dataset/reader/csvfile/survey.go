@@ -19,7 +19,7 @@ import (
 type tally struct{ count, line int }
 
 func (t *tally) add(line int) {
-	t.count = t.count + 1
+	t.count++
 	t.line = cmp.Or(t.line, line)
 }
 

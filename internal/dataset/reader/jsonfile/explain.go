@@ -77,8 +77,8 @@ func position(file reader.File, offset int64, buffer []byte) (line, column int) 
 	text := io.LimitReader(textOf(file), offset+1)
 	for {
 		n, err := text.Read(buffer)
-		line = line + bytes.Count(buffer[:n], []byte("\n"))
-		column = column + n
+		line += bytes.Count(buffer[:n], []byte("\n"))
+		column += n
 		if at := bytes.LastIndexByte(buffer[:n], '\n'); at >= 0 {
 			column = n - at - 1
 		}

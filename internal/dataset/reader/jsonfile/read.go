@@ -146,7 +146,7 @@ func headerOf(object []byte) (h header) {
 			h.crs = value
 		case "features":
 			h.features = value
-			h.lists = h.lists + 1
+			h.lists++
 		}
 	}
 	return h

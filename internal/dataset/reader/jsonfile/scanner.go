@@ -251,7 +251,7 @@ func (s *scanner) digits() {
 			n++
 		}
 		s.out = append(s.out, rest[:n]...)
-		s.at = s.at + n
+		s.at += n
 		if n < len(rest) || s.refill() == end {
 			break
 		}
@@ -271,7 +271,7 @@ func (s *scanner) text() {
 			union |= rest[n]
 		}
 		s.out = append(s.out, rest[:n]...)
-		s.at = s.at + n
+		s.at += n
 		c := s.peek()
 		switch {
 		case c == '"':

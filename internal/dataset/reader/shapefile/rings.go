@@ -41,7 +41,7 @@ func (c *converter) nestRings() error {
 	for _, i := range holes {
 		hole := &c.spans[i]
 		around = around[:0]
-		steps = steps - int64(len(bySize))
+		steps -= int64(len(bySize))
 		for _, shell := range bySize {
 			if bound := c.spans[shell].bound; bound.Contains(hole.bound.Min) && bound.Contains(hole.bound.Max) {
 				around = append(around, shell)

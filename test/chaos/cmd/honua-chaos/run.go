@@ -115,8 +115,8 @@ func runRounds(ctx context.Context, args []string) error {
 		if err != nil {
 			errs = append(errs, fmt.Errorf("seed %d: %w", seed, err))
 		}
-		seed = seed + 1
-		spent = spent + length
+		seed++
+		spent += length
 	}
 	fmt.Println(sum.Line())
 	fmt.Print(sum.Coverage())
