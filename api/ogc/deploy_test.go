@@ -8,6 +8,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
 
@@ -38,7 +39,7 @@ const datasources = `{"datasources": [
 func TestFromConfigurationToFeatures(t *testing.T) {
 	b := newBench(t, nil)
 	t.Setenv("TOWNS_FILE", "towns.geojson")
-	model, problems := parser.Parse("production", files(metadata, datasources))
+	model, problems := parsertest.Parse("production", files(metadata, datasources))
 	if model == nil {
 		t.Fatal(problems)
 	}

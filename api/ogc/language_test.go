@@ -56,7 +56,7 @@ const permits = `{"type":"FeatureCollection","features":[
 
 func parseMetadata(t *testing.T, dialect model.Dialect, metadata string) *model.Model {
 	t.Helper()
-	parsed := parser.ParseIn(dialect, "production", []parser.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}})
+	parsed := parser.ParseWith(dialect, "production", []parser.File{{Path: "environments/production/metadata.yaml", Content: []byte(metadata)}}, nil)
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}
@@ -300,11 +300,12 @@ func TestEarlierDialectIgnoresDescriptions(t *testing.T) {
 }
 
 func TestDocumentedDescriptionHasNoProblems(t *testing.T) {
-	parsed := parser.ParseIn(model.NewestDialect, "production", []parser.File{
+	parsed := parser.ParseWith(model.NewestDialect, "production", []parser.File{
 		{Path: "data/permits.geojson", Content: []byte(permits)},
 		{Path: "environments/production/metadata.json", Content: []byte(pages.One(t, "json description").Text)},
 		{Path: "environments/common/layers/permits.yaml", Content: []byte(pages.One(t, "yaml description").Text)},
-	})
+	}, nil)
+
 	if _, served := model.OrEmpty(parsed.Model).Layer("permits"); !served || len(parsed.Problems) > 0 || len(registry.CheckFilters(parsed.Model)) > 0 {
 		t.Errorf("%v", parsed.Problems)
 	}

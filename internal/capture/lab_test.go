@@ -59,7 +59,7 @@ func (v version) files() []parser.File {
 // tableOf returns the captured table of a version.
 func tableOf(t *testing.T, v version) *Table {
 	t.Helper()
-	parsed := parser.ParseIn(v.dialect(), environment, v.files())
+	parsed := parser.ParseWith(v.dialect(), environment, v.files(), nil)
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}

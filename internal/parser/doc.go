@@ -1,6 +1,6 @@
 // Package parser parses the configuration files of an environment into a model.Model: services, layers, data sources
-// and settings. Parse reports all problems at once, each with file, line and column. The package uses no clock, no files
-// and no network.
+// and settings. ParseWith reports all problems at once, each with file, line and column. The package uses no clock,
+// no files and no network.
 //
 // # Precedence
 //

@@ -33,26 +33,16 @@ func AppSettingsPath(environment string) string {
 	return "environments/" + environment + "/appsettings.json"
 }
 
-// Parse reads what the files mean for an environment in the newest dialect and returns all problems at once, sorted by
-// file and place (the first 1,000 errors and the first 1,000 warnings; the rest is counted). The Model is nil exactly
-// when a problem is an Error. A file that is no valid JSON has one problem, the first, and no problems that follow from
-// it.
+// ParseWith reads what the files mean for an environment in a dialect, and returns all problems at once, sorted by
+// file and place (the first 1,000 errors and the first 1,000 warnings; the rest is counted). A file that is no valid
+// JSON has one problem, the first, and no problems that follow from it.
 //
 // Required are: the file metadata.json with "services"; of a service id, title, layers; of a layer id, title,
 // datasource; unless its file is in the repository also geometryType, srid, and, except for GeoJSON, table and
 // geometryColumn; of a property name and type; of a data source id, type, and connectionString or path.
-func Parse(environment string, files []File) (*model.Model, []model.Problem) {
-	parsed := ParseIn(model.NewestDialect, environment, files)
-	return parsed.Model, parsed.Problems
-}
-
-// ParseIn is Parse in a given dialect.
-func ParseIn(dialect model.Dialect, environment string, files []File) Parsed {
-	return ParseWith(dialect, environment, files, nil)
-}
-
-// ParseWith is ParseIn with data files of which only the hash is known. Those without a hash were not read: they are
-// only suggested for misspelt paths.
+//
+// data lists the data files of which only the hash is known. Those without a hash were not read: they are only
+// suggested for misspelt paths.
 func ParseWith(dialect model.Dialect, environment string, files []File, data []model.DataFile) Parsed {
 	return newParser(nil, dialect, environment).parse(files, data)
 }

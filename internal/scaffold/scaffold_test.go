@@ -11,6 +11,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 )
 
 func TestEveryEnvironmentIsValid(t *testing.T) {
@@ -25,7 +26,7 @@ func TestEveryEnvironmentIsValid(t *testing.T) {
 				configuration = append(configuration, parser.File{Path: file.Path, Content: file.Content})
 			}
 		}
-		model, problems := parser.Parse(environment, configuration)
+		model, problems := parsertest.Parse(environment, configuration)
 		if len(problems) > 0 {
 			t.Errorf("%s: %v", environment, problems)
 		}
@@ -60,8 +61,8 @@ func TestExistingRepositoryGetsTheSettingsOfANewOne(t *testing.T) {
 		extended = append(extended, parser.File{Path: path, Content: content})
 	}
 	for _, environment := range Environments() {
-		want, _ := parser.Parse(environment, fresh)
-		got, problems := parser.Parse(environment, extended)
+		want, _ := parsertest.Parse(environment, fresh)
+		got, problems := parsertest.Parse(environment, extended)
 		if got == nil || !maps.EqualFunc(got.Settings.Values(), want.Settings.Values(), reflect.DeepEqual) {
 			t.Errorf("%s: got %+v, want the settings %+v: %v", environment, got, want.Settings, problems)
 		}

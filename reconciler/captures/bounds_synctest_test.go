@@ -8,7 +8,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
-	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -151,7 +151,7 @@ func (c *cluster) planFor(v version) plans.Plan {
 	state := c.store.State()
 	active, err := c.versions.Stored(state, c.env, c.environment().Active.Digest)
 	c.must(err)
-	next, _ := parser.Parse(c.env, v.files(c.env))
+	next, _ := parsertest.Parse(c.env, v.files(c.env))
 	plan, _ := planning.Make(planning.Request{
 		Environment: c.env, Before: active, After: planning.Version{Model: next},
 		Signs: planning.SignRules{

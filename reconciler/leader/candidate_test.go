@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/policy"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -85,7 +86,7 @@ func TestPreparedVersionIsWhatWasRead(t *testing.T) {
 
 // A policy that no longer requires approval raises the risk of a plan, even if nothing else changes.
 func TestChangeOfPolicyRaisesTheRisk(t *testing.T) {
-	m, _ := parser.Parse("prod", []parser.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
+	m, _ := parsertest.Parse("prod", []parser.File{{Path: "environments/prod/metadata.json", Content: []byte(emptyCatalog)}})
 	plain := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, fetchedWith(emptyCatalog, ""))
 	changed := prepare("prod", "main", baseline{dialect: model.NewestDialect, digest: "d", model: m}, fetchedWith(emptyCatalog, "environments:\n  prod:\n    requiresApproval: false\n"))
 	if len(plain.Problems)+len(changed.Problems) > 0 {

@@ -110,7 +110,7 @@ func TestActiveVersionIsObeyedFromTheNextCommitOn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: parser.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.Dialect(1)}
+	b := baseline{digest: digest, model: parser.ParseWith(model.Dialect(1), "prod", files, nil).Model, dialect: model.Dialect(1)}
 	c := prepare("prod", "main", b, fetched)
 	if c.Code != "" || c.Digest != digest || !c.plan.Empty() || len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "fields") {
 		t.Fatalf("code %q, digest %.7s, warnings %q", c.Code, c.Digest, c.Warnings)
@@ -130,7 +130,7 @@ func TestNewRulesSpareWhatIsActive(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b := baseline{digest: digest, model: parser.ParseIn(model.Dialect(1), "prod", files).Model, dialect: model.NewestDialect}
+	b := baseline{digest: digest, model: parser.ParseWith(model.Dialect(1), "prod", files, nil).Model, dialect: model.NewestDialect}
 	if c := prepare("prod", "main", b, fetched); len(c.Problems) > 0 || c.Digest != digest || len(c.Warnings) == 0 {
 		t.Errorf("problems %q, warnings %q", c.Problems, c.Warnings)
 	}

@@ -89,7 +89,7 @@ func TestPlanCountsFeatures(t *testing.T) {
 			r.activate(first)
 			second := find(t, l, r, treesWith("c2", test.trees, shrinks), 1)
 			var text strings.Builder
-			if err := plans.WriteText(&text, second.plan); err != nil {
+			if err := (plans.TextFormat{}).Write(&text, second.plan); err != nil {
 				t.Fatal(err)
 			}
 			if second.plan.Risk != test.risk || !strings.Contains(text.String(), test.line+"\n") {

@@ -162,7 +162,7 @@ func TestPlanSeparatesNewWarnings(t *testing.T) {
 			t.Errorf("%s: new %q, existing %q", name, plan.NewWarnings(), plan.ExistingWarnings)
 		}
 		var text strings.Builder
-		if err := plans.WriteText(&text, plan); err != nil {
+		if err := (plans.TextFormat{}).Write(&text, plan); err != nil {
 			t.Fatal(err)
 		}
 		if _, existing, _ := strings.Cut(text.String(), "Existing Warnings:"); strings.Count(existing, "  - ") != test.existing {

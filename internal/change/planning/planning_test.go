@@ -94,7 +94,7 @@ func TestWhatAPlanNames(t *testing.T) {
 		test.request.Environment = "production"
 		plan, _ := Make(test.request)
 		var text, markdown strings.Builder
-		if plans.WriteText(&text, plan) != nil || plans.WriteMarkdown(&markdown, plan) != nil || plan.Risk != test.risk {
+		if (plans.TextFormat{}).Write(&text, plan) != nil || plans.WriteMarkdown(&markdown, plan) != nil || plan.Risk != test.risk {
 			t.Errorf("%s: the risk is %v", name, plan.Risk)
 		}
 		for _, want := range test.want {

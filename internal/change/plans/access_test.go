@@ -18,7 +18,7 @@ type accessFiles struct{ id, source, layer, service, roads, settings string }
 
 func (a accessFiles) parse(dialect model.Dialect) parser.Parsed {
 	const rest = `"title":"T","geometryColumn":"g","geometryType":"Point","srid":4326`
-	return parser.ParseIn(dialect, "e", []parser.File{
+	return parser.ParseWith(dialect, "e", []parser.File{
 		{Path: parser.MetadataPath("e"), Content: fmt.Appendf(nil, `{"services":[{"id":"s","title":"S","layers":[{"id":%q,%s,%s,%s}],%s},
 			{"id":"t","title":"T","layers":[{"id":"roads",%[3]s,%[6]s}]}]}`,
 			cmp.Or(a.id, "wells"), cmp.Or(a.source, `"datasource":"a"`), rest, a.layer, a.service, cmp.Or(a.roads, `"datasource":"db","table":"roads"`))},
@@ -27,7 +27,8 @@ func (a accessFiles) parse(dialect model.Dialect) parser.Parsed {
 		{Path: parser.AppSettingsPath("e"), Content: []byte("{" + a.settings + "}")},
 		{Path: "environments/e/data/a.json", Content: []byte("a")}, {Path: "environments/e/data/copy.json", Content: []byte("a")},
 		{Path: "environments/e/data/b.json", Content: []byte("b")},
-	})
+	}, nil)
+
 }
 
 func (a accessFiles) model(t *testing.T) *model.Model {

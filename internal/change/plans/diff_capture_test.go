@@ -6,6 +6,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 )
 
 // capturedFiles returns an environment whose database has the given capture settings.
@@ -30,8 +31,8 @@ func TestRiskOfCaptureSettings(t *testing.T) {
 	}{
 		{off, hourly, model.RiskMedium}, {hourly, off, model.RiskHigh}, {always, hourly, model.RiskHigh}, {hourly, always, model.RiskLow}, {hourly, `{}`, model.RiskLow},
 	} {
-		before, _ := parser.Parse("production", capturedFiles(test.before))
-		after, _ := parser.Parse("production", capturedFiles(test.after))
+		before, _ := parsertest.Parse("production", capturedFiles(test.before))
+		after, _ := parsertest.Parse("production", capturedFiles(test.after))
 		if plan := Diff(before, after); plan.Risk != test.want {
 			t.Errorf("from %s to %s is %v, want %v", test.before, test.after, plan.Risk, test.want)
 		}
@@ -52,8 +53,8 @@ func TestLayerThatMovesToALaxerSourceIsHigh(t *testing.T) {
 		for i := range renamed {
 			renamed[i].Content = []byte(strings.ReplaceAll(string(renamed[i].Content), `"gis"`, `"other"`))
 		}
-		old, _ := parser.Parse("production", capturedFiles(test.before))
-		next, _ := parser.Parse("production", renamed)
+		old, _ := parsertest.Parse("production", capturedFiles(test.before))
+		next, _ := parsertest.Parse("production", renamed)
 		if plan := Diff(old, next); plan.Risk != test.want {
 			t.Errorf("%s to %s: %s, because of %+v", test.before, test.after, plan.Risk, plan.Reasons)
 		}
@@ -76,8 +77,8 @@ func TestRiskOfANewLayer(t *testing.T) {
 		"of another database":        {connection: "Host=db;Database=archive", table: "roads", want: model.RiskMedium},
 		"captured too":               {connection: sameDatabase, table: "roads", captured: true, want: model.RiskMedium},
 	} {
-		before, _ := parser.Parse("production", capturedFiles(`{}`))
-		after, _ := parser.Parse("production", capturedFiles(`{}`))
+		before, _ := parsertest.Parse("production", capturedFiles(`{}`))
+		after, _ := parsertest.Parse("production", capturedFiles(`{}`))
 		source := model.DataSource{ID: "second", Type: model.TypePostgreSQL, ConnectionString: test.connection}
 		if test.captured {
 			source.Capture = &model.Capture{}

@@ -36,7 +36,7 @@ func TestPlanWithoutARiskIsNeverCalledLow(t *testing.T) {
 	plan := Plan{Environment: "production", Warnings: []string{"it failed before it had a plan"}}
 	var text, markdown strings.Builder
 	encoded, err := json.Marshal(plan)
-	if err != nil || WriteText(&text, plan) != nil || WriteMarkdown(&markdown, plan) != nil {
+	if err != nil || (TextFormat{}).Write(&text, plan) != nil || WriteMarkdown(&markdown, plan) != nil {
 		t.Fatal(err)
 	}
 	for _, output := range []string{text.String(), markdown.String(), string(encoded)} {
@@ -49,7 +49,7 @@ func TestPlanWithoutARiskIsNeverCalledLow(t *testing.T) {
 
 // permitsWith parses a configuration with further members of the catalog (line 1), the service (line 5) and the layer (line 9).
 func permitsWith(dialect model.Dialect, about, service, layer string) parser.Parsed {
-	return parser.ParseIn(dialect, "production", []parser.File{{Path: "environments/production/metadata.yaml", Content: []byte(`catalog: {` + about + `}
+	return parser.ParseWith(dialect, "production", []parser.File{{Path: "environments/production/metadata.yaml", Content: []byte(`catalog: {` + about + `}
 dataSources: [{id: d, type: GeoJSON, connectionString: a}]
 services:
 - {id: s,
@@ -57,7 +57,8 @@ services:
    layers: [
    {id: permits, datasource: d, geometryType: Point,
     properties: [{name: issued, type: date}, {name: expires, type: datetime}, {name: name, type: string}],
-    ` + layer + `}]}`)}})
+    ` + layer + `}]}`)}}, nil)
+
 }
 
 func TestRisksOfDescriptions(t *testing.T) {
@@ -114,9 +115,9 @@ func TestInheritedLicenseChangesTheLayersThatInheritIt(t *testing.T) {
  {"id": "t", "attribution": "County", "license": {"name": "Ours", "url": "javascript:alert(1)"}, "layers": [{"id": "c", REST}]}]}`,
 			"REST", `"datasource": "d", "geometryType": "Point"`))}}
 	}
-	parsed := parser.ParseIn(model.Dialect(4), "production", files(`"CC-BY-4.0"`))
+	parsed := parser.ParseWith(model.Dialect(4), "production", files(`"CC-BY-4.0"`), nil)
 	var changed []string
-	for _, change := range Diff(parsed.Model, parser.ParseIn(model.Dialect(4), "production", files(`"CC0-1.0"`)).Model).Modified {
+	for _, change := range Diff(parsed.Model, parser.ParseWith(model.Dialect(4), "production", files(`"CC0-1.0"`), nil).Model).Modified {
 		if slices.Contains(change.Fields, "license") {
 			changed = append(changed, change.ID)
 		}

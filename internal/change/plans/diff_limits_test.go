@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 )
 
 // limitedFiles returns capturedFiles with some more members of the layer.
@@ -20,7 +21,7 @@ func limitedFiles(capture, members string) []parser.File {
 
 func limitedModel(t *testing.T, members string) *model.Model {
 	t.Helper()
-	model, problems := parser.Parse("production", limitedFiles(`{}`, members))
+	model, problems := parsertest.Parse("production", limitedFiles(`{}`, members))
 	if model == nil {
 		t.Fatal(problems)
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/datachange"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 )
 
 // An edit after which readers get the same features is Low, and not breaking. Without a comparison that shows it, it keeps
@@ -13,7 +14,7 @@ import (
 func TestHarmlessEdits(t *testing.T) {
 	parse := func(source, layer, settings string) *model.Model {
 		t.Helper()
-		m, problems := parser.Parse("e", []parser.File{
+		m, problems := parsertest.Parse("e", []parser.File{
 			{Path: parser.MetadataPath("e"), Content: []byte(`{"services":[{"id":"s","title":"S","layers":[{"id":"x","title":"X",` + layer + `}]}]}`)},
 			{Path: parser.DataSourcesPath("e"), Content: []byte(`{"datasources":[{"type":"CSV","path":"data/a.csv",` + source + `}]}`)},
 			{Path: parser.AppSettingsPath("e"), Content: []byte("{" + settings + "}")},

@@ -77,7 +77,7 @@ func render(t *testing.T, old, new *model.Model) []txtar.File {
 		plan.EstimatedDurationSeconds = 2
 	}
 	var text, wide, markdown bytes.Buffer
-	if err := WriteText(&text, plan); err != nil {
+	if err := (TextFormat{}).Write(&text, plan); err != nil {
 		t.Fatal(err)
 	}
 	if err := (TextFormat{Wide: true}).Write(&wide, plan); err != nil {
@@ -146,10 +146,10 @@ func TestPlanWithoutRiskIsNeverEncodedAsLow(t *testing.T) {
 	}
 }
 
-func TestWriteTextIsSafeForTerminals(t *testing.T) {
+func TestPlanTextIsSafeForTerminals(t *testing.T) {
 	plan := Plan{Risk: model.RiskLow, Added: []Item{{Kind: KindFile, ID: "a\x1b[2J", File: "a\x1b[2J"}}}
 	var text, markdown bytes.Buffer
-	if err := WriteText(&text, plan); err != nil {
+	if err := (TextFormat{}).Write(&text, plan); err != nil {
 		t.Fatal(err)
 	}
 	if err := WriteMarkdown(&markdown, plan); err != nil {

@@ -29,8 +29,9 @@ services:
   layers:
   - {id: stops, title: Stops, datasource: %s, table: t, geometryColumn: g, geometryType: Point, srid: 4326,
 %s}`
-	return parser.ParseIn(dialect, "production", []parser.File{
+	return parser.ParseWith(dialect, "production", []parser.File{
 		{Path: "environments/common/data/a"},
 		{Path: "environments/production/metadata.yaml", Content: fmt.Appendf(nil, metadata, source, "    "+members)},
-	})
+	}, nil)
+
 }

@@ -154,7 +154,7 @@ func TestPlansNameGainsAndLosses(t *testing.T) {
 	} {
 		plan := Diff(modeltest.FromText(test.before), modeltest.FromText(test.after))
 		var text strings.Builder
-		if err := WriteText(&text, plan); err != nil {
+		if err := (TextFormat{}).Write(&text, plan); err != nil {
 			t.Fatal(err)
 		}
 		if !strings.Contains(text.String(), test.line) || !strings.Contains(fmt.Sprint(plan.Reasons), test.reason) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 )
 
 // largeFiles returns an environment with this number of layers, about 600 bytes each, in 10 services.
@@ -53,7 +54,7 @@ func comma(i int) string {
 // mustParse returns the model of files that have no errors.
 func mustParse(t testing.TB, files []parser.File) *model.Model {
 	t.Helper()
-	model, problems := parser.Parse("production", files)
+	model, problems := parsertest.Parse("production", files)
 	if model == nil {
 		t.Fatalf("problems: %v", problems)
 	}

@@ -50,7 +50,7 @@ func TestDataInThePlan(t *testing.T) {
 		t.Errorf("the risk is %v because of %q", plan.Risk, plan.RiskReasons)
 	}
 	var text, wide, markdown bytes.Buffer
-	if err := WriteText(&text, plan); err != nil {
+	if err := (TextFormat{}).Write(&text, plan); err != nil {
 		t.Fatal(err)
 	}
 	if err := (TextFormat{Wide: true}).Write(&wide, plan); err != nil {
@@ -121,7 +121,7 @@ func TestColumnsInWords(t *testing.T) {
 	}
 	plan := Plan{Risk: model.RiskLow, Modified: []Change{{Kind: KindLayer, ID: "streets", Data: &change}}}
 	var text, wide strings.Builder
-	if err := errors.Join(WriteText(&text, plan), (TextFormat{Wide: true}).Write(&wide, plan)); err != nil {
+	if err := errors.Join((TextFormat{}).Write(&text, plan), (TextFormat{Wide: true}).Write(&wide, plan)); err != nil {
 		t.Fatal(err)
 	}
 	for got, want := range map[string]string{

@@ -12,14 +12,10 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// maxTextReasons is how many reasons WriteText and WriteMarkdown list.
+// maxTextReasons is how many reasons the text and the Markdown of a plan list.
 const maxTextReasons = 10
 
-// WriteText prints a plan for people, beginning with its risk and the main reasons. The section "Breaking" is there only if
-// something is.
-func WriteText(w io.Writer, p Plan) error { return TextFormat{}.Write(w, p) }
-
-// TextFormat selects a variant of a plan's text. The zero value is that of WriteText.
+// TextFormat selects a variant of a plan's text.
 type TextFormat struct {
 	// Wide adds all reasons, all changed columns, and the place of each change as file:line:column.
 	Wide bool
@@ -27,7 +23,8 @@ type TextFormat struct {
 	OmitEmpty bool
 }
 
-// Write prints a plan.
+// Write prints a plan for people, beginning with its risk and the main reasons. The section "Breaking" is there only if
+// something is.
 func (f TextFormat) Write(w io.Writer, p Plan) error {
 	item := wideItemText
 	change := wideChangeText

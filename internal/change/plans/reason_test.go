@@ -39,7 +39,7 @@ func TestLimitReasons(t *testing.T) {
 
 func TestVerdictIsBounded(t *testing.T) {
 	var text, markdown, wide strings.Builder
-	for _, err := range []error{WriteText(&text, manyReasons()), WriteMarkdown(&markdown, manyReasons()), (TextFormat{Wide: true}).Write(&wide, manyReasons())} {
+	for _, err := range []error{(TextFormat{}).Write(&text, manyReasons()), WriteMarkdown(&markdown, manyReasons()), (TextFormat{Wide: true}).Write(&wide, manyReasons())} {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/geo/cql"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 	"github.com/honua-io/honua-gitops/internal/serving/indexed"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 )
@@ -39,7 +40,7 @@ func build(t *testing.T, filter string) (*registry.Catalog, []model.Problem) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, problems := parser.Parse("production", []parser.File{{Path: parser.MetadataPath("production"), Content: []byte(`{
+	model, problems := parsertest.Parse("production", []parser.File{{Path: parser.MetadataPath("production"), Content: []byte(`{
 "catalog": {}, "dataSources": [{"id": "d", "type": "GeoJSON", "connectionString": "wells.geojson"}], "services": [{"id": "s", "dataSourceId": "d"}],
 "layers": [{"id": "wells", "serviceId": "s", "geometryType": "Point", "query": {"autoFilter": {"cql": "` + filter + `"}}}]}`)}})
 	if model == nil {

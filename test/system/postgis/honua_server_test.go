@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
 )
@@ -40,7 +41,7 @@ func TestMetadataOfHonuaServerIsServed(t *testing.T) {
 		CREATE TABLE public.roads_main (road_id int PRIMARY KEY, name text, owner text, geom geometry(LineString, 4326));
 		INSERT INTO public.roads_main SELECT i, 'Road ' || i, 'secret', ST_GeomFromText('LINESTRING(1 2, 3 4)', 4326) FROM generate_series(1, 5) i`)
 	s := serve(t, d.connection())
-	model, problems := parser.Parse("production", []parser.File{{Path: parser.MetadataPath("production"), Content: []byte(oldServer)}})
+	model, problems := parsertest.Parse("production", []parser.File{{Path: parser.MetadataPath("production"), Content: []byte(oldServer)}})
 	if model == nil {
 		t.Fatal(problems)
 	}

@@ -43,10 +43,11 @@ func homesLayer(id, table string, keys ...string) string {
 
 func parseLayers(t testing.TB, connection string, layers ...string) *model.Model {
 	t.Helper()
-	parsed := parser.ParseIn(model.NewestDialect, "production", []parser.File{
+	parsed := parser.ParseWith(model.NewestDialect, "production", []parser.File{
 		{Path: parser.MetadataPath("production"), Content: []byte(`{"services": [{"id": "s", "title": "S", "layers": [` + strings.Join(layers, ",") + `]}]}`)},
 		{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources": [{"id": "db", "type": "PostgreSQL", "connectionString": "` + connection + `"}]}`)},
-	})
+	}, nil)
+
 	if parsed.Model == nil {
 		t.Fatal(parsed.Problems)
 	}

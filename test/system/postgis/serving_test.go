@@ -24,6 +24,7 @@ import (
 	"github.com/honua-io/honua-gitops/api/ogc"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 	"github.com/honua-io/honua-gitops/internal/serving/postgis"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
 	"github.com/honua-io/honua-gitops/test/lib/postgres"
@@ -78,7 +79,7 @@ func (s *serving) deploy(digest, title string, properties ...string) {
 		title, strings.Join(shown, ","))
 	sources := fmt.Sprintf(`{"datasources": [{"id": "main-db", "type": "PostgreSQL", "connectionString": %q}]}`, s.template)
 	settings := `{"Ogc": {"MaxLimit": 10000}}`
-	model, problems := parser.Parse("production", []parser.File{
+	model, problems := parsertest.Parse("production", []parser.File{
 		{Path: "environments/production/metadata.json", Content: []byte(metadata)},
 		{Path: "environments/production/datasources.json", Content: []byte(sources)},
 		{Path: "environments/production/appsettings.json", Content: []byte(settings)},

@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
+	"github.com/honua-io/honua-gitops/internal/parser/parsertest"
 )
 
 func indexesIn(t *testing.T, locate func(model.DataFile) string) *dataset.Cache {
@@ -76,7 +77,7 @@ func TestValidateWithData(t *testing.T) {
 "geometryType":"Point","srid":4326,"properties":[{"name":"` + property + `","type":"string"}]}]}]}`)},
 			{Path: parser.DataSourcesPath("production"), Content: []byte(`{"datasources":[{"id":"d","type":"GeoJSON","connectionString":"points.geojson"}]}`)},
 		}
-		m, _ := parser.Parse("production", files)
+		m, _ := parsertest.Parse("production", files)
 		found, _, err := compareWithData(t.Context(), m, dir, indexesIn(t, nil), nil)
 		if err != nil || len(found) == 0 || model.HasErrors(found) != (property == "nam") {
 			t.Fatalf("%s: %v, %v", property, found, err)
@@ -103,7 +104,7 @@ func TestValidateWithCommittedData(t *testing.T) {
 {"id":"committed","type":"GeoJSON","path":"data/points.geojson"}]}`)},
 		{Path: "environments/production/data/points.geojson", Content: []byte(`{"type":"FeatureCollection","features":[{"type":"Feature","id":1,"properties":{"name":"a"},"geometry":{"type":"Point","coordinates":[1,2]}}]}`)},
 	}
-	m, problems := parser.Parse("production", files)
+	m, problems := parsertest.Parse("production", files)
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
