@@ -114,8 +114,8 @@ func (e treeExport) write(path string) (model.DataFile, error) {
 		y := 47.000000456
 		height := n % 30
 		if !e.onePoint {
-			x += float64(n%1000)*0.00037
-			y += float64(n/1000)*0.00023
+			x += float64(n%1000) * 0.00037
+			y += float64(n/1000) * 0.00023
 		}
 		if e.later && e.shifted {
 			y += 0.0021

@@ -30,10 +30,13 @@ func TestClustersGoOn(t *testing.T) {
 			c.Leader()
 			compareAnswers(t, c, name)
 			c.CLI("audit", "verify").Expect(t, 0)
-			c.CLI("environment", "resume", "--all")
-			c.CLI("environment", "resume", "development")
+			c.CLI("environment", "resume", "--all", "--force")
+			c.CLI("environment", "resume", "development", "--force")
 			next := c.Repo.AddLayer("development", "next")
 			c.CLI("environment", "sync", "development").Expect(t, 0)
+			if len(rolledBackLayers(name)["development"]) > 0 { // the commit still has the change that is on hold
+				c.CLI("deployment", "approve", "-e", "development", "--commit", next, "--approver", "reviewer").Expect(t, 0)
+			}
 			c.AwaitServed("development", next)
 			c.AwaitEqualStates()
 			for file, recorded := range before {

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/honua-io/honua-gitops/test/compat/released"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
 
@@ -199,7 +200,7 @@ func Open(t testing.TB, cluster string) *harness.Cluster {
 	options := Options(cluster)
 	// The recorded clusters have no Auth. Their previews stay readable only as `honua dev` runs them (I40).
 	options.Launch = func(_ *harness.Node, command *exec.Cmd) *exec.Cmd {
-		if command.Path == harness.Binary(t) {
+		if command.Path == harness.Binary(t) || command.Path == released.Binary(t, released.Newest) {
 			command.Args = append(command.Args, "--dev")
 		}
 		return command

@@ -63,6 +63,7 @@ func TestFloorLeavesABackupAndAWayBack(t *testing.T) {
 	c.Leader()
 	c.AwaitSettings()
 	c.CLIOf(last, "cluster", "snapshot", "restore", saved, "--reason", "a test", "--force", "--yes").Expect(t, 0)
+	c.CLIOf(last, "environment", "resume", "--all").Expect(t, 0) // without Git, that publishes the restored layers (I40)
 	wantReleasedFeatures(t, c, data.Tagged)
 }
 
