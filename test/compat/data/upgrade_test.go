@@ -25,6 +25,7 @@ func rolledBackLayers(cluster string) map[string][]string {
 		data.Incident: {"production": {"roads"}},
 		data.Refused:  {"production": {"undone"}},
 		data.Waiting:  {"production": {"repeated", "reverted"}, "staging": {"reverted"}},
+		data.Held:     {"qa": {"roads"}},
 	}[cluster]
 }
 
