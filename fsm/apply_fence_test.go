@@ -127,8 +127,7 @@ func TestReplayDamagedEntriesHalt(t *testing.T) {
 			if rehearsed := fsm.Rehearse(l.state, e); fmt.Sprint(rehearsed) != fmt.Sprint(err) {
 				t.Errorf("rehearsed, the error is %v, not %v", rehearsed, err)
 			}
-			var fatal *fsm.FatalError
-			if !errors.As(err, &fatal) || fatal.Index != 77 {
+			if fatal, ok := errors.AsType[*fsm.FatalError](err); !ok || fatal.Index != 77 {
 				t.Fatalf("the error is %v", err)
 			}
 			if !strings.Contains(err.Error(), "77") || !strings.Contains(err.Error(), test.reason) {
@@ -136,8 +135,8 @@ func TestReplayDamagedEntriesHalt(t *testing.T) {
 			}
 		})
 	}
-	var fatal *fsm.FatalError
-	if _, _, err := fsm.Apply(l.state, fsm.Entry{Index: l.index, Term: 1, Data: good}); !errors.As(err, &fatal) {
+	_, _, err = fsm.Apply(l.state, fsm.Entry{Index: l.index, Term: 1, Data: good})
+	if _, ok := errors.AsType[*fsm.FatalError](err); !ok {
 		t.Fatalf("an entry was applied twice: %v", err)
 	}
 	ignorable := &pb.Envelope{}

@@ -66,8 +66,8 @@ func TestRecordsOfRemovedFilesStay(t *testing.T) {
 
 // A deployment that would go where it cannot go shows a defect of this build, with which no node may continue.
 func TestImpossibleMovesAreFatal(t *testing.T) {
-	var fatal *FatalError
-	if err := incomplete(nil).move(&Deployment{ID: "d", State: Completed}, Applying, "again"); !errors.As(err, &fatal) || fatal.Index != 9 {
+	err := incomplete(nil).move(&Deployment{ID: "d", State: Completed}, Applying, "again")
+	if fatal, ok := errors.AsType[*FatalError](err); !ok || fatal.Index != 9 {
 		t.Error(err)
 	}
 }

@@ -192,8 +192,8 @@ func TestPlansNeedBothVersions(t *testing.T) {
 	gone := &fsm.Deployment{ID: "production-1", Environment: "production", Digest: "gone"}
 	for name, pair := range map[string][2]*fsm.Deployment{"the new one": {gone, retained}, "the old one": {retained, gone}} {
 		for range 200 { // they are looked at in no order
-			var p *problem
-			if err := planAgainst(&pb.PlanDeploymentResponse{}, state, pair[0], pair[1], nil); !errors.As(err, &p) || p.reason != "no_content" || !strings.Contains(p.message, gone.ID) {
+			err := planAgainst(&pb.PlanDeploymentResponse{}, state, pair[0], pair[1], nil)
+			if p, ok := errors.AsType[*problem](err); !ok || p.reason != "no_content" || !strings.Contains(p.message, gone.ID) {
 				t.Fatalf("without %s: %v", name, err)
 			}
 		}
@@ -210,8 +210,8 @@ func TestPromotionsNeedBothVersions(t *testing.T) {
 		d := *here
 		d.Digest = digest
 		_, err := promotion(a.node.Store().State(), &d, "development", func(_, _ *model.Model) []plans.LayerData { return nil })
-		var p *problem
-		if missing := errors.As(err, &p) && p.reason == "no_content"; missing != (name == "one") {
+		p, ok := errors.AsType[*problem](err)
+		if missing := ok && p.reason == "no_content"; missing != (name == "one") {
 			t.Errorf("with %s: %v", name, err)
 		}
 	}

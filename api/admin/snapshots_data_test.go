@@ -41,8 +41,11 @@ func TestBackupsWithDataThatAreRefused(t *testing.T) {
 		header := &pb.RestoreSnapshotHeader{Digest: versioncodec.Digest(file.Bytes()) + test.digest, Size: uint64(file.Len())}
 		file.Truncate(file.Len() - test.missing)
 		_, err = readBackup(header, file, blobs.Lease())
-		refused := &problem{}
-		if errors.As(err, &refused) != (err != nil) || string(refused.reason) != reason || (err == nil && !blobs.Has(versioncodec.Digest([]byte("roads")))) {
+		refused, ok := errors.AsType[*problem](err)
+		if !ok {
+			refused = &problem{}
+		}
+		if ok != (err != nil) || string(refused.reason) != reason || (err == nil && !blobs.Has(versioncodec.Digest([]byte("roads")))) {
 			t.Errorf("want %q: %v", reason, err)
 		}
 	}

@@ -332,8 +332,8 @@ func TestWhyACallEnded(t *testing.T) {
 		{"nobody can be reached any more", past, attempts{lost: lost, unknown: true}, ErrTimeout, Unknown},
 		{"the caller gave up", canceled, attempts{answered: true}, ErrCanceled, NotExecuted},
 	} {
-		var failure *Error
-		if err := attempt(c, test.tried).ended(test.ctx); !errors.As(err, &failure) || !errors.Is(failure.Reason, test.reason) || failure.Outcome != test.outcome {
+		err := attempt(c, test.tried).ended(test.ctx)
+		if failure, ok := errors.AsType[*Error](err); !ok || !errors.Is(failure.Reason, test.reason) || failure.Outcome != test.outcome {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}

@@ -105,8 +105,8 @@ func TestCallsAndWatchesThatNobodyWaitsFor(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	var failure *Error
-	if _, err := c.Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{}); !errors.As(err, &failure) || !errors.Is(err, ErrCanceled) || failure.Outcome != NotExecuted {
+	_, err := c.Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{})
+	if failure, ok := errors.AsType[*Error](err); !ok || !errors.Is(err, ErrCanceled) || failure.Outcome != NotExecuted {
 		t.Errorf("a change: %v", err)
 	}
 	if _, err := c.Deployments().WatchDeployments(ctx, &pb.WatchDeploymentsRequest{}); !errors.Is(err, ErrCanceled) {

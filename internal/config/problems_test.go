@@ -101,7 +101,7 @@ func TestSingleProblems(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("got %v\nwant %q in it", err, test.want)
 			}
-			if problems := (Problems{}); !errors.As(err, &problems) || len(problems) != 1 {
+			if problems, ok := errors.AsType[Problems](err); !ok || len(problems) != 1 {
 				t.Errorf("more than one problem:\n%v", err)
 			}
 		})

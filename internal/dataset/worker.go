@@ -52,10 +52,12 @@ func (j *job) runConfined(ctx context.Context, to *pipe) error {
 		defer runtime.KeepAlive(make([]byte, 32<<20))
 	}
 	to.read = 0
-	last := message{Done: true}
-	if err := j.run(ctx, to); ctx.Err() != nil || (err != nil && !errors.As(err, &last.Err)) {
+	err := j.run(ctx, to)
+	fileErr, isFileErr := errors.AsType[*FileError](err)
+	if ctx.Err() != nil || (err != nil && !isFileErr) {
 		return errors.Join(ctx.Err(), err)
 	}
+	last := message{Done: true, Err: fileErr}
 	return errors.Join(to.encoder.Encode(last), to.out.Flush())
 }
 

@@ -157,8 +157,8 @@ func TestPanicHalts(t *testing.T) {
 		defer recoverFatal(7, &err)
 		panic("broken invariant")
 	}
-	var fatal *fsm.FatalError
-	if err := work(); !errors.As(err, &fatal) || fatal.Index != 7 || !strings.Contains(fatal.Reason, "broken invariant") {
+	err := work()
+	if fatal, ok := errors.AsType[*fsm.FatalError](err); !ok || fatal.Index != 7 || !strings.Contains(fatal.Reason, "broken invariant") {
 		t.Errorf("%v", err)
 	}
 }

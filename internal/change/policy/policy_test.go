@@ -165,7 +165,8 @@ func TestEveryDayHasOneSpelling(t *testing.T) {
 }
 
 func TestFromNormalisedRefusesOther(t *testing.T) {
-	if _, err := FromNormalised([]byte(`{"requiresApproval":1}`)); !errors.As(err, &model.Problem{}) {
+	_, err := FromNormalised([]byte(`{"requiresApproval":1}`))
+	if _, ok := errors.AsType[model.Problem](err); !ok {
 		t.Error(err)
 	}
 	if _, err := (Policy{}).Normalise(); !errors.Is(err, model.ErrUnknownRisk) {

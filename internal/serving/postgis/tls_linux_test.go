@@ -33,8 +33,9 @@ func TestVerifyCAChecksTheHostUnlessARootCertificateIsSet(t *testing.T) {
 		}
 		return conn.Close()
 	}
-	if err := handshake("Host=db.test"); !errors.As(err, &x509.HostnameError{}) {
-		t.Errorf("the certificate of another host: got %v, want an error about the host name", err)
+	mismatch := handshake("Host=db.test")
+	if _, ok := errors.AsType[x509.HostnameError](mismatch); !ok {
+		t.Errorf("the certificate of another host: got %v, want an error about the host name", mismatch)
 	}
 	for _, settings := range []string{"Host=example.com", "Host=db.test;Root Certificate=" + root} {
 		if err := handshake(settings); err != nil {

@@ -74,7 +74,8 @@ func TestOnlyURLsPassUnknownParametersToTheServer(t *testing.T) {
 		t.Errorf("%q, %v", c, err)
 	}
 	for _, text := range []string{"host=db role=staff", "Host=db;Role=staff", "postgres://db?a%20host=x"} {
-		if _, err := Parse(text); !errors.As(err, &UnknownKeywordError{}) {
+		_, err := Parse(text)
+		if _, ok := errors.AsType[UnknownKeywordError](err); !ok {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -123,8 +123,8 @@ func TestCutLosesAndHealResets(t *testing.T) {
 		if err := server.SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
 			t.Fatal(err)
 		}
-		var timeout net.Error
-		if _, err := server.Read(make([]byte, 9)); !errors.As(err, &timeout) || !timeout.Timeout() {
+		_, err := server.Read(make([]byte, 9))
+		if timeout, ok := errors.AsType[net.Error](err); !ok || !timeout.Timeout() {
 			t.Errorf("across the cut: %v", err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -60,7 +60,8 @@ func TestVerifyFindsEveryChangeOfEveryRecord(t *testing.T) {
 		}
 		for i := range lines {
 			for name, changed := range tampered(t, lines, i) {
-				if _, err := verify(changed); !errors.As(err, new(*BrokenError)) {
+				_, err := verify(changed)
+				if _, ok := errors.AsType[*BrokenError](err); !ok {
 					t.Errorf("line %d, %s: %v", i+1, name, err)
 				}
 			}

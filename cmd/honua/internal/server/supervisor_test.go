@@ -62,10 +62,9 @@ func TestServesWhileTheDiskTakesNoWrites(t *testing.T) {
 	if _, err := (callers{aside.cluster}).Propose(ctx, "", 0, nil, &pb.Payload{}); cluster.Class(err) != "no_quorum" || !strings.Contains(err.Error(), "no space left") {
 		t.Errorf("a decision: %v", err)
 	}
-	reason := admin.AsideError("")
-	if _, err := (&nodes{cluster: aside.cluster, self: aside.cluster.NodeID(), local: aside.node}).NodeStatus(ctx, aside.cluster.NodeID()); !errors.As(err, &reason) ||
-		!strings.Contains(string(reason), "no space left") {
-		t.Errorf("its own status: %v", err)
+	_, statusErr := (&nodes{cluster: aside.cluster, self: aside.cluster.NodeID(), local: aside.node}).NodeStatus(ctx, aside.cluster.NodeID())
+	if reason, ok := errors.AsType[admin.AsideError](statusErr); !ok || !strings.Contains(string(reason), "no space left") {
+		t.Errorf("its own status: %v", statusErr)
 	}
 	ready := httptest.NewRecorder() // over the network, the server before may still answer
 	aside.web.Handler().ServeHTTP(ready, httptest.NewRequest(http.MethodGet, "/health/ready", nil))
