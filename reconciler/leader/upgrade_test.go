@@ -163,6 +163,21 @@ func TestUpgradeReleasesNoWaitingDeployment(t *testing.T) {
 	}
 }
 
+// I39: the raise keeps the first of two approvals, which a new hold would drop.
+func TestUpgradeKeepsApprovalsAfterRollback(t *testing.T) {
+	r := newUpgradeRig(t, format.LayerHolds-1)
+	r.publish("c2", "roads", "parks", "wells")
+	r.rollBack()
+	r.setPolicy(&pb.PolicyValue{MinimumRisk: pb.RiskValue_RISK_VALUE_HIGH, ApproveAfterRollback: true, MinimumApprovers: 2})
+	id := r.create(r.plan("c3", "roads", "parks", "wells:private"))
+	r.approve(id)
+	r.raise(format.LayerHolds)
+	r.settle(false)
+	if d := r.deployment(id); d.State != fsm.AwaitingApproval || len(d.Approvals) != 1 {
+		t.Errorf("it is %s with %d approvals, want it to await the second one", d.State, len(d.Approvals))
+	}
+}
+
 // I39: each rollback becomes a hold on its layers, although the head no longer has the change.
 func TestUpgradeForgetsNoRollback(t *testing.T) {
 	// No retained version has a layer with this digest.

@@ -288,3 +288,21 @@ func TestFailedWriteSaysThatTheNodeStaysStopped(t *testing.T) {
 		t.Errorf("the node runs: %t; the error is %q", h.running, got)
 	}
 }
+
+func TestFailedCommitSaysThatPreviousFilesAreNotBack(t *testing.T) {
+	in := &installer{Root: t.TempDir(), newBinary: true}
+	binary := in.Root + LocalBinary
+	// The uploaded binary is missing, and a directory blocks the name through which the previous one is restored.
+	for _, directory := range []string{filepath.Dir(in.Root + previousBinary), filepath.Join(binary+nextSuffix, "blocked")} {
+		if err := os.MkdirAll(directory, 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.WriteFile(binary, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err := in.commit()
+	if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(err.Error(), "not all previous files were put back") {
+		t.Errorf("got %v, want both failures", err)
+	}
+}
