@@ -8,7 +8,8 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// I40. A step such as "a=id,name+b=id" observes the columns of two tables, and "-" the removal of the layer.
+// I40. The step "a=id,name+b=id" reports that table a has the columns id and name, and table b has id.
+// The step "-" reports that the layer was removed.
 func TestFirstColumnsOfEachTableSurviveObservationsAndRestores(t *testing.T) {
 	for steps, want := range map[string]string{
 		"a=id+b=name":                     "a=id b=name",

@@ -21,7 +21,7 @@ const maxHeaderBytes = 32 * mib
 type frameKind int
 
 const (
-	// frameResult has a Result with its Files, or an Error. An error before frameReady fails all requests.
+	// frameResult carries either a Result and its Files, or an Error. An Error sent before frameReady fails all requests.
 	frameResult frameKind = iota
 	// frameReady says that the commit was fetched.
 	frameReady

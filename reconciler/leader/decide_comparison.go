@@ -27,8 +27,8 @@ func decideComparison(in Inputs, env *fsm.Environment, d *Decisions) {
 	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: m}})
 }
 
-// mayAdoptRefusals reports whether the comparison of a head has left earlier refusals for later, because of a deployment
-// that no longer waits.
+// mayAdoptRefusals reports whether refusals from before format 13 can now be converted to holds. The conversion is
+// postponed while a deployment awaits approval because of an earlier rollback.
 func mayAdoptRefusals(state *fsm.State, env *fsm.Environment) bool {
 	return state.HasEarlierRefusals(env) && state.Version(env.LatestDigest) != nil && len(planning.AwaitingAfterRollback(state, env)) == 0
 }

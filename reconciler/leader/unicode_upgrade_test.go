@@ -127,7 +127,7 @@ func (r *unicodeRig) settle() {
 	}
 }
 
-// asReleased gives a command the digests of the earlier release, unless the cluster is upgraded.
+// asReleased replaces a command's digests with those that the earlier release computed. After the upgrade, it changes nothing.
 func (r *unicodeRig) asReleased(command *pb.Payload) *pb.Payload {
 	if r.upgraded {
 		return command

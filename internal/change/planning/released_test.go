@@ -179,7 +179,7 @@ func digestsOf(m *model.Model, dialect model.Dialect) string {
 	return text.String()
 }
 
-// layerChangesOf returns the digests that holds store if a model's first deployment is refused.
+// layerChangesOf returns the digest of each layer in a model, as a hold would store it after a refused first deployment.
 func layerChangesOf(m *model.Model, dialect model.Dialect) string {
 	var text strings.Builder
 	for _, change := range LayerChanges(Version{}, Version{Model: m, Dialect: dialect}) {

@@ -12,7 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
 )
 
-// maxTextReasons is how many reasons the text and the Markdown of a plan list.
+// maxTextReasons is the maximum number of reasons in a plan's text and Markdown output.
 const maxTextReasons = 10
 
 // TextFormat selects a variant of a plan's text.

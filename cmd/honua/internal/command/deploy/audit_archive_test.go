@@ -93,7 +93,7 @@ func shortAuditLog(t *testing.T) []*pb.AuditRecord {
 	return admin.AuditSegment(cluster.Store().State(), 0).GetRecords()[:newestRecord]
 }
 
-// serveAudit starts a node for each of the archives, which "|" separates, and returns a session with the first.
+// serveAudit starts one node for each entry of archives, a list separated by "|". It returns a session with the first node.
 func serveAudit(t *testing.T, log []*pb.AuditRecord, archives string) *cli.Session {
 	t.Helper()
 	status := &pb.GetStatusResponse{}
