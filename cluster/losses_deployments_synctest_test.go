@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -82,7 +83,7 @@ func (d deployer) environment() *fsm.Environment {
 }
 
 func (d deployer) propose(ctx context.Context, payload *pb.Payload) (fsm.Result, error) {
-	result, err := d.leader.Propose(ctx, Command{Term: d.term, Payload: payload})
+	result, err := d.leader.Propose(ctx, Command{Term: d.term, Payload: reviewtest.Complete(d.leader.Store().State(), payload)})
 	return result, errors.Join(err, result.Err())
 }
 

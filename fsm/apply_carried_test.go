@@ -30,10 +30,14 @@ func TestRecordHasAllOfACommit(t *testing.T) {
 	// a commit without problems
 	m.Problems = nil
 	m.ReasonCode = ""
+	m.OtherReviews = nil
+	m.Review.Fence = []*pb.SequenceValue{{Environment: m.GetEnvironment(), Sequence: m.GetExpectedSequence()}}
+	l.ownReviews = true
 	id := l.ok(l.lead(m)).DeploymentID
 	nothingIsLost(t, filled.Differences(m, l.deployment(id), filled.Names{
 		"expected_sequence": filled.Other, "id_stem": filled.Other, "earlier_begins_ms": filled.Other, "feeds": filled.Other, "voters": filled.Other,
-		"corrections": filled.Other, "form": filled.Other,
+		"corrections": filled.Other, "deployment_id": filled.Other, "fence": filled.Other, "difference": filled.Other, "inherited_keys": filled.Other,
+		"form": filled.Other, "other_reviews": filled.Other,
 	}))
 }
 

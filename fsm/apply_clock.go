@@ -53,6 +53,7 @@ func (c *change) timersNotAfter(now int64) {
 	c.trialsNotAfter(now)
 	notAfter(&c.layerRows, now, func(r *LayerRows) []*int64 { return []*int64{&r.DataChangedAt} })
 	notAfter(&c.holds, now, func(h *Hold) []*int64 { return []*int64{&h.Since} })
+	notAfter(&c.refusals, now, func(r *RefusedVersion) []*int64 { return []*int64{&r.Since} })
 	notAfter(&c.nodes, now, func(n *Node) []*int64 { return []*int64{&n.Since} })
 	notAfter(&c.requests, now, func(r *Request) []*int64 { return []*int64{&r.IssuedAt, &r.At} })
 	notAfter(&c.events, now, func(e *Event) []*int64 { return []*int64{&e.At} })

@@ -28,7 +28,7 @@ func timerFields() []string {
 		"Hold.Since", "LayerRows.DataChangedAt", "Manifest.Refused", "Meta.Freeze.Since", "Meta.Freeze.all.Pauses.Since",
 		"Meta.Now", "Meta.RequestHorizon", "Meta.TermBegan", "Meta.endedFreezes.Pauses.At", "Node.Since", "Request.At",
 		"Request.IssuedAt", "Reservation.At", "Reservation.Progress.Since", "Reservation.Progress.Updated",
-		"Trial.Periods.Since", "Trial.Periods.Until", "sessionRecord.At",
+		"Trial.Periods.Since", "Trial.Periods.Until", "RefusedVersion.Since", "sessionRecord.At",
 	}
 }
 
@@ -41,7 +41,7 @@ func keptFields() []string {
 		"Delivery.SetAside.Event.At", "Deployment.Approvals.At", "Deployment.CommittedAt", "Deployment.CompletedAt",
 		"Deployment.History.At", "Deployment.Updated", "Environment.Active.At", "Environment.LastOutcome.At",
 		"Environment.Operation.Approvals.At", "Token.Created", "layerTimes.Layers.Updated", "rollbackRecord.Outcome.At",
-		"Deployment.suspended.At", "Environment.LayerHolds.Since",
+		"Deployment.suspended.At", "Environment.LayerHolds.Since", "Deployment.Decisions.At",
 		// Limits that users chose, or were told of.
 		"Delivery.Again.EarlierBegins", "Delivery.Again.Until", "Delivery.SetAside.Event.EarlierBegins",
 		"Delivery.SetAside.Event.Until", "Environment.Pause.Until", "Environment.Pause.all.Pauses.Until",

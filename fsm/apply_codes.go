@@ -105,6 +105,10 @@ const (
 	CodeWrongState Code = "wrong_state"
 	// CodeChanged means that the commit, digest, policy or plan differs from the one that the caller reviewed.
 	CodeChanged Code = "changed"
+	// CodeReasonNotAccepted means that an approval or override does not name the key of an explicit reason.
+	CodeReasonNotAccepted Code = "reason_not_accepted"
+	// CodeNotOnHold means that the layer is not on hold.
+	CodeNotOnHold Code = "not_on_hold"
 	// CodeActive means that the version or the capture is served already.
 	CodeActive Code = "active"
 	// CodeInFlight means that the version is waiting or being deployed already.

@@ -138,6 +138,12 @@ func commandOf(payload *pb.Payload) command {
 		return decided(m.ObserveHead, (*change).observeHead).since(format.DroppedCommits)
 	case *pb.Payload_CompareHead:
 		return decided(m.CompareHead, (*change).compareHead).since(format.HiddenLayers)
+	case *pb.Payload_StoreReviews:
+		return decided(m.StoreReviews, (*change).storeReviews).since(format.Reviews)
+	case *pb.Payload_StoreRefusal:
+		return decided(m.StoreRefusal, (*change).storeRefusal).since(format.Reviews)
+	case *pb.Payload_FinishAdoption:
+		return decided(m.FinishAdoption, (*change).finishAdoption).since(format.Reviews)
 	case *pb.Payload_RecordCommits:
 		return decided(m.RecordCommits, (*change).recordCommits).since(format.CommitGraphs)
 	case *pb.Payload_RecordPlanning:
@@ -165,6 +171,8 @@ func commandOf(payload *pb.Payload) command {
 		return requested(m.Reject, (*change).reject)
 	case *pb.Payload_Unapprove:
 		return requested(m.Unapprove, (*change).unapprove).since(format.Unapprovals)
+	case *pb.Payload_EndHold:
+		return requested(m.EndHold, (*change).endHold).since(format.Reviews)
 	case *pb.Payload_Cancel:
 		return requested(m.Cancel, (*change).cancel)
 	case *pb.Payload_Retry:

@@ -32,7 +32,7 @@ var callers = map[protoreflect.Name]bool{
 	"ImportHistory": true, "StoreBackup": true, "RestoreBackup": true, "ChangeDelivery": true, "RemoveData": true,
 	"ReserveData": true, "RecordData": true, "RecordProgress": true, "RemoveEnvironment": true,
 	"RecordCaptureImports": true, "RequestCapture": true, "ApproveCaptureCommand": true, "RejectCaptureCommand": true, "RollbackCaptureCommand": true,
-	"EraseCapturesCommand": true, "UnapproveCommand": true, "ReportLostActivation": true,
+	"EraseCapturesCommand": true, "UnapproveCommand": true, "ReportLostActivation": true, "EndHoldCommand": true,
 }
 
 func TestI10StaleTerm(t *testing.T) {

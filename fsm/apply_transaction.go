@@ -24,6 +24,8 @@ type change struct {
 	earlierBegins int64
 	// corrections are those that the command reports.
 	corrections []*pb.CorrectionValue
+	// upcomingReviews are those that the command stores for other deployments, once it has superseded some.
+	upcomingReviews []*pb.ReviewValue
 	// unreviewed are the environments whose gates need a review; see reviewGates.
 	unreviewed map[string]bool
 }

@@ -403,7 +403,7 @@ func TestOwnPolicyOfALaterCommit(t *testing.T) {
 }
 
 // Approvals outlive the first activation, and a change of the policy does not forget who approved before an override.
-func TestApprovalsThatStay(t *testing.T) {
+func TestFormat13ApprovalsThatStay(t *testing.T) {
 	l := newLab(t, environment("production", approvers(1)))
 	first := l.commit("production", "c1")
 	l.ok(l.approve("bea", first))

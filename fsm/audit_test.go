@@ -39,13 +39,16 @@ func TestI16EveryChangeIsOnRecord(t *testing.T) {
 	} {
 		from := l.state.Meta().AuditSequence
 		l.advance(second)
-		l.ok(l.submit("ann", test.command))
+		index := l.ok(l.submit("ann", test.command)).Index
 		found := 0
 		for r := range l.state.Audit(from + 1) {
 			if r.Action == test.action {
 				found++
 			}
-			if r.Actor != "ann" || r.Authentication != "token" || r.Source != "192.0.2.7" || r.At != l.now || r.Index != l.index ||
+			if r.Index > index { // the leader's review of the retry
+				continue
+			}
+			if r.Actor != "ann" || r.Authentication != "token" || r.Source != "192.0.2.7" || r.At != l.now || r.Index != index ||
 				r.RequestID != fmt.Sprintf("request-%d", l.calls) {
 				t.Fatalf("%s is on record as %+v", test.action, r)
 			}

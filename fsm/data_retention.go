@@ -76,6 +76,12 @@ func (c *change) retainedDigests(env *Environment) []string {
 			add(d.Digest, false)
 		}
 	}
+	for r := range c.refusals.all(env.Name + "\x00") {
+		if !r.Complete { // the leader has yet to compare the two
+			add(r.Digest, false)
+			add(r.Against, false)
+		}
+	}
 	if c.meta.Format >= format.RetainedTarget {
 		for _, target := range c.rollbackTargets(env) {
 			add(target.Digest, true)

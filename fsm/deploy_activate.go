@@ -34,6 +34,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	c.carryHiddenLayers(env, op, command.GetHiddenLayers())
 	c.stampLayers(env.Name, command.GetLayers())
 	before := env.Active
+	undone := c.undoneBy(env, op)
 	if err := c.clearRollbacks(env, op, target); err != nil {
 		return Result{}, err
 	}
@@ -42,6 +43,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	if err := c.holdUndone(env, op, LayerChangesOf(command.GetUndone())); err != nil {
 		return Result{}, err
 	}
+	c.refuseUndone(env, op, undone)
 	c.noteRolledBackLayers(env, op, command)
 	c.carryChangeLimits(before, env.Active, op, command.GetChangeLimits())
 	if c.meta.Format >= format.RollbackRestrictions {
@@ -55,7 +57,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 		env.AfterRollback = false
 		env.Upgraded = false
 	}
-	c.reviewApprovals(env)
+	c.followPolicy(env)
 	c.retain(env)
 	c.decide(env)
 	r := result(env, op.DeploymentID)

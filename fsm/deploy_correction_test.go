@@ -47,7 +47,7 @@ func sortedApprovers(approvals []fsm.Approval) string {
 }
 
 // I5, I21
-func TestApprovalsCountOncePerPersonAndOnlyForTheirHead(t *testing.T) {
+func TestFormat13ApprovalsCountOncePerPersonAndOnlyForTheirHead(t *testing.T) {
 	for _, test := range []struct {
 		steps, approvers string
 		state            fsm.DeploymentState
@@ -117,7 +117,7 @@ func TestUnapprovalOfARollbackRemovesOnlyTheCallersApproval(t *testing.T) {
 	}
 }
 
-func TestDeploymentKeepsTheNewestHundredSuspendedApprovals(t *testing.T) {
+func TestFormat13DeploymentKeepsTheNewestHundredSuspendedApprovals(t *testing.T) {
 	l := newLab(t, environment("production", approvers(2)))
 	id := l.commit("production", "c1")
 	l.index += 200 // the lab skips its slowest checks in a long log
@@ -136,7 +136,7 @@ func TestDeploymentKeepsTheNewestHundredSuspendedApprovals(t *testing.T) {
 	}
 }
 
-func TestHeadCorrectsEachWaitingDeploymentByItself(t *testing.T) {
+func TestFormat13HeadCorrectsEachWaitingDeploymentByItself(t *testing.T) {
 	for _, corrected := range [][]int{{0}, {1}, {0, 1}, {1, 0}} {
 		l := newLab(t, environment("production", approvers(2)))
 		older := l.commit("production", "c1")

@@ -22,6 +22,12 @@ func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) 
 	}
 	c.earlierBegins = command.GetEarlierBeginsMs()
 	c.corrections = command.GetCorrections()
+	if c.meta.Format >= format.Reviews && len(command.GetProblems()) == 0 {
+		if err := c.checkFence(env.Name, command.GetReview()); err != nil {
+			return Result{}, err
+		}
+		c.upcomingReviews = command.GetOtherReviews()
+	}
 	d, err := c.record(env, command)
 	if err != nil {
 		return Result{}, err
@@ -34,11 +40,12 @@ func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) 
 	env.CurrentID = d.ID
 	env.Counters.Total++
 	problems := command.GetProblems()
+	if !refusedForSignature(command.GetReasonCode()) {
+		c.noteHeadRead(env, command.GetCommit(), command.GetDigest())
+	}
 	switch {
 	case len(problems) == 0:
-		if err = c.await(env, d); err == nil {
-			err = c.correct(env)
-		}
+		err = c.queue(env, d, command.GetReview())
 	case d.State == StateNone:
 		d.Problems = problems
 		err = c.fail(env, d, command.GetReasonCode(), problems[0])
@@ -51,6 +58,18 @@ func (c *change) createDeployment(command *pb.CreateDeployment) (Result, error) 
 	c.retain(env)
 	c.decide(env)
 	return result(env, d.ID), nil
+}
+
+// queue lets a new deployment wait, and then records what its commit means for the others that still do.
+func (c *change) queue(env *Environment, d *Deployment, review *pb.ReviewValue) error {
+	d.Decisions = nil
+	if err := c.await(env, d, review); err != nil {
+		return err
+	}
+	if err := c.correct(env); err != nil {
+		return err
+	}
+	return c.setReviews(env, c.upcomingReviews)
 }
 
 // failAgain records that a commit which was read again still fails its checks. It holds the version again, or the commit

@@ -107,7 +107,7 @@ func correcting(id, digest string) func(*pb.CreateDeployment) {
 	}
 }
 
-func TestI21CorrectedDeploymentNeedsANewApproval(t *testing.T) {
+func TestFormat13I21CorrectedDeploymentNeedsANewApproval(t *testing.T) {
 	l, id := approvedAtHead(t)
 	l.commit("production", "c3", correcting(id, "shelters"))
 	d := l.is(id, fsm.AwaitingApproval)
@@ -222,7 +222,7 @@ func TestReplayActivationAddsRestrictionsFromTheFifthFormatOn(t *testing.T) {
 }
 
 // A deployment that loses its approval to a correction must not take the place of one that stays approved.
-func TestI21CorrectionAtAGateKeepsAnOlderApproval(t *testing.T) {
+func TestFormat13I21CorrectionAtAGateKeepsAnOlderApproval(t *testing.T) {
 	g := newLayered(t, withApproval)
 	older := g.both(mistake)
 	approvedByBea(g.lab, older)

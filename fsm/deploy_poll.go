@@ -72,6 +72,7 @@ func (c *change) pollEnvironment(env *Environment, command *pb.ObservePoll, find
 	moved := env.LatestCommit != finding.GetCommit()
 	env.LatestCommit = finding.GetCommit()
 	env.LatestDigest = finding.GetDigest()
+	c.noteHeadRead(env, env.LatestCommit, env.LatestDigest)
 	if env.servesHead() {
 		env.SyncedCommit = env.LatestCommit
 	}

@@ -22,7 +22,7 @@ func (c *change) openSource(command *pb.RecordActionCommand) (Result, error) {
 	if !d.waits() {
 		return Result{}, refuse(ClassPrecondition, CodeWrongState, "deployment %s is %s: only what waits has a preview", d.ID, d.State)
 	}
-	if err := c.mayApprove(d); err != nil {
+	if err := c.checkApprover(d); err != nil {
 		return Result{}, err
 	}
 	c.audit(OpenSource, env.Name, d.ID, command.GetReason(), command.GetDetail())

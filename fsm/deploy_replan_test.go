@@ -12,7 +12,7 @@ import (
 func (l *lab) replanning(id string) *pb.ReplanDeployment {
 	d := l.deployment(id)
 	return &pb.ReplanDeployment{
-		DeploymentId: id, ExpectedPlanId: d.PlanID(), Activation: l.env(d.Environment).LastActivation, Plan: []byte("new"), Risk: pb.RiskValue_RISK_VALUE_LOW,
+		DeploymentId: id, ExpectedPlanId: d.StoredPlanID(), Activation: l.env(d.Environment).LastActivation, Plan: []byte("new"), Risk: pb.RiskValue_RISK_VALUE_LOW,
 		HoldsRevision: l.env(d.Environment).HoldsRevision,
 	}
 }
@@ -71,7 +71,7 @@ func TestReplayI18RecordOfAnEarlierFormatIsPlannedAgain(t *testing.T) {
 	l.run("production", id)
 }
 
-func TestI5ApprovalsOfAnEarlierPlan(t *testing.T) {
+func TestFormat13I5ApprovalsOfAnEarlierPlan(t *testing.T) {
 	const (
 		low  = pb.RiskValue_RISK_VALUE_LOW
 		high = pb.RiskValue_RISK_VALUE_HIGH

@@ -1,6 +1,11 @@
 package fsm
 
-import pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
+)
 
 // cancel fails a deployment that is not active yet.
 func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
@@ -18,9 +23,9 @@ func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
 		c.audit("deployment.cancel", env.Name, d.ID, reason, "rollback to "+op.TargetID)
 		c.emitDeployment(d, Event{Kind: EventFailed, RollbackTo: op.TargetID, Reason: "cancelled: " + reason})
 	case d.State.Waiting():
-		err = c.stop(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason, reason)
+		err = c.stop(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason, reason, command.GetLayers()...)
 	case d.State == Applying && op != nil && op.Kind == Deploy && op.DeploymentID == d.ID && op.Phase != Verifying:
-		if err = c.stop(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason, reason); err == nil {
+		if err = c.stop(env, d, "cancelled", "cancelled by "+c.actor()+": "+reason, reason, command.GetLayers()...); err == nil {
 			c.close(env, op, false, "cancelled")
 		}
 	case d.State == Applying:
@@ -36,7 +41,7 @@ func (c *change) cancel(command *pb.CancelCommand) (Result, error) {
 	return result(env, d.ID), nil
 }
 
-// retry begins a failed or rolled back deployment again, and lifts its hold.
+// retry proposes a failed or rolled back deployment again, although its version was set aside.
 // With an override, it also lets a waiting deployment begin in spite of a pause
 // or a closed window.
 func (c *change) retry(command *pb.RetryCommand) (Result, error) {
@@ -45,7 +50,7 @@ func (c *change) retry(command *pb.RetryCommand) (Result, error) {
 		return Result{}, err
 	}
 	if d.State.Waiting() && command.GetOverride() {
-		err = c.override(env, d, command.GetReason())
+		err = c.override(env, d, command.GetReason(), command.GetAcceptedKeys())
 	} else {
 		err = c.restart(env, d, command)
 	}
@@ -79,6 +84,7 @@ func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryComma
 	}
 	c.lift(env, d)
 	d.Overridden = command.GetOverride()
+	d.Decisions = nil
 	d.Error = ""
 	d.ReasonCode = ""
 	d.Problems = nil
@@ -97,5 +103,16 @@ func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryComma
 	if err := c.move(d, Pending, message); err != nil {
 		return err
 	}
-	return c.await(env, d)
+	if command.GetOverride() && c.meta.Format >= format.Reviews {
+		c.addDecision(d, Approval{Keys: keysForRetry(d.Review, command.GetAcceptedKeys()), Override: true})
+	}
+	return c.await(env, d, nil)
+}
+
+// keysForRetry returns the keys that the override of a retry covers. The new attempt has no review yet, so it answers that of
+// the previous one, which may be nil.
+func keysForRetry(previous *Review, accepted []string) []string {
+	explicit := previous.ExplicitKeys()
+	keys := slices.DeleteFunc(previous.Keys(), func(key string) bool { return slices.Contains(explicit, key) })
+	return append(keys, accepted...)
 }

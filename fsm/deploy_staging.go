@@ -21,7 +21,7 @@ func (c *change) beginStaging(command *pb.BeginStaging) (Result, error) {
 		return Result{}, err
 	}
 	if env.Operation == nil {
-		err = c.beginDeployment(env, command.GetDeploymentId())
+		err = c.beginDeployment(env, command)
 	} else if env.Operation.Phase != PhaseNone || env.Operation.Gated {
 		err = refuse(ClassPrecondition, CodeBusy, "environment %q applies deployment %s", env.Name, env.Operation.DeploymentID)
 	}
@@ -78,15 +78,24 @@ func (c *change) participants(command *pb.BeginStaging) ([]Participant, error) {
 // beginDeployment checks everything that can keep a deployment waiting, except
 // the window of its policy. The leader has checked that, because there is no
 // calendar here.
-func (c *change) beginDeployment(env *Environment, id string) error {
+func (c *change) beginDeployment(env *Environment, command *pb.BeginStaging) error {
+	id := command.GetDeploymentId()
 	known := c.deployments.get(id)
 	if known == nil || known.Environment != env.Name || known.State != Pending {
 		return refuse(ClassPrecondition, CodeWrongState, "deployment %q is not pending", id)
 	}
-	if err := c.rules().mayBegin(env, known); err != nil {
+	d := *known
+	var ends []RefusalEnd
+	if c.meta.Format >= format.Reviews {
+		if err := c.checkFence(env.Name, command.GetReview()); err != nil {
+			return err
+		}
+		c.applyReview(&d, command.GetReview())
+		ends = refusalEndsOf(command.GetEnds())
+	}
+	if err := c.rules().mayBegin(env, &d); err != nil {
 		return err
 	}
-	d := *known
 	d.Attempts++
 	d.Started = c.now()
 	d.DryRun = false
@@ -103,7 +112,7 @@ func (c *change) beginDeployment(env *Environment, id string) error {
 	env.CurrentID = d.ID
 	env.Operation = &Operation{
 		ID: c.entry.Index, Kind: Deploy, DeploymentID: d.ID, TargetID: d.ID,
-		Digest: d.Digest, Begun: c.now(), Actor: d.InitiatedBy, Services: d.Services,
+		Digest: d.Digest, Begun: c.now(), Actor: d.InitiatedBy, Services: d.Services, Ends: ends,
 	}
 	return nil
 }

@@ -20,6 +20,7 @@ func (c *change) move(d *Deployment, to DeploymentState, message string) error {
 	d.Phase = PhaseNone
 	if to.Terminal() {
 		d.CompletedAt = c.now()
+		d.Decisions = nil // another attempt needs its own
 	} else {
 		d.CompletedAt = 0
 	}

@@ -98,6 +98,8 @@ func (c *change) completeDeployment(env *Environment, op *Operation, d *Deployme
 	d.Error = ""
 	env.LastCompletedID = d.ID
 	c.endDeployedHolds(env, d)
+	c.endRefusals(env, op.Ends, "deployment "+d.ID+" completed")
+	d.Changes = nil // any further attempt is planned again
 	env.Counters.Success++
 	env.Counters.Succeeded.Observe(c.now() - op.Begun)
 	return c.move(d, Completed, "served by every available node")

@@ -11,7 +11,7 @@
 // # Files
 //
 //   - apply: executing an entry. Start with apply_commands.go, which names the function that executes each command.
-//   - approval: which deployments need approval, and how approvers are counted.
+//   - approval: approvals, overrides, rejections and their timeouts.
 //   - audit: the hash chain of audit records.
 //   - auth: tokens and browser sessions.
 //   - capture: captured tables. The rules for their approval are in capture_rules.go.
@@ -19,16 +19,18 @@
 //   - data: versions and data files, with their replication and retention.
 //   - deploy: a deployment, from the poll to its verification. deploy_rules.go says which step is allowed.
 //   - format: enabling a new format.
+//   - format13: the flags and holds by which the formats before 14 decide about approvals. Reviews have replaced them.
 //   - gate: promotion gates.
 //   - health: the health of environments, faults and outages.
-//   - hold: refusals, and the holds that they place on layers.
 //   - nodes: the members of the cluster and their reports.
 //   - notification: events, their targets and their delivery.
 //   - pause: pausing and resuming.
 //   - policy: policies, signatures and restrictions.
 //   - record: the kinds of records, each with its encoding.
+//   - refusal: the record of what people have refused, and how it ends.
 //   - replay: rules that only the formats before the floor have. Stored logs still need them.
 //   - restore: restoring a backup.
+//   - review: the one rule about approvals, which compares them with the leader's review.
 //   - rollback: rollbacks and their targets.
 //   - settings: the shared settings, and retired environments.
 //   - snapshot: reading and writing snapshots and backups.

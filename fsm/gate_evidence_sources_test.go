@@ -29,7 +29,7 @@ func TestReplayGateHasNoEvidenceBeforeItsSourceHasTrials(t *testing.T) {
 }
 
 // An overridden deployment keeps its gate when the policy names another source.
-func TestDeploymentIsWeighedOnlyAgainstItsOwnGate(t *testing.T) {
+func TestFormat13DeploymentIsWeighedOnlyAgainstItsOwnGate(t *testing.T) {
 	g := newLayered(t)
 	id := g.push(mistake, mistake)
 	overridden(g.lab, id)

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -23,7 +22,7 @@ func (r rules) gateStatusByLayers(own, other *Environment, d *Deployment, now in
 		return GateStatus{Lost: r.lost(other, d)}
 	}
 	isCorrected := d.Corrected != "" && r.format >= format.LayerHolds // then a person decides anyway
-	p := GateStatus{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced && !isCorrected}
+	p := GateStatus{Replaced: len(e.Replaced) > 0 && !d.AfterReplaced && !isCorrected && r.format < format.Reviews}
 	since := other.healthyDespite(e.outage(), now)
 	if since == 0 {
 		return p
@@ -174,20 +173,6 @@ func (c *change) reviewGate(env Environment, reader *trialReader) error {
 	return nil
 }
 
-// reviewReplacement requests an approval when a deployment's time at the gate is over and the other environment has
-// replaced one of its changes. It ends the request if that environment returns to them.
-func (c *change) reviewReplacement(env *Environment, d *Deployment) error {
-	switch {
-	case c.rules().gateStatus(d, c.now()).Asks:
-		d.AfterReplaced = true
-		return c.resetApprovals(env, d, d.Gate().Environment+" replaced "+strings.Join(d.Evidence.ReplacedNames(), ", ")+" before the time was over")
-	case d.AfterReplaced && d.Evidence != nil && len(d.Evidence.Replaced) == 0:
-		d.AfterReplaced = false
-		return c.clearReason(env, d, ReasonAfterReplaced)
-	}
-	return nil
-}
-
 // ReplacedNames returns the names of the components in Replaced.
 func (e *Evidence) ReplacedNames() (names []string) {
 	for _, r := range e.Replaced {
@@ -196,29 +181,40 @@ func (e *Evidence) ReplacedNames() (names []string) {
 	return names
 }
 
-// supersedeAtGate leaves three deployments at a gate: the newest, the oldest that can still pass unaided, and the
-// newest approved one. If none is approved, that place goes to the oldest that will need an approval because it was
-// replaced: on a branch that replaces everything in time, no approval would be requested otherwise.
+func byOrdinal(a, b *Deployment) int { return cmp.Compare(a.Ordinal, b.Ordinal) }
+
+// supersedeAtGate supersedes the older deployments at a gate, except for a few that keep their place.
 func (c *change) supersedeAtGate(env *Environment, by *Deployment) error {
-	var unaided, approved, replaced string
-	for _, d := range slices.SortedFunc(c.waiting(env), byOrdinal) {
+	var kept []string
+	if c.meta.Format < format.Reviews {
+		kept = c.keptAtGateBeforeFormat14(env)
+	} else {
+		kept = c.keptAtGate(env)
+	}
+	return c.supersedeWhere(env, by, func(d *Deployment) bool { return d.Ordinal < by.Ordinal && !slices.Contains(kept, d.ID) })
+}
+
+// keptAtGate returns the deployments that keep their place at a gate: the oldest that can still pass unaided, the newest
+// approved one, and the newest that anybody has approved. If nobody has, the oldest that awaits the acceptance of a reason
+// stays: on a branch that corrects everything in time, nobody could approve anything otherwise.
+func (c *change) keptAtGate(env *Environment) []string {
+	var unaided, approved, decided, asking string
+	for _, stored := range slices.SortedFunc(c.waiting(env), byOrdinal) {
+		d := c.asReviewed(stored)
 		p := c.rules().gateStatus(d, c.now())
-		corrected := c.newCorrection(d) != nil // this command will drop its approvals
-		needsNewApproval := corrected || (d.State != Pending && (d.AfterReplaced || d.Corrected != "" || d.heldWhileWaiting))
 		switch {
-		case p.Lost || p.Unfit || p.Hold != nil:
-		case p.Replaced || needsNewApproval:
-			replaced = cmp.Or(replaced, d.ID)
+		case p.Lost || p.Unfit:
+		case !d.approved() && len(d.Review.ExplicitKeys()) > 0:
+			asking = cmp.Or(asking, d.ID)
 		default:
 			unaided = cmp.Or(unaided, d.ID)
 		}
-		if !corrected && d.State == Pending && (d.Required > 0 || d.Overridden) {
+		if d.approved() && (d.Required > 0 || d.Overridden) {
 			approved = d.ID
 		}
+		if len(d.Decisions)+len(d.Approvals) > 0 {
+			decided = d.ID
+		}
 	}
-	return c.supersedeWhere(env, by, func(d *Deployment) bool {
-		return d.Ordinal < by.Ordinal && d.ID != unaided && d.ID != cmp.Or(approved, replaced)
-	})
+	return []string{unaided, approved, cmp.Or(decided, asking)}
 }
-
-func byOrdinal(a, b *Deployment) int { return cmp.Compare(a.Ordinal, b.Ordinal) }

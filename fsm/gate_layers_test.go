@@ -140,7 +140,7 @@ func TestGateCountsACopyFromItsTimeInStaging(t *testing.T) {
 	}
 }
 
-func TestGateRequestsApprovalAfterAReplacement(t *testing.T) {
+func TestFormat13GateRequestsApprovalAfterAReplacement(t *testing.T) {
 	for name, test := range map[string]struct{ production, staging, then string }{
 		"other data":         {mistake, mistake, correction},
 		"another definition": {mistake, mistake, "roads:d2:x2 wells:d1:y1"},
@@ -435,7 +435,9 @@ func TestApprovalEventOmitsADeploymentAtAClosedGate(t *testing.T) {
 			changed.Notifications = []*pb.NotificationValue{hook("chat")}
 			g.ok(g.submit("admin", &pb.SetSettings{Settings: changed}))
 			newer := g.commit("production", "newer000")
-			g.is(earlier, fsm.Pending)
+			if d := g.deployment(earlier); !d.State.Waiting() {
+				t.Fatalf("the earlier deployment is %s", d.State)
+			}
 			events := slices.Collect(g.state.Undelivered("chat"))
 			if len(events) != 1 || events[0].DeploymentID != newer || (events[0].EarlierID == earlier) != test.named {
 				t.Errorf("%+v", events)

@@ -24,7 +24,7 @@ func (l *lab) heldLayers(environment string) (names []string) {
 	return names
 }
 
-func TestI39RefusalHoldsLayersUntilAnApprovedChangeCompletes(t *testing.T) {
+func TestFormat13I39RefusalHoldsLayersUntilAnApprovedChangeCompletes(t *testing.T) {
 	l := newLab(t, environment("development", plainPolicy()))
 	l.deploy("development", "c1")
 	refused := l.commit("development", "c2", changing("parks", "roads"))
@@ -45,7 +45,7 @@ func TestI39RefusalHoldsLayersUntilAnApprovedChangeCompletes(t *testing.T) {
 }
 
 // I5
-func TestI39RollbackDropsOnlyTheApprovalsOfItsLayers(t *testing.T) {
+func TestFormat13I39RollbackDropsOnlyTheApprovalsOfItsLayers(t *testing.T) {
 	for layer, wantApprovals := range map[string]int{"roads": 0, "parks": 1} {
 		l := newLab(t, environment("production", approvers(2)))
 		for _, commit := range []string{"c1", "c2"} {
@@ -63,7 +63,7 @@ func TestI39RollbackDropsOnlyTheApprovalsOfItsLayers(t *testing.T) {
 	}
 }
 
-func TestI39HoldCoversALayerThatNewlyReadsItsSource(t *testing.T) {
+func TestFormat13I39HoldCoversALayerThatNewlyReadsItsSource(t *testing.T) {
 	hold := fsm.LayerHold{Change: fsm.LayerChange{Name: "roads", Sources: []string{"table"}}}
 	for name, test := range map[string]struct {
 		change fsm.LayerChange
@@ -80,7 +80,7 @@ func TestI39HoldCoversALayerThatNewlyReadsItsSource(t *testing.T) {
 	}
 }
 
-func TestI21ApprovalCountsWhileTheHeadIsAsItWas(t *testing.T) {
+func TestFormat13I21ApprovalCountsWhileTheHeadIsAsItWas(t *testing.T) {
 	l := newLab(t, environment("production", approvers(2)))
 	id := l.commit("production", "c2")
 	expect := func(head string, want fsm.DeploymentState) {
@@ -146,7 +146,7 @@ func TestReturnTakesBackEveryRollbackSinceItsTarget(t *testing.T) {
 	}
 }
 
-func TestI39ReturnLeavesTheHoldsOfAnEarlierRollback(t *testing.T) {
+func TestFormat13I39ReturnLeavesTheHoldsOfAnEarlierRollback(t *testing.T) {
 	for _, layer := range []string{"parks", "roads"} {
 		l := newLab(t)
 		rollBack := func(undone string) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -27,6 +28,8 @@ type lab struct {
 	calls int
 	// history holds every entry, for replays.
 	history []fsm.Entry
+	// ownReviews means that the test writes the reviews and the lists of refusals itself.
+	ownReviews bool
 }
 
 // These are the early formats, for tests of their replay.
@@ -74,11 +77,16 @@ func newLab(t testing.TB, environments ...*pb.EnvironmentValue) *lab {
 	return l
 }
 
-// found ends the founding of a cluster, which enables the newest format. Only in a test whose name begins with
-// TestReplay does the cluster stay in format 1, so that the test can write what earlier releases have left in their logs.
+// found ends the founding of a cluster, which enables the newest format. In a test whose name begins with TestReplay, the
+// cluster stays in format 1, so that the test can write what earlier releases have left in their logs. In one whose name begins
+// with TestFormat13, it has not finished its upgrade from that format.
 func (l *lab) found() {
 	l.t.Helper()
-	if !strings.HasPrefix(l.t.Name(), "TestReplay") {
+	switch {
+	case strings.HasPrefix(l.t.Name(), "TestReplay"):
+	case strings.HasPrefix(l.t.Name(), "TestFormat13"):
+		l.raise(format.LayerHolds)
+	default:
 		l.raise(format.Newest)
 	}
 }
@@ -165,7 +173,20 @@ func (l *lab) request(who, id string, command proto.Message) fsm.Result {
 
 func (l *lab) apply(h fsm.Header, command proto.Message) fsm.Result {
 	l.t.Helper()
-	data, err := fsm.Encode(h, wrap(command))
+	if l.ownReviews {
+		return l.applyAsIs(h, wrap(command))
+	}
+	result := l.applyAsIs(h, reviewtest.Complete(l.state, wrap(proto.Clone(command))))
+	var leader reviewtest.Leader
+	for next := leader.Next(l.state); next != nil; next = leader.Next(l.state) {
+		l.ok(l.applyAsIs(fsm.Header{Proposer: "a", Term: l.term, ProposedAt: l.now}, next))
+	}
+	return result
+}
+
+func (l *lab) applyAsIs(h fsm.Header, payload *pb.Payload) fsm.Result {
+	l.t.Helper()
+	data, err := fsm.Encode(h, payload)
 	if err != nil {
 		l.t.Fatal(err)
 	}

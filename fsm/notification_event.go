@@ -113,6 +113,8 @@ type Event struct {
 	Layers string
 	// CaptureID is set if the event is about a capture. Summary then names its table, and RollbackTo is a capture too.
 	CaptureID string
+	// Review has the sentences of the reasons for an approval, one in each line, from format 14 on.
+	Review string
 }
 
 const (
@@ -183,6 +185,7 @@ func (c *change) emitTransition(d *Deployment, from DeploymentState) {
 	switch {
 	case d.State == AwaitingApproval:
 		e := Event{Kind: EventApproval, Reason: strings.Join(d.ApprovalReasons, ", "), Required: d.Required, Until: d.ApprovalExpires(), AskedAgain: d.AskedAgain}
+		e.Review = d.Review.sentences()
 		c.nameEarlier(d, &e)
 		c.emitDeployment(d, e)
 	case d.State == Failed:
@@ -204,7 +207,7 @@ func (c *change) nameEarlier(d *Deployment, e *Event) {
 		if p := c.rules().gateStatus(earlier, c.now()); c.meta.Format >= format.LayerGates && (p.Lost || p.Unfit || p.Replaced) {
 			continue // it does not begin before somebody acts
 		}
-		if c.newCorrection(earlier) != nil {
+		if c.newCorrection(earlier) != nil || (c.meta.Format >= format.Reviews && !c.asReviewed(earlier).approved()) {
 			continue // it is about to request another approval
 		}
 		if earlier.State == Pending && earlier.Ordinal < d.Ordinal && (earlier.Required > 0 || earlier.Overridden) {

@@ -42,6 +42,7 @@ var eventCodec = codec[Event]{
 	textField(22, func(e *Event) *string { return &e.Reexposed }),
 	textField(30, func(e *Event) *string { return &e.Layers }),
 	textField(31, func(e *Event) *string { return &e.CaptureID }),
+	textField(40, func(e *Event) *string { return &e.Review }),
 }
 
 var deliveryCodec = codec[Delivery]{

@@ -102,10 +102,12 @@ type Deployment struct {
 	// dataRemoved means that its version is gone because an operator removed one of its data files.
 	dataRemoved bool
 
-	// The remaining fields exist from format 13 on.
-
-	// Changes are the layers in which it differs from its Base.
+	// Changes are the layers in which it differs from its Base, from format 13 on. From format 14 on, they are only those with
+	// new data files alone, and serve to recognise feeds.
 	Changes []LayerChange
+
+	// Only format 13 has the next four fields.
+
 	// Held names the refusal because of which it needs an approval (I39). heldWhileWaiting means that this is for good.
 	Held             string
 	heldWhileWaiting bool
@@ -113,6 +115,16 @@ type Deployment struct {
 	suspended []Approval
 	// Reverted are the first few of its layers that the head has as they are served.
 	Reverted []string
+
+	// The remaining fields exist from format 14 on.
+
+	// Review is the latest one. It is nil until the leader has reviewed a retry, or a deployment from an earlier format.
+	Review *Review
+	// Decisions are the approvals and overrides of this attempt, whether or not they count now. Required, ApprovalReasons,
+	// Approvals and Overridden follow from them and the Review; see tally.
+	Decisions []Approval
+	// WaitedAtUpgrade means that it waited for an approval or a hold when format 14 was enabled.
+	WaitedAtUpgrade bool
 }
 
 var deploymentCodec = codec[Deployment]{
@@ -188,6 +200,9 @@ var deploymentCodec = codec[Deployment]{
 	flagField(70, func(d *Deployment) *bool { return &d.heldWhileWaiting }),
 	listField(71, approvalCodec, func(d *Deployment) *[]Approval { return &d.suspended }),
 	textsField(72, func(d *Deployment) *[]string { return &d.Reverted }),
+	optionalField(73, reviewCodec, func(d *Deployment) **Review { return &d.Review }),
+	listField(74, approvalCodec, func(d *Deployment) *[]Approval { return &d.Decisions }),
+	flagField(75, func(d *Deployment) *bool { return &d.WaitedAtUpgrade }),
 }
 
 // Base is the activation and the holds against which a plan was computed.
@@ -288,7 +303,7 @@ var activationCodec = codec[Activation]{
 	numberField(15, func(a *Activation) *int64 { return &a.setBackTo }),
 }
 
-// Hold keeps polls from proposing a version again.
+// Hold sets a version aside: it keeps polls from proposing the version again.
 type Hold struct {
 	Environment  string
 	Digest       string

@@ -93,9 +93,16 @@ type Environment struct {
 	ComparedHead string
 	// Upgraded means that the environment has had no deployment since an upgrade enabled format.SafeDefaults.
 	Upgraded bool
-	// LayerHolds are sorted by name (I39). HoldsRevision counts their changes, and is at least 1.
+	// LayerHolds are sorted by name (I39). HoldsRevision counts their changes. Only format 13 changes either.
 	LayerHolds    []LayerHold
 	HoldsRevision uint64
+
+	// The remaining fields exist from format 14 on.
+
+	// ReadCommit and ReadDigest are the result of NewestRead.
+	ReadCommit, ReadDigest string
+	// AdoptsRefusals means that the refusals from before format 14 are not yet stored as RefusedVersions.
+	AdoptsRefusals bool
 }
 
 var environmentCodec = codec[Environment]{
@@ -150,6 +157,9 @@ var environmentCodec = codec[Environment]{
 	flagField(61, func(e *Environment) *bool { return &e.Upgraded }),
 	listField(62, layerHoldCodec, func(e *Environment) *[]LayerHold { return &e.LayerHolds }),
 	numberField(63, func(e *Environment) *uint64 { return &e.HoldsRevision }),
+	textField(64, func(e *Environment) *string { return &e.ReadCommit }),
+	textField(65, func(e *Environment) *string { return &e.ReadDigest }),
+	flagField(66, func(e *Environment) *bool { return &e.AdoptsRefusals }),
 }
 
 // rolledBackLayers has the digests of layers that the rollback of one deployment took from readers, and that were not served since.

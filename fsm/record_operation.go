@@ -27,6 +27,9 @@ type Operation struct {
 	Services uint32
 	// Progress has the nodes for which the data files take a while.
 	Progress []Progress
+	// Layers narrow the refusal of a rollback. Ends is what a deployment ends by completing. Both exist from format 14 on.
+	Layers []string
+	Ends   []RefusalEnd
 }
 
 var operationCodec = codec[Operation]{
@@ -48,6 +51,8 @@ var operationCodec = codec[Operation]{
 	textField(16, func(o *Operation) *string { return &o.Cause }),
 	numberField(17, func(o *Operation) *uint32 { return &o.Services }),
 	listField(18, progressCodec, func(o *Operation) *[]Progress { return &o.Progress }),
+	textsField(19, func(o *Operation) *[]string { return &o.Layers }),
+	listField(20, refusalEndCodec, func(o *Operation) *[]RefusalEnd { return &o.Ends }),
 }
 
 // Answer is the response of a participant.
@@ -109,8 +114,12 @@ type Approval struct {
 	Approver string
 	At       int64
 	Comment  string
-	// correction is the deployment's Corrected at that time, from format 13 on.
+	// correction is the deployment's Corrected at that time, in format 13.
 	correction string
+	// Keys are those of the review that it answered, and Override means that it needs no further approver. Only the
+	// Decisions of a deployment have them.
+	Keys     []string
+	Override bool
 }
 
 var approvalCodec = codec[Approval]{
@@ -118,4 +127,6 @@ var approvalCodec = codec[Approval]{
 	numberField(2, func(a *Approval) *int64 { return &a.At }),
 	textField(3, func(a *Approval) *string { return &a.Comment }),
 	textField(4, func(a *Approval) *string { return &a.correction }),
+	textsField(5, func(a *Approval) *[]string { return &a.Keys }),
+	flagField(6, func(a *Approval) *bool { return &a.Override }),
 }

@@ -22,13 +22,14 @@ func (c *change) targetsRolledBack(env *Environment, op *Operation) bool {
 	return c.meta.Format >= format.Returns && op.Kind == Rollback && !op.Automatic && c.wasRolledBack(env, op.Digest)
 }
 
-// clearRollbacks ends the holds from the rollback of target, and from later rollbacks of older deployments. Call it before
-// the target's version is active again.
+// clearRollbacks ends the refusal of target. It also makes the older deployments that were rolled back since into targets again,
+// and format 13 ends their holds too. Call it before the target's version is active again.
 func (c *change) clearRollbacks(env *Environment, op *Operation, target *Deployment) error {
 	if !c.targetsRolledBack(env, op) {
 		return nil
 	}
 	since := c.activationsSince(env, target)
+	c.endRefusalOf(env, target)
 	c.endHolds(env, "returned to deployment "+target.ID, func(h LayerHold) bool {
 		activeSince := slices.ContainsFunc(since, func(a *Activation) bool { return a.DeploymentID == h.DeploymentID })
 		return h.Ordinal <= target.Ordinal && (h.DeploymentID == target.ID || activeSince)

@@ -67,6 +67,7 @@ func populatedFrom(from source, records int) *State {
 		c.rollbacks.put(filled[rollbackRecord](from))
 		c.removedNodes.put(filled[removedNode](from))
 		c.commitGraphs.put(filled[CommitGraph](from))
+		c.refusals.put(filled[RefusedVersion](from))
 	}
 	return c.commit()
 }
@@ -211,7 +212,7 @@ var goldenHashes = map[string]string{
 	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
 	"v12.snap": "cca7f485970b7206e139944c809674c4d9c2efbe3d16265b98473b46baf7380e",
 	"v13.snap": "1ce7b8f2084580213cf5e17a0f2d724632cbe74f38111d6e6dace337064a0094",
-	"v14.snap": "9a6599558ef1416773c3144f744f0df8c7a424e9587d663ab3e5b076d98dfcb7",
+	"v14.snap": "856cfb96542a59b3788d6f8e52f89d3ddab365e39a6e596d881742df6fa4f18e",
 }
 
 func TestSnapshotInfo(t *testing.T) {
@@ -230,7 +231,7 @@ func TestSnapshotInfo(t *testing.T) {
 			"upload": 2, "node": 2, "hold": 2, "request": 2, "audit": 2, "token": 2, "session": 2,
 			"reservation": 2, "outage": 2, "event": 2, "delivery": 2, "data_file": 2, "manifest": 2, "trial": 2, "restrictions": 2,
 			"layer_times": 2, "layer_rows": 2, "rollback": 2, "removed_node": 2, "captured_table": 2, "capture": 2,
-			"settings_file": 2, "erasure": 2, "commit_graph": 2,
+			"settings_file": 2, "erasure": 2, "commit_graph": 2, "refusal": 2,
 		},
 		StateHash: s.Hash(), Size: int64(len(data)),
 	}

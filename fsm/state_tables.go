@@ -34,6 +34,7 @@ type tables struct {
 	captures       table[Capture]
 	erasures       table[Erasure]
 	commitGraphs   table[CommitGraph]
+	refusals       table[RefusedVersion]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -163,6 +164,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[Erasure] { return &t.erasures }, schema[Erasure]{
 		id: 72, kind: pb.SnapshotKind_SNAPSHOT_KIND_ERASURE, codec: erasureCodec,
 		key: func(e *Erasure) string { return e.Origin },
+	}),
+	declare(func(t *tables) *table[RefusedVersion] { return &t.refusals }, schema[RefusedVersion]{
+		id: 80, kind: pb.SnapshotKind_SNAPSHOT_KIND_REFUSAL, codec: refusedVersionCodec,
+		key: (*RefusedVersion).key,
 	}),
 }
 

@@ -79,6 +79,9 @@ func TestCommandsAreWhole(t *testing.T) {
 				m.Set(field, protoreflect.ValueOfString(value))
 			}
 		}
+		if field := fields.ByName("layers"); field != nil { // they are checked against versions, and have tests of their own
+			m.Clear(field)
+		}
 		if test.fit != nil {
 			test.fit(test.request)
 		}
@@ -127,7 +130,7 @@ func TestMessagesAreWhole(t *testing.T) {
 			"health": other, "sync_status": other, "policy_digest": other, "contributors": other, "contributions": other, "nodes": other,
 			"approval_expires_at": other, "waiting_code": other, "waiting_for": other, "may_begin_at": other,
 			"plan_id": other, "plan_stale": other, "asked_again": other, "gate": other, "notices": other,
-			"held": other, "ancestry_unknown": other,
+			"held": other, "ancestry_unknown": other, "review": other,
 		}},
 		"environment": {environmentMessage(state, environment, nil), environment, filled.Names{
 			"last_successful_deployment_id": "LastCompletedID", "last_updated": "LastPoll", "awaiting_approval": "Gated", "operation_id": "Operation",

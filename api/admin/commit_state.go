@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/review"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -253,7 +254,13 @@ func failureReason(d *fsm.Deployment) []*pb.CommitReason {
 // reverted returns a reason if the commit's own deployment waits, and the head has one of its layers as it is served.
 func (c commitCase) reverted() []*pb.CommitReason {
 	for _, id := range c.env.Waiting {
-		if d := c.state.Deployment(id); len(d.Reverted) > 0 && c.withSameFiles(d.Commit, d.Digest)[c.id] {
+		d := c.state.Deployment(id)
+		reason, isReverted := review.Revert(d.Review)
+		switch {
+		case !isReverted && len(d.Reverted) == 0, !c.withSameFiles(d.Commit, d.Digest)[c.id]:
+		case isReverted:
+			return commitReason("reverted", id, "%s: %s", id, reason.Message)
+		default:
 			return commitReason("reverted", id, "a newer commit reverts what %s changes in %s", id, planning.ListNames(d.Reverted))
 		}
 	}
@@ -297,7 +304,7 @@ func waitingReasons(d *pb.Deployment) (reasons []*pb.CommitReason) {
 		reasons = commitReason("awaiting_approval", id, "%s awaits approval", id)
 	}
 	switch {
-	case d.GetWaitingFor() != "": // a deployment that waits without a code is on hold
+	case d.GetWaitingFor() != "": // a deployment that waits without a code has files that were set aside
 		return append(reasons, commitReason(cmp.Or(d.GetWaitingCode(), "on_hold"), id, "%s: %s", id, d.GetWaitingFor())...)
 	case d.GetGate().GetWaitingFor() != "":
 		return append(reasons, commitReason(waitGate, id, "%s: %s", id, d.GetGate().GetWaitingFor())...)
@@ -371,7 +378,7 @@ func (c commitCase) unseen() []*pb.CommitReason {
 	return reasons
 }
 
-// nothingToDeploy returns a reason if the head of the branch will not be deployed: either the head is on hold, or the
+// nothingToDeploy returns a reason if the head of the branch will not be deployed: either the head is set aside, or the
 // active version already has the same files as the head.
 func (c commitCase) nothingToDeploy() []*pb.CommitReason {
 	env := c.env
@@ -381,7 +388,7 @@ func (c commitCase) nothingToDeploy() []*pb.CommitReason {
 	}
 	for _, key := range []string{env.LatestDigest, "commit:" + head} {
 		if hold := c.state.Hold(env.Name, key); hold != nil {
-			return commitReason("on_hold", hold.DeploymentID, "the newest commit %.7s is on hold (%s)", head, hold.Reason)
+			return commitReason("on_hold", hold.DeploymentID, "the newest commit %.7s is set aside (%s)", head, hold.Reason)
 		}
 	}
 	if env.Active == nil || env.Active.Digest != env.LatestDigest {

@@ -86,7 +86,7 @@ func TestCommitsAreKnownByTheirDeploymentsBeforeTheGraph(t *testing.T) {
 }
 
 // I21
-func TestRevertedCommitHasFailed(t *testing.T) {
+func TestFormat13RevertedCommitHasFailed(t *testing.T) {
 	a := serve(t)
 	id := a.node.Create("production", "roads")
 	a.node.Lead(&pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: &pb.CompareHead{

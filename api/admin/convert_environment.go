@@ -50,12 +50,7 @@ func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning
 			Digest: h.Digest, Commit: h.Commit, Reason: h.Reason, DeploymentId: h.DeploymentID, Since: timestamp(h.Since),
 		})
 	}
-	for _, h := range e.LayerHolds {
-		m.LayerHolds = append(m.LayerHolds, &pb.LayerHold{
-			Layer: h.Change.Name, Reason: h.Reason, DeploymentId: h.DeploymentID, Actor: h.Actor, Message: h.Message,
-			Since: timestamp(h.Since), Dormant: h.Dormant,
-		})
-	}
+	m.LayerHolds = layerHoldMessages(state, e, versions)
 	for _, id := range e.Waiting {
 		if d := state.Deployment(id); d != nil {
 			m.Waiting = append(m.Waiting, deploymentMessage(state, d))

@@ -97,6 +97,9 @@ func (s *deployments) GetDeployment(ctx context.Context, r *pb.GetDeploymentRequ
 	}
 	m := deploymentMessage(state, d)
 	m.Notices = noticeMessages(s.notices(ctx, state).Of(d))
+	if retry := s.reviewOfRetry(state, d); retry != nil {
+		m.Review = reviewMessages(retry)
+	}
 	return &pb.GetDeploymentResponse{Deployment: m, AppliedIndex: state.Index()}, nil
 }
 

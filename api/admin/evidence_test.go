@@ -50,6 +50,7 @@ func TestPlanIsStaleAfterARollback(t *testing.T) {
 func TestCancellingNamesDeploymentsOfTheSameLayer(t *testing.T) {
 	for roads, same := range map[string]bool{"Wrong": true, "Roads": false} {
 		a := serve(t)
+		a.node.CompareVersions()
 		a.deploy(a.commit(t, admintest.Commit("1"), titled("Roads", "Cadastre")))
 		first := a.commit(t, admintest.Commit("2"), titled("Wrong", "Cadastre"))
 		a.node.Stage("development", first)
@@ -79,7 +80,7 @@ func TestGateShowsItsEvidence(t *testing.T) {
 	d.Evidence = &fsm.Evidence{Tried: []string{"a"}, Untried: []string{"b"}, Rejected: []string{"c"}, Replaced: []fsm.Replacement{{Name: "d", By: "c1"}, {Name: "e", By: "c1"}, {Name: "f"}, {Name: "g", By: "c2"}}}
 	m := deploymentMessage(a.state(), d)
 	prototest.Has(t, m, `plan_id: %q asked_again: "the plan changed" gate { environment: "development" tried: "a" untried: "b" rejected: "c" replaced: ["d", "e", "f", "g"] replaced_by: ["c1", "c2"] }`, d.PlanID())
-	if message := m.GetGate().GetWaitingFor(); !strings.HasPrefix(message, "waits for development, which refused or rolled back this version of c: commit a correction") {
+	if message := m.GetGate().GetWaitingFor(); !strings.HasPrefix(message, "waits for development, which refused or rolled back this version of c: revert that change in Git, or commit a correction") {
 		t.Error(message)
 	}
 }

@@ -35,7 +35,7 @@ func (s *environments) ImportEnvironment(ctx context.Context, r *pb.ImportEnviro
 		return nil, err
 	}
 	return &pb.ImportEnvironmentResponse{
-		Imported: uint32(result.Value), Environment: namedEnvironment(state, r.GetEnvironment()), AppliedIndex: state.Index(),
+		Imported: uint32(result.Value), Environment: s.namedEnvironment(state, r.GetEnvironment()), AppliedIndex: state.Index(),
 	}, nil
 }
 

@@ -63,6 +63,7 @@ func cells(id, capture string) map[string]cell {
 		pb.EnvironmentService_WatchEnvironments_FullMethodName: {request: &pb.WatchEnvironmentsRequest{Name: env}, stream: true},
 		pb.EnvironmentService_SyncEnvironment_FullMethodName:   {request: &pb.SyncEnvironmentRequest{Environment: env}},
 		pb.EnvironmentService_PauseEnvironment_FullMethodName:  {request: &pb.PauseEnvironmentRequest{Environment: env, Reason: "r"}},
+		pb.EnvironmentService_EndHold_FullMethodName:           {request: &pb.EndHoldRequest{Environment: env, Layers: []string{"roads"}, Reason: "r"}},
 		pb.EnvironmentService_ResumeEnvironment_FullMethodName: {request: &pb.ResumeEnvironmentRequest{Environment: env}},
 		pb.EnvironmentService_ImportEnvironment_FullMethodName: {request: &pb.ImportEnvironmentRequest{
 			Environment: env, Source: "production.json", SourceDigest: strings.Repeat("0", 64),

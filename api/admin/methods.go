@@ -51,6 +51,7 @@ var methods = map[string]access{
 	pb.EnvironmentService_SyncEnvironment_FullMethodName:   accessFor(&pb.Payload{Command: &pb.Payload_RequestPoll{}}),
 	pb.EnvironmentService_PauseEnvironment_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_Pause{}}),
 	pb.EnvironmentService_ResumeEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Resume{}}),
+	pb.EnvironmentService_EndHold_FullMethodName:           accessFor(&pb.Payload{Command: &pb.Payload_EndHold{}}),
 	pb.EnvironmentService_ImportEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_ImportHistory{}}),
 
 	pb.RetirementService_RemoveEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_RemoveEnvironment{}}),

@@ -26,6 +26,10 @@ const (
 	codeUnknownDataSource fsm.Code = "unknown_data_source"
 	// codeUnknownRollback means that there is no such rollback.
 	codeUnknownRollback fsm.Code = "unknown_rollback"
+	// codeLayerUnchanged means that a refusal names a layer which the refused version does not change.
+	codeLayerUnchanged fsm.Code = "layer_unchanged"
+	// codeUpgradeUnfinished means that the request needs a format that is not enabled yet.
+	codeUpgradeUnfinished fsm.Code = "upgrade_unfinished"
 	// codeNoPreview means that this node cannot create the preview.
 	codeNoPreview fsm.Code = "no_preview"
 	// codeNoDebug means that this node collects no diagnostics.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin/admintest"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -222,7 +223,7 @@ func TestWhyAGateWithEvidenceIsClosed(t *testing.T) {
 		}, waitGateClosed, "where roads changed again during the trial"},
 		{"rejected", func(d *fsm.Deployment, _, _ *fsm.Environment) { d.Evidence.Rejected = []string{"roads"} }, waitGateClosed, "which refused or rolled back this version of roads"},
 	} {
-		g := gated{admintest.New(t)}
+		g := gated{admintest.NewInFormat(t, format.LayerHolds)} // later, a replacement is a reason for approval
 		g.Gate("main", 2*time.Hour)
 		id := g.Push("new")
 		g.serve()

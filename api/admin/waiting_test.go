@@ -123,7 +123,7 @@ func TestPoliciesWithoutAWindow(t *testing.T) {
 
 // A commit returns to earlier files, and a rollback puts those on hold while it waits, because readers cannot tell them
 // from the version that it undoes.
-func TestWaitingWithFilesOnHold(t *testing.T) {
+func TestWaitingWithFilesThatAreSetAside(t *testing.T) {
 	a := serve(t)
 	first := a.node.Deploy("first")
 	deploy := func(word string) string {
@@ -141,7 +141,7 @@ func TestWaitingWithFilesOnHold(t *testing.T) {
 
 	state := a.node.Store().State()
 	code, message := WaitsFor(state, state.Deployment(reverted))
-	want := "it has the files of " + faulty + ", which are on hold (rolled_back): " +
+	want := "it has the files of " + faulty + ", which are set aside (rolled_back): " +
 		"fix them with a new commit, or run honua environment sync development --lift-hold"
 	if code != "" || !strings.HasPrefix(message, want) {
 		t.Errorf("%q: %q", code, message)

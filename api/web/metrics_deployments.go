@@ -61,7 +61,7 @@ func newDeploymentCollector(node Node, now func() time.Time) prometheus.Collecto
 		gauge("honua_gitops_oldest_pending_approval_age_seconds",
 			"Longest time that a deployment has been awaiting approval; 0 if none is.",
 			func(e environmentState) float64 { return e.oldestApprovalAge(now()) }),
-		gauge("honua_gitops_holds", "Versions that are on hold.",
+		gauge("honua_gitops_holds", "Versions that are set aside.",
 			func(e environmentState) int { return len(slices.Collect(e.state.Holds(e.Name))) }),
 		gauge("honua_gitops_paused", "1 while the environment is paused, or all of them are.",
 			func(e environmentState) float64 { return truth(e.Pause != nil || e.state.Meta().Freeze != nil) }),

@@ -66,7 +66,7 @@ func (e environmentView) waiting() []notice {
 		}
 	}
 	if e.held != "" { // the commit is not named, because this document needs no credentials
-		found = append(found, e.notice(health.OnHold.With("the newest commit", "", e.held, e.name)))
+		found = append(found, e.notice(health.SetAside.With("the newest commit", "", e.held, e.name)))
 	}
 	return found
 }

@@ -265,7 +265,7 @@ groups:
           severity: warning
         annotations:
           summary: "Environment {{ $labels.environment }} does not serve the head of its branch"
-          description: "No deployment is pending: the newest commit failed, or is on hold"
+          description: "No deployment is pending: the newest commit failed, or is set aside"
           remedy: "honua status names the reason; commit a correction"
 
       - alert: HonuaGitErrors

@@ -93,8 +93,11 @@ class Bot:
         return None
 
     def approve(self, deployment: types.Deployment) -> None:
-        if "corrected" in deployment.approval_reasons:
-            sys.exit(f"{deployment.id} is not approved, because {deployment.asked_again}")
+        # Only a person may accept an explicit reason. Before format 14, a deployment has only the codes of its reasons.
+        explicit = [reason.message for reason in deployment.review if reason.explicit]
+        if explicit or {"corrected", "held"} & set(deployment.approval_reasons):
+            why = "; ".join(explicit) or deployment.held or deployment.asked_again
+            sys.exit(f"{deployment.id} is not approved, because {why}")
         if deployment.approvals and deployment.plan_id in self.approved:  # it waits for other approvers
             return
         request = deployments.ApproveDeploymentRequest(

@@ -59,6 +59,8 @@ type Deployment struct {
 	PlanID     string `json:"planId,omitempty"`
 	PlanStale  bool   `json:"planStale,omitempty"`
 	AskedAgain string `json:"askedAgain,omitempty"`
+	// Review has the reasons why it needs approval. For one that can be retried, `deployment show` has those of the retry.
+	Review []ApprovalReason `json:"review,omitempty"`
 	// Held names the refusal because of which it needs approval.
 	Held string `json:"held,omitempty"`
 	// Notices say what an approver should know while it waits. Only `deployment show` has them.
@@ -202,6 +204,7 @@ func NewDeployment(d *pb.Deployment) Deployment {
 		SupersededBy: d.GetSupersededBy(), RolledBackTo: d.GetRolledBackTo(), Imported: d.GetImported(),
 		Nodes: each(d.GetNodes(), newProgress), StateHistory: each(d.GetStateHistory(), newTransition),
 		PlanID: d.GetPlanId(), PlanStale: d.GetPlanStale(), AskedAgain: d.GetAskedAgain(), Held: d.GetHeld(), Gate: newGate(d.GetGate()),
+		Review:  each(d.GetReview(), newApprovalReason),
 		Notices: each(d.GetNotices(), (*pb.DeploymentNotice).GetMessage),
 		Stopped: attention.Stopped(d), Replaced: attention.Replaced(d),
 	}
@@ -235,6 +238,19 @@ func newSignature(s *pb.CommitSignature) *Signature {
 
 func newContribution(c *pb.Contribution) Contribution {
 	return Contribution{Name: c.GetName(), Email: c.GetEmail(), Role: c.GetRole(), Commit: c.GetCommit(), Unidentified: c.GetUnidentified()}
+}
+
+// ApprovalReason is one reason why a deployment needs approval. An explicit one has to be accepted by its key.
+type ApprovalReason struct {
+	Code      string `json:"code"`
+	Key       string `json:"key"`
+	Message   string `json:"message"`
+	Approvers uint32 `json:"approvers"`
+	Explicit  bool   `json:"explicit"`
+}
+
+func newApprovalReason(r *pb.ApprovalReason) ApprovalReason {
+	return ApprovalReason{Code: r.GetCode(), Key: r.GetKey(), Message: r.GetMessage(), Approvers: r.GetApprovers(), Explicit: r.GetExplicit()}
 }
 
 func newApproval(a *pb.Approval) Approval {

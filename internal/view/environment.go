@@ -277,6 +277,8 @@ type LayerHold struct {
 	Message      string `json:"message"`
 	Since        *Time  `json:"since"`
 	Dormant      bool   `json:"dormant"`
+	// EndedBy are those who have asked to end it, while more are needed.
+	EndedBy []string `json:"endedBy,omitempty"`
 	// Refusal is all of that in words.
 	Refusal string `json:"-"`
 }
@@ -284,6 +286,6 @@ type LayerHold struct {
 func newLayerHold(h *pb.LayerHold) LayerHold {
 	return LayerHold{
 		Layer: h.GetLayer(), Reason: h.GetReason(), DeploymentID: h.GetDeploymentId(), Actor: h.GetActor(), Message: h.GetMessage(),
-		Since: moment(h.GetSince()), Dormant: h.GetDormant(), Refusal: attention.Refusal(h),
+		Since: moment(h.GetSince()), Dormant: h.GetDormant(), EndedBy: h.GetEndedBy(), Refusal: attention.Refusal(h),
 	}
 }

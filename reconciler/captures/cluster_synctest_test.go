@@ -29,6 +29,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/parser"
@@ -390,7 +391,7 @@ func (c *cluster) apply(term uint64, who string, payload *pb.Payload) fsm.Result
 		header.IssuedAt = now
 		header.Caller = &pb.Caller{Identity: who, Authentication: "token"}
 	}
-	data, encodeErr := fsm.Encode(header, payload)
+	data, encodeErr := fsm.Encode(header, reviewtest.Complete(before, payload))
 	result, err := c.store.Apply(fsm.Entry{Index: before.Index() + 1, Term: c.term, Data: data})
 	if err := errors.Join(encodeErr, err); err != nil {
 		panic(err)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
@@ -72,6 +73,9 @@ func (w *BranchWatcher) holds(state *fsm.State, env *fsm.Environment) func(plann
 	return func(next planning.Version) ([]*pb.LayerChangeValue, []plans.Reason) {
 		served, _ := versions.Stored(state, env.Name, activeDigest(env)) // if it cannot be read, every layer counts as changed
 		changes := planning.FitChanges(planning.LayerChanges(served, next))
+		if state.FormatEnabled(format.Reviews) { // holds are in the review, and the changes only serve to recognise feeds
+			return slices.DeleteFunc(changes, func(change *pb.LayerChangeValue) bool { return !change.GetFilesOnly() }), nil
+		}
 		return changes, versions.HoldReasons(state, env, fsm.LayerChangesOf(changes), next)
 	}
 }

@@ -66,7 +66,9 @@ func (b *busyDay) look() {
 			b.in.Answers[q] = Answer{Incarnation: q.Node + "1", Accepted: !b.broken || !q.Verify || q.Environment != "staging"}
 		}
 		for _, p := range d.Proposals {
-			b.apply(p.Payload)
+			if refusal := b.try(p.Payload).Refusal; refusal != nil && refusal.Reason != fsm.CodeStaleSequence { // else it is decided again
+				b.t.Fatalf("a decision was refused: %v", refusal)
+			}
 			if p.Payload.GetObservePoll() != nil {
 				delete(b.in.Polls, "main")
 			}
@@ -92,7 +94,7 @@ func (b *busyDay) review(r Review) *pb.Payload {
 		return &pb.Payload{Command: &pb.Payload_ObserveAncestry{ObserveAncestry: m}}
 	case reviewPlan:
 		m := &pb.ReplanDeployment{
-			DeploymentId: d.ID, ExpectedPlanId: d.PlanID(), Activation: env.Base().Activation, Risk: pb.RiskValue_RISK_VALUE_LOW,
+			DeploymentId: d.ID, ExpectedPlanId: d.StoredPlanID(), Activation: env.Base().Activation, Risk: pb.RiskValue_RISK_VALUE_LOW,
 			Lineage: &pb.LineageValue{PreviousCommit: env.DeployedCommit()}, HoldsRevision: env.HoldsRevision,
 		}
 		return &pb.Payload{Command: &pb.Payload_ReplanDeployment{ReplanDeployment: m}}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -62,7 +63,8 @@ func (r *reviewRig) record(commit string, layers ...string) (id string) {
 func (r *reviewRig) approve(id string) {
 	r.t.Helper()
 	header := fsm.Header{Proposer: "a", ProposedAt: r.in.Now, IssuedAt: r.in.Now, RequestID: fmt.Sprint(r.store.State().Index()), Caller: &pb.Caller{Identity: "ada"}}
-	data, err := fsm.Encode(header, &pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+	command := &pb.ApproveCommand{DeploymentId: id, AcceptedKeys: reviewtest.ExplicitKeys(r.store.State(), id)}
+	data, err := fsm.Encode(header, &pb.Payload{Command: &pb.Payload_Approve{Approve: command}})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -107,7 +109,7 @@ func TestI21CorrectionAndItsApproval(t *testing.T) {
 	correction := r.record("c4", "roads", "parks", "shelters:private")
 	r.review()
 	r.deploy()
-	if d := r.deployment(mistake); d.State != fsm.AwaitingApproval || !strings.Contains(d.AskedAgain, "c4 withholds what this one would publish: shelters") {
+	if d := r.deployment(mistake); d.State != fsm.AwaitingApproval || !strings.Contains(d.AskedAgain, "a newer commit withholds what this one would publish: shelters") {
 		t.Fatalf("%s: %s", d.State, d.AskedAgain)
 	}
 	r.approve(mistake)

@@ -48,20 +48,22 @@ func decideEnvironment(in Inputs, env *fsm.Environment, d *Decisions) {
 	d.upcoming[env.Name] = ""
 	// A pause expires under a key of its own, so that a busy environment cannot prolong it.
 	decidePause(in, env, d)
-	// Before decideWaiting, so that no deployment begins until it is compared with the head (I21, I39).
+	// Before decideWaiting, so that no deployment begins until it is compared with the head (I21, I40).
 	decideComparison(in, env, d)
 	// Health and trials depend on the time, so they are recorded whether or not an operation is in progress.
 	decideHealth(in, env, d)
 	decideTrials(in, env, d)
-	// An environment has one operation at a time.
+	// An environment has one operation at a time. It goes before the conclusions, so that none of them delays a rollback.
 	if env.Operation != nil {
 		decideOperation(in, env, d)
-	} else {
+	}
+	// No deployment begins or expires with an outdated review (I5, I39).
+	if decideConclusions(in, env, d) && env.Operation == nil {
 		decideWaiting(in, env, d)
 	}
 	// After the operation and the waiting deployments, so that a stream of commits cannot starve them.
 	decideCandidate(in, env, d)
-	// Reviews may need Git, so they run in the background, and propose their results later.
+	// New plans and checks of ancestry may need Git, so they run in the background, and propose their results later.
 	decideReviews(in, env, d)
 }
 
@@ -121,6 +123,7 @@ func begin(in Inputs, env *fsm.Environment, deploymentID string, d *Decisions) {
 		}
 	}
 	if len(m.GetParticipants())*2 > len(in.Voters) {
+		in.reviewer().AddToBeginning(m)
 		d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_BeginStaging{BeginStaging: m}})
 	}
 }

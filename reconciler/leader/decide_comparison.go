@@ -1,69 +1,44 @@
 package leader
 
 import (
-	"slices"
-
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/internal/change/review"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
-	"google.golang.org/protobuf/proto"
 )
 
-// decideComparison compares the head on record with the active version and the waiting ones, if anything depends on that. It
-// comes before any other decision about the environment, so that no deployment begins unchecked.
+// decideComparison records which layers stay private for the head on record (I40).
 func decideComparison(in Inputs, env *fsm.Environment, d *Decisions) {
 	isKnown := env.AwaitedPoll == 0 && env.LatestCommit != "" && env.LatestCommit == env.KnownHead()
 	if !isKnown {
 		return
 	}
-	isCompared := env.ComparedHead == in.State.HeadKey(env)
-	if (isCompared && !mayAdoptRefusals(in.State, env)) || !dependsOnHead(in.State, env) {
+	if !in.State.FormatEnabled(format.Reviews) {
+		decideComparisonInFormat13(in, env, d)
 		return
 	}
-	m := compareHead(in, env)
-	if isCompared && m.GetInvalid() {
+	if env.ComparedHead == in.State.HeadKey(env) || !hidesLayers(env) {
 		return
+	}
+	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Head: in.State.HeadKey(env)}
+	active, err := in.versions.Stored(in.State, env.Name, activeDigest(env))
+	head, _ := in.versions.Stored(in.State, env.Name, env.LatestDigest)
+	m.Invalid = err != nil || head.Model == nil // then no layer is published
+	if !m.GetInvalid() {
+		m.HiddenLayers = stillHidden(in.State, env, active.Model, head.Model)
 	}
 	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: m}})
 }
 
-// mayAdoptRefusals reports whether refusals from before format 13 can now be converted to holds. The conversion is
-// postponed while a deployment awaits approval because of an earlier rollback.
-func mayAdoptRefusals(state *fsm.State, env *fsm.Environment) bool {
-	return state.HasEarlierRefusals(env) && state.Version(env.LatestDigest) != nil && len(planning.AwaitingAfterRollback(state, env)) == 0
+func hidesLayers(env *fsm.Environment) bool { return env.AwaitsHead || len(env.HiddenLayers) > 0 }
+
+// decideConclusions stores the reviews that have changed, and the lists of refusals. It reports whether they are up to date.
+func decideConclusions(in Inputs, env *fsm.Environment, d *Decisions) (current bool) {
+	next := in.reviewer().Next(env)
+	if next != nil {
+		d.propose("env/"+env.Name, next)
+	}
+	return next == nil
 }
 
-// compareHead returns what follows from the head on record. If the result is Invalid, only its corrections count: no hold
-// becomes dormant, no layer is published, and earlier refusals stay as they are.
-func compareHead(in Inputs, env *fsm.Environment) *pb.CompareHead {
-	m := &pb.CompareHead{Environment: env.Name, ExpectedSequence: env.Sequence, Head: in.State.HeadKey(env), Invalid: true}
-	m.Corrections = corrections(in.versions, in.State, env, env.LatestCommit, env.LatestDigest)
-	active, err := in.versions.Stored(in.State, env.Name, activeDigest(env))
-	head, _ := in.versions.Stored(in.State, env.Name, env.LatestDigest)
-	if err != nil || head.Model == nil {
-		return m
-	}
-	refusals := in.versions.EarlierRefusals(in.State, env, head)
-	if !in.versions.HoldsReplaceAfterRollback(in.State, env, refusals) { // no upgrade starts a deployment (I5)
-		return m
-	}
-	m.Invalid = false
-	m.HiddenLayers = stillHidden(in.State, env, active.Model, head.Model)
-	m.Changes = planning.FitChanges(planning.LayerChanges(active, head))
-	m.EarlierRefusals = refusals
-	if proto.Size(m) > maxActivationBytes && len(refusals) > 0 {
-		m.EarlierRefusals = refusals[len(refusals)-1:]
-		m.EarlierRefusals[0].Changes = []*pb.LayerChangeValue{{Name: fsm.AllLayers}}
-	}
-	return m
-}
-
-// dependsOnHead reports whether a comparison with the head could change anything.
-func dependsOnHead(state *fsm.State, env *fsm.Environment) bool {
-	mayBeCorrected := slices.ContainsFunc(env.Waiting, func(id string) bool {
-		d := state.Deployment(id)
-		return d.Digest != env.LatestDigest || d.Corrected != ""
-	})
-	hides := env.AwaitsHead || len(env.HiddenLayers) > 0
-	return mayBeCorrected || hides || len(env.LayerHolds) > 0 || state.HasEarlierRefusals(env)
-}
+func (in *Inputs) reviewer() review.Reader { return review.NewReader(in.State, in.versions) }

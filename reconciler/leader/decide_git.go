@@ -2,6 +2,7 @@ package leader
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/gitsync"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -37,9 +38,10 @@ func decideCandidate(in Inputs, env *fsm.Environment, d *Decisions) {
 	command.Risks = riskDigests(c.plan)
 	command.Form = c.visibleDigests.Match(in.State.VisibleDigests(env))
 	command.Voters = in.Voters
-	if len(c.Problems) == 0 {
+	if len(c.Problems) == 0 && !in.State.FormatEnabled(format.Reviews) {
 		command.Corrections = corrections(in.versions, in.State, env, c.Commit, c.Digest)
 	}
+	in.reviewer().AddToCreation(command)
 	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: command}})
 }
 

@@ -17,7 +17,7 @@ func decideReviews(in Inputs, env *fsm.Environment, d *Decisions) {
 	for _, id := range env.Waiting {
 		waiting := in.State.Deployment(id)
 		switch {
-		case waiting == nil:
+		case waiting == nil, in.State.Unreviewed(waiting): // the first review needs the plan that earlier approvals were for
 		case waiting.AncestryUnknown(env) && in.headRecorded(env):
 			d.Reviews = append(d.Reviews, Review{Branch: env.Branch, kind: reviewAncestry, environment: env.Name, object: id})
 		case in.State.PlanStale(waiting):

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/parser"
@@ -34,18 +35,21 @@ func addRollbackVerdicts(m *pb.Activate, versions *planning.Versions, state *fsm
 	}
 }
 
-// addUndoneLayers adds to the activation of a rollback the layers that it takes from readers, and the waiting deployments that
-// have the target's files.
+// addUndoneLayers adds to the activation of a rollback the waiting deployments that have the target's files. Format 13 also
+// needs the layers that it takes from readers.
 func addUndoneLayers(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
 	if op.Kind != fsm.Rollback {
 		return
 	}
-	m.Undone = versions.StoredChanges(state, env.Name, op.Digest, activeDigest(env))
 	for _, id := range env.Waiting {
 		if haveSameFiles(state, op.Digest, state.Deployment(id).Digest) {
 			m.SameFiles = append(m.SameFiles, id)
 		}
 	}
+	if state.FormatEnabled(format.Reviews) { // the state records the refusal itself, and its layers follow
+		return
+	}
+	m.Undone = versions.StoredChanges(state, env.Name, op.Digest, activeDigest(env))
 	if proto.Size(m) > maxActivationBytes { // nothing may stop a rollback
 		m.Undone = []*pb.LayerChangeValue{{Name: fsm.AllLayers}}
 	}

@@ -49,7 +49,7 @@ func NewDecider() *Decider {
 		candidates: map[string]*Candidate{}, responses: map[Question]Answer{}, windows: windows{},
 		clocks: clocks{voters: map[string]int64{}}, heads: map[string]string{}, sightings: map[string]Sighting{},
 		pinned: map[string]map[string]Poll{}, recorded: map[string]map[string]bool{}, fetching: map[string]string{}, busySince: map[string]time.Duration{},
-		polled: firstPolls{}, requests: map[string]requestHistory{},
+		polled: firstPolls{}, requests: map[string]requestHistory{}, versions: planning.NewVersions(nil),
 	}
 }
 

@@ -129,7 +129,7 @@ func TestI18PlanFollowsTheActiveVersion(t *testing.T) {
 	}
 	d := r.deployment(id)
 	plan, err := plans.Decode(d.Plan)
-	if err != nil || len(plan.Removed) != 1 || plan.Removed[0].ID != "wells" || len(plan.Added) != 1 || d.Risk != fsm.High || len(d.Risks) != 2*riskDigestSize {
+	if err != nil || len(plan.Removed) != 1 || plan.Removed[0].ID != "wells" || len(plan.Added) != 1 || d.Risk != fsm.High || len(d.Risks) != riskDigestSize {
 		t.Errorf("the risk is %v, and the plan %+v, %v", d.Risk, plan, err)
 	}
 	if d.PreviousCommit != "c2" || d.Rewritten || d.ChangedFiles != 3 || d.RelevantFiles != 2 || len(d.Contributors) != 1 || d.Contributors[0].Commit != "c3" {

@@ -12,6 +12,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	"github.com/honua-io/honua-gitops/internal/platform/durable"
@@ -90,7 +91,7 @@ func (l *lab) apply(header fsm.Header, payload *pb.Payload) fsm.Result {
 	l.t.Helper()
 	l.index++
 	header.ProposedAt = time.Now().UnixMilli()
-	data, err := fsm.Encode(header, payload)
+	data, err := fsm.Encode(header, reviewtest.Complete(l.store.State(), payload))
 	if err != nil {
 		l.t.Fatal(err)
 	}

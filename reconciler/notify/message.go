@@ -178,7 +178,20 @@ func title(e *fsm.Event) string {
 	}
 }
 
-// approvalReasons say why an approval is needed, by the code in the record.
+// approvalSentences says why an approval is needed.
+func approvalSentences(e *fsm.Event) (sentences []string) {
+	if e.Review != "" {
+		return []string{"It needs approval: " + strings.ReplaceAll(e.Review, "\n", "; ") + "."}
+	}
+	for code := range strings.SplitSeq(e.Reason, ", ") {
+		if known := approvalReasons[code]; known != "" {
+			sentences = append(sentences, known)
+		}
+	}
+	return sentences
+}
+
+// approvalReasons say why an approval is needed, for the events from before format 14, which have only codes.
 var approvalReasons = map[string]string{
 	fsm.ReasonPolicy:        "The policy of this environment asks for it.",
 	fsm.ReasonRisk:          "The policy asks for an approval at this level of risk.",
@@ -205,12 +218,7 @@ func why(e *fsm.Event) string {
 	}
 	switch e.Kind {
 	case fsm.EventApproval, fsm.EventReminder:
-		var words []string
-		for code := range strings.SplitSeq(e.Reason, ", ") {
-			if known := approvalReasons[code]; known != "" {
-				words = append(words, known)
-			}
-		}
+		words := approvalSentences(e)
 		if e.EarlierID != "" {
 			return strings.Join(append(words, "This commit is not deployed until it is approved, but an earlier one starts automatically."), " ")
 		}
@@ -222,9 +230,9 @@ func why(e *fsm.Event) string {
 	case fsm.EventCompleted:
 		return "Every available node serves it."
 	case fsm.EventFailed:
-		return "The change is not live. It is on hold until someone retries it or commits a fix."
+		return "The change is not live. It is set aside until someone retries it or commits a fix."
 	case fsm.EventRolledBack:
-		return "An earlier configuration is served again. This commit is on hold until somebody retries it."
+		return "An earlier configuration is served again. This commit is set aside until somebody retries it."
 	case fsm.EventDegraded:
 		return "For a minute at least one node has not served what it should."
 	case fsm.EventRecovered:

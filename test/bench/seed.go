@@ -16,6 +16,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/change/planning"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	"github.com/honua-io/honua-gitops/internal/parser"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
@@ -85,7 +86,7 @@ func (s *seed) plant(b *bench) (*running, error) {
 // do applies a command as the leader would.
 func (s *seed) do(payload *pb.Payload) (fsm.Result, error) {
 	s.now++
-	data, err := fsm.Encode(fsm.Header{Proposer: s.nodes[0].ID, Term: seedTerm, ProposedAt: s.now}, payload)
+	data, err := fsm.Encode(fsm.Header{Proposer: s.nodes[0].ID, Term: seedTerm, ProposedAt: s.now}, reviewtest.Complete(s.state, payload))
 	if err != nil {
 		return fsm.Result{}, err
 	}

@@ -10,10 +10,11 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
 	"github.com/honua-io/honua-gitops/internal/blobstore"
-	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/change/policy"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
@@ -43,6 +44,21 @@ type setup struct {
 	historyLimit   uint32
 	// chained has three environments, and a team instead of an operator.
 	chained bool
+	// audited is chained with the ledger as its judge.
+	audited bool
+	// twoApprovers need two people for each approval in production, and timed gates last for trialTime.
+	twoApprovers, timed bool
+	// earlier has not finished the upgrade from format 13.
+	earlier bool
+}
+
+const trialTime = 20 * time.Second
+
+func (s setup) format() uint32 {
+	if s.earlier {
+		return format.LayerHolds
+	}
+	return fsm.FormatVersion
 }
 
 func (s setup) environment(name string) *pb.EnvironmentValue {
@@ -66,6 +82,12 @@ func (s setup) environment(name string) *pb.EnvironmentValue {
 	if position := slices.Index(chain[:], name); s.chained && position > 0 {
 		p.After = policy.Gate{Environment: chain[position-1]}
 	}
+	if s.timed && name == production {
+		p.After.HealthyFor = trialTime
+	}
+	if s.twoApprovers && name == production {
+		p.MinimumApprovers = 2
+	}
 	p.Feeds = layerOf[feed]
 	return &pb.EnvironmentValue{Name: name, Branch: branch, Policy: must(p.Value())}
 }
@@ -82,6 +104,7 @@ type incident struct {
 	operator
 	repository
 	team   team
+	ledger ledger
 	state  *fsm.State
 	now    int64
 	api    *statusNode
@@ -106,7 +129,7 @@ func newIncident(t *testing.T, s setup, api *statusNode) *incident {
 	i.mustLead(&pb.Payload{Command: &pb.Payload_InitCluster{InitCluster: &pb.InitCluster{ClusterId: "id", Settings: settings}}})
 	i.mustLead(&pb.Payload{Command: &pb.Payload_RegisterNode{RegisterNode: &pb.RegisterNode{NodeId: node, Incarnation: node, Voter: true}}})
 	i.mustLead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{NodeId: node, Incarnation: node, Available: true, Format: fsm.FormatVersion}}})
-	i.mustLead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: fsm.FormatVersion}}})
+	i.mustLead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: s.format()}}})
 	settings.Environments = []*pb.EnvironmentValue{s.environment(production)}
 	if s.gated {
 		settings.Environments = append(settings.Environments, setup{trusting: true}.environment(staging))
@@ -120,6 +143,9 @@ func newIncident(t *testing.T, s setup, api *statusNode) *incident {
 		i.take("approve")
 		if s.chained {
 			i.takeAsTeam("approve-staging")
+		}
+		if s.timed {
+			i.wait(trialTime)
 		}
 	}
 	expect(i.servedIn(production).revisions[data] == 3, "the first deployments end with %s", i.servedIn(production))
@@ -176,6 +202,8 @@ func (i *incident) apply(header fsm.Header, payload *pb.Payload) fsm.Result {
 	after := i.env()
 	switch {
 	case before == nil, payload.GetRestoreBackup() != nil:
+	case i.rules.audited:
+		i.showLedger(previous)
 	case i.rules.chained:
 		i.showTeam(previous)
 	case after.LastActivation != before.LastActivation:
@@ -191,28 +219,25 @@ func (i *incident) commitOf(deployment string) *commit {
 	return i.lookup(i.state.Deployment(deployment).Commit)
 }
 
-// plan is what the plan of a deployment tells an approver about refusals.
-type plan struct {
-	risk       model.Risk
-	rolledBack []string
-}
+// plan is what an approver is told about refusals.
+type plan struct{ rolledBack []string }
 
-func (p plan) warnsOf(layer string) bool {
-	return p.risk >= model.RiskHigh && slices.Contains(p.rolledBack, layer)
-}
+func (p plan) warnsOf(layer string) bool { return slices.Contains(p.rolledBack, layer) }
 
-func (i *incident) planOf(deployment string) plan {
-	d := i.state.Deployment(deployment)
-	p := plan{risk: model.Risk(d.Risk)}
-	if p.risk < model.RiskHigh { // decoding takes time
-		return p
-	}
-	for _, reason := range must(plans.Decode(d.Plan)).Reasons {
-		if strings.Contains(reason.Message, "is on hold, because "+production) {
-			p.rolledBack = append(p.rolledBack, reason.Subject)
+func (i *incident) planOf(deployment string) (p plan) {
+	for _, reason := range i.state.Deployment(deployment).Review.Reasons {
+		if reason.Code == "held" {
+			subjects, _, _ := strings.Cut(reason.Message, ", because ")
+			p.rolledBack = append(p.rolledBack, strings.Fields(strings.ReplaceAll(subjects, ",", ""))...)
 		}
 	}
 	return p
+}
+
+// approval returns the command of a person who has read a deployment's reasons, and accepts them.
+func (i *incident) approval(id string) *pb.Payload {
+	command := &pb.ApproveCommand{DeploymentId: id, AcceptedKeys: reviewtest.ExplicitKeys(i.state, id)}
+	return &pb.Payload{Command: &pb.Payload_Approve{Approve: command}}
 }
 
 // wait lets time pass. Only a new leader accepts that its clock jumps.
@@ -331,7 +356,7 @@ func (i *incident) approveInStaging() bool {
 	}
 	for _, id := range env.Waiting {
 		if i.state.Deployment(id).State == fsm.AwaitingApproval {
-			i.decide(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+			i.decide(i.approval(id))
 			return true
 		}
 	}

@@ -155,7 +155,7 @@ func (i *incident) approve() bool {
 	default:
 		return false
 	}
-	i.decide(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+	i.decide(i.approval(id))
 	return true
 }
 
@@ -344,13 +344,14 @@ func (i *incident) resume(caller string) {
 type backup struct {
 	state   *fsm.State
 	history history
+	ledger  ledger
 }
 
 func (i *incident) backUp() bool {
 	if i.env().Operation != nil {
 		return false
 	}
-	i.backup = &backup{i.state, i.history}
+	i.backup = &backup{i.state, i.history, i.ledger}
 	return true
 }
 
@@ -358,6 +359,15 @@ func (i *incident) restore() bool {
 	if i.mayHaveForgottenRollbacks() {
 		return false
 	}
+	i.restoreBackup()
+	i.seesRestore(i.backup.history)
+	if i.restored.has(i.served) {
+		expect(strings.Contains(i.api.advice(i), "rollback_undone"), "%s returns after its rollback, and status does not say so", i.served)
+	}
+	return true
+}
+
+func (i *incident) restoreBackup() {
 	var file bytes.Buffer
 	expect(fsm.WriteSnapshot(&file, i.backup.state) == nil, "the backup cannot be written")
 	digest := fmt.Sprintf("%x", sha256.Sum256(file.Bytes()))
@@ -365,11 +375,6 @@ func (i *incident) restore() bool {
 	i.decide(&pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: upload}})
 	command := &pb.RestoreBackup{UploadId: "backup", Digest: digest, Reason: "lost"}
 	i.decide(&pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: command}})
-	i.seesRestore(i.backup.history)
-	if i.restored.has(i.served) {
-		expect(strings.Contains(i.api.advice(i), "rollback_undone"), "%s returns after its rollback, and status does not say so", i.served)
-	}
-	return true
 }
 
 // deleteTag deletes the tag of the served release, and checks that `environment wait` does not succeed for the previous

@@ -195,7 +195,7 @@ func (i *incident) approveIn(e int) bool {
 	for _, id := range slices.Backward(i.state.Environment(chain[e]).Waiting) {
 		if i.state.Deployment(id).State == fsm.AwaitingApproval {
 			i.team.approvals.add(approval{placed{e, i.commitOf(id).version}, i.head.version})
-			i.decide(&pb.Payload{Command: &pb.Payload_Approve{Approve: &pb.ApproveCommand{DeploymentId: id}}})
+			i.decide(i.approval(id))
 			return true
 		}
 	}

@@ -3,6 +3,7 @@ package incidents
 import (
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -30,6 +31,9 @@ const (
 	feed                // the data file of layer f
 	extra               // the data file of layer n, which does not exist while this is 0
 	readme              // a file that no layer reads
+	moved               // the id of layer n and the name of its file have this number, unless it is 0
+	own                 // the description of layer b, which it has only before production
+	wide                // the files that many layers share, which do not exist while this is 0
 	partCount
 )
 
@@ -80,7 +84,10 @@ func (v version) looksLike(other version) bool { return v.with(readme, other) ==
 
 func (v version) String() string {
 	text := fmt.Sprintf("v%d%s", v.revisions[data], v.flaw)
-	for p, label := range []string{title: "title", access: "private", sibling: "sibling", name: "name", feed: "feed", extra: "extra", readme: "readme"} {
+	for p, label := range []string{
+		title: "title", access: "private", sibling: "sibling", name: "name", feed: "feed", extra: "extra", readme: "readme",
+		moved: "moved", own: "own", wide: "wide",
+	} {
 		if label != "" && v.revisions[p] != 0 {
 			text += fmt.Sprintf("+%s%d", label, v.revisions[p])
 		}
@@ -88,43 +95,89 @@ func (v version) String() string {
 	return text
 }
 
-func (v version) files(environment string) []gitsync.File {
-	audience := ""
+// wideLayers read wideFiles each. That is more than one command can list, and more than format 13 keeps of a layer.
+const (
+	wideLayers = 40
+	wideFiles  = 65
+)
+
+// layer is one layer of a version, as its files describe it.
+type layer struct {
+	id, source string
+	// fields are the JSON of its definition, apart from those two.
+	fields string
+	// pattern names its data files, and files has their content by path.
+	pattern string
+	files   map[string]string
+}
+
+// layers returns the layers that a version has in an environment, by id.
+func (v version) layers(environment string) map[string]layer {
+	numbered := func(id string, p part) string {
+		return strings.TrimSuffix(fmt.Sprintf("%s-%d", id, v.revisions[p]), "-0")
+	}
+	content := func(label string, p part) string { return fmt.Sprintf("%s %d", label, v.revisions[p]) }
+	b := layer{id: "b", source: "b", fields: fmt.Sprintf(`"title":"B%d"`, v.revisions[title])}
 	if v.private() {
-		audience = `,"access":"private"`
+		b.fields += `,"access":"private"`
 	}
-	id := strings.TrimSuffix(fmt.Sprintf("a-%d", v.revisions[name]), "-0")
-	var extraLayer, extraSource string
-	if v.revisions[extra] != 0 {
-		extraLayer = `{"id":"n","title":"N","datasource":"n","geometryType":"Point","srid":4326},`
-		extraSource = `{"id":"n","type":"GeoJSON","path":"data/n.geojson"},`
+	if v.revisions[own] != 0 && environment != production {
+		b.fields += fmt.Sprintf(`,"description":"draft %d"`, v.revisions[own])
 	}
-	metadata := fmt.Sprintf(`{"services":[{"id":"s","title":"S","layers":[`+extraLayer+
-		`{"id":%q,"title":"A","datasource":"a","geometryType":"Point","srid":4326},`+
-		`{"id":"f","title":"F","datasource":"f","geometryType":"Point","srid":4326},`+
-		`{"id":"b","title":"B%d","datasource":"b","geometryType":"Point","srid":4326%s}]}]}`, id, v.revisions[title], audience)
+	all := []layer{
+		{numbered("a", name), "a", `"title":"A"`, "a/*.geojson", map[string]string{
+			"a/north.geojson": content("north", data), "a/south.geojson": content("south", sibling),
+		}},
+		b,
+		{"f", "f", `"title":"F"`, "f.geojson", map[string]string{"f.geojson": content("feed", feed)}},
+	}
+	if id := numbered("n", moved); v.revisions[extra] != 0 {
+		all = append(all, layer{id, id, fmt.Sprintf(`"title":%q`, id), id + ".geojson", map[string]string{id + ".geojson": content("extra", extra)}})
+	}
+	if v.revisions[wide] != 0 {
+		shared := map[string]string{}
+		for number := range wideFiles {
+			shared[fmt.Sprintf("w/%d.geojson", number)] = content(fmt.Sprint("wide ", number), wide)
+		}
+		for number := range wideLayers {
+			all = append(all, layer{fmt.Sprint("w", number), "w", `"title":"W"`, "w/*.geojson", shared})
+		}
+	}
+	byID := map[string]layer{}
+	for _, l := range all {
+		byID[l.id] = l
+	}
+	return byID
+}
+
+func (v version) files(environment string) (files []gitsync.File) {
+	layers := v.layers(environment)
+	var definitions []string
+	sources := map[string]string{}
+	contents := map[string]string{}
+	for _, id := range slices.Sorted(maps.Keys(layers)) {
+		l := layers[id]
+		definitions = append(definitions, fmt.Sprintf(`{"id":%q,"datasource":%q,"geometryType":"Point","srid":4326,%s}`, id, l.source, l.fields))
+		sources[l.source] = fmt.Sprintf(`{"id":%q,"type":"GeoJSON","path":"data/%s"}`, l.source, l.pattern)
+		maps.Copy(contents, l.files)
+	}
+	sources["b"] = `{"id":"b","type":"GeoJSON","connectionString":"b.geojson"}`
+	for _, path := range slices.Sorted(maps.Keys(contents)) {
+		features := fmt.Appendf(nil, `{"type":"FeatureCollection","name":%q,"features":[]}`, contents[path])
+		files = append(files, gitsync.File{
+			Path: "environments/common/data/" + path, Content: features, SHA256: fmt.Sprintf("%x", sha256.Sum256(features)), Size: int64(len(features)),
+		})
+	}
+	metadata := `{"services":[{"id":"s","title":"S","layers":[` + strings.Join(definitions, ",") + `]}]}`
 	if v.flaw == invalid {
 		metadata += "}"
 	}
-	sources := `{"datasources":[` + extraSource + `{"id":"a","type":"GeoJSON","path":"data/a/*.geojson"},` +
-		`{"id":"f","type":"GeoJSON","path":"data/f.geojson"},{"id":"b","type":"GeoJSON","connectionString":"b.geojson"}]}`
-	dataFile := func(path string, p part) gitsync.File {
-		features := fmt.Appendf(nil, `{"type":"FeatureCollection","name":"%s %d","features":[]}`, path, v.revisions[p])
-		return gitsync.File{
-			Path: "environments/common/data/" + path, Content: features, SHA256: fmt.Sprintf("%x", sha256.Sum256(features)), Size: int64(len(features)),
-		}
-	}
 	folder := "environments/" + environment
-	files := []gitsync.File{
-		dataFile("a/north.geojson", data), dataFile("a/south.geojson", sibling), dataFile("f.geojson", feed),
-		{Path: folder + "/README.md", Content: fmt.Append(nil, v.revisions[readme])},
-		{Path: folder + "/datasources.json", Content: []byte(sources)},
-		{Path: folder + "/metadata.json", Content: []byte(metadata)},
-	}
-	if v.revisions[extra] != 0 {
-		files = slices.Insert(files, 3, dataFile("n.geojson", extra))
-	}
-	return files
+	return append(files,
+		gitsync.File{Path: folder + "/README.md", Content: fmt.Append(nil, v.revisions[readme])},
+		gitsync.File{Path: folder + "/datasources.json", Content: []byte(`{"datasources":[` + strings.Join(slices.Sorted(maps.Values(sources)), ",") + `]}`)},
+		gitsync.File{Path: folder + "/metadata.json", Content: []byte(metadata)},
+	)
 }
 
 // set is a small set. A copy of it is independent.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/seed"
 	"github.com/honua-io/honua-gitops/test/model"
@@ -72,7 +73,7 @@ func (m *machine) ask(event model.Event, payload *pb.Payload) fsm.Result {
 }
 
 func (m *machine) apply(event model.Event, h fsm.Header, payload *pb.Payload) fsm.Result {
-	data, err := fsm.Encode(h, payload)
+	data, err := fsm.Encode(h, reviewtest.Complete(m.state, payload))
 	if err != nil {
 		m.t.Fatal(err)
 	}

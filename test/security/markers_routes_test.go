@@ -75,7 +75,7 @@ const (
 		ListArchivedAuditRecords CollectDebug ListNotifications GetLoginConfig GetIdentity GetRollback
 		ListCapturedTables ListCaptures GetCapture WaitForCommit`
 	changingMethods = `CancelDeployment RetryDeployment ApproveDeployment RejectDeployment RollbackDeployment OpenDataSource SyncEnvironment
-		PauseEnvironment ResumeEnvironment ImportEnvironment AddServer RemoveServer RestoreSnapshot TransferLeadership FinishUpgrade ChangeGossipKey
+		PauseEnvironment ResumeEnvironment EndHold ImportEnvironment AddServer RemoveServer RestoreSnapshot TransferLeadership FinishUpgrade ChangeGossipKey
 		RemoveDataFile CreateToken RevokeToken ApplySettings TestNotification RetryNotification SkipNotification RenewSession EndSession Join
 		GetPeerState Propose GetReadIndex Remove GetStateHash Transfer RaiseFormat ChangeKeyring Stage Verify GetNodeStatus InspectDrift FetchBlob
 		ConfirmLeaderLoss EndorseCandidate ReportTermEnd Leave CheckRepository Probe

@@ -53,6 +53,8 @@ type execution struct {
 type vote struct {
 	approver, policy string
 	at               int64
+	// accepted are the keys of the explicit reasons that it names.
+	accepted []string
 }
 
 // activation is a committed decision about what is served.

@@ -124,7 +124,7 @@ func (cs *choices) waiting(d *fsm.Deployment) {
 }
 
 func approve(d *fsm.Deployment, override bool) *pb.Payload {
-	m := &pb.ApproveCommand{DeploymentId: d.ID, Override: override, Comment: "looks good"}
+	m := &pb.ApproveCommand{DeploymentId: d.ID, Override: override, Comment: "looks good", AcceptedKeys: d.Review.ExplicitKeys()}
 	if override {
 		m.Reason = "it has to be"
 	}

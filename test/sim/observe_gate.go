@@ -68,7 +68,7 @@ func (t *transition) votes() {
 			t.b.overrides[id] = true
 			return
 		}
-		t.vote(t.prev.Deployment(id), who)
+		t.vote(t.prev.Deployment(id), who, c.Approve.GetAcceptedKeys()...)
 	case *pb.Payload_Retry:
 		if c.Retry.GetOverride() {
 			t.b.overrides[c.Retry.GetDeploymentId()] = true
@@ -86,9 +86,10 @@ func (t *transition) votes() {
 	}
 }
 
-func (t *transition) vote(d *fsm.Deployment, who string) {
+func (t *transition) vote(d *fsm.Deployment, who string, accepted ...string) {
 	if d != nil && d.State == fsm.AwaitingApproval {
-		t.b.votes[d.ID] = append(t.b.votes[d.ID], vote{approver: strings.ToLower(who), policy: d.Policy.Digest(), at: t.next.Now()})
+		v := vote{approver: strings.ToLower(who), policy: d.Policy.Digest(), at: t.next.Now(), accepted: accepted}
+		t.b.votes[d.ID] = append(t.b.votes[d.ID], v)
 	}
 }
 
@@ -121,15 +122,27 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 	if !gated(p, env, d) {
 		return
 	}
+	need := max(1, int(p.MinimumApprovers))
+	if given := t.approvers(d, p, ""); given < need {
+		t.broken("I5", "deployment %s begins with %d of %d approvals", d.ID, given, need)
+	}
+	for _, key := range d.Review.ExplicitKeys() {
+		if given := t.approvers(d, p, key); given < need {
+			t.broken("I39", "deployment %s begins, and %d of %d people have accepted %s", d.ID, given, need, key)
+		}
+	}
+}
+
+// approvers counts the people who have approved a deployment under a policy, and have accepted a key unless that is "".
+func (t *transition) approvers(d *fsm.Deployment, p *fsm.Policy, key string) int {
 	approvers := map[string]bool{}
 	for _, v := range t.b.votes[d.ID] {
-		if v.policy == p.Digest() && (!p.ForbidAuthorApproval || !t.involved(d, v.approver)) {
+		barred := p.ForbidAuthorApproval && t.involved(d, v.approver)
+		if v.policy == p.Digest() && !barred && (key == "" || slices.Contains(v.accepted, key)) {
 			approvers[v.approver] = true
 		}
 	}
-	if need := max(1, int(p.MinimumApprovers)); len(approvers) < need {
-		t.broken("I5", "deployment %s begins with %d of %d approvals", d.ID, len(approvers), need)
-	}
+	return len(approvers)
 }
 
 // gated reports whether a policy asks for approvals of a deployment.
@@ -137,7 +150,8 @@ func gated(p *fsm.Policy, env *fsm.Environment, d *fsm.Deployment) bool {
 	risky := p.MinimumRisk != fsm.RiskNone && cmp.Or(d.DecidedRisk, d.Risk) >= p.MinimumRisk
 	rewritten := d.Rewritten && p.ApproveRewrite
 	afterRollback := env.AfterRollback && p.ApproveAfterRollback
-	return p.RequiresApproval || risky || rewritten || afterRollback || d.AfterReplaced || d.Corrected != "" || d.Held != ""
+	flagged := d.AfterReplaced || d.Corrected != "" || d.Held != "" // in format 13
+	return p.RequiresApproval || risky || rewritten || afterRollback || flagged || len(d.Review.ExplicitKeys()) > 0
 }
 
 // involved reports whether a person wrote or requested a deployment. It compares

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/gitsync"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -91,7 +92,8 @@ func (t *transition) noteLayers(was, is *fsm.Environment) {
 	if op == nil {
 		return
 	}
-	if op.Kind == fsm.Rollback && t.payload.GetActivate() != nil && is.LastActivation > was.LastActivation {
+	rolledBack := op.Kind == fsm.Rollback && t.payload.GetActivate() != nil && is.LastActivation > was.LastActivation
+	if rolledBack && !t.next.FormatEnabled(format.Reviews) { // later, the refusal has a key that approvers accept
 		for _, id := range t.waitingWithUndoneLayers(was, is) {
 			delete(t.b.votes, id)
 			delete(t.b.overrides, id)
@@ -174,6 +176,8 @@ func (t *transition) passesByLayers(env *fsm.Environment, d *fsm.Deployment, gat
 			w.count("gates: feed replaced")
 		case slices.ContainsFunc(t.b.votes[d.ID], func(v vote) bool { return v.at >= first+gate.HealthyFor }):
 			w.count("gates: replaced, and approved")
+		case slices.Contains(d.ApprovalReasons, fsm.ReasonCorrected) && d.Review != nil: // begins checks that people accepted it
+			w.count("gates: replaced, and approved")
 		case d.Corrected != "" && len(t.b.votes[d.ID]) > 0: // the approver saw what the head corrects (I21)
 			w.count("gates: corrected, and approved")
 		default:
@@ -189,6 +193,12 @@ func (w *world) offBranch(env *fsm.Environment, d *fsm.Deployment) bool {
 
 // corrects reports whether the command brings a new correction of a deployment, which voids its approvals (I21).
 func (t *transition) corrects(d *fsm.Deployment) bool {
+	for _, review := range t.payload.GetCreateDeployment().GetOtherReviews() {
+		isNew := func(reason *pb.ReasonValue) bool { return !slices.Contains(d.Review.Keys(), reason.GetKey()) }
+		if review.GetDeploymentId() == d.ID && slices.ContainsFunc(review.GetReasons(), isNew) {
+			return true
+		}
+	}
 	return slices.ContainsFunc(t.payload.GetCreateDeployment().GetCorrections(), func(c *pb.CorrectionValue) bool {
 		return c.GetDeploymentId() == d.ID && c.GetDigest() != d.Corrected
 	})
@@ -205,7 +215,8 @@ func (t *transition) keptAtGate(was, is *fsm.Deployment) {
 			t.broken("gates", "deployment %s is superseded, and its commit is on the branch", is.ID)
 		}
 	}
-	if w := t.b.w; is.AfterReplaced && !was.AfterReplaced { // callers who choose at random hardly ever come before the successor
+	isCorrected := func(d *fsm.Deployment) bool { return slices.Contains(d.ApprovalReasons, fsm.ReasonCorrected) }
+	if w := t.b.w; isCorrected(is) && !isCorrected(was) { // callers who choose at random hardly ever come before the successor
 		for _, c := range w.callers {
 			w.after(w.between(10, 500), func() { c.ask(approve(is, false), func() {}) })
 		}

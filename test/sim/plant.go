@@ -159,6 +159,9 @@ func (w *world) plantExecution(n *node, entry *logEntry, result fsm.Result) {
 			}
 			for _, id := range env.Waiting {
 				if d := state.Deployment(id); d != nil && d.Required == 2 {
+					lenient := *d.Policy
+					lenient.MinimumApprovers = 1
+					d.Policy = &lenient
 					d.Required = 1
 				}
 			}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/api/admin"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -224,10 +225,10 @@ func (w *world) waitsAtGate(state *fsm.State, d *fsm.Deployment) {
 }
 
 // changesHeldLayer reports whether a deployment changes a layer that is on hold in the other environment, which closes the
-// deployment's gate (I39). It ignores holds whose change was reverted in Git.
+// deployment's gate in format 13 (I39). It ignores holds whose change was reverted in Git.
 func (w *world) changesHeldLayer(state *fsm.State, d *fsm.Deployment, other *fsm.Environment) bool {
 	changed := w.library.changedLayers(digestOf(state.Environment(d.Environment).Active), d.Digest)
-	return slices.ContainsFunc(other.LayerHolds, func(hold fsm.LayerHold) bool {
+	return !state.FormatEnabled(format.Reviews) && slices.ContainsFunc(other.LayerHolds, func(hold fsm.LayerHold) bool {
 		return !hold.Dormant && slices.ContainsFunc(changed, func(v layerVersion) bool { return v.name == hold.Change.Name })
 	})
 }

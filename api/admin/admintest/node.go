@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -27,11 +29,16 @@ type Node struct {
 	mu    sync.Mutex
 	index uint64
 	now   time.Time
+
+	conclusions reviewtest.Leader
 }
 
-// New returns an initialised cluster in the newest format.
+// New returns an initialised cluster in the newest format, or in format 13 for a test whose name begins with TestFormat13.
 func New(t testing.TB) *Node {
 	t.Helper()
+	if strings.HasPrefix(t.Name(), "TestFormat13") {
+		return NewInFormat(t, format.LayerHolds)
+	}
 	return NewInFormat(t, fsm.FormatVersion)
 }
 
@@ -101,26 +108,40 @@ func (n *Node) Push(word string) string {
 }
 
 // Raise puts a format into force, unless it is already.
-func (n *Node) Raise(format uint32) {
+func (n *Node) Raise(next uint32) {
 	n.t.Helper()
-	if n.store.State().FormatEnabled(format) {
+	if n.store.State().FormatEnabled(next) {
 		return
 	}
 	n.Lead(&pb.Payload{Command: &pb.Payload_ObserveNode{ObserveNode: &pb.ObserveNode{
-		NodeId: "n1", Incarnation: "i1", Available: true, Version: "v1", Format: format, RaftAddress: "127.0.0.1:7701",
+		NodeId: "n1", Incarnation: "i1", Available: true, Version: "v1", Format: next, RaftAddress: "127.0.0.1:7701",
 		GrpcAddress: "127.0.0.1:7700", HttpAddress: "127.0.0.1:5000", GossipAddress: "127.0.0.1:7702",
 	}}})
-	n.Lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: format}}})
+	n.Lead(&pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: next}}})
 }
 
 // Store returns the node's state.
 func (n *Node) Store() *fsm.Store { return n.store }
 
-// Apply executes a command as the next log entry.
+// Apply executes a command as the next log entry, and then stores the leader's conclusions from it.
 func (n *Node) Apply(h fsm.Header, payload *pb.Payload) fsm.Result {
 	n.t.Helper()
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	result := n.apply(h, n.conclusions.Complete(n.store.State(), payload))
+	for next := n.conclusions.Next(n.store.State()); next != nil; next = n.conclusions.Next(n.store.State()) {
+		if err := n.apply(fsm.Header{Term: 1}, next).Err(); err != nil {
+			n.t.Fatalf("%T: %v", next.GetCommand(), err)
+		}
+	}
+	return result
+}
+
+// CompareVersions lets the leader's conclusions depend on the content of versions, which then have to be configurations.
+func (n *Node) CompareVersions() { n.conclusions = reviewtest.Leader{Compares: true} }
+
+func (n *Node) apply(h fsm.Header, payload *pb.Payload) fsm.Result {
+	n.t.Helper()
 	n.index++
 	h.Proposer = "n1"
 	h.ProposedAt = n.now.UnixMilli()

@@ -23,7 +23,7 @@ export const begins = (d) => [d.mayBeginAt ? ['It starts automatically ', when(d
 export const cancel = (d, { kind, name } = {}) => action({
   environment: d.environment, service: 'DeploymentService', label: 'Cancel deployment', name, role: 'deployer', kind, reason: 'required', method: 'CancelDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: 'Cancelled.',
   title: `Cancel this deployment to ${d.environment}`, submit: 'Cancel deployment',
-  confirm: `The deployment stops, and ${d.environment} keeps serving its current version. These files are not deployed again unless somebody retries it. Later commits with other files are deployed as usual.`,
+  confirm: `The deployment stops, and ${d.environment} keeps serving its current version. The layers that it changes are put on hold: their next change needs approval.`,
 });
 
 // entry shows a deployment that begins by itself on the page of something else.

@@ -630,7 +630,7 @@ tests:
           - exp_labels: {severity: 'warning', job: 'honua', environment: 'production'}
             exp_annotations:
               summary: 'Environment production does not serve the head of its branch'
-              description: 'No deployment is pending: the newest commit failed, or is on hold'
+              description: 'No deployment is pending: the newest commit failed, or is set aside'
               remedy: 'honua status names the reason; commit a correction'
 
   - name: HonuaOutOfSync does not fire, what waits for approval is no drift

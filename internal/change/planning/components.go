@@ -27,42 +27,47 @@ func (v Version) Components() []fsm.Component {
 	if v.Model == nil {
 		return nil
 	}
-	settings := v.Model.Settings
-	settings.Sources = nil
-	settings.Overridden = nil
-	settings.Ogc.Private = false
-	list := []fsm.Component{{Name: fsm.SettingsComponent, Definition: v.digest(settings, v.Model.About)}}
-	if len(v.Policy) > 0 {
-		list = append(list, fsm.Component{Name: policyComponent, Definition: v.digest(string(v.Policy))})
+	var list []fsm.Component
+	for name, p := range v.parts() {
+		list = append(list, v.component(name, p))
+		if p.layer != nil && v.hasAccessComponent(p.layer) { // apart from the layer, so that a private staging vouches for a public production
+			list = append(list, fsm.Component{Name: fsm.AccessPrefix + name, Definition: v.digest(true)})
+		}
 	}
-	sources := make(map[string]model.DataSource, len(v.Model.DataSources))
 	for _, s := range v.Model.DataSources {
-		sources[s.ID] = s
 		if s.Data.SHA256 == "" { // each environment has a database of its own, which says nothing about the layers
 			definition := v.digest(s.Type, s.ConnectionString)
 			list = append(list, fsm.Component{Name: fsm.SourcePrefix + model.Fold(s.ID), Definition: definition})
 		}
 	}
-	for _, service := range v.Model.Services {
-		for _, layer := range service.Layers {
-			source := sources[layer.DataSource]
-			if v.hasAccessComponent(&layer) { // apart from the layer, so that a private staging vouches for a public production
-				list = append(list, fsm.Component{Name: fsm.AccessPrefix + model.Fold(layer.ID), Definition: v.digest(true)})
-			}
-			layer.Field = ""
-			layer.Private = false
-			layer.AccessFile = ""
-			if source.Data.SHA256 != "" {
-				layer.DataSource = ""
-			}
-			definition := v.digest(layer, source.Type, source.Options)
-			list = append(list, fsm.Component{Name: model.Fold(layer.ID), Definition: definition, Data: dataDigest(source)})
-		}
-		service.Layers = nil
-		list = append(list, fsm.Component{Name: servicePrefix + model.Fold(service.ID), Definition: v.digest(service)})
-	}
 	slices.SortFunc(list, func(a, b fsm.Component) int { return cmp.Compare(a.Name, b.Name) })
 	return list
+}
+
+// component returns the digests of a part, without what differs between environments.
+func (v Version) component(name string, p part) fsm.Component {
+	if p.layer != nil {
+		definition := v.digest(p.sharedLayer(), p.source.Type, p.source.Options)
+		return fsm.Component{Name: name, Definition: definition, Data: dataDigest(*p.source)}
+	}
+	values := slices.Clone(p.values)
+	if settings, ok := values[0].(model.Settings); ok {
+		settings.Ogc.Private = false
+		values[0] = settings
+	}
+	return fsm.Component{Name: name, Definition: v.digest(values...)}
+}
+
+// sharedLayer returns a part's layer without what differs between environments, or says where it is written.
+func (p part) sharedLayer() model.Layer {
+	layer := *p.layer
+	layer.Field = ""
+	layer.Private = false
+	layer.AccessFile = ""
+	if p.source.Data.SHA256 != "" {
+		layer.DataSource = ""
+	}
+	return layer
 }
 
 // hasAccessComponent reports whether a layer is private in a way that a gate has to notice. An environment that is private

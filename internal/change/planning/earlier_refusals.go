@@ -24,7 +24,7 @@ func (c *Versions) EarlierRefusals(state *fsm.State, env *fsm.Environment, head 
 	s.addWithdrawn(append(s.readable(env.Kept), upcoming...))
 	s.addCarried(upcoming)
 	for _, id := range slices.Sorted(maps.Keys(s.changes)) {
-		refusal := describeRefusal(state, env, id)
+		refusal := DescribeRefusal(state, env, id)
 		refusal.Changes = FitChanges(s.changes[id])
 		refusals = append(refusals, refusal)
 	}
@@ -147,8 +147,8 @@ func carriedParts(served, refused, head Version) (names []string) {
 	return names
 }
 
-// describeRefusal returns what the history still says about the refusal of a deployment.
-func describeRefusal(state *fsm.State, env *fsm.Environment, id string) *pb.EarlierRefusalValue {
+// DescribeRefusal returns what the history still says about the refusal of a deployment.
+func DescribeRefusal(state *fsm.State, env *fsm.Environment, id string) *pb.EarlierRefusalValue {
 	refusal := &pb.EarlierRefusalValue{DeploymentId: id, Reason: "rolled_back"}
 	for h := range state.Holds(env.Name) {
 		if h.DeploymentID == id {

@@ -27,7 +27,7 @@ func UnlistedFeeds(state *fsm.State, env *fsm.Environment) (feeds []string) {
 	for _, id := range env.Waiting {
 		d := state.Deployment(id)
 		isReplaced := d.Evidence != nil && len(d.Evidence.Replaced) > 0
-		if d.Corrected == "" && !isReplaced {
+		if !slices.Contains(d.ApprovalReasons, fsm.ReasonCorrected) && !isReplaced {
 			continue
 		}
 		listed := SignRules{Feeds: Feeds(d.Policy)}

@@ -66,8 +66,7 @@ func TestCompareWithHead(t *testing.T) {
 		"new data of a feed":     {"feed:1", "feed:2", "feed:3", "", ""},
 		"a new title for a feed": {"feed:1", "feed:2", "feed:3:Other", "feed", ""},
 	} {
-		isFeed := func(layer string) bool { return layer == "feed" }
-		got := CompareWithHead(withLayers(t, test.served), withLayers(t, test.waiting), withLayers(t, test.head), isFeed)
+		got := CompareWithHead(withLayers(t, test.served), withLayers(t, test.waiting), withLayers(t, test.head), FeedRule{Feeds: []string{"feed"}})
 		if strings.Join(got.Layers, " ") != test.differing || strings.Join(got.Reverted, " ") != test.reverted {
 			t.Errorf("%s: %+v", name, got)
 		}

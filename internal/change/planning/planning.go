@@ -58,7 +58,7 @@ type Request struct {
 	Signs SignRules
 	// Compare checks and compares the data, which can take long. If it is nil, only the configurations are compared.
 	Compare Compare
-	// Held are the HoldReasons of the change. With one, the plan is High at least.
+	// Held are the HoldReasons of the change, in format 13. With one, the plan is High at least.
 	Held []plans.Reason
 	// PrivateByDefault means that the environment is private unless its version sets Ogc.Access.
 	PrivateByDefault bool

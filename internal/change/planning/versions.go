@@ -18,8 +18,9 @@ var ErrNotKept = errors.New("the bundle is not kept")
 
 // These limit a cache between two calls of Prune. A version counts with the size of its files.
 const (
-	maxVersions     = 1 << 13
-	maxVersionBytes = 128 << 20
+	maxVersions        = 1 << 13
+	maxVersionBytes    = 128 << 20
+	maxComparisonBytes = 32 << 20
 )
 
 // Versions caches one immutable model for each environment and digest, before restrictions. A node's control loops
@@ -33,6 +34,8 @@ type Versions struct {
 	// `upcoming` is for a version that is waiting or being deployed. Package capture fills and reads both caches through
 	// CapturedTables and UpcomingTables.
 	captured, upcoming *lru.Cache[string, any]
+	// comparisons has results about versions, which stay valid for good; see remember.
+	comparisons *lru.Cache[comparisonKey, any]
 	// lost and replicated have data files of all versions.
 	lost, replicated *fileSet
 }
@@ -47,6 +50,7 @@ func NewVersions(logger *slog.Logger) *Versions {
 		fingerprints: lru.New[string, []fingerprintedLayer](maxVersions, maxVersions),
 		captured:     lru.New[string, any](maxVersions, maxVersions),
 		upcoming:     lru.New[string, any](maxVersions, maxVersions),
+		comparisons:  lru.New[comparisonKey, any](maxVersions, maxComparisonBytes),
 		lost:         new(fileSet),
 		replicated:   new(fileSet),
 	}
@@ -139,6 +143,7 @@ func (c *Versions) parseWith(parse parseFunc, environment string, b StoredVersio
 func (c *Versions) Forget(environment string) {
 	if c != nil {
 		c.parsed.RemoveFunc(func(key versionKey) bool { return key.environment == environment })
+		c.comparisons.RemoveFunc(func(key comparisonKey) bool { return key.environment == environment })
 		c.files.Forget(environment)
 		c.fingerprints.Remove(environment)
 		c.captured.Remove(environment)

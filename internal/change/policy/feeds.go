@@ -2,6 +2,7 @@ package policy
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -21,10 +22,35 @@ func (d *Document) Feeds(environment string) (feeds []string) {
 	for name, entry := range d.Environments {
 		gate := cmp.Or(entry.After, &Gate{})
 		if name == environment || gate.Environment == environment {
-			feeds = append(feeds, Policy{Feeds: *cmp.Or(entry.Feeds, new("")), After: *gate}.AllFeeds()...)
+			feeds = append(feeds, entry.allFeeds()...)
 		}
 	}
 	return feeds
+}
+
+// UnknownFeeds returns a problem for each feed in an environment's entry that is no layer of its model. d may be nil.
+func (d *Document) UnknownFeeds(environment string, m *model.Model) (problems []model.Problem) {
+	entry := d.For(environment)
+	if entry == nil {
+		return nil
+	}
+	var layers []string
+	for layer := range m.Layers() {
+		layers = append(layers, layer.ID)
+	}
+	for _, feed := range entry.allFeeds() {
+		if _, found := m.Layer(feed); !found {
+			problems = append(problems, model.Problem{
+				Position: d.positions[environment], Field: "environments." + environment + ".feeds", Code: model.CodeDangling,
+				Message: fmt.Sprintf("%s has no layer %q%s", environment, feed, nearest(feed, layers)),
+			})
+		}
+	}
+	return problems
+}
+
+func (o *Override) allFeeds() []string {
+	return Policy{Feeds: *cmp.Or(o.Feeds, new("")), After: *cmp.Or(o.After, &Gate{})}.AllFeeds()
 }
 
 func feedList(f field) (string, bool) {

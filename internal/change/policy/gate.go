@@ -186,7 +186,7 @@ func Misfit(environment string, known map[string]Follower) string {
 	case own.After == "":
 		return ""
 	case own.After == environment:
-		return "an environment cannot wait for itself"
+		return waitsForItself
 	case !found:
 		return fmt.Sprintf("this cluster has no environment %q%s", own.After, nearest(own.After, slices.Sorted(maps.Keys(known))))
 	case own.followsTags() || other.followsTags():
@@ -231,3 +231,27 @@ func (d *Document) Misfits(environment string, known map[string]Follower) []mode
 		Position: d.positions[environment], Field: "environments." + environment + ".after", Code: model.CodeDangling, Message: reason,
 	}}
 }
+
+// UnknownGates returns a problem for each gate that names its own environment, or none of the known ones. d may be nil.
+func (d *Document) UnknownGates(known []string) (problems []model.Problem) {
+	if d == nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.Environments)) {
+		problem := model.Problem{Position: d.positions[name], Field: "environments." + name + ".after", Code: model.CodeDangling}
+		gate := d.Environments[name].After
+		switch {
+		case gate == nil || gate.Environment == "":
+		case gate.Environment == name:
+			problem.Message = waitsForItself
+		case !slices.Contains(known, gate.Environment):
+			problem.Message = fmt.Sprintf("there is no environment %q%s", gate.Environment, nearest(gate.Environment, known))
+		}
+		if problem.Message != "" {
+			problems = append(problems, problem)
+		}
+	}
+	return problems
+}
+
+const waitsForItself = "an environment cannot wait for itself"

@@ -2,6 +2,7 @@ package attention
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -43,34 +44,49 @@ func stoppedCommit(e Environment) []health.Finding {
 	if hold.GetCommit() != e.GetLatestCommit() {
 		outcome = fmt.Sprintf("has the same files as %s, which %s", short(hold.GetCommit()), outcome)
 	}
+	if subject, layerHold := e.layersHeldFor(hold.GetDeploymentId()); layerHold != nil {
+		outcome += "; " + subject + " on hold"
+	}
 	f := condition.With(short(e.GetLatestCommit()), outcome, e.GetName())
 	f.DeploymentID = id
 	return []health.Finding{f}
 }
 
-// heldLayers reports each refusal whose layers the newest commit still changes.
+// heldLayers reports each refusal whose layers the newest commit still changes. If that commit is set aside for the same refusal,
+// its entry names the layers instead.
 func heldLayers(e Environment) (findings []health.Finding) {
-	var refusals []*pb.LayerHold
-	layers := map[string][]string{}
+	reported := map[string]bool{}
+	if hold := e.holdOfLatest(); hold != nil {
+		reported[hold.GetDeploymentId()] = true
+	}
 	for _, h := range e.GetLayerHolds() {
-		if h.GetDormant() {
+		if h.GetDormant() || reported[h.GetDeploymentId()] {
 			continue
 		}
-		if layers[h.GetDeploymentId()] == nil {
-			refusals = append(refusals, h)
-		}
-		layers[h.GetDeploymentId()] = append(layers[h.GetDeploymentId()], h.GetLayer())
-	}
-	for _, h := range refusals {
-		subject := enumerate(layers[h.GetDeploymentId()], "layers") + " are"
-		if len(layers[h.GetDeploymentId()]) == 1 {
-			subject = h.GetLayer() + " is"
-		}
+		reported[h.GetDeploymentId()] = true
+		subject, _ := e.layersHeldFor(h.GetDeploymentId())
 		f := health.LayerOnHold.With(subject, h.GetSince().AsTime().Format(time.RFC3339), Refusal(h))
 		f.DeploymentID = h.GetDeploymentId()
 		findings = append(findings, f)
 	}
 	return findings
+}
+
+// layersHeldFor names the layers that are on hold because a deployment was refused, as in "cities is", and returns one of these
+// holds. It leaves out dormant holds, and returns nil if there are no others.
+func (e Environment) layersHeldFor(deploymentID string) (subject string, hold *pb.LayerHold) {
+	var layers []string
+	for _, h := range e.GetLayerHolds() {
+		if !h.GetDormant() && h.GetDeploymentId() == deploymentID {
+			layers = append(layers, h.GetLayer())
+			hold = h
+		}
+	}
+	layers = slices.Compact(layers)
+	if len(layers) == 1 {
+		return layers[0] + " is", hold
+	}
+	return enumerate(layers, "layers") + " are", hold
 }
 
 // Refusal says who refused which deployment, and why.
@@ -79,10 +95,12 @@ func Refusal(h *pb.LayerHold) string {
 	return hold.Refusal()
 }
 
-// HeldWarning says that a waiting deployment needs a new approval, if held names the refusal of another one. Else it returns "".
-func HeldWarning(id, held, refused string) string {
-	if !strings.Contains(held, " because "+refused+" was ") {
-		return ""
-	}
+// NamesRefusalOf reports whether the reason why holds stop a deployment names the refusal of another one.
+func NamesRefusalOf(held, refused string) bool {
+	return strings.Contains(held, " because "+refused+" was ")
+}
+
+// HeldWarning says that a waiting deployment needs a new approval, because another one was refused.
+func HeldWarning(id string) string {
 	return id + " waits with a change of the same layer, and now needs a new approval; to stop it: honua deployment cancel " + id + " --reason WHY"
 }

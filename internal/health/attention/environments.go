@@ -44,7 +44,7 @@ func environmentRules() []environmentRule {
 	return []environmentRule{
 		failedRollback, undoneRollback, privateUntilResume, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
 		pendingErasures, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
-		upgradeChanges, closedGates, onHold, stoppedCommit, heldLayers, notices, planning,
+		upgradeChanges, closedGates, setAside, stoppedCommit, heldLayers, notices, planning,
 	}
 }
 
@@ -252,7 +252,8 @@ func Replaced(d *pb.Deployment) bool {
 	return d.GetWaitingCode() == "gate_closed" && len(d.GetGate().GetReplaced()) > 0 && trialRuns
 }
 
-func onHold(e Environment) []health.Finding {
+// setAside reports that the newest commit has the files of a version that was rolled back or failed.
+func setAside(e Environment) []health.Finding {
 	hold := e.holdOfLatest()
 	explained := e.RestoredRollback && hold.GetDigest() == e.GetActiveDigest()
 	if hold == nil || explained || e.latestFailed() || isDecision(hold.GetReason()) {
@@ -263,7 +264,11 @@ func onHold(e Environment) []health.Finding {
 		because = ", because it has the same files as " + short(hold.GetCommit())
 	}
 	commit := "the newest commit " + short(e.GetLatestCommit())
-	return []health.Finding{health.OnHold.With(commit, because, hold.GetReason(), e.GetName())}
+	f := health.SetAside.With(commit, because, hold.GetReason(), e.GetName())
+	if subject, layerHold := e.layersHeldFor(hold.GetDeploymentId()); layerHold != nil {
+		f.Message += "; " + subject + " on hold, because " + Refusal(layerHold)
+	}
+	return []health.Finding{f}
 }
 
 // holdOfLatest returns the hold that keeps the newest commit back, or nil. A hold applies to a digest, and so also to later
@@ -278,7 +283,7 @@ func (e Environment) holdOfLatest() *pb.Hold {
 	return nil
 }
 
-// latestFailed reports whether the newest commit is on hold because its own deployment failed.
+// latestFailed reports whether the newest commit is set aside because its own deployment failed.
 func (e Environment) latestFailed() bool {
 	hold := e.holdOfLatest()
 	d := e.GetCurrentDeployment()

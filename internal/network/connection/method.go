@@ -61,6 +61,7 @@ var readOnly = map[string]bool{
 	pb.EnvironmentService_SyncEnvironment_FullMethodName:   false,
 	pb.EnvironmentService_PauseEnvironment_FullMethodName:  false,
 	pb.EnvironmentService_ResumeEnvironment_FullMethodName: false,
+	pb.EnvironmentService_EndHold_FullMethodName:           false,
 	pb.EnvironmentService_ImportEnvironment_FullMethodName: false,
 	pb.EnvironmentService_CheckDrift_FullMethodName:        true,
 	pb.EnvironmentService_WatchEnvironments_FullMethodName: true,

@@ -33,7 +33,7 @@ export function page([id], redraw) {
       const plans = read(key, () => Promise.all(planned.map((d) => call('DeploymentService', 'PlanDeployment', { id: d.id, includeFiles: true }).then(learn))), redraw);
       const waiting = all.filter((d) => stateOf(d) === 'AwaitingApproval');
       const mine = waiting.filter((d) => may('approver', d.environment))
-        .flatMap((d) => (plans.value || []).filter((shown) => shown.deployment.id === d.id).map((shown) => ({ ...d, planId: shown.deployment.planId, plan: shown.plan, answer: shown })));
+        .flatMap((d) => (plans.value || []).filter((shown) => shown.deployment.id === d.id).map((shown) => ({ ...d, planId: shown.deployment.planId, review: shown.deployment.review, plan: shown.plan, answer: shown })));
       const chosen = mine.filter((d) => !leftOut.has(d.id));
       const tick = (d) => all.length > 1 && mine.some((one) => one.id === d.id) && h('input', {
         type: 'checkbox', checked: !leftOut.has(d.id), 'aria-label': `Decide for ${d.environment}`, onchange: () => { if (!leftOut.delete(d.id)) leftOut.add(d.id); redraw(); },
@@ -74,7 +74,7 @@ export function page([id], redraw) {
   };
 
   async function approveAll(button, list) {
-    if (button.busy || !await confirmApproval(list.map((d) => ({ name: d.environment, plan: d.plan, unopened: maps.unopened(d.id, d.answer), notices: d.answer?.deployment?.notices })))) return;
+    if (button.busy || !await confirmApproval(list.map((d) => ({ name: d.environment, plan: d.plan, unopened: maps.unopened(d.id, d.answer), notices: d.answer?.deployment?.notices, review: d.review })))) return;
     const note = remarked();
     await decideAll(button, list, (d) => change('ApproveDeployment', { ...seen(d), ...note }).then((answer) => approved(d, answer.deployment)));
   }

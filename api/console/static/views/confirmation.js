@@ -1,5 +1,5 @@
 // @ts-check
-// The confirmation before a High or Critical change is approved.
+// The confirmation before a High or Critical change is approved, or one with a reason that a person has to accept.
 
 import { ask } from '../dialog.js';
 import { h } from '../dom.js';
@@ -12,19 +12,39 @@ import { isSerious, seriousReasons } from './verdict.js';
  * @property {import('./verdict.js').Plan} plan
  * @property {string[]} [unopened] the changed layers that the approver has not looked at
  * @property {{code: string, message: string}[]} [notices] those of the deployment
+ * @property {Reason[]} [review] the deployment's reasons for approval
  */
+
+/** @typedef {{code: string, key: string, message: string, explicit?: boolean}} Reason */
+
+/**
+ * Returns the reasons that a person has to accept by their keys.
+ * @param {Reason[]} [review]
+ */
+export const explicitReasons = (review = []) => review.filter((reason) => reason.explicit);
+
+/**
+ * Lists the reasons that confirming a dialog accepts.
+ * @param {Reason[]} [review]
+ */
+export function acceptance(review) {
+  const reasons = explicitReasons(review);
+  return reasons.length > 0 && h('div.notice.tone-wait.accepted',
+    h('p', 'You also accept that:'), h('ul', reasons.map(({ message }) => h('li', message))));
+}
 
 const LISTED = 10; // unopened layers
 
 /**
- * Repeats the reasons of the High and Critical plans, and resolves to whether to approve. Other plans need no confirmation.
+ * Repeats the reasons of the High and Critical plans, and the explicit reasons, and resolves to whether to approve. Other
+ * approvals need no confirmation.
  * @param {Approval[]} approvals
  */
 export async function confirmApproval(approvals) {
-  const serious = approvals.filter(({ plan }) => isSerious(plan.risk));
+  const serious = approvals.filter(({ plan, review }) => isSerious(plan.risk) || explicitReasons(review).length > 0);
   if (!serious.length) return true;
-  const evidence = serious.map(({ name, plan, unopened, notices = [] }) => h('div.confirmed',
-    approvals.length > 1 && h('h3', name), seriousReasons(plan), unopenedLayers(unopened),
+  const evidence = serious.map(({ name, plan, unopened, notices = [], review }) => h('div.confirmed',
+    approvals.length > 1 && h('h3', name), acceptance(review), isSerious(plan.risk) && seriousReasons(plan), unopenedLayers(unopened),
     notices.filter(({ code }) => code === 'contacts_unchecked').map(({ message }) => h('p.notice.tone-wait', message))));
   const label = `Approve for ${approvals.map(({ name }) => name).join(', ')}?`;
   return Boolean(await ask({ label, evidence, submit: 'Approve anyway' }));

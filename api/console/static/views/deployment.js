@@ -6,7 +6,7 @@ import { action, badge, cause, commit, facts, failed, learn, loaded, newest, pau
 import { begins, cancel, earlier, entry, scheduled, stopped } from '../scheduled.js';
 import { found, gated, given, needsCommit } from '../standing.js';
 import { told } from './audit.js';
-import { confirmApproval } from './confirmation.js';
+import { acceptance, confirmApproval, explicitReasons } from './confirmation.js';
 import { decisionBar } from './decision.js';
 import { rollBack } from './environment.js';
 import { beforeApproval, planKey } from './gate.js';
@@ -17,7 +17,7 @@ import { confirmRollback, rollbackKnown } from './rollback.js';
 import { isSerious, riskReasons, seriousReasons } from './verdict.js';
 import { by, duration, phaseOf, riskOf, short, shownStateOf, stateOf } from '../text.js';
 
-// Why an approval is needed, by the code of the record.
+// Why an approval is needed, for a rollback, and for a deployment from before format 14. Later ones have their own sentences.
 const reasons = {
   requires_approval: 'The policy of this environment asks for an approval.',
   risk: 'The policy asks for an approval of such a risk.',
@@ -64,7 +64,7 @@ export function page([id], redraw) {
       const activations = served && readActivations(active.activationIndex, () => call('EnvironmentService', 'ListActivations', { environment: now.environment, pageSize: 50 }), redraw);
       const undo = served && !activations.loading && rollBack(active, activations.value?.activations || [], live.deployments, { label: 'Roll back' });
       const plan = now.risk && first.value?.plan;
-      const decision = progress({ ...now, planId: first.value?.deployment?.planId, notices: first.value?.deployment?.notices, unopened: () => maps.unopened(id, first.value) }, plan, undo); // an approval names the plan that is shown
+      const decision = progress({ ...now, planId: first.value?.deployment?.planId, review: first.value?.deployment?.review, notices: first.value?.deployment?.notices, unopened: () => maps.unopened(id, first.value) }, plan, undo); // an approval names the plan that is shown
       const warnings = warningsOf([first.value]);
       deciding ||= ['AwaitingApproval', 'Pending'].includes(stateOf(now));
       return [
@@ -125,6 +125,13 @@ function sentence(d) {
   }
 }
 
+// whyAsked says why an approval is needed.
+function whyAsked(d, codes) {
+  const shown = (code) => code !== 'risk' || !codes.includes('requires_approval');
+  if (gated(d) || !d.review) return codes.filter(shown).map((code) => reasons[code] || code).join(' ');
+  return `It needs approval: ${d.review.filter(({ code }) => shown(code)).map(({ message }) => message).join('; ')}.`;
+}
+
 // progress is the same box in all states, so that buttons do not move while somebody wants to press them.
 function progress(d, plan, undo) {
   const approvals = d.approvals || [];
@@ -132,7 +139,7 @@ function progress(d, plan, undo) {
   const why = asked ? d.approvalReasons || [] : [];
   return h('section.gates', { 'data-key': 'progress', class: `tone-${tones[shownStateOf(d)] || 'none'}`, 'aria-label': 'Progress', tabindex: '-1' },
     h('p.gate-title', { role: 'status' }, sentence(d)),
-    why.length > 0 && h('p.soft', { 'data-key': 'reasons' }, why.filter((reason) => reason !== 'risk' || !why.includes('requires_approval')).map((reason) => reasons[reason] || reason).join(' '),
+    why.length > 0 && h('p.soft', { 'data-key': 'reasons' }, whyAsked(d, why),
       stateOf(d) === 'AwaitingApproval' && d.approvalExpiresAt && [' Without it, the deployment fails ', when(d.approvalExpiresAt), '.']),
     live.environments.get(d.environment)?.pause && stateOf(d) === 'Pending' && h('p.soft', { 'data-key': 'pause' }, paused(live.environments.get(d.environment))),
     approvals.length > 0 && h('p.soft', { 'data-key': 'approvals' }, 'Approved by ', approvals.map((a, i) => [i ? ', ' : '', h('strong', a.approver), a.comment && ` (${a.comment})`]), '. ',
@@ -152,7 +159,7 @@ function promotions(d) {
 }
 
 // seen names what the person saw, so that nothing else is approved. Such an approval would not count for a rollback.
-export const seen = (d) => (gated(d) ? { id: d.id } : { id: d.id, expectedCommit: d.commit, expectedDigest: d.digest, expectedPolicyDigest: d.policyDigest, expectedPlanId: d.planId });
+export const seen = (d) => (gated(d) ? { id: d.id } : { id: d.id, expectedCommit: d.commit, expectedDigest: d.digest, expectedPolicyDigest: d.policyDigest, expectedPlanId: d.planId, acceptedKeys: explicitReasons(d.review).map(({ key }) => key) });
 
 // approved says what came of an approval: others may have to approve too, and the same person does not count twice.
 export function approved(before, after) {
@@ -163,7 +170,7 @@ export function approved(before, after) {
 }
 
 // rejection says what a rejection does.
-export const rejection = (environments) => `Nothing changes in ${environments}. These files are not deployed again unless somebody retries it. Later commits with other files are deployed as usual.`;
+export const rejection = (environments) => `Nothing changes in ${environments}. The layers that this changes are put on hold: their next change needs approval.`;
 
 // remarks are the fields beside the button Approve.
 export function remarks() {
@@ -199,17 +206,17 @@ function buttons(d, asked, plan, undo) {
   const next = nextDecision(d.id);
   const shown = { ...plan, risk: isSerious(d.risk) && !isSerious(plan?.risk) ? d.risk : plan?.risk || d.risk }; // the plan may be missing, or out of date
   const approve = asked && action({
-    confirmed: () => (gated(d) ? confirmRollback(live.environments.get(d.environment)) : confirmApproval([{ name: d.environment, plan: shown, unopened: d.unopened(), notices: d.notices }])),
+    confirmed: () => (gated(d) ? confirmRollback(live.environments.get(d.environment)) : confirmApproval([{ name: d.environment, plan: shown, unopened: d.unopened(), notices: d.notices, review: d.review }])),
     ...common, label: 'Approve', role: 'approver', kind: isSerious(shown.risk) ? '' : 'primary', method: 'ApproveDeployment', request: () => ({ ...seen(d), ...remarked() }),
     done: (answer) => approved(d, answer.deployment),
   });
   const all = [
     approve,
-    asked && action({ ...common, label: 'Reject', title: `Reject for ${d.environment}`, submit: 'Reject', confirm: gated(d) ? `The rollback does not take place, and ${d.environment} keeps serving its current version.` : rejection(d.environment), opened: copyComment, role: 'approver', reason: 'required', method: 'RejectDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: gated(d) ? 'Rejected. Everything stays as it is.' : 'Rejected. These files are not deployed again unless somebody retries it.' }),
+    asked && action({ ...common, label: 'Reject', title: `Reject for ${d.environment}`, submit: 'Reject', confirm: gated(d) ? `The rollback does not take place, and ${d.environment} keeps serving its current version.` : rejection(d.environment), opened: copyComment, role: 'approver', reason: 'required', method: 'RejectDeployment', request: ({ reason }) => ({ id: d.id, reason }), done: gated(d) ? 'Rejected. Everything stays as it is.' : 'Rejected. Its layers are on hold.' }),
     ['Failed', 'RolledBack'].includes(state) && !d.imported && !needsCommit(d) && action({ ...common, label: 'Retry', role: 'deployer', method: 'RetryDeployment', request: () => ({ id: d.id }), done: 'The deployment is retried.' }),
     state === 'Pending' && d.waitingCode && d.waitingCode !== 'turn' && action({
       ...common, label: 'Start now', role: 'admin', reason: 'required', method: 'ApproveDeployment', confirm: 'This overrides missing approvals, a gate, the deployment window and a pause. The audit log records your name and the reason.',
-      evidence: isSerious(shown.risk) && seriousReasons(shown), request: ({ reason }) => ({ ...seen(d), override: true, reason }), done: 'The deployment starts now.',
+      evidence: [acceptance(d.review), isSerious(shown.risk) && seriousReasons(shown)], request: ({ reason }) => ({ ...seen(d), override: true, reason }), done: 'The deployment starts now.',
     }),
     newer && h('a.button.primary', { href: `/ui/deployments/${encodeURIComponent(newer.id)}` }, 'Open the newer one'),
     undo,

@@ -75,11 +75,12 @@ function layerHolds(e) {
   return holds.length > 0 && h('details.notice.tone-wait', { 'data-key': 'layer-holds', open: holds.length < 4 },
     h('summary', 'Layers on hold:'),
     h('ul', holds.map(item)),
-    h('p', 'To end a hold, approve a deployment that changes the layer. Or revert the change in Git.'));
+    h('p', 'Revert the change in Git to let other layers deploy. A hold ends when an approved change of its layer is deployed.'));
 }
 
 function notices(e) {
-  const held = e.holds || [];
+  const named = (hold) => e.layerHolds?.some((one) => !one.dormant && one.deploymentId === hold.deploymentId); // one banner for a refusal
+  const held = (e.holds || []).filter((hold) => !named(hold));
   const [corrected, retried] = [held.filter((one) => final(one) && ofNewest(e, one)), held.filter((one) => !final(one))];
   const list = (key, heading, holds) => holds.length > 0 && h('details.notice.tone-wait', { 'data-key': key, open: holds.length < 4 }, h('summary', heading),
     h('ul', holds.map((hold) => h('li', hold.deploymentId ? h('a', { href: `/ui/deployments/${encodeURIComponent(hold.deploymentId)}` }, short(hold.commit)) : short(hold.commit), ` ${whyHeld(hold.reason)} `, when(hold.since)))));
@@ -95,7 +96,7 @@ function notices(e) {
     e.feedsNotice && h('p.notice.tone-wait', { 'data-key': 'feeds' }, e.feedsNotice),
     layerHolds(e),
     list('corrected', 'Needs a new commit:', corrected),
-    list('holds', 'Not deployed again until somebody retries it:', retried),
+    list('holds', 'Set aside until somebody retries it:', retried),
   ].filter(Boolean);
   return all.length > 0 && h('div.notices', { 'data-key': 'notices' }, all);
 }

@@ -5,7 +5,7 @@ import { h } from '../dom.js';
 import { live } from '../live.js';
 
 /** @typedef {{environment: string, waitingFor?: string, tried?: string[], replacedBy?: string[], warnings?: string[]}} Gate */
-/** @typedef {{id: string, environment: string, planId?: string, planStale?: boolean, askedAgain?: string, waitingFor?: string, gate?: Gate}} Deployment */
+/** @typedef {{id: string, environment: string, planId?: string, planStale?: boolean, askedAgain?: string, review?: {message: string}[], waitingFor?: string, gate?: Gate}} Deployment */
 
 /**
  * Returns a deployment as its environment lists it. What happens at a gate changes that list, and is no event of the deployment.
@@ -32,10 +32,11 @@ export function planKey(d) {
  * @param {Deployment} d
  */
 export function beforeApproval(d) {
-  const { askedAgain, gate } = listed(d);
+  const { askedAgain, gate, review } = listed(d);
+  const isReason = review?.some(({ message }) => message === askedAgain);
   const link = (/** @type {string} */ id) => [' ', h('a', { href: `/ui/deployments/${encodeURIComponent(id)}` }, id)];
   return [
-    askedAgain && h('p.notice.tone-wait', { 'data-key': 'again' }, `Asked again: ${askedAgain}.`),
+    askedAgain && !isReason && h('p.notice.tone-wait', { 'data-key': 'again' }, `Asked again: ${askedAgain}.`),
     gate && h('p.soft', { 'data-key': 'gate' },
       gate.waitingFor && !d.waitingFor && `It also ${gate.waitingFor}. `,
       gate.tried && `Served in ${gate.environment}: ${gate.tried.join(', ')}. `,

@@ -25,6 +25,6 @@ func PrintLines(w io.Writer, heading, marker string, lines []string) {
 		fmt.Fprint(w, heading)
 	}
 	for _, line := range lines {
-		fmt.Fprintln(w, marker+terminal.Sanitize(line))
+		fmt.Fprintln(w, marker+terminal.Line(line))
 	}
 }

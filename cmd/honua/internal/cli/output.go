@@ -165,6 +165,6 @@ func WriteJSONLine(w io.Writer, value any) error {
 // Warn prints the warnings of an answer.
 func (s *Session) Warn(warnings []string) {
 	for _, warning := range warnings {
-		fmt.Fprintf(s.Err, "Warning: %s\n", terminal.Sanitize(warning))
+		fmt.Fprintf(s.Err, "Warning: %s\n", terminal.Line(warning))
 	}
 }

@@ -53,6 +53,6 @@ func Newline(w io.Writer) { fmt.Fprintln(w) }
 // PrintField prints one line "name: value". It prints nothing if the value is empty.
 func PrintField(w io.Writer, name, value string) {
 	if value != "" {
-		fmt.Fprintf(w, "%-14s %s\n", name+":", terminal.Sanitize(value))
+		fmt.Fprintf(w, "%-14s %s\n", name+":", terminal.Line(value))
 	}
 }

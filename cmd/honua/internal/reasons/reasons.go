@@ -26,7 +26,8 @@ const (
 	Timeout = 5 * time.Second
 )
 
-// approvalTexts has the sentence for each code in the approval reasons of a deployment or a capture.
+// approvalTexts has the sentence for each code in the approval reasons of a capture or a rollback, and of a deployment before
+// format 14. Later deployments have their own.
 var approvalTexts = map[string]string{
 	"requires_approval": "the policy requires approval for every deployment",
 	"risk":              "the policy requires approval at this risk",
@@ -61,7 +62,23 @@ func Of(ctx context.Context, c grpc.ClientConnInterface, d view.Deployment, cons
 		lines = []string{"the reasons for its risk cannot be read: " + client.Message(err)}
 	}
 	if d.State == "AwaitingApproval" || d.RollbackAwaitsApproval() {
-		lines = append(lines, ForApproval(d.ApprovalReasons)...)
+		lines = append(lines, sentences(d)...)
+	}
+	return lines
+}
+
+// sentences says why a deployment, or its rollback, awaits approval.
+func sentences(d view.Deployment) (lines []string) {
+	if len(d.Review) == 0 || d.RollbackAwaitsApproval() {
+		return ForApproval(d.ApprovalReasons)
+	}
+	for _, reason := range d.Review {
+		switch {
+		case reason.Explicit:
+			lines = append(lines, reason.Message+" (--accept "+reason.Key+")")
+		case reason.Code != "risk" || !slices.Contains(d.ApprovalReasons, "requires_approval"):
+			lines = append(lines, reason.Message)
+		}
 	}
 	return lines
 }
@@ -123,7 +140,7 @@ func Unreviewed(ctx context.Context, c grpc.ClientConnInterface, e *pb.Environme
 func List(indent string, reasons []string) string {
 	var text strings.Builder
 	for _, reason := range reasons {
-		fmt.Fprintf(&text, "%s- %s\n", indent, terminal.Sanitize(reason))
+		fmt.Fprintf(&text, "%s- %s\n", indent, terminal.Line(reason))
 	}
 	return text.String()
 }

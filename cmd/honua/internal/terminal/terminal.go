@@ -16,3 +16,6 @@ func Sanitize(text string) string {
 		return '\uFFFD'
 	}, text)
 }
+
+// Line is Sanitize for text inside a line of output, such as somebody's reason. A line break in it could forge further lines.
+func Line(text string) string { return Sanitize(strings.ReplaceAll(text, "\n", " ")) }

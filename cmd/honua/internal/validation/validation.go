@@ -46,7 +46,10 @@ func Check(version *checkout.Version) Result {
 		rules, more := policy.Parse(policy.File, result.Policy)
 		problems = append(problems, more...)
 		if result.Environments != nil {
-			problems = append(problems, rules.Unknown(result.Environments)...)
+			problems = slices.Concat(problems, rules.Unknown(result.Environments), rules.UnknownGates(result.Environments))
+		}
+		if m != nil && !model.HasErrors(parsed.Problems) { // else layers may be missing
+			problems = append(problems, rules.UnknownFeeds(version.Environment, m)...)
 		}
 	}
 	if m != nil {

@@ -494,6 +494,10 @@ type Payload struct {
 	//	*Payload_CompareHead
 	//	*Payload_Unapprove
 	//	*Payload_ReportLostActivation
+	//	*Payload_StoreReviews
+	//	*Payload_StoreRefusal
+	//	*Payload_FinishAdoption
+	//	*Payload_EndHold
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1175,6 +1179,42 @@ func (x *Payload) GetReportLostActivation() *ReportLostActivation {
 	return nil
 }
 
+func (x *Payload) GetStoreReviews() *StoreReviews {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_StoreReviews); ok {
+			return x.StoreReviews
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetStoreRefusal() *StoreRefusal {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_StoreRefusal); ok {
+			return x.StoreRefusal
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetFinishAdoption() *FinishAdoption {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_FinishAdoption); ok {
+			return x.FinishAdoption
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetEndHold() *EndHoldCommand {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_EndHold); ok {
+			return x.EndHold
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1463,6 +1503,22 @@ type Payload_ReportLostActivation struct {
 	ReportLostActivation *ReportLostActivation `protobuf:"bytes,143,opt,name=report_lost_activation,json=reportLostActivation,proto3,oneof"`
 }
 
+type Payload_StoreReviews struct {
+	StoreReviews *StoreReviews `protobuf:"bytes,150,opt,name=store_reviews,json=storeReviews,proto3,oneof"`
+}
+
+type Payload_StoreRefusal struct {
+	StoreRefusal *StoreRefusal `protobuf:"bytes,151,opt,name=store_refusal,json=storeRefusal,proto3,oneof"`
+}
+
+type Payload_FinishAdoption struct {
+	FinishAdoption *FinishAdoption `protobuf:"bytes,152,opt,name=finish_adoption,json=finishAdoption,proto3,oneof"`
+}
+
+type Payload_EndHold struct {
+	EndHold *EndHoldCommand `protobuf:"bytes,153,opt,name=end_hold,json=endHold,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1604,6 +1660,14 @@ func (*Payload_CompareHead) isPayload_Command() {}
 func (*Payload_Unapprove) isPayload_Command() {}
 
 func (*Payload_ReportLostActivation) isPayload_Command() {}
+
+func (*Payload_StoreReviews) isPayload_Command() {}
+
+func (*Payload_StoreRefusal) isPayload_Command() {}
+
+func (*Payload_FinishAdoption) isPayload_Command() {}
+
+func (*Payload_EndHold) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -3354,14 +3418,18 @@ type CreateDeployment struct {
 	Risks []byte `protobuf:"bytes,29,opt,name=risks,proto3" json:"risks,omitempty"`
 	// A majority of these has to hold the data files (I20). From format 4 on.
 	Voters []string `protobuf:"bytes,30,rep,name=voters,proto3" json:"voters,omitempty"`
-	// The waiting deployments that this commit corrects. From format 5 on.
+	// The waiting deployments that this commit corrects. Formats 5 to 13.
 	Corrections []*CorrectionValue `protobuf:"bytes,31,rep,name=corrections,proto3" json:"corrections,omitempty"`
 	// Equal for versions that differ in no layer, data source, access right, setting or policy. From format 12 on.
 	Form string `protobuf:"bytes,32,opt,name=form,proto3" json:"form,omitempty"`
 	// The plan has a difference that only comes from reading the files in a newer dialect. From format 13 on.
 	NewReading bool `protobuf:"varint,33,opt,name=new_reading,json=newReading,proto3" json:"new_reading,omitempty"`
-	// The layers in which the version differs from the active one. From format 13 on.
-	Changes       []*LayerChangeValue `protobuf:"bytes,34,rep,name=changes,proto3" json:"changes,omitempty"`
+	// The layers in which the version differs from the active one. From format 14 on, only those with new data files alone.
+	Changes []*LayerChangeValue `protobuf:"bytes,34,rep,name=changes,proto3" json:"changes,omitempty"`
+	// From format 14 on: the review of the new deployment.
+	Review *ReviewValue `protobuf:"bytes,35,opt,name=review,proto3" json:"review,omitempty"`
+	// From format 14 on: the reviews of the waiting deployments, if this commit changes them.
+	OtherReviews  []*ReviewValue `protobuf:"bytes,36,rep,name=other_reviews,json=otherReviews,proto3" json:"other_reviews,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3634,6 +3702,20 @@ func (x *CreateDeployment) GetChanges() []*LayerChangeValue {
 	return nil
 }
 
+func (x *CreateDeployment) GetReview() *ReviewValue {
+	if x != nil {
+		return x.Review
+	}
+	return nil
+}
+
+func (x *CreateDeployment) GetOtherReviews() []*ReviewValue {
+	if x != nil {
+		return x.OtherReviews
+	}
+	return nil
+}
+
 // CorrectionValue says that a waiting deployment gives an audience something which the newest commit withholds (I21).
 type CorrectionValue struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -3895,6 +3977,8 @@ type ReplanDeployment struct {
 	Changes    []*LayerChangeValue `protobuf:"bytes,12,rep,name=changes,proto3" json:"changes,omitempty"`
 	// The revision of the holds on layers against which the new plan was computed. From format 13 on.
 	HoldsRevision uint64 `protobuf:"varint,13,opt,name=holds_revision,json=holdsRevision,proto3" json:"holds_revision,omitempty"`
+	// From format 14 on: the review with the new plan. It is ignored if its fence is out of date.
+	Review        *ReviewValue `protobuf:"bytes,14,opt,name=review,proto3" json:"review,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4018,6 +4102,13 @@ func (x *ReplanDeployment) GetHoldsRevision() uint64 {
 		return x.HoldsRevision
 	}
 	return 0
+}
+
+func (x *ReplanDeployment) GetReview() *ReviewValue {
+	if x != nil {
+		return x.Review
+	}
+	return nil
 }
 
 // LineageValue says how a commit follows the deployed one, as CreateDeployment does.
@@ -4567,7 +4658,11 @@ type BeginStaging struct {
 	DeploymentId     string                 `protobuf:"bytes,3,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
 	Participants     []*ParticipantValue    `protobuf:"bytes,4,rep,name=participants,proto3" json:"participants,omitempty"`
 	// The voters of the raft configuration at that moment.
-	Voters        []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
+	Voters []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
+	// From format 14 on: the review of the deployment. A rollback has none.
+	Review *ReviewValue `protobuf:"bytes,6,opt,name=review,proto3" json:"review,omitempty"`
+	// From format 14 on: what ends of the environment's refusals if the deployment completes.
+	Ends          []*RefusalEndValue `protobuf:"bytes,7,rep,name=ends,proto3" json:"ends,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4633,6 +4728,20 @@ func (x *BeginStaging) GetParticipants() []*ParticipantValue {
 func (x *BeginStaging) GetVoters() []string {
 	if x != nil {
 		return x.Voters
+	}
+	return nil
+}
+
+func (x *BeginStaging) GetReview() *ReviewValue {
+	if x != nil {
+		return x.Review
+	}
+	return nil
+}
+
+func (x *BeginStaging) GetEnds() []*RefusalEndValue {
+	if x != nil {
+		return x.Ends
 	}
 	return nil
 }
@@ -4849,7 +4958,7 @@ type Activate struct {
 	SameFiles []string `protobuf:"bytes,34,rep,name=same_files,json=sameFiles,proto3" json:"same_files,omitempty"`
 	// From format 13 on: the layers of an automatic rollback's target whose data the failed deployment hid (I40).
 	HiddenLayers []string `protobuf:"bytes,35,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
-	// From format 13 on: how the version that a rollback leaves differs from its target (I39).
+	// Format 13: how the version that a rollback leaves differs from its target (I39).
 	Undone        []*LayerChangeValue `protobuf:"bytes,36,rep,name=undone,proto3" json:"undone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5008,9 +5117,9 @@ type CompareHead struct {
 	HiddenLayers []string `protobuf:"bytes,4,rep,name=hidden_layers,json=hiddenLayers,proto3" json:"hidden_layers,omitempty"`
 	// The head has no version. Hidden layers then stay as they are, and no hold is dormant.
 	Invalid bool `protobuf:"varint,5,opt,name=invalid,proto3" json:"invalid,omitempty"`
-	// How the head differs from the active version.
+	// Format 13: how the head differs from the active version.
 	Changes []*LayerChangeValue `protobuf:"bytes,6,rep,name=changes,proto3" json:"changes,omitempty"`
-	// The waiting deployments that the head corrects (I21).
+	// Format 13: the waiting deployments that the head corrects (I21).
 	Corrections     []*CorrectionValue     `protobuf:"bytes,7,rep,name=corrections,proto3" json:"corrections,omitempty"`
 	EarlierRefusals []*EarlierRefusalValue `protobuf:"bytes,8,rep,name=earlier_refusals,json=earlierRefusals,proto3" json:"earlier_refusals,omitempty"`
 	unknownFields   protoimpl.UnknownFields
@@ -6000,7 +6109,8 @@ func (x *ForgetNode) GetReason() string {
 type RequestPoll struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
-	// Forget every hold first, and count the caller as an approver of a rewritten branch.
+	// Propose the commits that were set aside again, and count the caller as an approver of a rewritten branch. Layers stay
+	// on hold.
 	LiftHold bool `protobuf:"varint,2,opt,name=lift_hold,json=liftHold,proto3" json:"lift_hold,omitempty"`
 	// Every environment of the branch, when environment is empty.
 	Branch string `protobuf:"bytes,3,opt,name=branch,proto3" json:"branch,omitempty"`
@@ -6079,8 +6189,10 @@ type ApproveCommand struct {
 	Reason               string                 `protobuf:"bytes,7,opt,name=reason,proto3" json:"reason,omitempty"`
 	// From format 4 on.
 	ExpectedPlanId string `protobuf:"bytes,8,opt,name=expected_plan_id,json=expectedPlanId,proto3" json:"expected_plan_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// From format 14 on: the keys of the explicit reasons that the caller accepts.
+	AcceptedKeys  []string `protobuf:"bytes,9,rep,name=accepted_keys,json=acceptedKeys,proto3" json:"accepted_keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApproveCommand) Reset() {
@@ -6169,10 +6281,19 @@ func (x *ApproveCommand) GetExpectedPlanId() string {
 	return ""
 }
 
+func (x *ApproveCommand) GetAcceptedKeys() []string {
+	if x != nil {
+		return x.AcceptedKeys
+	}
+	return nil
+}
+
 type RejectCommand struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	DeploymentId  string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Reason       string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// From format 14 on: the layers to which the refusal is narrowed.
+	Layers        []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6219,6 +6340,13 @@ func (x *RejectCommand) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *RejectCommand) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
 }
 
 // UnapproveCommand takes back the caller's approval of a deployment that has not begun. From format 13 on.
@@ -6275,9 +6403,11 @@ func (x *UnapproveCommand) GetReason() string {
 }
 
 type CancelCommand struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	DeploymentId  string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Reason       string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	// From format 14 on: the layers to which the refusal is narrowed.
+	Layers        []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6326,11 +6456,20 @@ func (x *CancelCommand) GetReason() string {
 	return ""
 }
 
+func (x *CancelCommand) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
 type RetryCommand struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	DeploymentId  string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
-	Override      bool                   `protobuf:"varint,2,opt,name=override,proto3" json:"override,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Override     bool                   `protobuf:"varint,2,opt,name=override,proto3" json:"override,omitempty"`
+	Reason       string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// As in ApproveCommand, for an override.
+	AcceptedKeys  []string `protobuf:"bytes,4,rep,name=accepted_keys,json=acceptedKeys,proto3" json:"accepted_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6386,6 +6525,13 @@ func (x *RetryCommand) GetReason() string {
 	return ""
 }
 
+func (x *RetryCommand) GetAcceptedKeys() []string {
+	if x != nil {
+		return x.AcceptedKeys
+	}
+	return nil
+}
+
 type RollbackCommand struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Environment    string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -6393,8 +6539,10 @@ type RollbackCommand struct {
 	Reason         string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	// From format 6 on: the rollback is refused unless this deployment is active.
 	ExpectedActiveId string `protobuf:"bytes,4,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// From format 14 on: the layers to which the refusal is narrowed.
+	Layers        []string `protobuf:"bytes,5,rep,name=layers,proto3" json:"layers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RollbackCommand) Reset() {
@@ -6453,6 +6601,13 @@ func (x *RollbackCommand) GetExpectedActiveId() string {
 		return x.ExpectedActiveId
 	}
 	return ""
+}
+
+func (x *RollbackCommand) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
 }
 
 type PauseCommand struct {
@@ -8878,7 +9033,7 @@ var File_honua_gitops_v1_command_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
-	"\x1dhonua/gitops/v1/command.proto\x12\x0fhonua.gitops.v1\x1a%honua/gitops/v1/capture_command.proto\"\xda\x02\n" +
+	"\x1dhonua/gitops/v1/command.proto\x12\x0fhonua.gitops.v1\x1a%honua/gitops/v1/capture_command.proto\x1a$honua/gitops/v1/review_command.proto\"\xda\x02\n" +
 	"\bEnvelope\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x1d\n" +
 	"\n" +
@@ -8899,7 +9054,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\x89(\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xa3*\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -8979,7 +9134,11 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0erecord_commits\x18\x8c\x01 \x01(\v2\x1e.honua.gitops.v1.RecordCommitsH\x00R\rrecordCommits\x12B\n" +
 	"\fcompare_head\x18\x8d\x01 \x01(\v2\x1c.honua.gitops.v1.CompareHeadH\x00R\vcompareHead\x12B\n" +
 	"\tunapprove\x18\x8e\x01 \x01(\v2!.honua.gitops.v1.UnapproveCommandH\x00R\tunapprove\x12^\n" +
-	"\x16report_lost_activation\x18\x8f\x01 \x01(\v2%.honua.gitops.v1.ReportLostActivationH\x00R\x14reportLostActivationB\t\n" +
+	"\x16report_lost_activation\x18\x8f\x01 \x01(\v2%.honua.gitops.v1.ReportLostActivationH\x00R\x14reportLostActivation\x12E\n" +
+	"\rstore_reviews\x18\x96\x01 \x01(\v2\x1d.honua.gitops.v1.StoreReviewsH\x00R\fstoreReviews\x12E\n" +
+	"\rstore_refusal\x18\x97\x01 \x01(\v2\x1d.honua.gitops.v1.StoreRefusalH\x00R\fstoreRefusal\x12K\n" +
+	"\x0ffinish_adoption\x18\x98\x01 \x01(\v2\x1f.honua.gitops.v1.FinishAdoptionH\x00R\x0efinishAdoption\x12=\n" +
+	"\bend_hold\x18\x99\x01 \x01(\v2\x1f.honua.gitops.v1.EndHoldCommandH\x00R\aendHoldB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -9131,7 +9290,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
 	"\x04role\x18\x03 \x01(\tR\x04role\x12\x16\n" +
-	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xf6\t\n" +
+	"\x06commit\x18\x04 \x01(\tR\x06commit\"\xef\n" +
+	"\n" +
 	"\x10CreateDeployment\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12\x17\n" +
@@ -9170,7 +9330,9 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x04form\x18  \x01(\tR\x04form\x12\x1f\n" +
 	"\vnew_reading\x18! \x01(\bR\n" +
 	"newReading\x12;\n" +
-	"\achanges\x18\" \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\"\x84\x01\n" +
+	"\achanges\x18\" \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\x124\n" +
+	"\x06review\x18# \x01(\v2\x1c.honua.gitops.v1.ReviewValueR\x06review\x12A\n" +
+	"\rother_reviews\x18$ \x03(\v2\x1c.honua.gitops.v1.ReviewValueR\fotherReviews\"\x84\x01\n" +
 	"\x0fCorrectionValue\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x18\n" +
@@ -9190,7 +9352,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bsince_ms\x18\x03 \x01(\x03R\asinceMs\x12\x14\n" +
 	"\x05actor\x18\x04 \x01(\tR\x05actor\x12\x18\n" +
 	"\amessage\x18\x05 \x01(\tR\amessage\x12;\n" +
-	"\achanges\x18\x06 \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\"\xa3\x04\n" +
+	"\achanges\x18\x06 \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\"\xd9\x04\n" +
 	"\x10ReplanDeployment\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12(\n" +
 	"\x10expected_plan_id\x18\x02 \x01(\tR\x0eexpectedPlanId\x12\x1e\n" +
@@ -9210,7 +9372,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vnew_reading\x18\v \x01(\bR\n" +
 	"newReading\x12;\n" +
 	"\achanges\x18\f \x03(\v2!.honua.gitops.v1.LayerChangeValueR\achanges\x12%\n" +
-	"\x0eholds_revision\x18\r \x01(\x04R\rholdsRevision\"\xc2\x02\n" +
+	"\x0eholds_revision\x18\r \x01(\x04R\rholdsRevision\x124\n" +
+	"\x06review\x18\x0e \x01(\v2\x1c.honua.gitops.v1.ReviewValueR\x06review\"\xc2\x02\n" +
 	"\fLineageValue\x12'\n" +
 	"\x0fprevious_commit\x18\x01 \x01(\tR\x0epreviousCommit\x12#\n" +
 	"\rchanged_files\x18\x02 \x01(\rR\fchangedFiles\x12%\n" +
@@ -9252,13 +9415,15 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06detail\x18\x05 \x01(\tR\x06detail\"M\n" +
 	"\x10ParticipantValue\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
-	"\vincarnation\x18\x02 \x01(\tR\vincarnation\"\xe1\x01\n" +
+	"\vincarnation\x18\x02 \x01(\tR\vincarnation\"\xcd\x02\n" +
 	"\fBeginStaging\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12+\n" +
 	"\x11expected_sequence\x18\x02 \x01(\x04R\x10expectedSequence\x12#\n" +
 	"\rdeployment_id\x18\x03 \x01(\tR\fdeploymentId\x12E\n" +
 	"\fparticipants\x18\x04 \x03(\v2!.honua.gitops.v1.ParticipantValueR\fparticipants\x12\x16\n" +
-	"\x06voters\x18\x05 \x03(\tR\x06voters\"\x9e\x01\n" +
+	"\x06voters\x18\x05 \x03(\tR\x06voters\x124\n" +
+	"\x06review\x18\x06 \x01(\v2\x1c.honua.gitops.v1.ReviewValueR\x06review\x124\n" +
+	"\x04ends\x18\a \x03(\v2 .honua.gitops.v1.RefusalEndValueR\x04ends\"\x9e\x01\n" +
 	"\vAnswerValue\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x1a\n" +
@@ -9380,7 +9545,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1b\n" +
 	"\tlift_hold\x18\x02 \x01(\bR\bliftHold\x12\x16\n" +
 	"\x06branch\x18\x03 \x01(\tR\x06branch\x12\x1c\n" +
-	"\tautomatic\x18\x04 \x01(\bR\tautomatic\"\xb5\x02\n" +
+	"\tautomatic\x18\x04 \x01(\bR\tautomatic\"\xda\x02\n" +
 	"\x0eApproveCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x18\n" +
 	"\acomment\x18\x02 \x01(\tR\acomment\x12'\n" +
@@ -9389,25 +9554,30 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x16expected_policy_digest\x18\x05 \x01(\tR\x14expectedPolicyDigest\x12\x1a\n" +
 	"\boverride\x18\x06 \x01(\bR\boverride\x12\x16\n" +
 	"\x06reason\x18\a \x01(\tR\x06reason\x12(\n" +
-	"\x10expected_plan_id\x18\b \x01(\tR\x0eexpectedPlanId\"L\n" +
+	"\x10expected_plan_id\x18\b \x01(\tR\x0eexpectedPlanId\x12#\n" +
+	"\raccepted_keys\x18\t \x03(\tR\facceptedKeys\"d\n" +
 	"\rRejectCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"O\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06layers\x18\x03 \x03(\tR\x06layers\"O\n" +
 	"\x10UnapproveCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"L\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"d\n" +
 	"\rCancelCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x16\n" +
-	"\x06reason\x18\x02 \x01(\tR\x06reason\"g\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06layers\x18\x03 \x03(\tR\x06layers\"\x8c\x01\n" +
 	"\fRetryCommand\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x1a\n" +
 	"\boverride\x18\x02 \x01(\bR\boverride\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xa3\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12#\n" +
+	"\raccepted_keys\x18\x04 \x03(\tR\facceptedKeys\"\xbb\x01\n" +
 	"\x0fRollbackCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12(\n" +
 	"\x10to_deployment_id\x18\x02 \x01(\tR\x0etoDeploymentId\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12,\n" +
-	"\x12expected_active_id\x18\x04 \x01(\tR\x10expectedActiveId\"u\n" +
+	"\x12expected_active_id\x18\x04 \x01(\tR\x10expectedActiveId\x12\x16\n" +
+	"\x06layers\x18\x05 \x03(\tR\x06layers\"u\n" +
 	"\fPauseCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x10\n" +
 	"\x03all\x18\x02 \x01(\bR\x03all\x12\x16\n" +
@@ -9735,7 +9905,13 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*RollbackCaptureCommand)(nil), // 108: honua.gitops.v1.RollbackCaptureCommand
 	(*EraseCapturesCommand)(nil),   // 109: honua.gitops.v1.EraseCapturesCommand
 	(*IdentifyTable)(nil),          // 110: honua.gitops.v1.IdentifyTable
-	(*CaptureUse)(nil),             // 111: honua.gitops.v1.CaptureUse
+	(*StoreReviews)(nil),           // 111: honua.gitops.v1.StoreReviews
+	(*StoreRefusal)(nil),           // 112: honua.gitops.v1.StoreRefusal
+	(*FinishAdoption)(nil),         // 113: honua.gitops.v1.FinishAdoption
+	(*EndHoldCommand)(nil),         // 114: honua.gitops.v1.EndHoldCommand
+	(*ReviewValue)(nil),            // 115: honua.gitops.v1.ReviewValue
+	(*RefusalEndValue)(nil),        // 116: honua.gitops.v1.RefusalEndValue
+	(*CaptureUse)(nil),             // 117: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -9810,63 +9986,72 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	44,  // 69: honua.gitops.v1.Payload.compare_head:type_name -> honua.gitops.v1.CompareHead
 	60,  // 70: honua.gitops.v1.Payload.unapprove:type_name -> honua.gitops.v1.UnapproveCommand
 	89,  // 71: honua.gitops.v1.Payload.report_lost_activation:type_name -> honua.gitops.v1.ReportLostActivation
-	13,  // 72: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,   // 73: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10,  // 74: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,   // 75: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12,  // 76: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11,  // 77: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	98,  // 78: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14,  // 79: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13,  // 80: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	22,  // 81: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18,  // 82: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
-	19,  // 83: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
-	21,  // 84: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	26,  // 85: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,   // 86: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,   // 87: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	38,  // 88: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	28,  // 89: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	29,  // 90: honua.gitops.v1.CreateDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	29,  // 91: honua.gitops.v1.EarlierRefusalValue.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	0,   // 92: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	32,  // 93: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	28,  // 94: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	29,  // 95: honua.gitops.v1.ReplanDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	26,  // 96: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	34,  // 97: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	39,  // 98: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	41,  // 99: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	49,  // 100: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	111, // 101: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
-	48,  // 102: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	29,  // 103: honua.gitops.v1.Activate.undone:type_name -> honua.gitops.v1.LayerChangeValue
-	29,  // 104: honua.gitops.v1.CompareHead.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	28,  // 105: honua.gitops.v1.CompareHead.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	30,  // 106: honua.gitops.v1.CompareHead.earlier_refusals:type_name -> honua.gitops.v1.EarlierRefusalValue
-	99,  // 107: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	13,  // 108: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
-	9,   // 109: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
-	41,  // 110: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	92,  // 111: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	53,  // 112: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	111, // 113: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
-	68,  // 114: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	71,  // 115: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	73,  // 116: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,   // 117: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	75,  // 118: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,   // 119: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	87,  // 120: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	94,  // 121: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	96,  // 122: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	95,  // 123: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
-	124, // [124:124] is the sub-list for method output_type
-	124, // [124:124] is the sub-list for method input_type
-	124, // [124:124] is the sub-list for extension type_name
-	124, // [124:124] is the sub-list for extension extendee
-	0,   // [0:124] is the sub-list for field type_name
+	111, // 72: honua.gitops.v1.Payload.store_reviews:type_name -> honua.gitops.v1.StoreReviews
+	112, // 73: honua.gitops.v1.Payload.store_refusal:type_name -> honua.gitops.v1.StoreRefusal
+	113, // 74: honua.gitops.v1.Payload.finish_adoption:type_name -> honua.gitops.v1.FinishAdoption
+	114, // 75: honua.gitops.v1.Payload.end_hold:type_name -> honua.gitops.v1.EndHoldCommand
+	13,  // 76: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 77: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 78: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 79: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 80: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 81: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	98,  // 82: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 83: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 84: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	22,  // 85: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 86: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
+	19,  // 87: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
+	21,  // 88: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	26,  // 89: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 90: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 91: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	38,  // 92: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	28,  // 93: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	29,  // 94: honua.gitops.v1.CreateDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	115, // 95: honua.gitops.v1.CreateDeployment.review:type_name -> honua.gitops.v1.ReviewValue
+	115, // 96: honua.gitops.v1.CreateDeployment.other_reviews:type_name -> honua.gitops.v1.ReviewValue
+	29,  // 97: honua.gitops.v1.EarlierRefusalValue.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	0,   // 98: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	32,  // 99: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	28,  // 100: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	29,  // 101: honua.gitops.v1.ReplanDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	115, // 102: honua.gitops.v1.ReplanDeployment.review:type_name -> honua.gitops.v1.ReviewValue
+	26,  // 103: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	34,  // 104: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	39,  // 105: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	115, // 106: honua.gitops.v1.BeginStaging.review:type_name -> honua.gitops.v1.ReviewValue
+	116, // 107: honua.gitops.v1.BeginStaging.ends:type_name -> honua.gitops.v1.RefusalEndValue
+	41,  // 108: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	49,  // 109: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	117, // 110: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	48,  // 111: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	29,  // 112: honua.gitops.v1.Activate.undone:type_name -> honua.gitops.v1.LayerChangeValue
+	29,  // 113: honua.gitops.v1.CompareHead.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	28,  // 114: honua.gitops.v1.CompareHead.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	30,  // 115: honua.gitops.v1.CompareHead.earlier_refusals:type_name -> honua.gitops.v1.EarlierRefusalValue
+	99,  // 116: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	13,  // 117: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
+	9,   // 118: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
+	41,  // 119: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	92,  // 120: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	53,  // 121: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	117, // 122: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	68,  // 123: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	71,  // 124: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	73,  // 125: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 126: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	75,  // 127: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 128: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	87,  // 129: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	94,  // 130: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	96,  // 131: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	95,  // 132: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
+	133, // [133:133] is the sub-list for method output_type
+	133, // [133:133] is the sub-list for method input_type
+	133, // [133:133] is the sub-list for extension type_name
+	133, // [133:133] is the sub-list for extension extendee
+	0,   // [0:133] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -9875,6 +10060,7 @@ func file_honua_gitops_v1_command_proto_init() {
 		return
 	}
 	file_honua_gitops_v1_capture_command_proto_init()
+	file_honua_gitops_v1_review_command_proto_init()
 	file_honua_gitops_v1_command_proto_msgTypes[2].OneofWrappers = []any{
 		(*Payload_ObservePoll)(nil),
 		(*Payload_UploadChunk)(nil),
@@ -9947,6 +10133,10 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_CompareHead)(nil),
 		(*Payload_Unapprove)(nil),
 		(*Payload_ReportLostActivation)(nil),
+		(*Payload_StoreReviews)(nil),
+		(*Payload_StoreRefusal)(nil),
+		(*Payload_FinishAdoption)(nil),
+		(*Payload_EndHold)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -977,8 +977,11 @@ type ApproveDeploymentRequest struct {
 	Approver string `protobuf:"bytes,9,opt,name=approver,proto3" json:"approver,omitempty"`
 	// The plan that the approver saw; see Deployment.plan_id.
 	ExpectedPlanId string `protobuf:"bytes,10,opt,name=expected_plan_id,json=expectedPlanId,proto3" json:"expected_plan_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The keys of the explicit reasons in Deployment.review. If one is missing, the call fails with FAILED_PRECONDITION and the
+	// reason REASON_NOT_ACCEPTED, also for an override. Pass only keys whose sentences a person has read.
+	AcceptedKeys  []string `protobuf:"bytes,11,rep,name=accepted_keys,json=acceptedKeys,proto3" json:"accepted_keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApproveDeploymentRequest) Reset() {
@@ -1081,6 +1084,13 @@ func (x *ApproveDeploymentRequest) GetExpectedPlanId() string {
 	return ""
 }
 
+func (x *ApproveDeploymentRequest) GetAcceptedKeys() []string {
+	if x != nil {
+		return x.AcceptedKeys
+	}
+	return nil
+}
+
 type ApproveDeploymentResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Deployment   *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
@@ -1151,11 +1161,13 @@ func (x *ApproveDeploymentResponse) GetRollbackOperationId() uint64 {
 }
 
 type RejectDeploymentRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Approver      string                 `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Reason    string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Approver  string                 `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
+	// Narrows the refusal to these layers, which must differ from what is served afterwards. Empty: all layers that differ.
+	Layers        []string `protobuf:"bytes,5,rep,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1216,6 +1228,13 @@ func (x *RejectDeploymentRequest) GetApprover() string {
 		return x.Approver
 	}
 	return ""
+}
+
+func (x *RejectDeploymentRequest) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
 }
 
 type RejectDeploymentResponse struct {
@@ -1400,11 +1419,13 @@ func (x *UnapproveDeploymentResponse) GetAppliedIndex() uint64 {
 }
 
 type CancelDeploymentRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string                 `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Reason    string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor     string                 `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Narrows the refusal to these layers, which must differ from what is served afterwards. Empty: all layers that differ.
+	Layers        []string `protobuf:"bytes,5,rep,name=layers,proto3" json:"layers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1465,6 +1486,13 @@ func (x *CancelDeploymentRequest) GetActor() string {
 		return x.Actor
 	}
 	return ""
+}
+
+func (x *CancelDeploymentRequest) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
 }
 
 type CancelDeploymentResponse struct {
@@ -1529,12 +1557,14 @@ func (x *CancelDeploymentResponse) GetWarnings() []string {
 }
 
 type RetryDeploymentRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RequestId     string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
-	Override      bool                   `protobuf:"varint,3,opt,name=override,proto3" json:"override,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Actor         string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	Id        string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Override  bool                   `protobuf:"varint,3,opt,name=override,proto3" json:"override,omitempty"`
+	Reason    string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Actor     string                 `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	// For an override: as in ApproveDeploymentRequest.
+	AcceptedKeys  []string `protobuf:"bytes,6,rep,name=accepted_keys,json=acceptedKeys,proto3" json:"accepted_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1604,6 +1634,13 @@ func (x *RetryDeploymentRequest) GetActor() string {
 	return ""
 }
 
+func (x *RetryDeploymentRequest) GetAcceptedKeys() []string {
+	if x != nil {
+		return x.AcceptedKeys
+	}
+	return nil
+}
+
 type RetryDeploymentResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Deployment    *Deployment            `protobuf:"bytes,1,opt,name=deployment,proto3" json:"deployment,omitempty"`
@@ -1668,8 +1705,10 @@ type RollbackDeploymentRequest struct {
 	// The deployment to undo. If another one is active, the call fails with ABORTED and the reason ACTIVE_CHANGED, and changes
 	// nothing. Empty: whichever is active.
 	ExpectedActiveId string `protobuf:"bytes,6,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Narrows the refusal to these layers, which must differ from what is served afterwards. Empty: all layers that differ.
+	Layers        []string `protobuf:"bytes,7,rep,name=layers,proto3" json:"layers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RollbackDeploymentRequest) Reset() {
@@ -1742,6 +1781,13 @@ func (x *RollbackDeploymentRequest) GetExpectedActiveId() string {
 		return x.ExpectedActiveId
 	}
 	return ""
+}
+
+func (x *RollbackDeploymentRequest) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
 }
 
 type RollbackDeploymentResponse struct {
@@ -2015,7 +2061,7 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"difference\x18\x02 \x01(\tR\n" +
 	"difference\x12\x1c\n" +
-	"\ttruncated\x18\x03 \x01(\bR\ttruncated\"\xe5\x02\n" +
+	"\ttruncated\x18\x03 \x01(\bR\ttruncated\"\x8a\x03\n" +
 	"\x18ApproveDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -2028,20 +2074,22 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x06reason\x18\b \x01(\tR\x06reason\x12\x1a\n" +
 	"\bapprover\x18\t \x01(\tR\bapprover\x12(\n" +
 	"\x10expected_plan_id\x18\n" +
-	" \x01(\tR\x0eexpectedPlanId\"\xdf\x01\n" +
+	" \x01(\tR\x0eexpectedPlanId\x12#\n" +
+	"\raccepted_keys\x18\v \x03(\tR\facceptedKeys\"\xdf\x01\n" +
 	"\x19ApproveDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12,\n" +
 	"\x12rollback_target_id\x18\x03 \x01(\tR\x10rollbackTargetId\x122\n" +
-	"\x15rollback_operation_id\x18\x04 \x01(\x04R\x13rollbackOperationId\"|\n" +
+	"\x15rollback_operation_id\x18\x04 \x01(\x04R\x13rollbackOperationId\"\x94\x01\n" +
 	"\x17RejectDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bapprover\x18\x04 \x01(\tR\bapprover\"\x98\x01\n" +
+	"\bapprover\x18\x04 \x01(\tR\bapprover\x12\x16\n" +
+	"\x06layers\x18\x05 \x03(\tR\x06layers\"\x98\x01\n" +
 	"\x18RejectDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
@@ -2058,31 +2106,33 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"v\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x8e\x01\n" +
 	"\x17CancelDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x04 \x01(\tR\x05actor\"\x98\x01\n" +
+	"\x05actor\x18\x04 \x01(\tR\x05actor\x12\x16\n" +
+	"\x06layers\x18\x05 \x03(\tR\x06layers\"\x98\x01\n" +
 	"\x18CancelDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12\x1a\n" +
-	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\x91\x01\n" +
+	"\bwarnings\x18\x03 \x03(\tR\bwarnings\"\xb6\x01\n" +
 	"\x16RetryDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1a\n" +
 	"\boverride\x18\x03 \x01(\bR\boverride\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
-	"\x05actor\x18\x05 \x01(\tR\x05actor\"{\n" +
+	"\x05actor\x18\x05 \x01(\tR\x05actor\x12#\n" +
+	"\raccepted_keys\x18\x06 \x03(\tR\facceptedKeys\"{\n" +
 	"\x17RetryDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xcd\x01\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xe5\x01\n" +
 	"\x19RollbackDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
@@ -2090,7 +2140,8 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x05to_id\x18\x03 \x01(\tR\x04toId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x05 \x01(\tR\x05actor\x12,\n" +
-	"\x12expected_active_id\x18\x06 \x01(\tR\x10expectedActiveId\"\xbe\x01\n" +
+	"\x12expected_active_id\x18\x06 \x01(\tR\x10expectedActiveId\x12\x16\n" +
+	"\x06layers\x18\a \x03(\tR\x06layers\"\xbe\x01\n" +
 	"\x1aRollbackDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +

@@ -49,13 +49,13 @@ type DeploymentServiceClient interface {
 	PlanDeployment(ctx context.Context, in *PlanDeploymentRequest, opts ...grpc.CallOption) (*PlanDeploymentResponse, error)
 	// ApproveDeployment counts one approver, or overrides what is missing.
 	ApproveDeployment(ctx context.Context, in *ApproveDeploymentRequest, opts ...grpc.CallOption) (*ApproveDeploymentResponse, error)
-	// RejectDeployment fails a deployment that awaits approval and holds its digest.
+	// RejectDeployment fails a deployment that awaits approval, and puts the layers that it changes on hold.
 	RejectDeployment(ctx context.Context, in *RejectDeploymentRequest, opts ...grpc.CallOption) (*RejectDeploymentResponse, error)
 	// UnapproveDeployment takes back the caller's approval of a deployment that has not begun.
 	UnapproveDeployment(ctx context.Context, in *UnapproveDeploymentRequest, opts ...grpc.CallOption) (*UnapproveDeploymentResponse, error)
-	// CancelDeployment fails a deployment that has not been activated.
+	// CancelDeployment fails a deployment that has not been activated, and puts the layers that it changes on hold.
 	CancelDeployment(ctx context.Context, in *CancelDeploymentRequest, opts ...grpc.CallOption) (*CancelDeploymentResponse, error)
-	// RetryDeployment begins a failed or rolled back deployment again and lifts its hold.
+	// RetryDeployment proposes a failed or rolled back deployment again. Its layers stay on hold.
 	RetryDeployment(ctx context.Context, in *RetryDeploymentRequest, opts ...grpc.CallOption) (*RetryDeploymentResponse, error)
 	// RollbackDeployment activates an earlier completed version of an environment again.
 	RollbackDeployment(ctx context.Context, in *RollbackDeploymentRequest, opts ...grpc.CallOption) (*RollbackDeploymentResponse, error)
@@ -208,13 +208,13 @@ type DeploymentServiceServer interface {
 	PlanDeployment(context.Context, *PlanDeploymentRequest) (*PlanDeploymentResponse, error)
 	// ApproveDeployment counts one approver, or overrides what is missing.
 	ApproveDeployment(context.Context, *ApproveDeploymentRequest) (*ApproveDeploymentResponse, error)
-	// RejectDeployment fails a deployment that awaits approval and holds its digest.
+	// RejectDeployment fails a deployment that awaits approval, and puts the layers that it changes on hold.
 	RejectDeployment(context.Context, *RejectDeploymentRequest) (*RejectDeploymentResponse, error)
 	// UnapproveDeployment takes back the caller's approval of a deployment that has not begun.
 	UnapproveDeployment(context.Context, *UnapproveDeploymentRequest) (*UnapproveDeploymentResponse, error)
-	// CancelDeployment fails a deployment that has not been activated.
+	// CancelDeployment fails a deployment that has not been activated, and puts the layers that it changes on hold.
 	CancelDeployment(context.Context, *CancelDeploymentRequest) (*CancelDeploymentResponse, error)
-	// RetryDeployment begins a failed or rolled back deployment again and lifts its hold.
+	// RetryDeployment proposes a failed or rolled back deployment again. Its layers stay on hold.
 	RetryDeployment(context.Context, *RetryDeploymentRequest) (*RetryDeploymentResponse, error)
 	// RollbackDeployment activates an earlier completed version of an environment again.
 	RollbackDeployment(context.Context, *RollbackDeploymentRequest) (*RollbackDeploymentResponse, error)

@@ -885,7 +885,7 @@ type SyncEnvironmentRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	Environment string                 `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
-	// Forget every hold of this environment first.
+	// First propose the commits again that were set aside. Layers stay on hold.
 	LiftHold      bool   `protobuf:"varint,3,opt,name=lift_hold,json=liftHold,proto3" json:"lift_hold,omitempty"`
 	Actor         string `protobuf:"bytes,4,opt,name=actor,proto3" json:"actor,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1295,6 +1295,141 @@ func (x *ResumeEnvironmentResponse) GetFreeze() *Pause {
 	return nil
 }
 
+type EndHoldRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Makes the call idempotent. Empty: the server generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment whose holds end.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The layers, as in LayerHold.layer. Each must be on hold.
+	Layers []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
+	// Why the holds end, for the audit log.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Who decides, for callers without credentials.
+	Approver      string `protobuf:"bytes,5,opt,name=approver,proto3" json:"approver,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndHoldRequest) Reset() {
+	*x = EndHoldRequest{}
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndHoldRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndHoldRequest) ProtoMessage() {}
+
+func (x *EndHoldRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndHoldRequest.ProtoReflect.Descriptor instead.
+func (*EndHoldRequest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *EndHoldRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *EndHoldRequest) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *EndHoldRequest) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *EndHoldRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *EndHoldRequest) GetApprover() string {
+	if x != nil {
+		return x.Approver
+	}
+	return ""
+}
+
+type EndHoldResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment afterwards. Its layer_holds still have the layers for which more people are needed.
+	Environment *Environment `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The index of the state that the response shows.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndHoldResponse) Reset() {
+	*x = EndHoldResponse{}
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndHoldResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndHoldResponse) ProtoMessage() {}
+
+func (x *EndHoldResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndHoldResponse.ProtoReflect.Descriptor instead.
+func (*EndHoldResponse) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *EndHoldResponse) GetEnvironment() *Environment {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
+}
+
+func (x *EndHoldResponse) GetAppliedIndex() uint64 {
+	if x != nil {
+		return x.AppliedIndex
+	}
+	return 0
+}
+
 type ImportEnvironmentRequest struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	RequestId   string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1314,7 +1449,7 @@ type ImportEnvironmentRequest struct {
 
 func (x *ImportEnvironmentRequest) Reset() {
 	*x = ImportEnvironmentRequest{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1461,7 @@ func (x *ImportEnvironmentRequest) String() string {
 func (*ImportEnvironmentRequest) ProtoMessage() {}
 
 func (x *ImportEnvironmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1474,7 @@ func (x *ImportEnvironmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEnvironmentRequest.ProtoReflect.Descriptor instead.
 func (*ImportEnvironmentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ImportEnvironmentRequest) GetRequestId() string {
@@ -1403,7 +1538,7 @@ type ImportEnvironmentResponse struct {
 
 func (x *ImportEnvironmentResponse) Reset() {
 	*x = ImportEnvironmentResponse{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1550,7 @@ func (x *ImportEnvironmentResponse) String() string {
 func (*ImportEnvironmentResponse) ProtoMessage() {}
 
 func (x *ImportEnvironmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1563,7 @@ func (x *ImportEnvironmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEnvironmentResponse.ProtoReflect.Descriptor instead.
 func (*ImportEnvironmentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ImportEnvironmentResponse) GetImported() uint32 {
@@ -1468,7 +1603,7 @@ type WatchEnvironmentsRequest struct {
 
 func (x *WatchEnvironmentsRequest) Reset() {
 	*x = WatchEnvironmentsRequest{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1480,7 +1615,7 @@ func (x *WatchEnvironmentsRequest) String() string {
 func (*WatchEnvironmentsRequest) ProtoMessage() {}
 
 func (x *WatchEnvironmentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1493,7 +1628,7 @@ func (x *WatchEnvironmentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEnvironmentsRequest.ProtoReflect.Descriptor instead.
 func (*WatchEnvironmentsRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *WatchEnvironmentsRequest) GetName() string {
@@ -1540,7 +1675,7 @@ type WatchEnvironmentsResponse struct {
 
 func (x *WatchEnvironmentsResponse) Reset() {
 	*x = WatchEnvironmentsResponse{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1552,7 +1687,7 @@ func (x *WatchEnvironmentsResponse) String() string {
 func (*WatchEnvironmentsResponse) ProtoMessage() {}
 
 func (x *WatchEnvironmentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1565,7 +1700,7 @@ func (x *WatchEnvironmentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEnvironmentsResponse.ProtoReflect.Descriptor instead.
 func (*WatchEnvironmentsResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *WatchEnvironmentsResponse) GetIndex() uint64 {
@@ -1707,7 +1842,17 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12&\n" +
 	"\x0fended_pauses_of\x18\x03 \x03(\tR\rendedPausesOf\x12.\n" +
-	"\x06freeze\x18\x04 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\x96\x02\n" +
+	"\x06freeze\x18\x04 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\x9d\x01\n" +
+	"\x0eEndHoldRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
+	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06layers\x18\x03 \x03(\tR\x06layers\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bapprover\x18\x05 \x01(\tR\bapprover\"v\n" +
+	"\x0fEndHoldResponse\x12>\n" +
+	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x96\x02\n" +
 	"\x18ImportEnvironmentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
@@ -1734,14 +1879,15 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\venvironment\x18\x02 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12'\n" +
 	"\x0fpoll_generation\x18\x03 \x01(\x04R\x0epollGeneration\x12\x1c\n" +
 	"\theartbeat\x18\x04 \x01(\bR\theartbeat\x12!\n" +
-	"\fresume_token\x18\x05 \x01(\tR\vresumeToken2\xb2\a\n" +
+	"\fresume_token\x18\x05 \x01(\tR\vresumeToken2\x80\b\n" +
 	"\x12EnvironmentService\x12g\n" +
 	"\x10ListEnvironments\x12(.honua.gitops.v1.ListEnvironmentsRequest\x1a).honua.gitops.v1.ListEnvironmentsResponse\x12a\n" +
 	"\x0eGetEnvironment\x12&.honua.gitops.v1.GetEnvironmentRequest\x1a'.honua.gitops.v1.GetEnvironmentResponse\x12d\n" +
 	"\x0fListActivations\x12'.honua.gitops.v1.ListActivationsRequest\x1a(.honua.gitops.v1.ListActivationsResponse\x12d\n" +
 	"\x0fSyncEnvironment\x12'.honua.gitops.v1.SyncEnvironmentRequest\x1a(.honua.gitops.v1.SyncEnvironmentResponse\x12g\n" +
 	"\x10PauseEnvironment\x12(.honua.gitops.v1.PauseEnvironmentRequest\x1a).honua.gitops.v1.PauseEnvironmentResponse\x12j\n" +
-	"\x11ResumeEnvironment\x12).honua.gitops.v1.ResumeEnvironmentRequest\x1a*.honua.gitops.v1.ResumeEnvironmentResponse\x12j\n" +
+	"\x11ResumeEnvironment\x12).honua.gitops.v1.ResumeEnvironmentRequest\x1a*.honua.gitops.v1.ResumeEnvironmentResponse\x12L\n" +
+	"\aEndHold\x12\x1f.honua.gitops.v1.EndHoldRequest\x1a .honua.gitops.v1.EndHoldResponse\x12j\n" +
 	"\x11ImportEnvironment\x12).honua.gitops.v1.ImportEnvironmentRequest\x1a*.honua.gitops.v1.ImportEnvironmentResponse\x12U\n" +
 	"\n" +
 	"CheckDrift\x12\".honua.gitops.v1.CheckDriftRequest\x1a#.honua.gitops.v1.CheckDriftResponse\x12l\n" +
@@ -1759,7 +1905,7 @@ func file_honua_gitops_v1_environment_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_environment_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_environment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_honua_gitops_v1_environment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_honua_gitops_v1_environment_service_proto_goTypes = []any{
 	(*ListEnvironmentsRequest)(nil),   // 0: honua.gitops.v1.ListEnvironmentsRequest
 	(*ListEnvironmentsResponse)(nil),  // 1: honua.gitops.v1.ListEnvironmentsResponse
@@ -1779,67 +1925,72 @@ var file_honua_gitops_v1_environment_service_proto_goTypes = []any{
 	(*PauseEnvironmentResponse)(nil),  // 15: honua.gitops.v1.PauseEnvironmentResponse
 	(*ResumeEnvironmentRequest)(nil),  // 16: honua.gitops.v1.ResumeEnvironmentRequest
 	(*ResumeEnvironmentResponse)(nil), // 17: honua.gitops.v1.ResumeEnvironmentResponse
-	(*ImportEnvironmentRequest)(nil),  // 18: honua.gitops.v1.ImportEnvironmentRequest
-	(*ImportEnvironmentResponse)(nil), // 19: honua.gitops.v1.ImportEnvironmentResponse
-	(*WatchEnvironmentsRequest)(nil),  // 20: honua.gitops.v1.WatchEnvironmentsRequest
-	(*WatchEnvironmentsResponse)(nil), // 21: honua.gitops.v1.WatchEnvironmentsResponse
-	(Consistency)(0),                  // 22: honua.gitops.v1.Consistency
-	(*Environment)(nil),               // 23: honua.gitops.v1.Environment
-	(*Pause)(nil),                     // 24: honua.gitops.v1.Pause
-	(*Deployment)(nil),                // 25: honua.gitops.v1.Deployment
-	(*RowReport)(nil),                 // 26: honua.gitops.v1.RowReport
-	(*DriftFinding)(nil),              // 27: honua.gitops.v1.DriftFinding
-	(*Activation)(nil),                // 28: honua.gitops.v1.Activation
-	(*timestamppb.Timestamp)(nil),     // 29: google.protobuf.Timestamp
+	(*EndHoldRequest)(nil),            // 18: honua.gitops.v1.EndHoldRequest
+	(*EndHoldResponse)(nil),           // 19: honua.gitops.v1.EndHoldResponse
+	(*ImportEnvironmentRequest)(nil),  // 20: honua.gitops.v1.ImportEnvironmentRequest
+	(*ImportEnvironmentResponse)(nil), // 21: honua.gitops.v1.ImportEnvironmentResponse
+	(*WatchEnvironmentsRequest)(nil),  // 22: honua.gitops.v1.WatchEnvironmentsRequest
+	(*WatchEnvironmentsResponse)(nil), // 23: honua.gitops.v1.WatchEnvironmentsResponse
+	(Consistency)(0),                  // 24: honua.gitops.v1.Consistency
+	(*Environment)(nil),               // 25: honua.gitops.v1.Environment
+	(*Pause)(nil),                     // 26: honua.gitops.v1.Pause
+	(*Deployment)(nil),                // 27: honua.gitops.v1.Deployment
+	(*RowReport)(nil),                 // 28: honua.gitops.v1.RowReport
+	(*DriftFinding)(nil),              // 29: honua.gitops.v1.DriftFinding
+	(*Activation)(nil),                // 30: honua.gitops.v1.Activation
+	(*timestamppb.Timestamp)(nil),     // 31: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_environment_service_proto_depIdxs = []int32{
-	22, // 0: honua.gitops.v1.ListEnvironmentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	23, // 1: honua.gitops.v1.ListEnvironmentsResponse.environments:type_name -> honua.gitops.v1.Environment
-	24, // 2: honua.gitops.v1.ListEnvironmentsResponse.freeze:type_name -> honua.gitops.v1.Pause
-	23, // 3: honua.gitops.v1.ListEnvironmentsResponse.retired_environments:type_name -> honua.gitops.v1.Environment
-	22, // 4: honua.gitops.v1.GetEnvironmentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	23, // 5: honua.gitops.v1.GetEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	24, // 6: honua.gitops.v1.GetEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
+	24, // 0: honua.gitops.v1.ListEnvironmentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	25, // 1: honua.gitops.v1.ListEnvironmentsResponse.environments:type_name -> honua.gitops.v1.Environment
+	26, // 2: honua.gitops.v1.ListEnvironmentsResponse.freeze:type_name -> honua.gitops.v1.Pause
+	25, // 3: honua.gitops.v1.ListEnvironmentsResponse.retired_environments:type_name -> honua.gitops.v1.Environment
+	24, // 4: honua.gitops.v1.GetEnvironmentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	25, // 5: honua.gitops.v1.GetEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	26, // 6: honua.gitops.v1.GetEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
 	4,  // 7: honua.gitops.v1.GetEnvironmentResponse.configuration:type_name -> honua.gitops.v1.Configuration
-	25, // 8: honua.gitops.v1.GetEnvironmentResponse.brought_by:type_name -> honua.gitops.v1.Deployment
+	27, // 8: honua.gitops.v1.GetEnvironmentResponse.brought_by:type_name -> honua.gitops.v1.Deployment
 	5,  // 9: honua.gitops.v1.Configuration.settings:type_name -> honua.gitops.v1.ConfigurationSetting
 	6,  // 10: honua.gitops.v1.Configuration.data_sources:type_name -> honua.gitops.v1.ConfigurationDataSource
-	23, // 11: honua.gitops.v1.CheckDriftResponse.environment:type_name -> honua.gitops.v1.Environment
+	25, // 11: honua.gitops.v1.CheckDriftResponse.environment:type_name -> honua.gitops.v1.Environment
 	9,  // 12: honua.gitops.v1.CheckDriftResponse.nodes:type_name -> honua.gitops.v1.NodeDrift
-	26, // 13: honua.gitops.v1.CheckDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	27, // 14: honua.gitops.v1.NodeDrift.findings:type_name -> honua.gitops.v1.DriftFinding
-	22, // 15: honua.gitops.v1.ListActivationsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	28, // 16: honua.gitops.v1.ListActivationsResponse.activations:type_name -> honua.gitops.v1.Activation
-	29, // 17: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
-	23, // 18: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	23, // 19: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	24, // 20: honua.gitops.v1.ResumeEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
-	25, // 21: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
-	23, // 22: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	23, // 23: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
-	0,  // 24: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
-	2,  // 25: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
-	10, // 26: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
-	12, // 27: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
-	14, // 28: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
-	16, // 29: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
-	18, // 30: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
-	7,  // 31: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
-	20, // 32: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
-	1,  // 33: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
-	3,  // 34: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
-	11, // 35: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
-	13, // 36: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
-	15, // 37: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
-	17, // 38: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
-	19, // 39: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
-	8,  // 40: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
-	21, // 41: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
-	33, // [33:42] is the sub-list for method output_type
-	24, // [24:33] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	28, // 13: honua.gitops.v1.CheckDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	29, // 14: honua.gitops.v1.NodeDrift.findings:type_name -> honua.gitops.v1.DriftFinding
+	24, // 15: honua.gitops.v1.ListActivationsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	30, // 16: honua.gitops.v1.ListActivationsResponse.activations:type_name -> honua.gitops.v1.Activation
+	31, // 17: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
+	25, // 18: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	25, // 19: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	26, // 20: honua.gitops.v1.ResumeEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
+	25, // 21: honua.gitops.v1.EndHoldResponse.environment:type_name -> honua.gitops.v1.Environment
+	27, // 22: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
+	25, // 23: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	25, // 24: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
+	0,  // 25: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
+	2,  // 26: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
+	10, // 27: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
+	12, // 28: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
+	14, // 29: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
+	16, // 30: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
+	18, // 31: honua.gitops.v1.EnvironmentService.EndHold:input_type -> honua.gitops.v1.EndHoldRequest
+	20, // 32: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
+	7,  // 33: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
+	22, // 34: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
+	1,  // 35: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
+	3,  // 36: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
+	11, // 37: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
+	13, // 38: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
+	15, // 39: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
+	17, // 40: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
+	19, // 41: honua.gitops.v1.EnvironmentService.EndHold:output_type -> honua.gitops.v1.EndHoldResponse
+	21, // 42: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
+	8,  // 43: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
+	23, // 44: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
+	35, // [35:45] is the sub-list for method output_type
+	25, // [25:35] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_environment_service_proto_init() }
@@ -1854,7 +2005,7 @@ func file_honua_gitops_v1_environment_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_environment_service_proto_rawDesc), len(file_honua_gitops_v1_environment_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

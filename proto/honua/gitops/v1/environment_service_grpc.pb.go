@@ -25,6 +25,7 @@ const (
 	EnvironmentService_SyncEnvironment_FullMethodName   = "/honua.gitops.v1.EnvironmentService/SyncEnvironment"
 	EnvironmentService_PauseEnvironment_FullMethodName  = "/honua.gitops.v1.EnvironmentService/PauseEnvironment"
 	EnvironmentService_ResumeEnvironment_FullMethodName = "/honua.gitops.v1.EnvironmentService/ResumeEnvironment"
+	EnvironmentService_EndHold_FullMethodName           = "/honua.gitops.v1.EnvironmentService/EndHold"
 	EnvironmentService_ImportEnvironment_FullMethodName = "/honua.gitops.v1.EnvironmentService/ImportEnvironment"
 	EnvironmentService_CheckDrift_FullMethodName        = "/honua.gitops.v1.EnvironmentService/CheckDrift"
 	EnvironmentService_WatchEnvironments_FullMethodName = "/honua.gitops.v1.EnvironmentService/WatchEnvironments"
@@ -48,6 +49,9 @@ type EnvironmentServiceClient interface {
 	PauseEnvironment(ctx context.Context, in *PauseEnvironmentRequest, opts ...grpc.CallOption) (*PauseEnvironmentResponse, error)
 	// ResumeEnvironment ends a pause.
 	ResumeEnvironment(ctx context.Context, in *ResumeEnvironmentRequest, opts ...grpc.CallOption) (*ResumeEnvironmentResponse, error)
+	// EndHold ends the holds of layers without a deployment, once as many people have called it as the policy requires for an
+	// approval. The refused content still needs approval.
+	EndHold(ctx context.Context, in *EndHoldRequest, opts ...grpc.CallOption) (*EndHoldResponse, error)
 	// ImportEnvironment puts the history of a state file on record. It activates
 	// and approves nothing.
 	ImportEnvironment(ctx context.Context, in *ImportEnvironmentRequest, opts ...grpc.CallOption) (*ImportEnvironmentResponse, error)
@@ -126,6 +130,16 @@ func (c *environmentServiceClient) ResumeEnvironment(ctx context.Context, in *Re
 	return out, nil
 }
 
+func (c *environmentServiceClient) EndHold(ctx context.Context, in *EndHoldRequest, opts ...grpc.CallOption) (*EndHoldResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(EndHoldResponse)
+	err := c.cc.Invoke(ctx, EnvironmentService_EndHold_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *environmentServiceClient) ImportEnvironment(ctx context.Context, in *ImportEnvironmentRequest, opts ...grpc.CallOption) (*ImportEnvironmentResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ImportEnvironmentResponse)
@@ -183,6 +197,9 @@ type EnvironmentServiceServer interface {
 	PauseEnvironment(context.Context, *PauseEnvironmentRequest) (*PauseEnvironmentResponse, error)
 	// ResumeEnvironment ends a pause.
 	ResumeEnvironment(context.Context, *ResumeEnvironmentRequest) (*ResumeEnvironmentResponse, error)
+	// EndHold ends the holds of layers without a deployment, once as many people have called it as the policy requires for an
+	// approval. The refused content still needs approval.
+	EndHold(context.Context, *EndHoldRequest) (*EndHoldResponse, error)
 	// ImportEnvironment puts the history of a state file on record. It activates
 	// and approves nothing.
 	ImportEnvironment(context.Context, *ImportEnvironmentRequest) (*ImportEnvironmentResponse, error)
@@ -218,6 +235,9 @@ func (UnimplementedEnvironmentServiceServer) PauseEnvironment(context.Context, *
 }
 func (UnimplementedEnvironmentServiceServer) ResumeEnvironment(context.Context, *ResumeEnvironmentRequest) (*ResumeEnvironmentResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ResumeEnvironment not implemented")
+}
+func (UnimplementedEnvironmentServiceServer) EndHold(context.Context, *EndHoldRequest) (*EndHoldResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method EndHold not implemented")
 }
 func (UnimplementedEnvironmentServiceServer) ImportEnvironment(context.Context, *ImportEnvironmentRequest) (*ImportEnvironmentResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ImportEnvironment not implemented")
@@ -357,6 +377,24 @@ func _EnvironmentService_ResumeEnvironment_Handler(srv interface{}, ctx context.
 	return interceptor(ctx, in, info, handler)
 }
 
+func _EnvironmentService_EndHold_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EndHoldRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(EnvironmentServiceServer).EndHold(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: EnvironmentService_EndHold_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(EnvironmentServiceServer).EndHold(ctx, req.(*EndHoldRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _EnvironmentService_ImportEnvironment_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ImportEnvironmentRequest)
 	if err := dec(in); err != nil {
@@ -434,6 +472,10 @@ var EnvironmentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ResumeEnvironment",
 			Handler:    _EnvironmentService_ResumeEnvironment_Handler,
+		},
+		{
+			MethodName: "EndHold",
+			Handler:    _EnvironmentService_EndHold_Handler,
 		},
 		{
 			MethodName: "ImportEnvironment",

@@ -70,6 +70,7 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_CAPTURED_TABLE SnapshotKind = 70
 	SnapshotKind_SNAPSHOT_KIND_CAPTURE        SnapshotKind = 71
 	SnapshotKind_SNAPSHOT_KIND_ERASURE        SnapshotKind = 72
+	SnapshotKind_SNAPSHOT_KIND_REFUSAL        SnapshotKind = 80
 	SnapshotKind_SNAPSHOT_KIND_TRAILER        SnapshotKind = 127
 )
 
@@ -108,6 +109,7 @@ var (
 		70:  "SNAPSHOT_KIND_CAPTURED_TABLE",
 		71:  "SNAPSHOT_KIND_CAPTURE",
 		72:  "SNAPSHOT_KIND_ERASURE",
+		80:  "SNAPSHOT_KIND_REFUSAL",
 		127: "SNAPSHOT_KIND_TRAILER",
 	}
 	SnapshotKind_value = map[string]int32{
@@ -143,6 +145,7 @@ var (
 		"SNAPSHOT_KIND_CAPTURED_TABLE": 70,
 		"SNAPSHOT_KIND_CAPTURE":        71,
 		"SNAPSHOT_KIND_ERASURE":        72,
+		"SNAPSHOT_KIND_REFUSAL":        80,
 		"SNAPSHOT_KIND_TRAILER":        127,
 	}
 )
@@ -1802,8 +1805,12 @@ type EnvironmentRecord struct {
 	Upgraded           bool                   `protobuf:"varint,61,opt,name=upgraded,proto3" json:"upgraded,omitempty"`
 	LayerHolds         []*LayerHoldRecord     `protobuf:"bytes,62,rep,name=layer_holds,json=layerHolds,proto3" json:"layer_holds,omitempty"`
 	HoldsRevision      uint64                 `protobuf:"varint,63,opt,name=holds_revision,json=holdsRevision,proto3" json:"holds_revision,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// From format 14 on.
+	ReadCommit     string `protobuf:"bytes,64,opt,name=read_commit,json=readCommit,proto3" json:"read_commit,omitempty"`
+	ReadDigest     string `protobuf:"bytes,65,opt,name=read_digest,json=readDigest,proto3" json:"read_digest,omitempty"`
+	AdoptsRefusals bool   `protobuf:"varint,66,opt,name=adopts_refusals,json=adoptsRefusals,proto3" json:"adopts_refusals,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *EnvironmentRecord) Reset() {
@@ -2191,6 +2198,27 @@ func (x *EnvironmentRecord) GetHoldsRevision() uint64 {
 		return x.HoldsRevision
 	}
 	return 0
+}
+
+func (x *EnvironmentRecord) GetReadCommit() string {
+	if x != nil {
+		return x.ReadCommit
+	}
+	return ""
+}
+
+func (x *EnvironmentRecord) GetReadDigest() string {
+	if x != nil {
+		return x.ReadDigest
+	}
+	return ""
+}
+
+func (x *EnvironmentRecord) GetAdoptsRefusals() bool {
+	if x != nil {
+		return x.AdoptsRefusals
+	}
+	return false
 }
 
 // WithdrawalRecord has the digests of layers that one rollback withdrew, and that were not served since. From format 12 on.
@@ -3172,8 +3200,11 @@ type OperationRecord struct {
 	Cause           string                 `protobuf:"bytes,16,opt,name=cause,proto3" json:"cause,omitempty"`
 	Services        uint32                 `protobuf:"varint,17,opt,name=services,proto3" json:"services,omitempty"`
 	Progress        []*ProgressRecord      `protobuf:"bytes,18,rep,name=progress,proto3" json:"progress,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// From format 14 on.
+	Layers        []string            `protobuf:"bytes,19,rep,name=layers,proto3" json:"layers,omitempty"`
+	Ends          []*RefusalEndRecord `protobuf:"bytes,20,rep,name=ends,proto3" json:"ends,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OperationRecord) Reset() {
@@ -3328,6 +3359,20 @@ func (x *OperationRecord) GetServices() uint32 {
 func (x *OperationRecord) GetProgress() []*ProgressRecord {
 	if x != nil {
 		return x.Progress
+	}
+	return nil
+}
+
+func (x *OperationRecord) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *OperationRecord) GetEnds() []*RefusalEndRecord {
+	if x != nil {
+		return x.Ends
 	}
 	return nil
 }
@@ -3643,8 +3688,12 @@ type DeploymentRecord struct {
 	HeldWhileWaiting    bool                   `protobuf:"varint,70,opt,name=held_while_waiting,json=heldWhileWaiting,proto3" json:"held_while_waiting,omitempty"`
 	Suspended           []*ApprovalRecord      `protobuf:"bytes,71,rep,name=suspended,proto3" json:"suspended,omitempty"`
 	Reverted            []string               `protobuf:"bytes,72,rep,name=reverted,proto3" json:"reverted,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// From format 14 on.
+	Review          *ReviewRecord     `protobuf:"bytes,73,opt,name=review,proto3" json:"review,omitempty"`
+	Decisions       []*ApprovalRecord `protobuf:"bytes,74,rep,name=decisions,proto3" json:"decisions,omitempty"`
+	WaitedAtUpgrade bool              `protobuf:"varint,75,opt,name=waited_at_upgrade,json=waitedAtUpgrade,proto3" json:"waited_at_upgrade,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DeploymentRecord) Reset() {
@@ -4181,6 +4230,501 @@ func (x *DeploymentRecord) GetReverted() []string {
 	return nil
 }
 
+func (x *DeploymentRecord) GetReview() *ReviewRecord {
+	if x != nil {
+		return x.Review
+	}
+	return nil
+}
+
+func (x *DeploymentRecord) GetDecisions() []*ApprovalRecord {
+	if x != nil {
+		return x.Decisions
+	}
+	return nil
+}
+
+func (x *DeploymentRecord) GetWaitedAtUpgrade() bool {
+	if x != nil {
+		return x.WaitedAtUpgrade
+	}
+	return false
+}
+
+// ReviewRecord has the reasons why a deployment needs approval. From format 14 on.
+type ReviewRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reasons       []*ReasonRecord        `protobuf:"bytes,1,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	Context       []string               `protobuf:"bytes,2,rep,name=context,proto3" json:"context,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReviewRecord) Reset() {
+	*x = ReviewRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReviewRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReviewRecord) ProtoMessage() {}
+
+func (x *ReviewRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReviewRecord.ProtoReflect.Descriptor instead.
+func (*ReviewRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *ReviewRecord) GetReasons() []*ReasonRecord {
+	if x != nil {
+		return x.Reasons
+	}
+	return nil
+}
+
+func (x *ReviewRecord) GetContext() []string {
+	if x != nil {
+		return x.Context
+	}
+	return nil
+}
+
+type ReasonRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	Approvers     uint32                 `protobuf:"varint,4,opt,name=approvers,proto3" json:"approvers,omitempty"`
+	Explicit      bool                   `protobuf:"varint,5,opt,name=explicit,proto3" json:"explicit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReasonRecord) Reset() {
+	*x = ReasonRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReasonRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReasonRecord) ProtoMessage() {}
+
+func (x *ReasonRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReasonRecord.ProtoReflect.Descriptor instead.
+func (*ReasonRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *ReasonRecord) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *ReasonRecord) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ReasonRecord) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ReasonRecord) GetApprovers() uint32 {
+	if x != nil {
+		return x.Approvers
+	}
+	return 0
+}
+
+func (x *ReasonRecord) GetExplicit() bool {
+	if x != nil {
+		return x.Explicit
+	}
+	return false
+}
+
+// RefusedVersionRecord is one version that was refused. From format 14 on.
+type RefusedVersionRecord struct {
+	state               protoimpl.MessageState `protogen:"open.v1"`
+	Environment         string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Id                  string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Digest              string                 `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
+	VisibleDigest       string                 `protobuf:"bytes,4,opt,name=visible_digest,json=visibleDigest,proto3" json:"visible_digest,omitempty"`
+	Against             string                 `protobuf:"bytes,5,opt,name=against,proto3" json:"against,omitempty"`
+	Reason              string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	DeploymentId        string                 `protobuf:"bytes,7,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Actor               string                 `protobuf:"bytes,8,opt,name=actor,proto3" json:"actor,omitempty"`
+	Message             string                 `protobuf:"bytes,9,opt,name=message,proto3" json:"message,omitempty"`
+	Since               int64                  `protobuf:"varint,10,opt,name=since,proto3" json:"since,omitempty"`
+	Layers              []string               `protobuf:"bytes,11,rep,name=layers,proto3" json:"layers,omitempty"`
+	PassedOver          bool                   `protobuf:"varint,12,opt,name=passed_over,json=passedOver,proto3" json:"passed_over,omitempty"`
+	Items               []*RefusedItemRecord   `protobuf:"bytes,13,rep,name=items,proto3" json:"items,omitempty"`
+	Complete            bool                   `protobuf:"varint,14,opt,name=complete,proto3" json:"complete,omitempty"`
+	Contributors        []*ContributorRecord   `protobuf:"bytes,15,rep,name=contributors,proto3" json:"contributors,omitempty"`
+	ContributorsUnknown bool                   `protobuf:"varint,16,opt,name=contributors_unknown,json=contributorsUnknown,proto3" json:"contributors_unknown,omitempty"`
+	Votes               []*HoldVoteRecord      `protobuf:"bytes,17,rep,name=votes,proto3" json:"votes,omitempty"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
+}
+
+func (x *RefusedVersionRecord) Reset() {
+	*x = RefusedVersionRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RefusedVersionRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RefusedVersionRecord) ProtoMessage() {}
+
+func (x *RefusedVersionRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RefusedVersionRecord.ProtoReflect.Descriptor instead.
+func (*RefusedVersionRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *RefusedVersionRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetVisibleDigest() string {
+	if x != nil {
+		return x.VisibleDigest
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetAgainst() string {
+	if x != nil {
+		return x.Against
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *RefusedVersionRecord) GetSince() int64 {
+	if x != nil {
+		return x.Since
+	}
+	return 0
+}
+
+func (x *RefusedVersionRecord) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *RefusedVersionRecord) GetPassedOver() bool {
+	if x != nil {
+		return x.PassedOver
+	}
+	return false
+}
+
+func (x *RefusedVersionRecord) GetItems() []*RefusedItemRecord {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *RefusedVersionRecord) GetComplete() bool {
+	if x != nil {
+		return x.Complete
+	}
+	return false
+}
+
+func (x *RefusedVersionRecord) GetContributors() []*ContributorRecord {
+	if x != nil {
+		return x.Contributors
+	}
+	return nil
+}
+
+func (x *RefusedVersionRecord) GetContributorsUnknown() bool {
+	if x != nil {
+		return x.ContributorsUnknown
+	}
+	return false
+}
+
+func (x *RefusedVersionRecord) GetVotes() []*HoldVoteRecord {
+	if x != nil {
+		return x.Votes
+	}
+	return nil
+}
+
+type RefusedItemRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Layer         string                 `protobuf:"bytes,2,opt,name=layer,proto3" json:"layer,omitempty"`
+	Digest        string                 `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RefusedItemRecord) Reset() {
+	*x = RefusedItemRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RefusedItemRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RefusedItemRecord) ProtoMessage() {}
+
+func (x *RefusedItemRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RefusedItemRecord.ProtoReflect.Descriptor instead.
+func (*RefusedItemRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *RefusedItemRecord) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RefusedItemRecord) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *RefusedItemRecord) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+type HoldVoteRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Layer         string                 `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	Approver      string                 `protobuf:"bytes,2,opt,name=approver,proto3" json:"approver,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HoldVoteRecord) Reset() {
+	*x = HoldVoteRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HoldVoteRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HoldVoteRecord) ProtoMessage() {}
+
+func (x *HoldVoteRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HoldVoteRecord.ProtoReflect.Descriptor instead.
+func (*HoldVoteRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *HoldVoteRecord) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *HoldVoteRecord) GetApprover() string {
+	if x != nil {
+		return x.Approver
+	}
+	return ""
+}
+
+type RefusalEndRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Digest        string                 `protobuf:"bytes,2,opt,name=digest,proto3" json:"digest,omitempty"`
+	Items         []byte                 `protobuf:"bytes,3,opt,name=items,proto3" json:"items,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RefusalEndRecord) Reset() {
+	*x = RefusalEndRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RefusalEndRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RefusalEndRecord) ProtoMessage() {}
+
+func (x *RefusalEndRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RefusalEndRecord.ProtoReflect.Descriptor instead.
+func (*RefusalEndRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *RefusalEndRecord) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RefusalEndRecord) GetDigest() string {
+	if x != nil {
+		return x.Digest
+	}
+	return ""
+}
+
+func (x *RefusalEndRecord) GetItems() []byte {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
 type SignatureRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Status        string                 `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
@@ -4194,7 +4738,7 @@ type SignatureRecord struct {
 
 func (x *SignatureRecord) Reset() {
 	*x = SignatureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4206,7 +4750,7 @@ func (x *SignatureRecord) String() string {
 func (*SignatureRecord) ProtoMessage() {}
 
 func (x *SignatureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4219,7 +4763,7 @@ func (x *SignatureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignatureRecord.ProtoReflect.Descriptor instead.
 func (*SignatureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SignatureRecord) GetStatus() string {
@@ -4268,7 +4812,7 @@ type CrossingRecord struct {
 
 func (x *CrossingRecord) Reset() {
 	*x = CrossingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4280,7 +4824,7 @@ func (x *CrossingRecord) String() string {
 func (*CrossingRecord) ProtoMessage() {}
 
 func (x *CrossingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4293,7 +4837,7 @@ func (x *CrossingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CrossingRecord.ProtoReflect.Descriptor instead.
 func (*CrossingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CrossingRecord) GetDigest() string {
@@ -4328,7 +4872,7 @@ type BaseRecord struct {
 
 func (x *BaseRecord) Reset() {
 	*x = BaseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4340,7 +4884,7 @@ func (x *BaseRecord) String() string {
 func (*BaseRecord) ProtoMessage() {}
 
 func (x *BaseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4353,7 +4897,7 @@ func (x *BaseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BaseRecord.ProtoReflect.Descriptor instead.
 func (*BaseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *BaseRecord) GetActivation() uint64 {
@@ -4390,7 +4934,7 @@ type ManifestRecord struct {
 
 func (x *ManifestRecord) Reset() {
 	*x = ManifestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4402,7 +4946,7 @@ func (x *ManifestRecord) String() string {
 func (*ManifestRecord) ProtoMessage() {}
 
 func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4415,7 +4959,7 @@ func (x *ManifestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManifestRecord.ProtoReflect.Descriptor instead.
 func (*ManifestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ManifestRecord) GetEnvironment() string {
@@ -4464,7 +5008,7 @@ type ComponentRecord struct {
 
 func (x *ComponentRecord) Reset() {
 	*x = ComponentRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4476,7 +5020,7 @@ func (x *ComponentRecord) String() string {
 func (*ComponentRecord) ProtoMessage() {}
 
 func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4489,7 +5033,7 @@ func (x *ComponentRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ComponentRecord.ProtoReflect.Descriptor instead.
 func (*ComponentRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ComponentRecord) GetName() string {
@@ -4525,7 +5069,7 @@ type TrialRecord struct {
 
 func (x *TrialRecord) Reset() {
 	*x = TrialRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +5081,7 @@ func (x *TrialRecord) String() string {
 func (*TrialRecord) ProtoMessage() {}
 
 func (x *TrialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +5094,7 @@ func (x *TrialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialRecord.ProtoReflect.Descriptor instead.
 func (*TrialRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *TrialRecord) GetEnvironment() string {
@@ -4595,7 +5139,7 @@ type PeriodRecord struct {
 
 func (x *PeriodRecord) Reset() {
 	*x = PeriodRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4607,7 +5151,7 @@ func (x *PeriodRecord) String() string {
 func (*PeriodRecord) ProtoMessage() {}
 
 func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4620,7 +5164,7 @@ func (x *PeriodRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PeriodRecord.ProtoReflect.Descriptor instead.
 func (*PeriodRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *PeriodRecord) GetDefinition() string {
@@ -4680,7 +5224,7 @@ type EvidenceRecord struct {
 
 func (x *EvidenceRecord) Reset() {
 	*x = EvidenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4692,7 +5236,7 @@ func (x *EvidenceRecord) String() string {
 func (*EvidenceRecord) ProtoMessage() {}
 
 func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4705,7 +5249,7 @@ func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceRecord.ProtoReflect.Descriptor instead.
 func (*EvidenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *EvidenceRecord) GetSince() int64 {
@@ -4767,7 +5311,7 @@ type ReplacementRecord struct {
 
 func (x *ReplacementRecord) Reset() {
 	*x = ReplacementRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4779,7 +5323,7 @@ func (x *ReplacementRecord) String() string {
 func (*ReplacementRecord) ProtoMessage() {}
 
 func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4792,7 +5336,7 @@ func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacementRecord.ProtoReflect.Descriptor instead.
 func (*ReplacementRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReplacementRecord) GetName() string {
@@ -4821,7 +5365,7 @@ type ContributorRecord struct {
 
 func (x *ContributorRecord) Reset() {
 	*x = ContributorRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4833,7 +5377,7 @@ func (x *ContributorRecord) String() string {
 func (*ContributorRecord) ProtoMessage() {}
 
 func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4846,7 +5390,7 @@ func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContributorRecord.ProtoReflect.Descriptor instead.
 func (*ContributorRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ContributorRecord) GetName() string {
@@ -4890,7 +5434,7 @@ type TransitionRecord struct {
 
 func (x *TransitionRecord) Reset() {
 	*x = TransitionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4902,7 +5446,7 @@ func (x *TransitionRecord) String() string {
 func (*TransitionRecord) ProtoMessage() {}
 
 func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4915,7 +5459,7 @@ func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransitionRecord.ProtoReflect.Descriptor instead.
 func (*TransitionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *TransitionRecord) GetFrom() RecordedState {
@@ -4954,18 +5498,21 @@ func (x *TransitionRecord) GetMessage() string {
 }
 
 type ApprovalRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Approver      string                 `protobuf:"bytes,1,opt,name=approver,proto3" json:"approver,omitempty"`
-	At            int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`
-	Comment       string                 `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
-	Correction    string                 `protobuf:"bytes,4,opt,name=correction,proto3" json:"correction,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Approver   string                 `protobuf:"bytes,1,opt,name=approver,proto3" json:"approver,omitempty"`
+	At         int64                  `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`
+	Comment    string                 `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
+	Correction string                 `protobuf:"bytes,4,opt,name=correction,proto3" json:"correction,omitempty"`
+	// From format 14 on.
+	Keys          []string `protobuf:"bytes,5,rep,name=keys,proto3" json:"keys,omitempty"`
+	Override      bool     `protobuf:"varint,6,opt,name=override,proto3" json:"override,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApprovalRecord) Reset() {
 	*x = ApprovalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4977,7 +5524,7 @@ func (x *ApprovalRecord) String() string {
 func (*ApprovalRecord) ProtoMessage() {}
 
 func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4990,7 +5537,7 @@ func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalRecord.ProtoReflect.Descriptor instead.
 func (*ApprovalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{40}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ApprovalRecord) GetApprover() string {
@@ -5021,6 +5568,20 @@ func (x *ApprovalRecord) GetCorrection() string {
 	return ""
 }
 
+func (x *ApprovalRecord) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
+func (x *ApprovalRecord) GetOverride() bool {
+	if x != nil {
+		return x.Override
+	}
+	return false
+}
+
 type ActivationRecord struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Environment  string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -5048,7 +5609,7 @@ type ActivationRecord struct {
 
 func (x *ActivationRecord) Reset() {
 	*x = ActivationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5621,7 @@ func (x *ActivationRecord) String() string {
 func (*ActivationRecord) ProtoMessage() {}
 
 func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5634,7 @@ func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivationRecord.ProtoReflect.Descriptor instead.
 func (*ActivationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{41}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ActivationRecord) GetEnvironment() string {
@@ -5199,7 +5760,7 @@ type BundleRecord struct {
 
 func (x *BundleRecord) Reset() {
 	*x = BundleRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5211,7 +5772,7 @@ func (x *BundleRecord) String() string {
 func (*BundleRecord) ProtoMessage() {}
 
 func (x *BundleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5224,7 +5785,7 @@ func (x *BundleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleRecord.ProtoReflect.Descriptor instead.
 func (*BundleRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *BundleRecord) GetDigest() string {
@@ -5317,7 +5878,7 @@ type DataFileRecord struct {
 
 func (x *DataFileRecord) Reset() {
 	*x = DataFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5329,7 +5890,7 @@ func (x *DataFileRecord) String() string {
 func (*DataFileRecord) ProtoMessage() {}
 
 func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5342,7 +5903,7 @@ func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataFileRecord.ProtoReflect.Descriptor instead.
 func (*DataFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DataFileRecord) GetSha256() string {
@@ -5494,7 +6055,7 @@ type BundleKey struct {
 
 func (x *BundleKey) Reset() {
 	*x = BundleKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5506,7 +6067,7 @@ func (x *BundleKey) String() string {
 func (*BundleKey) ProtoMessage() {}
 
 func (x *BundleKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5519,7 +6080,7 @@ func (x *BundleKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleKey.ProtoReflect.Descriptor instead.
 func (*BundleKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BundleKey) GetDigest() string {
@@ -5578,7 +6139,7 @@ type UploadRecord struct {
 
 func (x *UploadRecord) Reset() {
 	*x = UploadRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5590,7 +6151,7 @@ func (x *UploadRecord) String() string {
 func (*UploadRecord) ProtoMessage() {}
 
 func (x *UploadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5603,7 +6164,7 @@ func (x *UploadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRecord.ProtoReflect.Descriptor instead.
 func (*UploadRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *UploadRecord) GetId() string {
@@ -5663,7 +6224,7 @@ type UploadKey struct {
 
 func (x *UploadKey) Reset() {
 	*x = UploadKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5675,7 +6236,7 @@ func (x *UploadKey) String() string {
 func (*UploadKey) ProtoMessage() {}
 
 func (x *UploadKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5688,7 +6249,7 @@ func (x *UploadKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadKey.ProtoReflect.Descriptor instead.
 func (*UploadKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *UploadKey) GetId() string {
@@ -5755,7 +6316,7 @@ type NodeRecord struct {
 
 func (x *NodeRecord) Reset() {
 	*x = NodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5767,7 +6328,7 @@ func (x *NodeRecord) String() string {
 func (*NodeRecord) ProtoMessage() {}
 
 func (x *NodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5780,7 +6341,7 @@ func (x *NodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRecord.ProtoReflect.Descriptor instead.
 func (*NodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *NodeRecord) GetId() string {
@@ -5893,7 +6454,7 @@ type SettingsFileRecord struct {
 
 func (x *SettingsFileRecord) Reset() {
 	*x = SettingsFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5905,7 +6466,7 @@ func (x *SettingsFileRecord) String() string {
 func (*SettingsFileRecord) ProtoMessage() {}
 
 func (x *SettingsFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5918,7 +6479,7 @@ func (x *SettingsFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingsFileRecord.ProtoReflect.Descriptor instead.
 func (*SettingsFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SettingsFileRecord) GetNodeId() string {
@@ -5963,7 +6524,7 @@ type ServedRecord struct {
 
 func (x *ServedRecord) Reset() {
 	*x = ServedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5975,7 +6536,7 @@ func (x *ServedRecord) String() string {
 func (*ServedRecord) ProtoMessage() {}
 
 func (x *ServedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5988,7 +6549,7 @@ func (x *ServedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedRecord.ProtoReflect.Descriptor instead.
 func (*ServedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ServedRecord) GetEnvironment() string {
@@ -6048,7 +6609,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6060,7 +6621,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6073,7 +6634,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *HoldRecord) GetEnvironment() string {
@@ -6138,7 +6699,7 @@ type LayerChangeRecord struct {
 
 func (x *LayerChangeRecord) Reset() {
 	*x = LayerChangeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6150,7 +6711,7 @@ func (x *LayerChangeRecord) String() string {
 func (*LayerChangeRecord) ProtoMessage() {}
 
 func (x *LayerChangeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6163,7 +6724,7 @@ func (x *LayerChangeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerChangeRecord.ProtoReflect.Descriptor instead.
 func (*LayerChangeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *LayerChangeRecord) GetName() string {
@@ -6218,7 +6779,7 @@ type LayerHoldRecord struct {
 
 func (x *LayerHoldRecord) Reset() {
 	*x = LayerHoldRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6230,7 +6791,7 @@ func (x *LayerHoldRecord) String() string {
 func (*LayerHoldRecord) ProtoMessage() {}
 
 func (x *LayerHoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6243,7 +6804,7 @@ func (x *LayerHoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerHoldRecord.ProtoReflect.Descriptor instead.
 func (*LayerHoldRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LayerHoldRecord) GetChange() *LayerChangeRecord {
@@ -6324,7 +6885,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6336,7 +6897,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6349,7 +6910,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RequestRecord) GetId() string {
@@ -6417,7 +6978,7 @@ type ResultRecord struct {
 
 func (x *ResultRecord) Reset() {
 	*x = ResultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6429,7 +6990,7 @@ func (x *ResultRecord) String() string {
 func (*ResultRecord) ProtoMessage() {}
 
 func (x *ResultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6442,7 +7003,7 @@ func (x *ResultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRecord.ProtoReflect.Descriptor instead.
 func (*ResultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ResultRecord) GetIndex() uint64 {
@@ -6512,7 +7073,7 @@ type RefusalRecord struct {
 
 func (x *RefusalRecord) Reset() {
 	*x = RefusalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6524,7 +7085,7 @@ func (x *RefusalRecord) String() string {
 func (*RefusalRecord) ProtoMessage() {}
 
 func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6537,7 +7098,7 @@ func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalRecord.ProtoReflect.Descriptor instead.
 func (*RefusalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RefusalRecord) GetClass() string {
@@ -6582,7 +7143,7 @@ type AuditEntryRecord struct {
 
 func (x *AuditEntryRecord) Reset() {
 	*x = AuditEntryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6594,7 +7155,7 @@ func (x *AuditEntryRecord) String() string {
 func (*AuditEntryRecord) ProtoMessage() {}
 
 func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6607,7 +7168,7 @@ func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryRecord.ProtoReflect.Descriptor instead.
 func (*AuditEntryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *AuditEntryRecord) GetSequence() uint64 {
@@ -6728,13 +7289,15 @@ type EventRecord struct {
 	Reexposed      string                 `protobuf:"bytes,22,opt,name=reexposed,proto3" json:"reexposed,omitempty"`
 	Layers         string                 `protobuf:"bytes,30,opt,name=layers,proto3" json:"layers,omitempty"`
 	CaptureId      string                 `protobuf:"bytes,31,opt,name=capture_id,json=captureId,proto3" json:"capture_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// From format 14 on.
+	Review        string `protobuf:"bytes,40,opt,name=review,proto3" json:"review,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EventRecord) Reset() {
 	*x = EventRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6746,7 +7309,7 @@ func (x *EventRecord) String() string {
 func (*EventRecord) ProtoMessage() {}
 
 func (x *EventRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6759,7 +7322,7 @@ func (x *EventRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRecord.ProtoReflect.Descriptor instead.
 func (*EventRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *EventRecord) GetNumber() uint64 {
@@ -6930,6 +7493,13 @@ func (x *EventRecord) GetCaptureId() string {
 	return ""
 }
 
+func (x *EventRecord) GetReview() string {
+	if x != nil {
+		return x.Review
+	}
+	return ""
+}
+
 // CapturedTableRecord is a table of which an environment serves captures.
 type CapturedTableRecord struct {
 	state              protoimpl.MessageState   `protogen:"open.v1"`
@@ -6973,7 +7543,7 @@ type CapturedTableRecord struct {
 
 func (x *CapturedTableRecord) Reset() {
 	*x = CapturedTableRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6985,7 +7555,7 @@ func (x *CapturedTableRecord) String() string {
 func (*CapturedTableRecord) ProtoMessage() {}
 
 func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6998,7 +7568,7 @@ func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTableRecord.ProtoReflect.Descriptor instead.
 func (*CapturedTableRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *CapturedTableRecord) GetEnvironment() string {
@@ -7250,7 +7820,7 @@ type ErasureEvidenceRecord struct {
 
 func (x *ErasureEvidenceRecord) Reset() {
 	*x = ErasureEvidenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7262,7 +7832,7 @@ func (x *ErasureEvidenceRecord) String() string {
 func (*ErasureEvidenceRecord) ProtoMessage() {}
 
 func (x *ErasureEvidenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7275,7 +7845,7 @@ func (x *ErasureEvidenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureEvidenceRecord.ProtoReflect.Descriptor instead.
 func (*ErasureEvidenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ErasureEvidenceRecord) GetFingerprint() uint32 {
@@ -7306,7 +7876,7 @@ type ErasureRecord struct {
 
 func (x *ErasureRecord) Reset() {
 	*x = ErasureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7318,7 +7888,7 @@ func (x *ErasureRecord) String() string {
 func (*ErasureRecord) ProtoMessage() {}
 
 func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7331,7 +7901,7 @@ func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureRecord.ProtoReflect.Descriptor instead.
 func (*ErasureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ErasureRecord) GetOrigin() string {
@@ -7381,7 +7951,7 @@ type TableUseRecord struct {
 
 func (x *TableUseRecord) Reset() {
 	*x = TableUseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7393,7 +7963,7 @@ func (x *TableUseRecord) String() string {
 func (*TableUseRecord) ProtoMessage() {}
 
 func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7406,7 +7976,7 @@ func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUseRecord.ProtoReflect.Descriptor instead.
 func (*TableUseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *TableUseRecord) GetCaptureId() string {
@@ -7472,7 +8042,7 @@ type CaptureRecord struct {
 
 func (x *CaptureRecord) Reset() {
 	*x = CaptureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7484,7 +8054,7 @@ func (x *CaptureRecord) String() string {
 func (*CaptureRecord) ProtoMessage() {}
 
 func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7497,7 +8067,7 @@ func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureRecord.ProtoReflect.Descriptor instead.
 func (*CaptureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *CaptureRecord) GetId() string {
@@ -7756,7 +8326,7 @@ type CaptureComparisonRecord struct {
 
 func (x *CaptureComparisonRecord) Reset() {
 	*x = CaptureComparisonRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7768,7 +8338,7 @@ func (x *CaptureComparisonRecord) String() string {
 func (*CaptureComparisonRecord) ProtoMessage() {}
 
 func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7781,7 +8351,7 @@ func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureComparisonRecord.ProtoReflect.Descriptor instead.
 func (*CaptureComparisonRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CaptureComparisonRecord) GetRisk() RecordedRisk {
@@ -7910,7 +8480,7 @@ type OutageRecord struct {
 
 func (x *OutageRecord) Reset() {
 	*x = OutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7922,7 +8492,7 @@ func (x *OutageRecord) String() string {
 func (*OutageRecord) ProtoMessage() {}
 
 func (x *OutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7935,7 +8505,7 @@ func (x *OutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
 func (*OutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *OutageRecord) GetSubject() string {
@@ -7991,7 +8561,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8003,7 +8573,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8016,7 +8586,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -8141,7 +8711,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8153,7 +8723,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8166,7 +8736,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -8193,7 +8763,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8205,7 +8775,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8218,7 +8788,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -8245,7 +8815,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8257,7 +8827,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8270,7 +8840,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -8299,7 +8869,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8311,7 +8881,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8324,7 +8894,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -8365,7 +8935,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8377,7 +8947,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8390,7 +8960,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -8466,7 +9036,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8478,7 +9048,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8491,7 +9061,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -8519,7 +9089,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8531,7 +9101,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8544,7 +9114,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -8572,7 +9142,7 @@ type LayerTimesRecord struct {
 
 func (x *LayerTimesRecord) Reset() {
 	*x = LayerTimesRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8584,7 +9154,7 @@ func (x *LayerTimesRecord) String() string {
 func (*LayerTimesRecord) ProtoMessage() {}
 
 func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8597,7 +9167,7 @@ func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *LayerTimesRecord) GetEnvironment() string {
@@ -8624,7 +9194,7 @@ type LayerTimeRecord struct {
 
 func (x *LayerTimeRecord) Reset() {
 	*x = LayerTimeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8636,7 +9206,7 @@ func (x *LayerTimeRecord) String() string {
 func (*LayerTimeRecord) ProtoMessage() {}
 
 func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8649,7 +9219,7 @@ func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *LayerTimeRecord) GetFingerprint() uint64 {
@@ -8678,7 +9248,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8690,7 +9260,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8703,7 +9273,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -8743,7 +9313,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8755,7 +9325,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8768,7 +9338,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -8832,7 +9402,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8844,7 +9414,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8857,7 +9427,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -8896,7 +9466,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8908,7 +9478,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8921,7 +9491,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -8980,7 +9550,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8992,7 +9562,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9005,7 +9575,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -9044,7 +9614,7 @@ type ServingFaultRecord struct {
 
 func (x *ServingFaultRecord) Reset() {
 	*x = ServingFaultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9056,7 +9626,7 @@ func (x *ServingFaultRecord) String() string {
 func (*ServingFaultRecord) ProtoMessage() {}
 
 func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9069,7 +9639,7 @@ func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultRecord.ProtoReflect.Descriptor instead.
 func (*ServingFaultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *ServingFaultRecord) GetEnvironment() string {
@@ -9129,7 +9699,7 @@ type LayerOutageRecord struct {
 
 func (x *LayerOutageRecord) Reset() {
 	*x = LayerOutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9141,7 +9711,7 @@ func (x *LayerOutageRecord) String() string {
 func (*LayerOutageRecord) ProtoMessage() {}
 
 func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9154,7 +9724,7 @@ func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerOutageRecord.ProtoReflect.Descriptor instead.
 func (*LayerOutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *LayerOutageRecord) GetLayer() string {
@@ -9220,7 +9790,7 @@ type LayerRowsRecord struct {
 
 func (x *LayerRowsRecord) Reset() {
 	*x = LayerRowsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9232,7 +9802,7 @@ func (x *LayerRowsRecord) String() string {
 func (*LayerRowsRecord) ProtoMessage() {}
 
 func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9245,7 +9815,7 @@ func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsRecord.ProtoReflect.Descriptor instead.
 func (*LayerRowsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{82}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *LayerRowsRecord) GetEnvironment() string {
@@ -9343,7 +9913,7 @@ type TableColumnsRecord struct {
 
 func (x *TableColumnsRecord) Reset() {
 	*x = TableColumnsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9355,7 +9925,7 @@ func (x *TableColumnsRecord) String() string {
 func (*TableColumnsRecord) ProtoMessage() {}
 
 func (x *TableColumnsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9368,7 +9938,7 @@ func (x *TableColumnsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableColumnsRecord.ProtoReflect.Descriptor instead.
 func (*TableColumnsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{83}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *TableColumnsRecord) GetTable() string {
@@ -9397,7 +9967,7 @@ type RowFindingRecord struct {
 
 func (x *RowFindingRecord) Reset() {
 	*x = RowFindingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9409,7 +9979,7 @@ func (x *RowFindingRecord) String() string {
 func (*RowFindingRecord) ProtoMessage() {}
 
 func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9422,7 +9992,7 @@ func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingRecord.ProtoReflect.Descriptor instead.
 func (*RowFindingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{84}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RowFindingRecord) GetCode() string {
@@ -9457,7 +10027,7 @@ type RemovedNodeRecord struct {
 
 func (x *RemovedNodeRecord) Reset() {
 	*x = RemovedNodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9469,7 +10039,7 @@ func (x *RemovedNodeRecord) String() string {
 func (*RemovedNodeRecord) ProtoMessage() {}
 
 func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9482,7 +10052,7 @@ func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNodeRecord.ProtoReflect.Descriptor instead.
 func (*RemovedNodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{85}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RemovedNodeRecord) GetId() string {
@@ -9617,7 +10187,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
 	"healthyFor\x12\x14\n" +
-	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xfe\x0f\n" +
+	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xe9\x10\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\x1a\n" +
@@ -9676,7 +10246,12 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\bupgraded\x18= \x01(\bR\bupgraded\x12A\n" +
 	"\vlayer_holds\x18> \x03(\v2 .honua.gitops.v1.LayerHoldRecordR\n" +
 	"layerHolds\x12%\n" +
-	"\x0eholds_revision\x18? \x01(\x04R\rholdsRevision\"M\n" +
+	"\x0eholds_revision\x18? \x01(\x04R\rholdsRevision\x12\x1f\n" +
+	"\vread_commit\x18@ \x01(\tR\n" +
+	"readCommit\x12\x1f\n" +
+	"\vread_digest\x18A \x01(\tR\n" +
+	"readDigest\x12'\n" +
+	"\x0fadopts_refusals\x18B \x01(\bR\x0eadoptsRefusals\"M\n" +
 	"\x10WithdrawalRecord\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x14\n" +
 	"\x05forms\x18\x02 \x01(\fR\x05forms\"N\n" +
@@ -9747,7 +10322,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until\"\x99\x05\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\"\xe8\x05\n" +
 	"\x0fOperationRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedKindR\x04kind\x12#\n" +
@@ -9767,7 +10342,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06reason\x18\x0f \x01(\tR\x06reason\x12\x14\n" +
 	"\x05cause\x18\x10 \x01(\tR\x05cause\x12\x1a\n" +
 	"\bservices\x18\x11 \x01(\rR\bservices\x12;\n" +
-	"\bprogress\x18\x12 \x03(\v2\x1f.honua.gitops.v1.ProgressRecordR\bprogress\"\x98\x02\n" +
+	"\bprogress\x18\x12 \x03(\v2\x1f.honua.gitops.v1.ProgressRecordR\bprogress\x12\x16\n" +
+	"\x06layers\x18\x13 \x03(\tR\x06layers\x125\n" +
+	"\x04ends\x18\x14 \x03(\v2!.honua.gitops.v1.RefusalEndRecordR\x04ends\"\x98\x02\n" +
 	"\x11ParticipantRecord\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x127\n" +
@@ -9786,7 +10363,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x02at\x18\a \x01(\x03R\x02at\"l\n" +
 	"\x0eRollbackRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x128\n" +
-	"\aoutcome\x18\x02 \x01(\v2\x1e.honua.gitops.v1.OutcomeRecordR\aoutcome\"\xa2\x15\n" +
+	"\aoutcome\x18\x02 \x01(\v2\x1e.honua.gitops.v1.OutcomeRecordR\aoutcome\"\xc4\x16\n" +
 	"\x10DeploymentRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aordinal\x18\x02 \x01(\x04R\aordinal\x12 \n" +
@@ -9870,7 +10447,50 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x04held\x18E \x01(\tR\x04held\x12,\n" +
 	"\x12held_while_waiting\x18F \x01(\bR\x10heldWhileWaiting\x12=\n" +
 	"\tsuspended\x18G \x03(\v2\x1f.honua.gitops.v1.ApprovalRecordR\tsuspended\x12\x1a\n" +
-	"\breverted\x18H \x03(\tR\breverted\"\x83\x01\n" +
+	"\breverted\x18H \x03(\tR\breverted\x125\n" +
+	"\x06review\x18I \x01(\v2\x1d.honua.gitops.v1.ReviewRecordR\x06review\x12=\n" +
+	"\tdecisions\x18J \x03(\v2\x1f.honua.gitops.v1.ApprovalRecordR\tdecisions\x12*\n" +
+	"\x11waited_at_upgrade\x18K \x01(\bR\x0fwaitedAtUpgrade\"a\n" +
+	"\fReviewRecord\x127\n" +
+	"\areasons\x18\x01 \x03(\v2\x1d.honua.gitops.v1.ReasonRecordR\areasons\x12\x18\n" +
+	"\acontext\x18\x02 \x03(\tR\acontext\"\x88\x01\n" +
+	"\fReasonRecord\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
+	"\tapprovers\x18\x04 \x01(\rR\tapprovers\x12\x1a\n" +
+	"\bexplicit\x18\x05 \x01(\bR\bexplicit\"\xe5\x04\n" +
+	"\x14RefusedVersionRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
+	"\x06digest\x18\x03 \x01(\tR\x06digest\x12%\n" +
+	"\x0evisible_digest\x18\x04 \x01(\tR\rvisibleDigest\x12\x18\n" +
+	"\aagainst\x18\x05 \x01(\tR\aagainst\x12\x16\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\x12#\n" +
+	"\rdeployment_id\x18\a \x01(\tR\fdeploymentId\x12\x14\n" +
+	"\x05actor\x18\b \x01(\tR\x05actor\x12\x18\n" +
+	"\amessage\x18\t \x01(\tR\amessage\x12\x14\n" +
+	"\x05since\x18\n" +
+	" \x01(\x03R\x05since\x12\x16\n" +
+	"\x06layers\x18\v \x03(\tR\x06layers\x12\x1f\n" +
+	"\vpassed_over\x18\f \x01(\bR\n" +
+	"passedOver\x128\n" +
+	"\x05items\x18\r \x03(\v2\".honua.gitops.v1.RefusedItemRecordR\x05items\x12\x1a\n" +
+	"\bcomplete\x18\x0e \x01(\bR\bcomplete\x12F\n" +
+	"\fcontributors\x18\x0f \x03(\v2\".honua.gitops.v1.ContributorRecordR\fcontributors\x121\n" +
+	"\x14contributors_unknown\x18\x10 \x01(\bR\x13contributorsUnknown\x125\n" +
+	"\x05votes\x18\x11 \x03(\v2\x1f.honua.gitops.v1.HoldVoteRecordR\x05votes\"U\n" +
+	"\x11RefusedItemRecord\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x16\n" +
+	"\x06digest\x18\x03 \x01(\tR\x06digest\"B\n" +
+	"\x0eHoldVoteRecord\x12\x14\n" +
+	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x1a\n" +
+	"\bapprover\x18\x02 \x01(\tR\bapprover\"P\n" +
+	"\x10RefusalEndRecord\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
+	"\x05items\x18\x03 \x01(\fR\x05items\"\x83\x01\n" +
 	"\x0fSignatureRecord\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
@@ -9940,14 +10560,16 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x02to\x18\x02 \x01(\x0e2\x1e.honua.gitops.v1.RecordedStateR\x02to\x124\n" +
 	"\x05phase\x18\x03 \x01(\x0e2\x1e.honua.gitops.v1.RecordedPhaseR\x05phase\x12\x0e\n" +
 	"\x02at\x18\x04 \x01(\x03R\x02at\x12\x18\n" +
-	"\amessage\x18\x05 \x01(\tR\amessage\"v\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\"\xa6\x01\n" +
 	"\x0eApprovalRecord\x12\x1a\n" +
 	"\bapprover\x18\x01 \x01(\tR\bapprover\x12\x0e\n" +
 	"\x02at\x18\x02 \x01(\x03R\x02at\x12\x18\n" +
 	"\acomment\x18\x03 \x01(\tR\acomment\x12\x1e\n" +
 	"\n" +
 	"correction\x18\x04 \x01(\tR\n" +
-	"correction\"\xb8\x03\n" +
+	"correction\x12\x12\n" +
+	"\x04keys\x18\x05 \x03(\tR\x04keys\x12\x1a\n" +
+	"\boverride\x18\x06 \x01(\bR\boverride\"\xb8\x03\n" +
 	"\x10ActivationRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x14\n" +
@@ -10118,7 +10740,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\f \x01(\tR\trequestId\x12\x12\n" +
-	"\x04hash\x18\r \x01(\fR\x04hash\"\xd2\x05\n" +
+	"\x04hash\x18\r \x01(\fR\x04hash\"\xea\x05\n" +
 	"\vEventRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x122\n" +
@@ -10148,7 +10770,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\treexposed\x18\x16 \x01(\tR\treexposed\x12\x16\n" +
 	"\x06layers\x18\x1e \x01(\tR\x06layers\x12\x1d\n" +
 	"\n" +
-	"capture_id\x18\x1f \x01(\tR\tcaptureId\"\xa5\t\n" +
+	"capture_id\x18\x1f \x01(\tR\tcaptureId\x12\x16\n" +
+	"\x06review\x18( \x01(\tR\x06review\"\xa5\t\n" +
 	"\x13CapturedTableRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -10395,7 +11018,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\"9\n" +
 	"\x11RemovedNodeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index*\xb0\a\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index*\xcb\a\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -10430,6 +11053,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x1cSNAPSHOT_KIND_CAPTURED_TABLE\x10F\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_CAPTURE\x10G\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_ERASURE\x10H\x12\x19\n" +
+	"\x15SNAPSHOT_KIND_REFUSAL\x10P\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_TRAILER\x10\x7f*\x86\x02\n" +
 	"\rRecordedState\x12\x1e\n" +
 	"\x1aRECORDED_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
@@ -10520,7 +11144,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -10561,166 +11185,179 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*OutcomeRecord)(nil),             // 36: honua.gitops.v1.OutcomeRecord
 	(*RollbackRecord)(nil),            // 37: honua.gitops.v1.RollbackRecord
 	(*DeploymentRecord)(nil),          // 38: honua.gitops.v1.DeploymentRecord
-	(*SignatureRecord)(nil),           // 39: honua.gitops.v1.SignatureRecord
-	(*CrossingRecord)(nil),            // 40: honua.gitops.v1.CrossingRecord
-	(*BaseRecord)(nil),                // 41: honua.gitops.v1.BaseRecord
-	(*ManifestRecord)(nil),            // 42: honua.gitops.v1.ManifestRecord
-	(*ComponentRecord)(nil),           // 43: honua.gitops.v1.ComponentRecord
-	(*TrialRecord)(nil),               // 44: honua.gitops.v1.TrialRecord
-	(*PeriodRecord)(nil),              // 45: honua.gitops.v1.PeriodRecord
-	(*EvidenceRecord)(nil),            // 46: honua.gitops.v1.EvidenceRecord
-	(*ReplacementRecord)(nil),         // 47: honua.gitops.v1.ReplacementRecord
-	(*ContributorRecord)(nil),         // 48: honua.gitops.v1.ContributorRecord
-	(*TransitionRecord)(nil),          // 49: honua.gitops.v1.TransitionRecord
-	(*ApprovalRecord)(nil),            // 50: honua.gitops.v1.ApprovalRecord
-	(*ActivationRecord)(nil),          // 51: honua.gitops.v1.ActivationRecord
-	(*BundleRecord)(nil),              // 52: honua.gitops.v1.BundleRecord
-	(*DataFileRecord)(nil),            // 53: honua.gitops.v1.DataFileRecord
-	(*BundleKey)(nil),                 // 54: honua.gitops.v1.BundleKey
-	(*UploadRecord)(nil),              // 55: honua.gitops.v1.UploadRecord
-	(*UploadKey)(nil),                 // 56: honua.gitops.v1.UploadKey
-	(*NodeRecord)(nil),                // 57: honua.gitops.v1.NodeRecord
-	(*SettingsFileRecord)(nil),        // 58: honua.gitops.v1.SettingsFileRecord
-	(*ServedRecord)(nil),              // 59: honua.gitops.v1.ServedRecord
-	(*HoldRecord)(nil),                // 60: honua.gitops.v1.HoldRecord
-	(*LayerChangeRecord)(nil),         // 61: honua.gitops.v1.LayerChangeRecord
-	(*LayerHoldRecord)(nil),           // 62: honua.gitops.v1.LayerHoldRecord
-	(*RequestRecord)(nil),             // 63: honua.gitops.v1.RequestRecord
-	(*ResultRecord)(nil),              // 64: honua.gitops.v1.ResultRecord
-	(*RefusalRecord)(nil),             // 65: honua.gitops.v1.RefusalRecord
-	(*AuditEntryRecord)(nil),          // 66: honua.gitops.v1.AuditEntryRecord
-	(*EventRecord)(nil),               // 67: honua.gitops.v1.EventRecord
-	(*CapturedTableRecord)(nil),       // 68: honua.gitops.v1.CapturedTableRecord
-	(*ErasureEvidenceRecord)(nil),     // 69: honua.gitops.v1.ErasureEvidenceRecord
-	(*ErasureRecord)(nil),             // 70: honua.gitops.v1.ErasureRecord
-	(*TableUseRecord)(nil),            // 71: honua.gitops.v1.TableUseRecord
-	(*CaptureRecord)(nil),             // 72: honua.gitops.v1.CaptureRecord
-	(*CaptureComparisonRecord)(nil),   // 73: honua.gitops.v1.CaptureComparisonRecord
-	(*OutageRecord)(nil),              // 74: honua.gitops.v1.OutageRecord
-	(*DeliveryRecord)(nil),            // 75: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 76: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 77: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 78: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 79: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 80: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 81: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 82: honua.gitops.v1.RestrictionsRecord
-	(*LayerTimesRecord)(nil),          // 83: honua.gitops.v1.LayerTimesRecord
-	(*LayerTimeRecord)(nil),           // 84: honua.gitops.v1.LayerTimeRecord
-	(*DataCopyRecord)(nil),            // 85: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 86: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 87: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 88: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 89: honua.gitops.v1.BackupDataPart
-	(*ServingFaultRecord)(nil),        // 90: honua.gitops.v1.ServingFaultRecord
-	(*LayerOutageRecord)(nil),         // 91: honua.gitops.v1.LayerOutageRecord
-	(*LayerRowsRecord)(nil),           // 92: honua.gitops.v1.LayerRowsRecord
-	(*TableColumnsRecord)(nil),        // 93: honua.gitops.v1.TableColumnsRecord
-	(*RowFindingRecord)(nil),          // 94: honua.gitops.v1.RowFindingRecord
-	(*RemovedNodeRecord)(nil),         // 95: honua.gitops.v1.RemovedNodeRecord
-	nil,                               // 96: honua.gitops.v1.SettingsRecord.IdentitiesEntry
-	nil,                               // 97: honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	(*ReviewRecord)(nil),              // 39: honua.gitops.v1.ReviewRecord
+	(*ReasonRecord)(nil),              // 40: honua.gitops.v1.ReasonRecord
+	(*RefusedVersionRecord)(nil),      // 41: honua.gitops.v1.RefusedVersionRecord
+	(*RefusedItemRecord)(nil),         // 42: honua.gitops.v1.RefusedItemRecord
+	(*HoldVoteRecord)(nil),            // 43: honua.gitops.v1.HoldVoteRecord
+	(*RefusalEndRecord)(nil),          // 44: honua.gitops.v1.RefusalEndRecord
+	(*SignatureRecord)(nil),           // 45: honua.gitops.v1.SignatureRecord
+	(*CrossingRecord)(nil),            // 46: honua.gitops.v1.CrossingRecord
+	(*BaseRecord)(nil),                // 47: honua.gitops.v1.BaseRecord
+	(*ManifestRecord)(nil),            // 48: honua.gitops.v1.ManifestRecord
+	(*ComponentRecord)(nil),           // 49: honua.gitops.v1.ComponentRecord
+	(*TrialRecord)(nil),               // 50: honua.gitops.v1.TrialRecord
+	(*PeriodRecord)(nil),              // 51: honua.gitops.v1.PeriodRecord
+	(*EvidenceRecord)(nil),            // 52: honua.gitops.v1.EvidenceRecord
+	(*ReplacementRecord)(nil),         // 53: honua.gitops.v1.ReplacementRecord
+	(*ContributorRecord)(nil),         // 54: honua.gitops.v1.ContributorRecord
+	(*TransitionRecord)(nil),          // 55: honua.gitops.v1.TransitionRecord
+	(*ApprovalRecord)(nil),            // 56: honua.gitops.v1.ApprovalRecord
+	(*ActivationRecord)(nil),          // 57: honua.gitops.v1.ActivationRecord
+	(*BundleRecord)(nil),              // 58: honua.gitops.v1.BundleRecord
+	(*DataFileRecord)(nil),            // 59: honua.gitops.v1.DataFileRecord
+	(*BundleKey)(nil),                 // 60: honua.gitops.v1.BundleKey
+	(*UploadRecord)(nil),              // 61: honua.gitops.v1.UploadRecord
+	(*UploadKey)(nil),                 // 62: honua.gitops.v1.UploadKey
+	(*NodeRecord)(nil),                // 63: honua.gitops.v1.NodeRecord
+	(*SettingsFileRecord)(nil),        // 64: honua.gitops.v1.SettingsFileRecord
+	(*ServedRecord)(nil),              // 65: honua.gitops.v1.ServedRecord
+	(*HoldRecord)(nil),                // 66: honua.gitops.v1.HoldRecord
+	(*LayerChangeRecord)(nil),         // 67: honua.gitops.v1.LayerChangeRecord
+	(*LayerHoldRecord)(nil),           // 68: honua.gitops.v1.LayerHoldRecord
+	(*RequestRecord)(nil),             // 69: honua.gitops.v1.RequestRecord
+	(*ResultRecord)(nil),              // 70: honua.gitops.v1.ResultRecord
+	(*RefusalRecord)(nil),             // 71: honua.gitops.v1.RefusalRecord
+	(*AuditEntryRecord)(nil),          // 72: honua.gitops.v1.AuditEntryRecord
+	(*EventRecord)(nil),               // 73: honua.gitops.v1.EventRecord
+	(*CapturedTableRecord)(nil),       // 74: honua.gitops.v1.CapturedTableRecord
+	(*ErasureEvidenceRecord)(nil),     // 75: honua.gitops.v1.ErasureEvidenceRecord
+	(*ErasureRecord)(nil),             // 76: honua.gitops.v1.ErasureRecord
+	(*TableUseRecord)(nil),            // 77: honua.gitops.v1.TableUseRecord
+	(*CaptureRecord)(nil),             // 78: honua.gitops.v1.CaptureRecord
+	(*CaptureComparisonRecord)(nil),   // 79: honua.gitops.v1.CaptureComparisonRecord
+	(*OutageRecord)(nil),              // 80: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 81: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 82: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 83: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 84: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 85: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 86: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 87: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 88: honua.gitops.v1.RestrictionsRecord
+	(*LayerTimesRecord)(nil),          // 89: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 90: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 91: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 92: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 93: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 94: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 95: honua.gitops.v1.BackupDataPart
+	(*ServingFaultRecord)(nil),        // 96: honua.gitops.v1.ServingFaultRecord
+	(*LayerOutageRecord)(nil),         // 97: honua.gitops.v1.LayerOutageRecord
+	(*LayerRowsRecord)(nil),           // 98: honua.gitops.v1.LayerRowsRecord
+	(*TableColumnsRecord)(nil),        // 99: honua.gitops.v1.TableColumnsRecord
+	(*RowFindingRecord)(nil),          // 100: honua.gitops.v1.RowFindingRecord
+	(*RemovedNodeRecord)(nil),         // 101: honua.gitops.v1.RemovedNodeRecord
+	nil,                               // 102: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	nil,                               // 103: honua.gitops.v1.SettingsFileRecord.ChangesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
-	13, // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
-	31, // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
-	21, // 2: honua.gitops.v1.MetaRecord.ended_freezes:type_name -> honua.gitops.v1.EndedPausesRecord
-	15, // 3: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	96, // 4: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
-	14, // 5: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
-	17, // 6: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	16, // 7: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
-	4,  // 8: honua.gitops.v1.PolicyRecord.minimum_risk:type_name -> honua.gitops.v1.RecordedRisk
-	18, // 9: honua.gitops.v1.PolicyRecord.after:type_name -> honua.gitops.v1.GateRecord
-	29, // 10: honua.gitops.v1.EnvironmentRecord.active:type_name -> honua.gitops.v1.ActiveRecord
-	31, // 11: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
-	34, // 12: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
-	36, // 13: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
-	3,  // 14: honua.gitops.v1.EnvironmentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	27, // 15: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
-	26, // 16: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
-	25, // 17: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
-	91, // 18: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
-	21, // 19: honua.gitops.v1.EnvironmentRecord.ended_pauses:type_name -> honua.gitops.v1.EndedPausesRecord
-	20, // 20: honua.gitops.v1.EnvironmentRecord.withdrawals:type_name -> honua.gitops.v1.WithdrawalRecord
-	62, // 21: honua.gitops.v1.EnvironmentRecord.layer_holds:type_name -> honua.gitops.v1.LayerHoldRecord
-	22, // 22: honua.gitops.v1.EndedPausesRecord.pauses:type_name -> honua.gitops.v1.EndedPauseRecord
-	24, // 23: honua.gitops.v1.CommitGraphRecord.branch:type_name -> honua.gitops.v1.CommitRecord
-	24, // 24: honua.gitops.v1.CommitGraphRecord.detached:type_name -> honua.gitops.v1.CommitRecord
-	28, // 25: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
-	28, // 26: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
-	5,  // 27: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	17, // 28: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	30, // 29: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
-	17, // 30: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	32, // 31: honua.gitops.v1.PauseRecord.all:type_name -> honua.gitops.v1.PauseListRecord
-	33, // 32: honua.gitops.v1.PauseListRecord.pauses:type_name -> honua.gitops.v1.OwnPauseRecord
-	5,  // 33: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	2,  // 34: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	50, // 35: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	35, // 36: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	88, // 37: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	6,  // 38: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
-	6,  // 39: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
-	5,  // 40: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	36, // 41: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
-	48, // 42: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
-	4,  // 43: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	1,  // 44: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
-	2,  // 45: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	3,  // 46: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	49, // 47: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
-	17, // 48: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
-	17, // 49: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	50, // 50: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	39, // 51: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
-	35, // 52: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	40, // 53: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
-	41, // 54: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	46, // 55: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
-	4,  // 56: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
-	61, // 57: honua.gitops.v1.DeploymentRecord.changes:type_name -> honua.gitops.v1.LayerChangeRecord
-	50, // 58: honua.gitops.v1.DeploymentRecord.suspended:type_name -> honua.gitops.v1.ApprovalRecord
-	43, // 59: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
-	45, // 60: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	47, // 61: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
-	1,  // 62: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
-	1,  // 63: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
-	2,  // 64: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	5,  // 65: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	85, // 66: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	59, // 67: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	90, // 68: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
-	97, // 69: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
-	61, // 70: honua.gitops.v1.LayerHoldRecord.change:type_name -> honua.gitops.v1.LayerChangeRecord
-	64, // 71: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	65, // 72: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
-	7,  // 73: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
-	4,  // 74: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	71, // 75: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
-	71, // 76: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
-	69, // 77: honua.gitops.v1.CapturedTableRecord.evidence:type_name -> honua.gitops.v1.ErasureEvidenceRecord
-	8,  // 78: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
-	73, // 79: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
-	50, // 80: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
-	4,  // 81: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	76, // 82: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	67, // 83: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	77, // 84: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	78, // 85: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	67, // 86: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	81, // 87: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
-	9,  // 88: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	84, // 89: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	87, // 90: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	88, // 91: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	94, // 92: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
-	93, // 93: honua.gitops.v1.LayerRowsRecord.fixed_columns:type_name -> honua.gitops.v1.TableColumnsRecord
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	13,  // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
+	31,  // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
+	21,  // 2: honua.gitops.v1.MetaRecord.ended_freezes:type_name -> honua.gitops.v1.EndedPausesRecord
+	15,  // 3: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
+	102, // 4: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	14,  // 5: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
+	17,  // 6: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	16,  // 7: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
+	4,   // 8: honua.gitops.v1.PolicyRecord.minimum_risk:type_name -> honua.gitops.v1.RecordedRisk
+	18,  // 9: honua.gitops.v1.PolicyRecord.after:type_name -> honua.gitops.v1.GateRecord
+	29,  // 10: honua.gitops.v1.EnvironmentRecord.active:type_name -> honua.gitops.v1.ActiveRecord
+	31,  // 11: honua.gitops.v1.EnvironmentRecord.pause:type_name -> honua.gitops.v1.PauseRecord
+	34,  // 12: honua.gitops.v1.EnvironmentRecord.operation:type_name -> honua.gitops.v1.OperationRecord
+	36,  // 13: honua.gitops.v1.EnvironmentRecord.last_outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	3,   // 14: honua.gitops.v1.EnvironmentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
+	27,  // 15: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
+	26,  // 16: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
+	25,  // 17: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
+	97,  // 18: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
+	21,  // 19: honua.gitops.v1.EnvironmentRecord.ended_pauses:type_name -> honua.gitops.v1.EndedPausesRecord
+	20,  // 20: honua.gitops.v1.EnvironmentRecord.withdrawals:type_name -> honua.gitops.v1.WithdrawalRecord
+	68,  // 21: honua.gitops.v1.EnvironmentRecord.layer_holds:type_name -> honua.gitops.v1.LayerHoldRecord
+	22,  // 22: honua.gitops.v1.EndedPausesRecord.pauses:type_name -> honua.gitops.v1.EndedPauseRecord
+	24,  // 23: honua.gitops.v1.CommitGraphRecord.branch:type_name -> honua.gitops.v1.CommitRecord
+	24,  // 24: honua.gitops.v1.CommitGraphRecord.detached:type_name -> honua.gitops.v1.CommitRecord
+	28,  // 25: honua.gitops.v1.CountersRecord.succeeded:type_name -> honua.gitops.v1.HistogramRecord
+	28,  // 26: honua.gitops.v1.CountersRecord.failed:type_name -> honua.gitops.v1.HistogramRecord
+	5,   // 27: honua.gitops.v1.ActiveRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	17,  // 28: honua.gitops.v1.ActiveRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	30,  // 29: honua.gitops.v1.ActiveRecord.previous_policy:type_name -> honua.gitops.v1.PreviousPolicyRecord
+	17,  // 30: honua.gitops.v1.PreviousPolicyRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	32,  // 31: honua.gitops.v1.PauseRecord.all:type_name -> honua.gitops.v1.PauseListRecord
+	33,  // 32: honua.gitops.v1.PauseListRecord.pauses:type_name -> honua.gitops.v1.OwnPauseRecord
+	5,   // 33: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	2,   // 34: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	56,  // 35: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	35,  // 36: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	94,  // 37: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	44,  // 38: honua.gitops.v1.OperationRecord.ends:type_name -> honua.gitops.v1.RefusalEndRecord
+	6,   // 39: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
+	6,   // 40: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
+	5,   // 41: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	36,  // 42: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
+	54,  // 43: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	4,   // 44: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	1,   // 45: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
+	2,   // 46: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	3,   // 47: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
+	55,  // 48: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	17,  // 49: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
+	17,  // 50: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
+	56,  // 51: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	45,  // 52: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
+	35,  // 53: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
+	46,  // 54: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
+	47,  // 55: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
+	52,  // 56: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	4,   // 57: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
+	67,  // 58: honua.gitops.v1.DeploymentRecord.changes:type_name -> honua.gitops.v1.LayerChangeRecord
+	56,  // 59: honua.gitops.v1.DeploymentRecord.suspended:type_name -> honua.gitops.v1.ApprovalRecord
+	39,  // 60: honua.gitops.v1.DeploymentRecord.review:type_name -> honua.gitops.v1.ReviewRecord
+	56,  // 61: honua.gitops.v1.DeploymentRecord.decisions:type_name -> honua.gitops.v1.ApprovalRecord
+	40,  // 62: honua.gitops.v1.ReviewRecord.reasons:type_name -> honua.gitops.v1.ReasonRecord
+	42,  // 63: honua.gitops.v1.RefusedVersionRecord.items:type_name -> honua.gitops.v1.RefusedItemRecord
+	54,  // 64: honua.gitops.v1.RefusedVersionRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	43,  // 65: honua.gitops.v1.RefusedVersionRecord.votes:type_name -> honua.gitops.v1.HoldVoteRecord
+	49,  // 66: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
+	51,  // 67: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
+	53,  // 68: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	1,   // 69: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
+	1,   // 70: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
+	2,   // 71: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
+	5,   // 72: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
+	91,  // 73: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	65,  // 74: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	96,  // 75: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
+	103, // 76: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	67,  // 77: honua.gitops.v1.LayerHoldRecord.change:type_name -> honua.gitops.v1.LayerChangeRecord
+	70,  // 78: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	71,  // 79: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	7,   // 80: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
+	4,   // 81: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	77,  // 82: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
+	77,  // 83: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
+	75,  // 84: honua.gitops.v1.CapturedTableRecord.evidence:type_name -> honua.gitops.v1.ErasureEvidenceRecord
+	8,   // 85: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
+	79,  // 86: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
+	56,  // 87: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	4,   // 88: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
+	82,  // 89: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	73,  // 90: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	83,  // 91: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	84,  // 92: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	73,  // 93: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	87,  // 94: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	9,   // 95: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
+	90,  // 96: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	93,  // 97: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	94,  // 98: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	100, // 99: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
+	99,  // 100: honua.gitops.v1.LayerRowsRecord.fixed_columns:type_name -> honua.gitops.v1.TableColumnsRecord
+	101, // [101:101] is the sub-list for method output_type
+	101, // [101:101] is the sub-list for method input_type
+	101, // [101:101] is the sub-list for extension type_name
+	101, // [101:101] is the sub-list for extension extendee
+	0,   // [0:101] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_snapshot_proto_init() }
@@ -10734,7 +11371,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   88,
+			NumMessages:   94,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

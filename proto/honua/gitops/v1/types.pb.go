@@ -754,9 +754,9 @@ type Deployment struct {
 	Imported bool `protobuf:"varint,35,opt,name=imported,proto3" json:"imported,omitempty"`
 	// Why the deployment is Pending, as a stable code: paused, frozen, window, dry_run, turn, stale_plan, ancestry_unknown,
 	// gate (another environment has to serve the commit first) or gate_closed (that environment needs manual action).
-	// Empty if the deployment is about to begin, is on hold, or is not Pending.
+	// Empty if the deployment is about to begin, has files that were set aside, or is not Pending.
 	WaitingCode string `protobuf:"bytes,36,opt,name=waiting_code,json=waitingCode,proto3" json:"waiting_code,omitempty"`
-	// All reasons as one message, beginning with that of the code. It is also set if the deployment is on hold.
+	// All reasons as one message, beginning with that of the code. It is also set if the deployment's files were set aside.
 	WaitingFor string `protobuf:"bytes,37,opt,name=waiting_for,json=waitingFor,proto3" json:"waiting_for,omitempty"`
 	// The earliest start time: when the deployment window opens, or the pause expires. Unset if that is unknown.
 	MayBeginAt *timestamppb.Timestamp `protobuf:"bytes,38,opt,name=may_begin_at,json=mayBeginAt,proto3" json:"may_begin_at,omitempty"`
@@ -782,8 +782,10 @@ type Deployment struct {
 	Held string `protobuf:"bytes,51,opt,name=held,proto3" json:"held,omitempty"`
 	// The branch has moved while it waits, and the leader has yet to see whether its commit is still there.
 	AncestryUnknown bool `protobuf:"varint,52,opt,name=ancestry_unknown,json=ancestryUnknown,proto3" json:"ancestry_unknown,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The reasons why it needs approval, while it waits. approval_reasons has their codes. Empty before format 14.
+	Review        []*ApprovalReason `protobuf:"bytes,53,rep,name=review,proto3" json:"review,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Deployment) Reset() {
@@ -1159,6 +1161,95 @@ func (x *Deployment) GetAncestryUnknown() bool {
 	return false
 }
 
+func (x *Deployment) GetReview() []*ApprovalReason {
+	if x != nil {
+		return x.Review
+	}
+	return nil
+}
+
+// ApprovalReason is one reason why a deployment needs approval.
+type ApprovalReason struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// requires_approval, risk, force_push, new_reading, held, corrected or upgraded. Later releases may add codes.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// Names the cause, such as one refusal. Treat it as opaque.
+	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	// The reason as one sentence, without line breaks.
+	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
+	// How many people have to approve.
+	Approvers uint32 `protobuf:"varint,4,opt,name=approvers,proto3" json:"approvers,omitempty"`
+	// An approval or override has to name the key in accepted_keys.
+	Explicit      bool `protobuf:"varint,5,opt,name=explicit,proto3" json:"explicit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ApprovalReason) Reset() {
+	*x = ApprovalReason{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ApprovalReason) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ApprovalReason) ProtoMessage() {}
+
+func (x *ApprovalReason) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ApprovalReason.ProtoReflect.Descriptor instead.
+func (*ApprovalReason) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ApprovalReason) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *ApprovalReason) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ApprovalReason) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *ApprovalReason) GetApprovers() uint32 {
+	if x != nil {
+		return x.Approvers
+	}
+	return 0
+}
+
+func (x *ApprovalReason) GetExplicit() bool {
+	if x != nil {
+		return x.Explicit
+	}
+	return false
+}
+
 // GateStatus says what the environment at a gate has made of the changes of a deployment. The lists name layers and other
 // parts of the configuration, 100 at most.
 type GateStatus struct {
@@ -1188,7 +1279,7 @@ type GateStatus struct {
 
 func (x *GateStatus) Reset() {
 	*x = GateStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1200,7 +1291,7 @@ func (x *GateStatus) String() string {
 func (*GateStatus) ProtoMessage() {}
 
 func (x *GateStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[4]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1213,7 +1304,7 @@ func (x *GateStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GateStatus.ProtoReflect.Descriptor instead.
 func (*GateStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{4}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *GateStatus) GetEnvironment() string {
@@ -1311,7 +1402,7 @@ type Contribution struct {
 
 func (x *Contribution) Reset() {
 	*x = Contribution{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1323,7 +1414,7 @@ func (x *Contribution) String() string {
 func (*Contribution) ProtoMessage() {}
 
 func (x *Contribution) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[5]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1336,7 +1427,7 @@ func (x *Contribution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contribution.ProtoReflect.Descriptor instead.
 func (*Contribution) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{5}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Contribution) GetName() string {
@@ -1392,7 +1483,7 @@ type CommitSignature struct {
 
 func (x *CommitSignature) Reset() {
 	*x = CommitSignature{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1495,7 @@ func (x *CommitSignature) String() string {
 func (*CommitSignature) ProtoMessage() {}
 
 func (x *CommitSignature) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1508,7 @@ func (x *CommitSignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitSignature.ProtoReflect.Descriptor instead.
 func (*CommitSignature) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{6}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CommitSignature) GetStatus() string {
@@ -1473,7 +1564,7 @@ type Activation struct {
 
 func (x *Activation) Reset() {
 	*x = Activation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1485,7 +1576,7 @@ func (x *Activation) String() string {
 func (*Activation) ProtoMessage() {}
 
 func (x *Activation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1498,7 +1589,7 @@ func (x *Activation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activation.ProtoReflect.Descriptor instead.
 func (*Activation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{7}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Activation) GetIndex() uint64 {
@@ -1564,7 +1655,7 @@ func (x *Activation) GetActor() string {
 	return ""
 }
 
-// Hold keeps a digest from being deployed.
+// Hold means that a version was set aside, so that polls do not propose it again.
 type Hold struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Digest        string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
@@ -1578,7 +1669,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1590,7 +1681,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1603,7 +1694,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Hold) GetDigest() string {
@@ -1641,10 +1732,11 @@ func (x *Hold) GetSince() *timestamppb.Timestamp {
 	return nil
 }
 
-// LayerHold means that a change of a layer was refused. It ends when an approved deployment that changes the layer completes.
+// LayerHold means that a change of a layer was refused. It ends when an approved deployment that changes the layer completes,
+// or with EndHold. A layer has one hold for each refusal.
 type LayerHold struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The layer's id in lower case, "service ID", "the settings" or "the policy". "*" stands for all of them.
+	// The layer's id in lower case, "service ID", "the settings" or "the policy". "*" means that the layers are unknown.
 	Layer string `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
 	// rejected, cancelled or rolled_back.
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -1655,15 +1747,17 @@ type LayerHold struct {
 	// Why it was refused.
 	Message string                 `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
 	Since   *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=since,proto3" json:"since,omitempty"`
-	// The newest commit has the layer as it is served, so nothing waits for the hold. A later change still meets it.
-	Dormant       bool `protobuf:"varint,7,opt,name=dormant,proto3" json:"dormant,omitempty"`
+	// The newest commit has the layer as it is served, and that form was not refused. A later change still meets the hold.
+	Dormant bool `protobuf:"varint,7,opt,name=dormant,proto3" json:"dormant,omitempty"`
+	// Those who have asked to end the hold, while more are needed.
+	EndedBy       []string `protobuf:"bytes,8,rep,name=ended_by,json=endedBy,proto3" json:"ended_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LayerHold) Reset() {
 	*x = LayerHold{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1675,7 +1769,7 @@ func (x *LayerHold) String() string {
 func (*LayerHold) ProtoMessage() {}
 
 func (x *LayerHold) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1688,7 +1782,7 @@ func (x *LayerHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerHold.ProtoReflect.Descriptor instead.
 func (*LayerHold) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *LayerHold) GetLayer() string {
@@ -1740,6 +1834,13 @@ func (x *LayerHold) GetDormant() bool {
 	return false
 }
 
+func (x *LayerHold) GetEndedBy() []string {
+	if x != nil {
+		return x.EndedBy
+	}
+	return nil
+}
+
 // Pause says that nothing new is applied, why and until when.
 type Pause struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1756,7 +1857,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +1869,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +1882,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Pause) GetReason() string {
@@ -1851,7 +1952,7 @@ type Environment struct {
 	Operation *Operation `protobuf:"bytes,23,opt,name=operation,proto3" json:"operation,omitempty"`
 	// How the operation before ended.
 	LastOutcome *Outcome `protobuf:"bytes,24,opt,name=last_outcome,json=lastOutcome,proto3" json:"last_outcome,omitempty"`
-	// The version of the latest commit, as far as it is known. A hold of this digest keeps it from being deployed.
+	// The version of the latest commit, as far as it is known. It is not proposed if holds has this digest.
 	LatestDigest string `protobuf:"bytes,25,opt,name=latest_digest,json=latestDigest,proto3" json:"latest_digest,omitempty"`
 	// The deployments that have not begun, the oldest first. Those that are Pending begin by themselves.
 	Waiting []*Deployment `protobuf:"bytes,26,rep,name=waiting,proto3" json:"waiting,omitempty"`
@@ -1892,7 +1993,7 @@ type Environment struct {
 
 func (x *Environment) Reset() {
 	*x = Environment{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1904,7 +2005,7 @@ func (x *Environment) String() string {
 func (*Environment) ProtoMessage() {}
 
 func (x *Environment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1917,7 +2018,7 @@ func (x *Environment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Environment.ProtoReflect.Descriptor instead.
 func (*Environment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Environment) GetName() string {
@@ -2231,7 +2332,7 @@ type EffectivePolicy struct {
 
 func (x *EffectivePolicy) Reset() {
 	*x = EffectivePolicy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2243,7 +2344,7 @@ func (x *EffectivePolicy) String() string {
 func (*EffectivePolicy) ProtoMessage() {}
 
 func (x *EffectivePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2256,7 +2357,7 @@ func (x *EffectivePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectivePolicy.ProtoReflect.Descriptor instead.
 func (*EffectivePolicy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *EffectivePolicy) GetPolicyJson() string {
@@ -2308,7 +2409,7 @@ type Planning struct {
 
 func (x *Planning) Reset() {
 	*x = Planning{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2320,7 +2421,7 @@ func (x *Planning) String() string {
 func (*Planning) ProtoMessage() {}
 
 func (x *Planning) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2333,7 +2434,7 @@ func (x *Planning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Planning.ProtoReflect.Descriptor instead.
 func (*Planning) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Planning) GetCommit() string {
@@ -2410,7 +2511,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2523,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2536,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Operation) GetId() uint64 {
@@ -2538,7 +2639,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2550,7 +2651,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2563,7 +2664,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Outcome) GetOperationId() uint64 {
@@ -2632,7 +2733,7 @@ type ServedBy struct {
 
 func (x *ServedBy) Reset() {
 	*x = ServedBy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2644,7 +2745,7 @@ func (x *ServedBy) String() string {
 func (*ServedBy) ProtoMessage() {}
 
 func (x *ServedBy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2657,7 +2758,7 @@ func (x *ServedBy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedBy.ProtoReflect.Descriptor instead.
 func (*ServedBy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ServedBy) GetNodeId() string {
@@ -2725,7 +2826,7 @@ type DriftFinding struct {
 
 func (x *DriftFinding) Reset() {
 	*x = DriftFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2737,7 +2838,7 @@ func (x *DriftFinding) String() string {
 func (*DriftFinding) ProtoMessage() {}
 
 func (x *DriftFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2750,7 +2851,7 @@ func (x *DriftFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriftFinding.ProtoReflect.Descriptor instead.
 func (*DriftFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DriftFinding) GetKind() string {
@@ -2807,7 +2908,7 @@ type PlanChange struct {
 
 func (x *PlanChange) Reset() {
 	*x = PlanChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2819,7 +2920,7 @@ func (x *PlanChange) String() string {
 func (*PlanChange) ProtoMessage() {}
 
 func (x *PlanChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2832,7 +2933,7 @@ func (x *PlanChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanChange.ProtoReflect.Descriptor instead.
 func (*PlanChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PlanChange) GetKind() string {
@@ -2931,7 +3032,7 @@ type FieldChange struct {
 
 func (x *FieldChange) Reset() {
 	*x = FieldChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2943,7 +3044,7 @@ func (x *FieldChange) String() string {
 func (*FieldChange) ProtoMessage() {}
 
 func (x *FieldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3057,7 @@ func (x *FieldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldChange.ProtoReflect.Descriptor instead.
 func (*FieldChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FieldChange) GetField() string {
@@ -2999,7 +3100,7 @@ type ColumnChanges struct {
 
 func (x *ColumnChanges) Reset() {
 	*x = ColumnChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3011,7 +3112,7 @@ func (x *ColumnChanges) String() string {
 func (*ColumnChanges) ProtoMessage() {}
 
 func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3024,7 +3125,7 @@ func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges.ProtoReflect.Descriptor instead.
 func (*ColumnChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ColumnChanges) GetAdded() []string {
@@ -3142,7 +3243,7 @@ type DataChange struct {
 
 func (x *DataChange) Reset() {
 	*x = DataChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3154,7 +3255,7 @@ func (x *DataChange) String() string {
 func (*DataChange) ProtoMessage() {}
 
 func (x *DataChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3167,7 +3268,7 @@ func (x *DataChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataChange.ProtoReflect.Descriptor instead.
 func (*DataChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DataChange) GetAdded() uint64 {
@@ -3419,7 +3520,7 @@ type ExportSign struct {
 
 func (x *ExportSign) Reset() {
 	*x = ExportSign{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3431,7 +3532,7 @@ func (x *ExportSign) String() string {
 func (*ExportSign) ProtoMessage() {}
 
 func (x *ExportSign) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3444,7 +3545,7 @@ func (x *ExportSign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSign.ProtoReflect.Descriptor instead.
 func (*ExportSign) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExportSign) GetCode() string {
@@ -3513,7 +3614,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3525,7 +3626,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3538,7 +3639,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Plan) GetEnvironment() string {
@@ -3667,7 +3768,7 @@ type PlanSuggestion struct {
 
 func (x *PlanSuggestion) Reset() {
 	*x = PlanSuggestion{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3679,7 +3780,7 @@ func (x *PlanSuggestion) String() string {
 func (*PlanSuggestion) ProtoMessage() {}
 
 func (x *PlanSuggestion) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3692,7 +3793,7 @@ func (x *PlanSuggestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanSuggestion.ProtoReflect.Descriptor instead.
 func (*PlanSuggestion) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PlanSuggestion) GetPlace() string {
@@ -3733,7 +3834,7 @@ type PlanReason struct {
 
 func (x *PlanReason) Reset() {
 	*x = PlanReason{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3745,7 +3846,7 @@ func (x *PlanReason) String() string {
 func (*PlanReason) ProtoMessage() {}
 
 func (x *PlanReason) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3758,7 +3859,7 @@ func (x *PlanReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReason.ProtoReflect.Descriptor instead.
 func (*PlanReason) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PlanReason) GetCode() string {
@@ -3821,7 +3922,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +3934,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +3947,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -3961,7 +4062,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3973,7 +4074,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3986,7 +4087,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -4052,7 +4153,7 @@ type DataProgress struct {
 
 func (x *DataProgress) Reset() {
 	*x = DataProgress{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4064,7 +4165,7 @@ func (x *DataProgress) String() string {
 func (*DataProgress) ProtoMessage() {}
 
 func (x *DataProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4077,7 +4178,7 @@ func (x *DataProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
 func (*DataProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DataProgress) GetNodeId() string {
@@ -4120,7 +4221,7 @@ type DataTransfer struct {
 
 func (x *DataTransfer) Reset() {
 	*x = DataTransfer{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4132,7 +4233,7 @@ func (x *DataTransfer) String() string {
 func (*DataTransfer) ProtoMessage() {}
 
 func (x *DataTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4145,7 +4246,7 @@ func (x *DataTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
 func (*DataTransfer) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DataTransfer) GetEnvironment() string {
@@ -4192,7 +4293,7 @@ type ServingFault struct {
 
 func (x *ServingFault) Reset() {
 	*x = ServingFault{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4204,7 +4305,7 @@ func (x *ServingFault) String() string {
 func (*ServingFault) ProtoMessage() {}
 
 func (x *ServingFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4217,7 +4318,7 @@ func (x *ServingFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFault.ProtoReflect.Descriptor instead.
 func (*ServingFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ServingFault) GetKind() string {
@@ -4284,7 +4385,7 @@ type RowFinding struct {
 
 func (x *RowFinding) Reset() {
 	*x = RowFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4296,7 +4397,7 @@ func (x *RowFinding) String() string {
 func (*RowFinding) ProtoMessage() {}
 
 func (x *RowFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4309,7 +4410,7 @@ func (x *RowFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFinding.ProtoReflect.Descriptor instead.
 func (*RowFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RowFinding) GetLayer() string {
@@ -4348,7 +4449,7 @@ type RowReport struct {
 
 func (x *RowReport) Reset() {
 	*x = RowReport{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4360,7 +4461,7 @@ func (x *RowReport) String() string {
 func (*RowReport) ProtoMessage() {}
 
 func (x *RowReport) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4373,7 +4474,7 @@ func (x *RowReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowReport.ProtoReflect.Descriptor instead.
 func (*RowReport) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RowReport) GetCheckedAt() *timestamppb.Timestamp {
@@ -4441,7 +4542,7 @@ type CapturedTable struct {
 
 func (x *CapturedTable) Reset() {
 	*x = CapturedTable{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4453,7 +4554,7 @@ func (x *CapturedTable) String() string {
 func (*CapturedTable) ProtoMessage() {}
 
 func (x *CapturedTable) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4466,7 +4567,7 @@ func (x *CapturedTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTable.ProtoReflect.Descriptor instead.
 func (*CapturedTable) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CapturedTable) GetEnvironment() string {
@@ -4674,7 +4775,7 @@ type Capture struct {
 
 func (x *Capture) Reset() {
 	*x = Capture{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4686,7 +4787,7 @@ func (x *Capture) String() string {
 func (*Capture) ProtoMessage() {}
 
 func (x *Capture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4699,7 +4800,7 @@ func (x *Capture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capture.ProtoReflect.Descriptor instead.
 func (*Capture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Capture) GetId() string {
@@ -4945,7 +5046,7 @@ type LayerChanges struct {
 
 func (x *LayerChanges) Reset() {
 	*x = LayerChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4957,7 +5058,7 @@ func (x *LayerChanges) String() string {
 func (*LayerChanges) ProtoMessage() {}
 
 func (x *LayerChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4970,7 +5071,7 @@ func (x *LayerChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerChanges.ProtoReflect.Descriptor instead.
 func (*LayerChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *LayerChanges) GetLayer() string {
@@ -5069,7 +5170,7 @@ type LayerLimits struct {
 
 func (x *LayerLimits) Reset() {
 	*x = LayerLimits{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5081,7 +5182,7 @@ func (x *LayerLimits) String() string {
 func (*LayerLimits) ProtoMessage() {}
 
 func (x *LayerLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5094,7 +5195,7 @@ func (x *LayerLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerLimits.ProtoReflect.Descriptor instead.
 func (*LayerLimits) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LayerLimits) GetLayer() string {
@@ -5167,7 +5268,7 @@ type LayerBounds struct {
 
 func (x *LayerBounds) Reset() {
 	*x = LayerBounds{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5179,7 +5280,7 @@ func (x *LayerBounds) String() string {
 func (*LayerBounds) ProtoMessage() {}
 
 func (x *LayerBounds) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5192,7 +5293,7 @@ func (x *LayerBounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerBounds.ProtoReflect.Descriptor instead.
 func (*LayerBounds) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LayerBounds) GetMin() uint64 {
@@ -5229,7 +5330,7 @@ type DeploymentNotice struct {
 
 func (x *DeploymentNotice) Reset() {
 	*x = DeploymentNotice{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5241,7 +5342,7 @@ func (x *DeploymentNotice) String() string {
 func (*DeploymentNotice) ProtoMessage() {}
 
 func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5254,7 +5355,7 @@ func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentNotice.ProtoReflect.Descriptor instead.
 func (*DeploymentNotice) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DeploymentNotice) GetCode() string {
@@ -5282,7 +5383,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5294,7 +5395,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5307,7 +5408,7 @@ func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Renamed.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Renamed) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20, 0}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21, 0}
 }
 
 func (x *ColumnChanges_Renamed) GetFrom() string {
@@ -5336,7 +5437,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5348,7 +5449,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5361,7 +5462,7 @@ func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Retyped.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Retyped) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20, 1}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21, 1}
 }
 
 func (x *ColumnChanges_Retyped) GetName() string {
@@ -5412,7 +5513,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04data\x18\t \x01(\v2\x1d.honua.gitops.v1.DataProgressR\x04data\x12\x1c\n" +
 	"\tabstained\x18\n" +
 	" \x01(\bR\tabstained\x12\x18\n" +
-	"\alagging\x18\v \x01(\bR\alagging\"\x93\x10\n" +
+	"\alagging\x18\v \x01(\bR\alagging\"\xcc\x10\n" +
 	"\n" +
 	"Deployment\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -5472,7 +5573,14 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x04gate\x18. \x01(\v2\x1b.honua.gitops.v1.GateStatusR\x04gate\x12;\n" +
 	"\anotices\x182 \x03(\v2!.honua.gitops.v1.DeploymentNoticeR\anotices\x12\x12\n" +
 	"\x04held\x183 \x01(\tR\x04held\x12)\n" +
-	"\x10ancestry_unknown\x184 \x01(\bR\x0fancestryUnknown\"\xfc\x02\n" +
+	"\x10ancestry_unknown\x184 \x01(\bR\x0fancestryUnknown\x127\n" +
+	"\x06review\x185 \x03(\v2\x1f.honua.gitops.v1.ApprovalReasonR\x06review\"\x8a\x01\n" +
+	"\x0eApprovalReason\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x18\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
+	"\tapprovers\x18\x04 \x01(\rR\tapprovers\x12\x1a\n" +
+	"\bexplicit\x18\x05 \x01(\bR\bexplicit\"\xfc\x02\n" +
 	"\n" +
 	"GateStatus\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -5517,7 +5625,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x06commit\x18\x02 \x01(\tR\x06commit\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12#\n" +
 	"\rdeployment_id\x18\x04 \x01(\tR\fdeploymentId\x120\n" +
-	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xda\x01\n" +
+	"\x05since\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\"\xf5\x01\n" +
 	"\tLayerHold\x12\x14\n" +
 	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12#\n" +
@@ -5525,7 +5633,8 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x05actor\x18\x04 \x01(\tR\x05actor\x12\x18\n" +
 	"\amessage\x18\x05 \x01(\tR\amessage\x120\n" +
 	"\x05since\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
-	"\adormant\x18\a \x01(\bR\adormant\"\xc9\x01\n" +
+	"\adormant\x18\a \x01(\bR\adormant\x12\x19\n" +
+	"\bended_by\x18\b \x03(\tR\aendedBy\"\xc9\x01\n" +
 	"\x05Pause\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
@@ -5967,7 +6076,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -5980,142 +6089,144 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*Approval)(nil),              // 8: honua.gitops.v1.Approval
 	(*NodeProgress)(nil),          // 9: honua.gitops.v1.NodeProgress
 	(*Deployment)(nil),            // 10: honua.gitops.v1.Deployment
-	(*GateStatus)(nil),            // 11: honua.gitops.v1.GateStatus
-	(*Contribution)(nil),          // 12: honua.gitops.v1.Contribution
-	(*CommitSignature)(nil),       // 13: honua.gitops.v1.CommitSignature
-	(*Activation)(nil),            // 14: honua.gitops.v1.Activation
-	(*Hold)(nil),                  // 15: honua.gitops.v1.Hold
-	(*LayerHold)(nil),             // 16: honua.gitops.v1.LayerHold
-	(*Pause)(nil),                 // 17: honua.gitops.v1.Pause
-	(*Environment)(nil),           // 18: honua.gitops.v1.Environment
-	(*EffectivePolicy)(nil),       // 19: honua.gitops.v1.EffectivePolicy
-	(*Planning)(nil),              // 20: honua.gitops.v1.Planning
-	(*Operation)(nil),             // 21: honua.gitops.v1.Operation
-	(*Outcome)(nil),               // 22: honua.gitops.v1.Outcome
-	(*ServedBy)(nil),              // 23: honua.gitops.v1.ServedBy
-	(*DriftFinding)(nil),          // 24: honua.gitops.v1.DriftFinding
-	(*PlanChange)(nil),            // 25: honua.gitops.v1.PlanChange
-	(*FieldChange)(nil),           // 26: honua.gitops.v1.FieldChange
-	(*ColumnChanges)(nil),         // 27: honua.gitops.v1.ColumnChanges
-	(*DataChange)(nil),            // 28: honua.gitops.v1.DataChange
-	(*ExportSign)(nil),            // 29: honua.gitops.v1.ExportSign
-	(*Plan)(nil),                  // 30: honua.gitops.v1.Plan
-	(*PlanSuggestion)(nil),        // 31: honua.gitops.v1.PlanSuggestion
-	(*PlanReason)(nil),            // 32: honua.gitops.v1.PlanReason
-	(*AuditRecord)(nil),           // 33: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 34: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 35: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 36: honua.gitops.v1.DataTransfer
-	(*ServingFault)(nil),          // 37: honua.gitops.v1.ServingFault
-	(*RowFinding)(nil),            // 38: honua.gitops.v1.RowFinding
-	(*RowReport)(nil),             // 39: honua.gitops.v1.RowReport
-	(*CapturedTable)(nil),         // 40: honua.gitops.v1.CapturedTable
-	(*Capture)(nil),               // 41: honua.gitops.v1.Capture
-	(*LayerChanges)(nil),          // 42: honua.gitops.v1.LayerChanges
-	(*LayerLimits)(nil),           // 43: honua.gitops.v1.LayerLimits
-	(*LayerBounds)(nil),           // 44: honua.gitops.v1.LayerBounds
-	(*DeploymentNotice)(nil),      // 45: honua.gitops.v1.DeploymentNotice
-	(*ColumnChanges_Renamed)(nil), // 46: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 47: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 48: honua.gitops.v1.ColumnChanges.ChangedEntry
-	nil,                           // 49: honua.gitops.v1.LayerLimits.ColumnsEntry
-	(*timestamppb.Timestamp)(nil), // 50: google.protobuf.Timestamp
+	(*ApprovalReason)(nil),        // 11: honua.gitops.v1.ApprovalReason
+	(*GateStatus)(nil),            // 12: honua.gitops.v1.GateStatus
+	(*Contribution)(nil),          // 13: honua.gitops.v1.Contribution
+	(*CommitSignature)(nil),       // 14: honua.gitops.v1.CommitSignature
+	(*Activation)(nil),            // 15: honua.gitops.v1.Activation
+	(*Hold)(nil),                  // 16: honua.gitops.v1.Hold
+	(*LayerHold)(nil),             // 17: honua.gitops.v1.LayerHold
+	(*Pause)(nil),                 // 18: honua.gitops.v1.Pause
+	(*Environment)(nil),           // 19: honua.gitops.v1.Environment
+	(*EffectivePolicy)(nil),       // 20: honua.gitops.v1.EffectivePolicy
+	(*Planning)(nil),              // 21: honua.gitops.v1.Planning
+	(*Operation)(nil),             // 22: honua.gitops.v1.Operation
+	(*Outcome)(nil),               // 23: honua.gitops.v1.Outcome
+	(*ServedBy)(nil),              // 24: honua.gitops.v1.ServedBy
+	(*DriftFinding)(nil),          // 25: honua.gitops.v1.DriftFinding
+	(*PlanChange)(nil),            // 26: honua.gitops.v1.PlanChange
+	(*FieldChange)(nil),           // 27: honua.gitops.v1.FieldChange
+	(*ColumnChanges)(nil),         // 28: honua.gitops.v1.ColumnChanges
+	(*DataChange)(nil),            // 29: honua.gitops.v1.DataChange
+	(*ExportSign)(nil),            // 30: honua.gitops.v1.ExportSign
+	(*Plan)(nil),                  // 31: honua.gitops.v1.Plan
+	(*PlanSuggestion)(nil),        // 32: honua.gitops.v1.PlanSuggestion
+	(*PlanReason)(nil),            // 33: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 34: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 35: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 36: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 37: honua.gitops.v1.DataTransfer
+	(*ServingFault)(nil),          // 38: honua.gitops.v1.ServingFault
+	(*RowFinding)(nil),            // 39: honua.gitops.v1.RowFinding
+	(*RowReport)(nil),             // 40: honua.gitops.v1.RowReport
+	(*CapturedTable)(nil),         // 41: honua.gitops.v1.CapturedTable
+	(*Capture)(nil),               // 42: honua.gitops.v1.Capture
+	(*LayerChanges)(nil),          // 43: honua.gitops.v1.LayerChanges
+	(*LayerLimits)(nil),           // 44: honua.gitops.v1.LayerLimits
+	(*LayerBounds)(nil),           // 45: honua.gitops.v1.LayerBounds
+	(*DeploymentNotice)(nil),      // 46: honua.gitops.v1.DeploymentNotice
+	(*ColumnChanges_Renamed)(nil), // 47: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 48: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 49: honua.gitops.v1.ColumnChanges.ChangedEntry
+	nil,                           // 50: honua.gitops.v1.LayerLimits.ColumnsEntry
+	(*timestamppb.Timestamp)(nil), // 51: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	50, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	51, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	50, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	35, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	51, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	36, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	50, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	50, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	50, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	51, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	51, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	51, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	7,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	8,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	50, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	51, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	9,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	50, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
-	13, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
-	12, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
-	11, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	45, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
-	50, // 23: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
-	50, // 24: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	50, // 25: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	50, // 26: honua.gitops.v1.LayerHold.since:type_name -> google.protobuf.Timestamp
-	50, // 27: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	50, // 28: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	17, // 29: honua.gitops.v1.Pause.others:type_name -> honua.gitops.v1.Pause
-	10, // 30: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
-	2,  // 31: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
-	3,  // 32: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	50, // 33: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	17, // 34: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	15, // 35: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	23, // 36: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	21, // 37: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	22, // 38: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	10, // 39: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	36, // 40: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	20, // 41: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
-	19, // 42: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	37, // 43: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
-	38, // 44: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
-	40, // 45: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
-	16, // 46: honua.gitops.v1.Environment.layer_holds:type_name -> honua.gitops.v1.LayerHold
-	50, // 47: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 48: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	8,  // 49: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	50, // 50: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	50, // 51: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	50, // 52: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	28, // 53: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	26, // 54: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	46, // 55: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	47, // 56: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	48, // 57: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 58: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	27, // 59: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	29, // 60: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	50, // 61: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
-	4,  // 62: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	25, // 63: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	25, // 64: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	25, // 65: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	32, // 66: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	31, // 67: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
-	4,  // 68: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	50, // 69: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	35, // 70: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	50, // 71: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
-	38, // 72: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
-	41, // 73: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
-	41, // 74: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
-	41, // 75: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
-	50, // 76: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
-	50, // 77: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
-	41, // 78: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
-	50, // 79: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
-	6,  // 80: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
-	50, // 81: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
-	50, // 82: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
-	50, // 83: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
-	4,  // 84: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
-	8,  // 85: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
-	42, // 86: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
-	49, // 87: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
-	44, // 88: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
-	89, // [89:89] is the sub-list for method output_type
-	89, // [89:89] is the sub-list for method input_type
-	89, // [89:89] is the sub-list for extension type_name
-	89, // [89:89] is the sub-list for extension extendee
-	0,  // [0:89] is the sub-list for field type_name
+	51, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	14, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
+	13, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
+	12, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
+	46, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
+	11, // 23: honua.gitops.v1.Deployment.review:type_name -> honua.gitops.v1.ApprovalReason
+	51, // 24: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
+	51, // 25: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	51, // 26: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	51, // 27: honua.gitops.v1.LayerHold.since:type_name -> google.protobuf.Timestamp
+	51, // 28: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	51, // 29: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	18, // 30: honua.gitops.v1.Pause.others:type_name -> honua.gitops.v1.Pause
+	10, // 31: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	2,  // 32: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
+	3,  // 33: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	51, // 34: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	18, // 35: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	16, // 36: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	24, // 37: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	22, // 38: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	23, // 39: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	10, // 40: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	37, // 41: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	21, // 42: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	20, // 43: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
+	38, // 44: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	39, // 45: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	41, // 46: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
+	17, // 47: honua.gitops.v1.Environment.layer_holds:type_name -> honua.gitops.v1.LayerHold
+	51, // 48: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 49: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	8,  // 50: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	51, // 51: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	51, // 52: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	51, // 53: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	29, // 54: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	27, // 55: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	47, // 56: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	48, // 57: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	49, // 58: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 59: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	28, // 60: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	30, // 61: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	51, // 62: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	4,  // 63: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	26, // 64: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	26, // 65: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	26, // 66: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	33, // 67: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	32, // 68: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
+	4,  // 69: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	51, // 70: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	36, // 71: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	51, // 72: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	39, // 73: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	42, // 74: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
+	42, // 75: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
+	42, // 76: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
+	51, // 77: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
+	51, // 78: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
+	42, // 79: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
+	51, // 80: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
+	6,  // 81: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
+	51, // 82: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	51, // 83: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	51, // 84: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	4,  // 85: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
+	8,  // 86: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
+	43, // 87: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
+	50, // 88: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
+	45, // 89: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
+	90, // [90:90] is the sub-list for method output_type
+	90, // [90:90] is the sub-list for method input_type
+	90, // [90:90] is the sub-list for extension type_name
+	90, // [90:90] is the sub-list for extension extendee
+	0,  // [0:90] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -6123,15 +6234,15 @@ func file_honua_gitops_v1_types_proto_init() {
 	if File_honua_gitops_v1_types_proto != nil {
 		return
 	}
-	file_honua_gitops_v1_types_proto_msgTypes[21].OneofWrappers = []any{}
-	file_honua_gitops_v1_types_proto_msgTypes[35].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[22].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[36].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   43,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -18,12 +18,16 @@ const overrideEffect = "start despite missing approvals, a gate, the deployment 
 func newDeploymentApproveCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
 	var choice deploymentChoice
+	var accepted acceptance
 	command := &cobra.Command{
 		Use:   "approve ID | -e ENVIRONMENT",
 		Short: "Approve a deployment, and wait until it is done",
 		Long: `Approve a deployment, and wait for its outcome. With -e, the command prints the plan of the deployment that awaits
 approval in that environment, and asks for confirmation. Without a terminal, -e needs --commit or --plan, so that a
 script cannot approve a commit that arrived a second ago.
+
+Some reasons are explicit, such as a layer that is on hold. A terminal shows them, and asks. Without one, the approval
+or override is refused unless --accept names the key of each.
 
 To approve a rollback, name the deployment that it undoes. An approval with --commit or --plan never counts for it.`,
 		Example: `  honua deployment approve -e production
@@ -41,9 +45,13 @@ To approve a rollback, name the deployment that it undoes. An approval with --co
 			choice.requestID = write.ID()
 			if len(args) > 0 {
 				request.Id = args[0]
-			} else if err := chooseApproval(cmd.Context(), s, choice, request); err != nil {
+			} else if err := chooseApproval(cmd.Context(), s, choice, request, &accepted); err != nil {
 				return err
 			}
+			if err := accepted.ask(cmd.Context(), s, request.GetId(), "Approve "+request.GetId()+"?"); err != nil {
+				return err
+			}
+			request.AcceptedKeys = accepted.keys
 			request.RequestId = write.ID()
 			return approve(cmd.Context(), s, &write, request)
 		},
@@ -51,6 +59,7 @@ To approve a rollback, name the deployment that it undoes. An approval with --co
 	command.Flags().StringVar(&choice.commit, "commit", "", "approve only if the deployment is of this commit (40 digits; with -e, 7 are enough)")
 	command.Flags().StringVar(&choice.plan, "plan", "", "approve only if this is still its plan (planId in JSON)")
 	choice.register(command)
+	accepted.register(command)
 	write.RegisterApproval(command.Flags(), overrideEffect)
 	return command
 }
@@ -80,7 +89,7 @@ func approve(ctx context.Context, s *cli.Session, write *cli.WriteFlags, request
 }
 
 // chooseApproval makes a request name the deployment that waits in an environment, and what the person has seen of it.
-func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice, request *pb.ApproveDeploymentRequest) error {
+func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice, request *pb.ApproveDeploymentRequest, accepted *acceptance) error {
 	if choice.commit != "" && len(choice.commit) < 7 {
 		return errors.New("--commit needs at least 7 digits")
 	}
@@ -133,8 +142,8 @@ func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice
 	}
 	cli.Newline(s.Err)
 	beforeApproval(s.Err, view.NewDeployment(answer.GetDeployment()))
-	if s.Confirm(question) != nil {
-		return cli.ErrNotConfirmed
+	if err := accepted.confirm(s, answer.GetDeployment(), question); err != nil {
+		return err
 	}
 	if !isRollback {
 		request.ExpectedPlanId = answer.GetDeployment().GetPlanId()
@@ -144,6 +153,7 @@ func chooseApproval(ctx context.Context, s *cli.Session, choice deploymentChoice
 
 func newDeploymentRetryCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
+	var accepted acceptance
 	command := &cobra.Command{
 		Use:     "retry ID",
 		Short:   "Retry a failed or rolled-back deployment, and wait for its outcome",
@@ -153,8 +163,16 @@ func newDeploymentRetryCommand(s *cli.Session) *cobra.Command {
 			if err := write.CheckOverride(); err != nil {
 				return err
 			}
+			if write.Override {
+				if err := accepted.ask(cmd.Context(), s, args[0], "Start "+args[0]+" now?"); err != nil {
+					return err
+				}
+			} else if len(accepted.keys) > 0 {
+				return errors.New("--accept needs --override; without it, retry first, and then approve")
+			}
 			request := &pb.RetryDeploymentRequest{
 				RequestId: write.ID(), Id: args[0], Override: write.Override, Reason: write.Reason, Actor: write.Approver,
+				AcceptedKeys: accepted.keys,
 			}
 			return decide(cmd.Context(), s, &write, func(ctx context.Context) (decided, error) {
 				answer, err := pb.NewDeploymentServiceClient(s).RetryDeployment(ctx, request)
@@ -163,6 +181,7 @@ func newDeploymentRetryCommand(s *cli.Session) *cobra.Command {
 		},
 	}
 	write.RegisterOverride(command.Flags(), overrideEffect)
+	accepted.register(command)
 	write.Register(command.Flags())
 	write.RegisterWait(command.Flags())
 	return command

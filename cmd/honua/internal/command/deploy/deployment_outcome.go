@@ -23,17 +23,17 @@ func printDeployment(s *cli.Session, d *pb.Deployment) error {
 func because(d view.Deployment) string {
 	switch {
 	case d.Stopped: // "Rejected" and " by ada: wrong table"
-		return terminal.Sanitize(strings.TrimPrefix(d.ErrorMessage, d.ReasonCode))
+		return terminal.Line(strings.TrimPrefix(d.ErrorMessage, d.ReasonCode))
 	case d.ErrorMessage != "":
-		return ": " + terminal.Sanitize(d.ErrorMessage)
+		return ": " + terminal.Line(d.ErrorMessage)
 	case d.RolledBackTo != "":
 		return " to " + d.RolledBackTo
 	case d.SupersededBy != "":
 		return " by " + d.SupersededBy
 	case d.AskedAgain != "":
-		return ": " + terminal.Sanitize(d.AskedAgain)
+		return ": " + terminal.Line(d.AskedAgain)
 	case d.WaitingFor != "":
-		return ": " + terminal.Sanitize(d.WaitingFor)
+		return ": " + terminal.Line(d.WaitingFor)
 	}
 	return ""
 }

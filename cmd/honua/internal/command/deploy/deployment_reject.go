@@ -11,6 +11,7 @@ import (
 
 func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
+	var layers []string
 	choice := deploymentChoice{undecided: true}
 	command := &cobra.Command{
 		Use:     "reject ID | -e ENVIRONMENT --reason WHY",
@@ -22,7 +23,7 @@ func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			request := &pb.RejectDeploymentRequest{RequestId: write.ID(), Id: id, Reason: write.Reason, Approver: write.Approver}
+			request := &pb.RejectDeploymentRequest{RequestId: write.ID(), Id: id, Reason: write.Reason, Approver: write.Approver, Layers: layers}
 			return endDeployment(cmd.Context(), s, func(ctx context.Context) (decided, error) {
 				answer, err := pb.NewDeploymentServiceClient(s).RejectDeployment(ctx, request)
 				s.Warn(answer.GetWarnings())
@@ -32,6 +33,7 @@ func newDeploymentRejectCommand(s *cli.Session) *cobra.Command {
 	}
 	write.RequireReason(command)
 	choice.register(command)
+	registerLayers(command, &layers)
 	write.Register(command.Flags())
 	return command
 }
@@ -59,13 +61,16 @@ func newDeploymentUnapproveCommand(s *cli.Session) *cobra.Command {
 
 func newDeploymentCancelCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
+	var layers []string
 	command := &cobra.Command{
-		Use:     "cancel ID",
-		Short:   "Cancel a deployment that has not been activated",
-		Example: `  honua deployment cancel production-20261121-143022 --reason "not today"`,
+		Use:   "cancel ID",
+		Short: "Cancel a deployment that has not been activated; its layers are then on hold",
+		Long: `Cancel a deployment that has not been activated. That refuses its change: the layers are then on hold, and their next
+change needs approval. To deploy it later, pause the environment instead.`,
+		Example: `  honua deployment cancel production-20261121-143022 --reason "wrong export"`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			request := &pb.CancelDeploymentRequest{RequestId: write.ID(), Id: args[0], Reason: write.Reason, Actor: write.Approver}
+			request := &pb.CancelDeploymentRequest{RequestId: write.ID(), Id: args[0], Reason: write.Reason, Actor: write.Approver, Layers: layers}
 			return endDeployment(cmd.Context(), s, func(ctx context.Context) (decided, error) {
 				answer, err := pb.NewDeploymentServiceClient(s).CancelDeployment(ctx, request)
 				s.Warn(answer.GetWarnings())
@@ -74,6 +79,7 @@ func newDeploymentCancelCommand(s *cli.Session) *cobra.Command {
 		},
 	}
 	command.Flags().StringVar(&write.Reason, "reason", "", "why")
+	registerLayers(command, &layers)
 	write.Register(command.Flags())
 	return command
 }

@@ -22,6 +22,7 @@ import (
 func newDeploymentRollbackCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
 	var environment, from, to string
+	var layers []string
 	var dryRun bool
 	command := &cobra.Command{
 		Use:   "rollback -e ENVIRONMENT --reason WHY",
@@ -53,7 +54,7 @@ and changes nothing. At a terminal, the displayed plan is binding in the same wa
 				return errors.New("--from is empty: name the deployment to undo")
 			}
 			request := &pb.RollbackDeploymentRequest{
-				Environment: environment, ExpectedActiveId: from, ToId: to, Reason: write.Reason, Actor: write.Approver,
+				Environment: environment, ExpectedActiveId: from, ToId: to, Reason: write.Reason, Actor: write.Approver, Layers: layers,
 			}
 			if dryRun {
 				return rollbackDryRun(cmd.Context(), s, request)
@@ -65,6 +66,7 @@ and changes nothing. At a terminal, the displayed plan is binding in the same wa
 	command.Flags().StringVar(&from, "from", "", "the deployment to undo; refuse if another one is active")
 	command.Flags().StringVar(&to, "to", "", "the deployment to go back to")
 	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
+	registerLayers(command, &layers)
 	command.PreRunE = defaultEnvironment(s)
 	command.Flags().BoolVar(&dryRun, "dry-run", false, "print the plan, and change nothing; needs no reason")
 	write.Register(command.Flags())
@@ -246,8 +248,8 @@ func warnOfHeld(ctx context.Context, s *cli.Session, rolledBack string) {
 	request := &pb.ListDeploymentsRequest{States: []pb.DeploymentState{pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL}}
 	answer, _ := pb.NewDeploymentServiceClient(s).ListDeployments(ctx, request) // the rollback has succeeded anyway
 	for _, d := range answer.GetDeployments() {
-		if warning := attention.HeldWarning(d.GetId(), d.GetHeld(), rolledBack); warning != "" {
-			s.Warn([]string{warning})
+		if attention.NamesRefusalOf(d.GetHeld(), rolledBack) {
+			s.Warn([]string{attention.HeldWarning(d.GetId())})
 		}
 	}
 }

@@ -17,6 +17,7 @@ func NewEnvironmentCommand(s *cli.Session) *cobra.Command {
 		withEnvironmentArgument(s, newEnvironmentWaitCommand(s)),
 		withEnvironmentArgument(s, newEnvironmentPauseCommand(s)),
 		withEnvironmentArgument(s, newEnvironmentResumeCommand(s)),
+		newEnvironmentEndHoldCommand(s),
 		newEnvironmentImportCommand(s),
 		newEnvironmentRemoveCommand(s),
 	)

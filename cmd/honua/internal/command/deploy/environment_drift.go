@@ -110,7 +110,7 @@ func whyOutOfSync(e view.Environment) string {
 		return ": paused" + pauseText(*e.Pause)
 	}
 	if hold := e.HoldOfLatest(); hold != nil {
-		return ": on hold: " + hold.Reason
+		return ": set aside: " + hold.Reason
 	}
 	if d := e.CurrentDeployment; d != nil && d.Commit == e.LatestCommit {
 		return fmt.Sprintf(": %s is %s%s", d.ID, d.State, prefixed(": ", d.ErrorMessage))

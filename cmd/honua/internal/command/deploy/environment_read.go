@@ -224,19 +224,3 @@ func newEnvironmentHistoryCommand(s *cli.Session) *cobra.Command {
 	read.Register(command.Flags())
 	return command
 }
-
-// printHolds prints the hold of the newest commit's files, and those of layers.
-func printHolds(w io.Writer, e view.Environment) {
-	if hold := e.HoldOfLatest(); hold != nil {
-		fmt.Fprintf(w, "On hold: %s: %s\n", view.Short(hold.Commit), terminal.Sanitize(hold.Reason))
-		fmt.Fprintf(w, "Next: fix it with a new commit, or honua environment sync %s --lift-hold\n", e.Name)
-	}
-	for _, hold := range e.LayerHolds {
-		fmt.Fprintf(w, "On hold since %s: %s, because %s\n", cli.UTC(hold.Since), hold.Layer, terminal.Sanitize(hold.Refusal))
-		if hold.Dormant {
-			fmt.Fprintln(w, "  The newest commit has it as it is served. Its next change needs approval, which ends the hold.")
-		} else {
-			fmt.Fprintln(w, "  Next: approve a deployment that changes it, or revert the change in Git.")
-		}
-	}
-}

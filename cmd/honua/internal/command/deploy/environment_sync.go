@@ -22,7 +22,8 @@ func newEnvironmentSyncCommand(s *cli.Session) *cobra.Command {
 		Use:   "sync ENVIRONMENT",
 		Short: "Poll Git now, and wait for the result",
 		Long: `Poll Git now, and wait for the result. The command returns when the environment serves the newest commit, or when that
-commit awaits approval, has failed or is on hold. With --lift-hold, it also deploys a commit that is on hold.`,
+commit awaits approval, has failed or is set aside. With --lift-hold, it also proposes a commit again that was set aside;
+its layers stay on hold.`,
 		Example: "  honua environment sync development\n  honua environment sync production --lift-hold",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -60,7 +60,7 @@ func syncOutcome(e *pb.Environment, polled, asked uint64) (syncResult, string) {
 		}
 	}
 	if hold := holdOf(e, latest); hold != nil {
-		return syncHeld, fmt.Sprintf("%s is on hold: %s%s", view.Short(latest), hold.GetReason(), reasonsOf(current))
+		return syncHeld, fmt.Sprintf("%s is set aside: %s%s", view.Short(latest), hold.GetReason(), reasonsOf(current))
 	}
 	return syncRunning, fmt.Sprintf("%s: %s is on its way%s", e.GetName(), view.Short(latest), reasonsOf(current))
 }

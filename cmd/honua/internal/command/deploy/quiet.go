@@ -54,6 +54,6 @@ func heldText(e *pb.Environment) string {
 	for _, hold := range e.GetHolds() {
 		held = append(held, fmt.Sprintf("%s (%s)", view.Short(hold.GetCommit()), hold.GetReason()))
 	}
-	return fmt.Sprintf("%s is not deployed, because its files are on hold since one of these commits: %s",
+	return fmt.Sprintf("%s is not deployed, because its files are set aside since one of these commits: %s",
 		view.Short(e.GetLatestCommit()), strings.Join(held, ", "))
 }

@@ -68,7 +68,7 @@ type overview struct {
 	RollbacksAwaitingApproval []*view.Operation  `json:"rollbacksAwaitingApproval,omitempty"`
 	// BeginsByItself are the deployments that need no more decision, and wait for a time or another deployment.
 	BeginsByItself []view.Deployment `json:"beginsByItself"`
-	// Waiting are the blocked deployments that are in neither AwaitingApproval nor BeginsByItself, such as those on hold.
+	// Waiting are the blocked deployments that are in neither AwaitingApproval nor BeginsByItself, such as those set aside.
 	Waiting []view.Deployment `json:"waiting,omitempty"`
 	// Stale means that the environments are shown as one node knows them, for example because there is no leader.
 	Stale bool `json:"stale"`
@@ -171,6 +171,9 @@ func printOverview(s *cli.Session, w io.Writer, o overview, why explanations) er
 			d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), d.Risk, len(d.Approvals), d.RequiredApprovers,
 			approvalExpiry(d))
 		fmt.Fprint(w, reasons.List("    ", why[d.ID]))
+		if d.Held != "" {
+			fmt.Fprintln(w, "    to ship the rest without the refused change, revert that in Git; or else:")
+		}
 		fmt.Fprintf(w, "    honua deployment plan %[1]s · honua deployment approve %[1]s\n", d.ID)
 		decisionNotes(w, d)
 		for _, person := range unidentified(d) {
@@ -222,7 +225,7 @@ func printPending(w io.Writer, deployments []view.Deployment, why explanations) 
 		for _, d := range listed {
 			if d.Replaced { // there is nothing to do, and the notes would repeat the reason
 				fmt.Fprintf(w, "  %s  %s  %s\n    %s\n",
-					d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), terminal.Sanitize(d.WaitingFor))
+					d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), terminal.Line(d.WaitingFor))
 				continue
 			}
 			scheduled(w, d)
@@ -237,11 +240,14 @@ func printPending(w io.Writer, deployments []view.Deployment, why explanations) 
 
 // decisionNotes prints why people are asked again about a deployment, and what its gate does not vouch for.
 func decisionNotes(w io.Writer, d view.Deployment) {
-	if d.Held != "" && d.Held != d.AskedAgain { // else it is printed next
-		fmt.Fprintf(w, "    %s\n", terminal.Sanitize(d.Held))
+	isListed := func(text string) bool { // among the reasons for approval
+		return d.State == "AwaitingApproval" && slices.ContainsFunc(d.Review, func(r view.ApprovalReason) bool { return r.Message == text })
 	}
-	if d.AskedAgain != "" {
-		fmt.Fprintf(w, "    asked again: %s\n", terminal.Sanitize(d.AskedAgain))
+	if d.Held != "" && d.Held != d.AskedAgain && !isListed(d.Held) {
+		fmt.Fprintf(w, "    %s\n", terminal.Line(d.Held))
+	}
+	if d.AskedAgain != "" && !isListed(d.AskedAgain) {
+		fmt.Fprintf(w, "    asked again: %s\n", terminal.Line(d.AskedAgain))
 	}
 	if d.Gate != nil {
 		for _, warning := range d.Gate.Warnings {
@@ -260,7 +266,7 @@ func scheduled(w io.Writer, d view.Deployment) {
 		begins = "does not begin before somebody acts"
 	}
 	fmt.Fprintf(w, "  %s  %s  %s  %s: %s\n    to stop it: honua deployment cancel %s --reason WHY\n",
-		d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), begins, terminal.Sanitize(d.WaitingFor), d.ID)
+		d.ID, view.Short(d.Commit), cli.Clip(view.FirstLine(d.Message), 50), begins, terminal.Line(d.WaitingFor), d.ID)
 }
 
 // unidentified names the contributors whose approval would count because nobody knows who they are here.

@@ -10,7 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 )
 
-// HoldReasons returns a reason for each of the changes from the active version to another that a hold stops (I39).
+// HoldReasons returns a reason for each of the changes from the active version to another that a hold of format 13 stops.
 func (c *Versions) HoldReasons(state *fsm.State, env *fsm.Environment, changes []fsm.LayerChange, next Version) (reasons []plans.Reason) {
 	holds := slices.Concat(env.LayerHolds, fsm.EarlierHolds(c.EarlierRefusals(state, env, next), state.Deployment))
 	policy := fsm.PolicyInForce(state, env.Name)

@@ -3,44 +3,8 @@ package fsm
 import (
 	"slices"
 
-	"github.com/honua-io/honua-gitops/fsm/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
-
-// HeadKey identifies the head on record: by its version, or by its commit if it has none.
-func (s *State) HeadKey(env *Environment) string {
-	if s.Version(env.LatestDigest) == nil {
-		return holdDigest(env.LatestCommit, "", "")
-	}
-	return env.LatestDigest
-}
-
-// compareHead records what follows from the head: which layers stay private (I40), which holds are dormant (I39), and which
-// waiting deployments are corrected (I21).
-func (c *change) compareHead(command *pb.CompareHead) (Result, error) {
-	env, err := c.fenced(command.GetEnvironment(), command.GetExpectedSequence())
-	if err != nil {
-		return Result{}, err
-	}
-	if !command.GetInvalid() {
-		c.setHiddenLayers(env, union(command.GetHiddenLayers()))
-		if err := c.adoptRefusals(env, command.GetEarlierRefusals()); err != nil {
-			return Result{}, err
-		}
-	}
-	changes := LayerChangesOf(command.GetChanges())
-	env.LayerHolds = slices.Clone(env.LayerHolds)
-	for i, h := range env.LayerHolds {
-		env.LayerHolds[i].Dormant = !command.GetInvalid() && !slices.ContainsFunc(changes, h.Covers)
-	}
-	c.corrections = command.GetCorrections()
-	if err := c.correct(env); err != nil {
-		return Result{}, err
-	}
-	env.ComparedHead = command.GetHead()
-	c.touch(env)
-	return result(env, ""), nil
-}
 
 // HasEarlierRefusals reports whether an environment has refusals whose layers are not on record, as before format 13.
 func (s *State) HasEarlierRefusals(env *Environment) bool {
@@ -91,7 +55,7 @@ func EarlierHolds(refusals []*pb.EarlierRefusalValue, deployment func(id string)
 // keepLayerHolds gives each restored environment the holds of both the cluster and the backup. Deployments of the backup
 // have not met those that were placed later.
 func (c *change) keepLayerHolds(before *State) error {
-	if c.meta.Format < format.LayerHolds {
+	if !c.holdsLayers() {
 		return nil
 	}
 	for _, restored := range slices.Collect(c.environments.all("")) {
@@ -113,4 +77,20 @@ func (c *change) keepLayerHolds(before *State) error {
 		c.environments.put(&env)
 	}
 	return nil
+}
+
+// compareHoldsWithHead records which holds are dormant (I39), and which waiting deployments are corrected (I21).
+func (c *change) compareHoldsWithHead(env *Environment, command *pb.CompareHead) error {
+	if !command.GetInvalid() {
+		if err := c.adoptRefusals(env, command.GetEarlierRefusals()); err != nil {
+			return err
+		}
+	}
+	changes := LayerChangesOf(command.GetChanges())
+	env.LayerHolds = slices.Clone(env.LayerHolds)
+	for i, h := range env.LayerHolds {
+		env.LayerHolds[i].Dormant = !command.GetInvalid() && !slices.ContainsFunc(changes, h.Covers)
+	}
+	c.corrections = command.GetCorrections()
+	return c.correct(env)
 }

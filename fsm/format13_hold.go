@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"cmp"
-	"iter"
 	"math"
 	"slices"
 
@@ -10,8 +9,7 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// What a person refused goes live only if a person approves it (I39). A refusal holds layers, and not their bytes, so that no
-// further edit slips past it.
+// In format 13, a refusal holds layers (I39), and marks the deployments that wait with them.
 
 const (
 	// noReturn is the Ordinal of a hold that no return ends, because more than a manual rollback speaks against the layer.
@@ -39,17 +37,7 @@ func (h *LayerHold) Stops(change LayerChange, policy *Policy) bool {
 
 // Refusal says who refused what, and why.
 func (h *LayerHold) Refusal() string {
-	text := h.DeploymentID + " was " + h.Reason
-	if h.Reason == holdRolledBack {
-		text = h.DeploymentID + " was rolled back"
-	}
-	if h.Actor != "" {
-		text += " by " + h.Actor
-	}
-	if h.Message != "" {
-		text += ": " + h.Message
-	}
-	return text
+	return DescribeRefusal(h.DeploymentID, h.Reason, h.Actor, h.Message)
 }
 
 func overlap(a, b []string) bool {
@@ -81,32 +69,6 @@ func noteHeld(env *Environment, d *Deployment) {
 	if !d.heldWhileWaiting {
 		d.Held = shorten(heldBecause(env, d))
 	}
-}
-
-// stop fails a deployment that a person has rejected or cancelled, and holds its layers.
-func (c *change) stop(env *Environment, d *Deployment, code, message, reason string) error {
-	if err := c.fail(env, d, code, message); err != nil || c.meta.Format < format.LayerHolds {
-		return err
-	}
-	if d.Base != nil && d.Base.Holds > 0 { // else it was planned in an earlier format, and the leader has to find its layers
-		c.markHasLayers(env, d.Digest)
-	}
-	refusal := LayerHold{Reason: code, DeploymentID: d.ID, Actor: c.actor(), Message: reason, Since: c.now(), Ordinal: noReturn}
-	return c.placeHolds(env, holdsOf(refusal, d.Changes))
-}
-
-// holdUndone holds the layers that a rollback takes from readers. It has just activated its target.
-func (c *change) holdUndone(env *Environment, op *Operation, undone []LayerChange) error {
-	if c.meta.Format < format.LayerHolds || op.Kind != Rollback || c.rolledForward(env) {
-		return nil
-	}
-	refusal := LayerHold{Reason: holdRolledBack, DeploymentID: op.DeploymentID, Message: op.Cause, Since: c.now(), Ordinal: noReturn}
-	if !op.Automatic {
-		refusal.Actor = op.Actor
-		refusal.Message = op.Reason
-		refusal.Ordinal = c.deployments.get(op.DeploymentID).Ordinal
-	}
-	return c.placeHolds(env, holdsOf(refusal, undone))
 }
 
 // holdsOf returns a hold like refusal for each of the changes.
@@ -215,7 +177,7 @@ func (e *Environment) reviseHolds(holds []LayerHold) {
 // endHolds ends the selected holds.
 func (c *change) endHolds(env *Environment, why string, selected func(LayerHold) bool) {
 	remaining := slices.DeleteFunc(slices.Clone(env.LayerHolds), selected)
-	if len(remaining) < len(env.LayerHolds) {
+	if len(remaining) < len(env.LayerHolds) && c.holdsLayers() {
 		env.reviseHolds(remaining)
 		c.audit("environment.end_hold", env.Name, env.Name, why, "")
 	}
@@ -227,30 +189,14 @@ func (c *change) endDeployedHolds(env *Environment, d *Deployment) {
 		changes := func(change LayerChange) bool { return h.Covers(LayerChange{Name: change.Name}) }
 		return d.Base != nil && h.Revision <= d.Base.Holds && slices.ContainsFunc(d.Changes, changes)
 	})
-	d.Changes = nil // any further attempt is planned again
 }
 
 // markHasLayers records that the hold of a version has led to the holds of its layers.
 func (c *change) markHasLayers(env *Environment, digest string) {
-	if known := c.holds.get(join(env.Name, digest)); known != nil && c.meta.Format >= format.LayerHolds {
+	if known := c.holds.get(join(env.Name, digest)); known != nil && c.holdsLayers() {
 		h := *known
 		h.HasLayers = true
 		c.holds.put(&h)
-	}
-}
-
-// upstream yields the environments before a deployment in its chain of gates, the nearest first.
-func (r rules) upstream(d *Deployment) iter.Seq[*Environment] {
-	return func(yield func(*Environment) bool) {
-		seen := []string{d.Environment}
-		for gate := d.Gate(); gate != nil && !slices.Contains(seen, gate.Environment); {
-			env := r.environment(gate.Environment)
-			if env == nil || !yield(env) {
-				return
-			}
-			seen = append(seen, env.Name)
-			gate = effectivePolicy(r.settings, env, env.Name).After
-		}
 	}
 }
 
@@ -264,4 +210,32 @@ func (r rules) upstreamHold(d *Deployment) (environment string, hold *LayerHold)
 		}
 	}
 	return "", nil
+}
+
+// holdStopped holds the layers of a deployment that a person has rejected or cancelled.
+func (c *change) holdStopped(env *Environment, d *Deployment, reason string) error {
+	if d.Base != nil && d.Base.Holds > 0 { // else it was planned in an earlier format, and the leader has to find its layers
+		c.markHasLayers(env, d.Digest)
+	}
+	refusal := LayerHold{Reason: d.ReasonCode, DeploymentID: d.ID, Actor: c.actor(), Message: reason, Since: c.now(), Ordinal: noReturn}
+	return c.placeHolds(env, holdsOf(refusal, d.Changes))
+}
+
+// holdUndone holds the layers that a rollback takes from readers. It has just activated its target.
+func (c *change) holdUndone(env *Environment, op *Operation, undone []LayerChange) error {
+	if !c.holdsLayers() || op.Kind != Rollback || c.rolledForward(env) {
+		return nil
+	}
+	refusal := LayerHold{Reason: holdRolledBack, DeploymentID: op.DeploymentID, Message: op.Cause, Since: c.now(), Ordinal: noReturn}
+	if !op.Automatic {
+		refusal.Actor = op.Actor
+		refusal.Message = op.Reason
+		refusal.Ordinal = c.deployments.get(op.DeploymentID).Ordinal
+	}
+	return c.placeHolds(env, holdsOf(refusal, undone))
+}
+
+// holdsLayers reports whether the enabled format is the one with LayerHolds.
+func (c *change) holdsLayers() bool {
+	return c.meta.Format >= format.LayerHolds && c.meta.Format < format.Reviews
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // I39
-func TestSecondRollbackOfALayerKeepsTheFilesOfTheFirst(t *testing.T) {
+func TestFormat13SecondRollbackOfALayerKeepsTheFilesOfTheFirst(t *testing.T) {
 	for _, filesOnly := range [][2]bool{{true, true}, {true, false}, {false, true}} {
 		l := newLab(t)
 		for _, commit := range []string{"c1", "c2", "c3"} {
