@@ -53,6 +53,8 @@ type Token struct {
 	Description string
 	// Reads says where its bearer has the role reader: EveryEnvironment, an environment, or environment/service.
 	Reads []string
+	// SavesBackups means that its bearer has the role backup.
+	SavesBackups bool
 }
 
 // Limits for tokens. The lifetime is in milliseconds.
@@ -106,10 +108,13 @@ func (c *change) createToken(command *pb.CreateTokenCommand) (Result, error) {
 	if c.meta.Format >= format.PrivateLayers {
 		t.Reads = command.GetReads()
 	}
+	if c.meta.Format >= format.BackupRole {
+		t.SavesBackups = command.GetSavesBackups()
+	}
 	if err := t.check(); err != nil {
 		return Result{}, err
 	}
-	grants, err := grantsOf(command.GetGrants(), len(t.Reads))
+	grants, err := grantsOf(command.GetGrants(), len(t.unorderedRoles()))
 	if err != nil {
 		return Result{}, err
 	}
@@ -122,7 +127,7 @@ func (c *change) createToken(command *pb.CreateTokenCommand) (Result, error) {
 	}
 	c.tokens.put(t)
 	c.audit("token.create", "", t.ID, t.Description,
-		"identity="+t.Identity+" grants="+grantsText(t.Grants, t.Reads)+" expires_ms="+strconv.FormatInt(t.Expires, 10))
+		"identity="+t.Identity+" grants="+t.grantsText()+" expires_ms="+strconv.FormatInt(t.Expires, 10))
 	return Result{detail: t.ID}, nil
 }
 
@@ -145,8 +150,8 @@ func (t *Token) check() error {
 	return nil
 }
 
-func grantsOf(values []*pb.GrantValue, reads int) ([]Grant, error) {
-	if n := len(values) + reads; n == 0 || n > maxGrants {
+func grantsOf(values []*pb.GrantValue, unordered int) ([]Grant, error) {
+	if n := len(values) + unordered; n == 0 || n > maxGrants {
 		return nil, refuse(ClassInvalid, CodeBadGrants, "a token needs a role, and has at most %d", maxGrants)
 	}
 	grants := make([]Grant, 0, len(values))
@@ -169,15 +174,23 @@ func grantsOf(values []*pb.GrantValue, reads int) ([]Grant, error) {
 	return grants, nil
 }
 
-func grantsText(grants []Grant, reads []string) string {
-	var texts []string
-	for _, g := range grants {
-		texts = append(texts, g.Role.String()+"@"+g.Environment)
-	}
-	for _, scope := range reads {
+// unorderedRoles returns the token's roles that are no Role, as the audit log spells them.
+func (t *Token) unorderedRoles() (texts []string) {
+	for _, scope := range t.Reads {
 		texts = append(texts, "reader@"+scope)
 	}
-	return strings.Join(texts, ",")
+	if t.SavesBackups {
+		texts = append(texts, "backup@"+EveryEnvironment)
+	}
+	return texts
+}
+
+func (t *Token) grantsText() string {
+	var texts []string
+	for _, g := range t.Grants {
+		texts = append(texts, g.Role.String()+"@"+g.Environment)
+	}
+	return strings.Join(append(texts, t.unorderedRoles()...), ",")
 }
 
 // forgetTokens drops tokens that expired long ago, and returns how many are

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -136,4 +137,29 @@ func TestActionsOnRecord(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	l.refused(l.submit("alice", &pb.RecordActionCommand{Action: "deployment.approve"}), fsm.ClassInvalid, "bad_action")
+}
+
+func TestTokenCanHaveOnlyTheRoleBackup(t *testing.T) {
+	l := newLab(t)
+	result := l.submit("alice", &pb.CreateTokenCommand{Hash: tokenHash("secret"), ExpiresAtMs: l.now + hour, SavesBackups: true})
+	l.ok(result)
+	if token := l.state.Token(result.TokenID()); !token.SavesBackups || len(token.Grants) != 0 {
+		t.Errorf("%+v", token)
+	}
+	if record := lastAudit(l); !strings.Contains(record.Detail, "grants=backup@* ") {
+		t.Errorf("%+v", record)
+	}
+}
+
+// A node of 0.13 does not know the field, and all nodes must compute the same state.
+func TestReplayTokenHasNoRoleBackupBeforeItsFormat(t *testing.T) {
+	l := newLab(t)
+	l.raise(format.BackupRole - 1)
+	command := approverToken("secret", l.now+hour)
+	command.SavesBackups = true
+	result := l.submit("alice", command)
+	l.ok(result)
+	if l.state.Token(result.TokenID()).SavesBackups || strings.Contains(lastAudit(l).Detail, "backup") {
+		t.Error("the token has the role")
+	}
 }

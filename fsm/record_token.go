@@ -10,6 +10,7 @@ var tokenCodec = codec[Token]{
 	numberField(7, func(t *Token) *int64 { return &t.Expires }),
 	textField(8, func(t *Token) *string { return &t.Description }),
 	textsField(9, func(t *Token) *[]string { return &t.Reads }),
+	flagField(10, func(t *Token) *bool { return &t.SavesBackups }),
 }
 
 var grantCodec = codec[Grant]{

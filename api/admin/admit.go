@@ -35,6 +35,9 @@ func (c *core) admit(ctx context.Context, method string) (context.Context, error
 	switch {
 	case need.node && !identity.Node:
 		return nil, c.deny(identity, method, "only nodes of the cluster may call this method")
+	case need.orBackup && identity.hasBackupRole():
+	case need.orBackup && identity.RoleIn(AllEnvironments) < need.least:
+		return nil, c.deny(identity, method, fmt.Sprintf("this needs the role backup, or %s in every environment", need.least))
 	case need.everywhere && identity.RoleIn(AllEnvironments) < need.least:
 		return nil, c.deny(identity, method, fmt.Sprintf("this needs the role %s in every environment", need.least))
 	case !need.node && identity.RoleIn("") < need.least:

@@ -84,6 +84,8 @@ func requiredRole(who access) string {
 		return "only nodes"
 	case who.public:
 		return "no credentials"
+	case who.orBackup:
+		return "backup, or " + who.least.String() + " in all environments"
 	case who.everywhere:
 		return who.least.String() + " in all environments"
 	}

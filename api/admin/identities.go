@@ -25,7 +25,7 @@ func (s *identities) GetIdentity(ctx context.Context, _ *pb.GetIdentityRequest) 
 	i := identityOf(ctx)
 	var roles []string
 	for scope, role := range i.Roles {
-		if !strings.HasPrefix(scope, ReaderPrefix) {
+		if !strings.HasPrefix(scope, ReaderPrefix) && scope != BackupKey {
 			scope = role.String() + "@" + scope
 		}
 		roles = append(roles, strings.TrimSuffix(scope, "@"+AllEnvironments))

@@ -49,7 +49,7 @@ type Identity struct {
 	Authentication string
 	// Source is the address that the call came from.
 	Source string
-	// Roles by environment; AllEnvironments stands for each. See also ReaderPrefix.
+	// Roles by environment; AllEnvironments stands for each. See also ReaderPrefix and BackupKey.
 	Roles map[string]Role
 	// Node means that the caller is a node of this cluster.
 	Node bool
@@ -77,6 +77,15 @@ func (i Identity) RoleIn(environment string) Role {
 		role = max(role, r)
 	}
 	return role
+}
+
+// BackupKey is the key of Identity.Roles that stands for the role backup. Its value is NoRole, because the role includes no other.
+const BackupKey = "backup@" + AllEnvironments
+
+// hasBackupRole reports whether the identity has the role backup itself. An admin may save backups without it.
+func (i Identity) hasBackupRole() bool {
+	_, found := i.Roles[BackupKey]
+	return found
 }
 
 // authenticated reports whether the caller has proved to be who it is.

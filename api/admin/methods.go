@@ -19,6 +19,8 @@ type access struct {
 	least Role
 	// everywhere means that the role is needed in all environments.
 	everywhere bool
+	// orBackup means that the role backup may call it too.
+	orBackup bool
 	// acts means that it has an effect which the leader does not authorise again.
 	acts bool
 }
@@ -59,7 +61,7 @@ var methods = map[string]access{
 	pb.ClusterService_ListMembers_FullMethodName:        {least: Viewer},
 	pb.ClusterService_AddServer_FullMethodName:          {least: Admin, everywhere: true, acts: true},
 	pb.ClusterService_RemoveServer_FullMethodName:       {least: Admin, everywhere: true},
-	pb.ClusterService_SaveSnapshot_FullMethodName:       {least: Admin, everywhere: true},
+	pb.ClusterService_SaveSnapshot_FullMethodName:       {least: Admin, everywhere: true, orBackup: true},
 	pb.ClusterService_RestoreSnapshot_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_RestoreBackup{}}),
 	pb.ClusterService_TransferLeadership_FullMethodName: {least: Admin, everywhere: true},
 	pb.ClusterService_FinishUpgrade_FullMethodName:      {least: Admin, everywhere: true},

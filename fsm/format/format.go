@@ -162,3 +162,8 @@ const (
 	LostDecisions   = 13 // a node can report an activation that the cluster lacks, which pauses the environment (I3)
 	ErasureEvidence = 13 // the state records what an erasure saw, so that its repetition can be verified (I30)
 )
+
+// Format 14, since 0.14.0.
+const (
+	BackupRole = 14 // a token can have the role backup
+)

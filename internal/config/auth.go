@@ -78,7 +78,7 @@ func (a *Auth) describe(t *table) {
 	each(t, "Workloads", "<name>", &a.Workloads, (*Workload).describe)
 }
 
-const rolesHelp = "reader, viewer, deployer, approver or admin, for every environment, or for one, such as approver@production. "
+const rolesHelp = "reader, viewer, deployer, approver or admin, for every environment, or for one, such as approver@production; or backup. "
 
 func (a *Access) ofIdentity(t *table) {
 	list(t, "Roles", grant(), &a.Roles, rolesHelp+"They replace the roles in a certificate.")
@@ -113,12 +113,15 @@ func grant() kind[string] {
 	const roles = "reader, viewer, deployer, approver, admin"
 	return kind[string]{name: "role", example: `"approver@production" or "viewer"`, parse: func(s string) (string, error) {
 		role, environment, scoped := strings.Cut(s, "@")
+		if s == "backup" || s == "backup@*" {
+			return s, nil
+		}
 		if name, service, _ := strings.Cut(environment, "/"); role == "reader" && name != "*" && serviceID().MatchString(service) {
 			environment = name
 		}
 		invalidScope := scoped && !environmentName().MatchString(environment) && environment != "*"
 		if !slices.Contains(strings.Split(roles, ", "), role) || invalidScope {
-			return "", parseError("is none of " + roles + ", alone or with @ and an environment")
+			return "", parseError("is none of " + roles + ", alone or with @ and an environment, nor backup")
 		}
 		return s, nil
 	}}

@@ -7349,7 +7349,9 @@ type CreateTokenCommand struct {
 	Description string        `protobuf:"bytes,5,opt,name=description,proto3" json:"description,omitempty"`
 	// From format 4 on: where the bearer reads private layers without a role:
 	// "*", an environment, or environment/service.
-	Reads         []string `protobuf:"bytes,6,rep,name=reads,proto3" json:"reads,omitempty"`
+	Reads []string `protobuf:"bytes,6,rep,name=reads,proto3" json:"reads,omitempty"`
+	// From format 14 on: the bearer may save backups without a role.
+	SavesBackups  bool `protobuf:"varint,7,opt,name=saves_backups,json=savesBackups,proto3" json:"saves_backups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7424,6 +7426,13 @@ func (x *CreateTokenCommand) GetReads() []string {
 		return x.Reads
 	}
 	return nil
+}
+
+func (x *CreateTokenCommand) GetSavesBackups() bool {
+	if x != nil {
+		return x.SavesBackups
+	}
+	return false
 }
 
 type RevokeTokenCommand struct {
@@ -9475,14 +9484,15 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\n" +
 	"GrantValue\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12.\n" +
-	"\x04role\x18\x02 \x01(\x0e2\x1a.honua.gitops.v1.RoleValueR\x04role\"\xd5\x01\n" +
+	"\x04role\x18\x02 \x01(\x0e2\x1a.honua.gitops.v1.RoleValueR\x04role\"\xfa\x01\n" +
 	"\x12CreateTokenCommand\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\fR\x04hash\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\tR\bidentity\x123\n" +
 	"\x06grants\x18\x03 \x03(\v2\x1b.honua.gitops.v1.GrantValueR\x06grants\x12\"\n" +
 	"\rexpires_at_ms\x18\x04 \x01(\x03R\vexpiresAtMs\x12 \n" +
 	"\vdescription\x18\x05 \x01(\tR\vdescription\x12\x14\n" +
-	"\x05reads\x18\x06 \x03(\tR\x05reads\"G\n" +
+	"\x05reads\x18\x06 \x03(\tR\x05reads\x12#\n" +
+	"\rsaves_backups\x18\a \x01(\bR\fsavesBackups\"G\n" +
 	"\x12RevokeTokenCommand\x12\x19\n" +
 	"\btoken_id\x18\x01 \x01(\tR\atokenId\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"u\n" +

@@ -8359,6 +8359,7 @@ type TokenRecord struct {
 	Expires       int64                  `protobuf:"varint,7,opt,name=expires,proto3" json:"expires,omitempty"`
 	Description   string                 `protobuf:"bytes,8,opt,name=description,proto3" json:"description,omitempty"`
 	Reads         []string               `protobuf:"bytes,9,rep,name=reads,proto3" json:"reads,omitempty"`
+	SavesBackups  bool                   `protobuf:"varint,10,opt,name=saves_backups,json=savesBackups,proto3" json:"saves_backups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8454,6 +8455,13 @@ func (x *TokenRecord) GetReads() []string {
 		return x.Reads
 	}
 	return nil
+}
+
+func (x *TokenRecord) GetSavesBackups() bool {
+	if x != nil {
+		return x.SavesBackups
+	}
+	return false
 }
 
 type GrantRecord struct {
@@ -10306,7 +10314,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\rSessionRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\fR\x03key\x12\x0e\n" +
-	"\x02at\x18\x03 \x01(\x03R\x02at\"\x8e\x02\n" +
+	"\x02at\x18\x03 \x01(\x03R\x02at\"\xb3\x02\n" +
 	"\vTokenRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04hash\x18\x02 \x01(\fR\x04hash\x12\x1a\n" +
@@ -10317,7 +10325,9 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"created_by\x18\x06 \x01(\tR\tcreatedBy\x12\x18\n" +
 	"\aexpires\x18\a \x01(\x03R\aexpires\x12 \n" +
 	"\vdescription\x18\b \x01(\tR\vdescription\x12\x14\n" +
-	"\x05reads\x18\t \x03(\tR\x05reads\"b\n" +
+	"\x05reads\x18\t \x03(\tR\x05reads\x12#\n" +
+	"\rsaves_backups\x18\n" +
+	" \x01(\bR\fsavesBackups\"b\n" +
 	"\vGrantRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x121\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedRoleR\x04role\"P\n" +

@@ -33,6 +33,8 @@ const (
 	Role_ROLE_ADMIN       Role = 4
 	// Outside the order: it reads private layers, as all others do, and nothing of this API.
 	Role_ROLE_READER Role = 5
+	// Outside the order: it may call SaveSnapshot, and nothing else. It takes no environment, and needs format 14.
+	Role_ROLE_BACKUP Role = 6
 )
 
 // Enum value maps for Role.
@@ -44,6 +46,7 @@ var (
 		3: "ROLE_APPROVER",
 		4: "ROLE_ADMIN",
 		5: "ROLE_READER",
+		6: "ROLE_BACKUP",
 	}
 	Role_value = map[string]int32{
 		"ROLE_UNSPECIFIED": 0,
@@ -52,6 +55,7 @@ var (
 		"ROLE_APPROVER":    3,
 		"ROLE_ADMIN":       4,
 		"ROLE_READER":      5,
+		"ROLE_BACKUP":      6,
 	}
 )
 
@@ -621,7 +625,7 @@ const file_honua_gitops_v1_token_service_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\":\n" +
 	"\x13RevokeTokenResponse\x12#\n" +
-	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex*t\n" +
+	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex*\x85\x01\n" +
 	"\x04Role\x12\x14\n" +
 	"\x10ROLE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vROLE_VIEWER\x10\x01\x12\x11\n" +
@@ -629,7 +633,8 @@ const file_honua_gitops_v1_token_service_proto_rawDesc = "" +
 	"\rROLE_APPROVER\x10\x03\x12\x0e\n" +
 	"\n" +
 	"ROLE_ADMIN\x10\x04\x12\x0f\n" +
-	"\vROLE_READER\x10\x052\x99\x02\n" +
+	"\vROLE_READER\x10\x05\x12\x0f\n" +
+	"\vROLE_BACKUP\x10\x062\x99\x02\n" +
 	"\fTokenService\x12X\n" +
 	"\vCreateToken\x12#.honua.gitops.v1.CreateTokenRequest\x1a$.honua.gitops.v1.CreateTokenResponse\x12U\n" +
 	"\n" +

@@ -179,7 +179,7 @@ them.`,
 
 // roleFlags adds the flags for roles.
 func roleFlags(command *cobra.Command, roles, environments *[]string) {
-	command.Flags().StringArrayVar(roles, "role", nil, "viewer, deployer, approver or admin, optionally for one environment, as in approver@production; may be repeated")
+	command.Flags().StringArrayVar(roles, "role", nil, "viewer, deployer, approver or admin, optionally for one environment, as in approver@production; or backup; may be repeated")
 	command.Flags().StringArrayVarP(environments, "environment", "e", nil, "environment for the roles that name none (default: all environments); may be repeated")
 }
 
@@ -205,6 +205,10 @@ func readGrants(roles, environments []string) (auth.Grants, error) {
 func roleURIs(cluster string, grants auth.Grants) []*url.URL {
 	var uris []*url.URL
 	for _, environment := range slices.Sorted(maps.Keys(grants)) {
+		if environment == admin.BackupKey {
+			uris = append(uris, tlsfiles.RoleURI(cluster, "backup", admin.AllEnvironments))
+			continue
+		}
 		uris = append(uris, tlsfiles.RoleURI(cluster, grants[environment].String(), environment))
 	}
 	return uris

@@ -40,7 +40,8 @@ func newTokenCreateCommand(s *cli.Session) *cobra.Command {
 		Use: "create", Short: "Create a token, and print it once", Args: cobra.NoArgs,
 		Long: `Create an access token, and print it once. The cluster stores only its hash. The token acts as --identity, or as you.
 
-The reader role can only read private layers. You can limit it to one service: reader@production/staff.`,
+The reader role can only read private layers. You can limit it to one service: reader@production/staff.
+The backup role can only save backups.`,
 		Example: "  honua token create --role approver --environment production --ttl 720h\n" +
 			"  honua token create --identity ci --role deployer@staging --role viewer -o json",
 		Annotations: cli.MarkChangesCluster(),
@@ -50,7 +51,7 @@ The reader role can only read private layers. You can limit it to one service: r
 				return err
 			}
 			if len(grants) == 0 {
-				return errors.New("--role is required: reader, " + strings.Join(auth.RoleNames(), ", "))
+				return errors.New("--role is required: reader, " + strings.Join(auth.RoleNames(), ", ") + " or backup")
 			}
 			if life <= 0 || life > tokenLongest {
 				return fmt.Errorf("--ttl %s: more than 0 and at most %dh", life, int(tokenLongest.Hours()))
