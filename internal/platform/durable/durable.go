@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 )
 
@@ -98,6 +99,13 @@ func (f Files) put(path string, fill func(File) error) error {
 		return errors.Join(err, f.Remove(name))
 	}
 	return nil
+}
+
+// TargetOf returns the name that an unfinished file of Write was to get. ok is false for any other name.
+func TargetOf(name string) (target string, ok bool) {
+	name, hidden := strings.CutPrefix(name, ".")
+	name, unfinished := strings.CutSuffix(name, ".new")
+	return strings.TrimSuffix(name, filepath.Ext(name)), hidden && unfinished
 }
 
 // RecreateDirectory creates a directory again that was deleted while the process runs, and waits until its name is on disk. It
