@@ -75,3 +75,21 @@ func TestDataFilesAreListedWithTheirFirstCommit(t *testing.T) {
 		t.Errorf("%q", warnings)
 	}
 }
+
+func TestStatusReportsALostFileThatNoEnvironmentServes(t *testing.T) {
+	a := serve(t)
+	for _, version := range []struct{ word, file string }{{"first", "roads"}, {"second", "rivers"}, {"the third", "rails"}} {
+		a.deploy(a.commitData(t, "development", version.word, version.file))
+	}
+	lose := func(name string) {
+		a.node.Lead(&pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{
+			NodeId: "n1", Incarnation: "i1", Index: a.state().Index(), Missing: []string{dataReference(name).SHA256},
+		}}})
+	}
+	lose("rivers") // it has an entry of its own, as the target of a rollback
+	if entry := a.entry(t, "data_lost"); entry != nil {
+		t.Errorf("a second entry: %v", entry)
+	}
+	lose("roads")
+	prototest.Has(t, a.entry(t, "data_lost"), `message: "backups are incomplete, because no node has an intact copy of the data file roads.geojson"`)
+}

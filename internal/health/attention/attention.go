@@ -34,6 +34,8 @@ type Cluster struct {
 	ShortTerms int
 	// Denials counts the recently denied calls of each identity.
 	Denials map[string]int
+	// LostData is about the lost data files that no environment's DataProblems name.
+	LostData []health.Finding
 	// UpgradeBackupError is why the leader cannot save the backup that precedes the upgrade of the stored state, or "".
 	UpgradeBackupError string
 	// RepositoryConflict is nil unless a restore has left one.
@@ -59,6 +61,7 @@ func Entries(c Cluster) []*pb.AttentionEntry {
 		unfinishedUpgrade(c),
 		freeze(c),
 		environmentEntries(c),
+		lostData(c),
 		retiredEntries(c),
 		notificationEntries(c),
 		deniedCallers(c),

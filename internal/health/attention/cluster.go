@@ -15,6 +15,13 @@ func clusterEntry(f health.Finding) []*pb.AttentionEntry {
 	return []*pb.AttentionEntry{newEntry(f, "cluster")}
 }
 
+func lostData(c Cluster) (entries []*pb.AttentionEntry) {
+	for _, f := range c.LostData {
+		entries = append(entries, clusterEntry(f)...)
+	}
+	return entries
+}
+
 // leadership reports why the node that answers has no leader.
 func leadership(c Cluster) []*pb.AttentionEntry {
 	status := c.Status
