@@ -36,7 +36,10 @@ func (o *outputFlags) run(cmd *cobra.Command, s *cli.Session, write func() error
 	if o.open {
 		s.Flags.Output = formatHTML
 	}
-	if o.file == "" && !o.open {
+	if o.file == cli.StandardStream && o.open {
+		return &cli.UsageError{Command: cmd, Err: errors.New("--open needs a file: name one, or leave out --output-file")}
+	}
+	if o.file == cli.StandardStream || (o.file == "" && !o.open) {
 		return write()
 	}
 	// The file is created last, because it may be among those that are compared.

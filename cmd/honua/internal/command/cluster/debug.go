@@ -42,6 +42,7 @@ func newDebugBundleCommand(s *cli.Session) *cobra.Command {
 		Long:  debugBundleLong,
 		Example: `  honua debug bundle
   honua debug bundle slow.tar.gz --duration 1m --interval 10s
+  honua debug bundle - > bundle.tar.gz
   honua debug bundle busy.tar.gz --cpu-profile 30s
   journalctl -u honua -n 5000 | honua debug bundle --config /etc/honua/appsettings.Production.json --log -`,
 		Args: cobra.MaximumNArgs(1),
@@ -72,15 +73,16 @@ func newDebugBundleCommand(s *cli.Session) *cobra.Command {
 
 // writeBundle writes a support bundle, and prints what could not be collected.
 func writeBundle(ctx context.Context, s *cli.Session, f collector.Config, path, root string, now time.Time) error {
-	if _, err := os.Lstat(path); err == nil {
-		return fmt.Errorf("%s is there already: name another file", path)
+	store, shownPath, err := bundleDestination(s, path)
+	if err != nil {
+		return err
 	}
 	target, err := s.Target()
 	if err != nil {
 		return err
 	}
 	var index support.Index
-	err = durable.Write(path, func(file durable.File) error {
+	err = store(func(file io.Writer) error {
 		archive := support.NewArchive(file, root, now, support.Index{Version: buildinfo.Get().Version, Addresses: target.Addresses})
 		f.Cluster = func(ctx context.Context) ([]collector.Server, []collector.Part, error) { return clusterParts(ctx, s) }
 		f.Addresses = target.Addresses
@@ -97,17 +99,28 @@ func writeBundle(ctx context.Context, s *cli.Session, f collector.Config, path, 
 	if err != nil {
 		return err
 	}
-	absolute, err := filepath.Abs(path)
-	if err != nil {
-		return err
-	}
-	return s.Print(bundleView{File: absolute, Index: index}, func(w io.Writer) error {
+	return s.Print(bundleView{File: shownPath, Index: index}, func(w io.Writer) error {
 		for _, problem := range index.Problems {
 			fmt.Fprintf(s.Err, "not collected: %s: %s\n", terminal.Sanitize(problem.Name), terminal.Sanitize(problem.Message))
 		}
 		_, err := fmt.Fprintf(w, "%s: %d files; look into it before you give it away\n", path, len(index.Files))
 		return err
 	})
+}
+
+// bundleDestination returns the function that stores a bundle in a new file or on standard output, and the absolute path.
+func bundleDestination(s *cli.Session, path string) (store func(write func(io.Writer) error) error, absolute string, err error) {
+	if path == cli.StandardStream {
+		out, err := s.TakeOutput()
+		return func(write func(io.Writer) error) error { return write(out) }, path, err
+	}
+	if _, err := os.Lstat(path); err == nil {
+		return nil, "", fmt.Errorf("%s is there already: name another file, or - for standard output", path)
+	}
+	absolute, err = filepath.Abs(path)
+	return func(write func(io.Writer) error) error {
+		return durable.Write(path, func(file durable.File) error { return write(file) })
+	}, absolute, err
 }
 
 // bundleView is the answer of `debug bundle`.

@@ -23,6 +23,10 @@ const keepAndStartAnew = "keep the file, and start a new one"
 // last record. It writes only records that continue the file's hash chain, so either the file has no gaps or the command
 // fails.
 func appendAudit(ctx context.Context, s *cli.Session, path string, consistency pb.Consistency) (err error) {
+	info, err := os.Stat(path)
+	if path == cli.StandardStream || (err == nil && !info.Mode().IsRegular()) {
+		return fmt.Errorf("--append needs a regular file, which %s is not: leave it out to write to standard output", path)
+	}
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
@@ -40,7 +44,7 @@ func appendAudit(ctx context.Context, s *cli.Session, path string, consistency p
 		return fmt.Errorf("%s: another export is writing to it", path)
 	}
 	defer func() { _ = lock.Unlock() }()
-	info, err := file.Stat()
+	info, err = file.Stat()
 	if err != nil {
 		return err
 	}
