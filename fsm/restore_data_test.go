@@ -93,14 +93,15 @@ func TestBackupCarriesDataFiles(t *testing.T) {
 	if read, err := fsm.ReadSnapshot(bytes.NewReader(file.Bytes())); err != nil || read.Hash() != l.state.Hash() {
 		t.Errorf("as a snapshot: %v", err)
 	}
-	if err := fsm.VerifySnapshot(bytes.NewReader(file.Bytes()), int64(file.Len())); err != nil {
+	if size, err := fsm.VerifySnapshot(bytes.NewReader(file.Bytes())); err != nil || size != int64(file.Len()) {
 		t.Error(err)
 	}
 	for at := file.Len() - 700; at < file.Len(); at += 13 {
 		flipped := slices.Clone(file.Bytes())
 		flipped[at] ^= 4
 		for _, broken := range [][]byte{flipped, file.Bytes()[:at]} {
-			if _, err := fsm.ReadBackup(bytes.NewReader(broken), store); !errors.Is(err, fsm.ErrSnapshotDamaged) || fsm.VerifySnapshot(bytes.NewReader(broken), int64(len(broken))) == nil {
+			_, verifyErr := fsm.VerifySnapshot(bytes.NewReader(broken))
+			if _, err := fsm.ReadBackup(bytes.NewReader(broken), store); !errors.Is(err, fsm.ErrSnapshotDamaged) || verifyErr == nil {
 				t.Fatalf("damage at byte %d: %v", at, err)
 			}
 		}

@@ -166,21 +166,30 @@ func (r *dataPartReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// VerifySnapshot checks a snapshot or backup of a given size by what all formats share, later ones too: its first bytes,
-// and the checksum at its end.
-func VerifySnapshot(r io.Reader, size int64) error {
+// VerifySnapshot checks a snapshot or backup by what all formats share, later ones too: its first bytes, and the checksum
+// at its end. It returns its size.
+func VerifySnapshot(r io.Reader) (size int64, err error) {
 	in := newFrameReader(r)
 	start, err := in.take(len(snapshotMagic))
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if !bytes.Equal(start, []byte(snapshotMagic)) {
-		return corruptSnapshotError("it does not begin as a snapshot does")
+		return 0, corruptSnapshotError("it does not begin as a snapshot does")
 	}
-	if _, err := io.CopyN(in.sum, in.in, size-in.size-sha256.Size); err != nil {
-		return snapshotReadError(err)
+	for {
+		ahead, err := in.in.Peek(in.in.Size())
+		if err != nil && !errors.Is(err, io.EOF) {
+			return 0, snapshotReadError(err)
+		}
+		if len(ahead) <= sha256.Size {
+			err := in.end()
+			return in.size, err
+		}
+		if _, err := in.take(len(ahead) - sha256.Size); err != nil {
+			return 0, err
+		}
 	}
-	return in.end()
 }
 
 // ErrDetached means that the bytes of a data file are on the disks of the nodes, and not in the state.

@@ -35,6 +35,7 @@ func typists() map[string]typist {
 		"stopped": {"test/recovery/recover_test.go", "TestRecoverALostMajority"},
 		"skip":    {"test/recovery/docs_test.go", "TestSkipAnEntryThatHaltsEveryNode"},
 		"rolling": {"test/recovery/script_test.go", "TestDocumentedRollingRestarts"},
+		"backups": {"test/recovery/backup_docs_test.go", "TestDocumentedBackupsSurviveAHostThatIsDown"},
 		"replica": {"test/recovery/replicas_test.go", "TestDocumentedReplica"},
 
 		"check":       {"test/security/docs_test.go", "TestDocumentedCluster"},

@@ -140,6 +140,7 @@ func (v serverView) message() *pb.Server {
 		m.StateHash = hash(v.state.Hash())
 	}
 	m.Backup = v.response.GetBackup()
+	m.BackupUpload = v.response.GetBackupUpload()
 	m.StartedMs = v.response.GetStartedMs()
 	m.Warnings = v.response.GetWarnings()
 	if v.learning() {

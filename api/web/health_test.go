@@ -67,16 +67,19 @@ func TestReadiness(t *testing.T) {
 			n.contact = Contact{NodeID: "n1"}
 		}, time.Second, 200, "no-leader", `"ready":true`},
 		{"a backup that failed", func(n *testNode, _ *admintest.Node) {
-			n.contact.Backups = &Backups{Directory: "/backups", Interval: time.Hour, Err: errors.New("no space left on device")}
+			n.contact.Backups = []Backups{{Directory: "/backups", Interval: time.Hour, Err: errors.New("no space left on device")}}
 		}, time.Second, 200, "", `"warnings":[{"code":"backup-failed","message":"the newest scheduled backup to /backups failed: no space left on device; there is none yet"`},
+		{"an upload that failed", func(n *testNode, _ *admintest.Node) {
+			n.contact.Backups = []Backups{{Directory: "/backups"}, {Directory: "s3://gis/", Upload: true, Err: errors.New("Access Denied")}}
+		}, time.Second, 200, "", `"warnings":[{"code":"backup-upload-failed","message":"scheduled backups do not reach s3://gis/: Access Denied; there is none yet"`},
 		{"no backup for long", func(n *testNode, _ *admintest.Node) {
-			n.contact.Backups = &Backups{Directory: "/backups", Interval: time.Hour, LastSuccess: admintest.Epoch.Add(-3 * time.Hour)}
+			n.contact.Backups = []Backups{{Directory: "/backups", Interval: time.Hour, LastSuccess: admintest.Epoch.Add(-3 * time.Hour)}}
 		}, time.Second, 200, "", `"status":"Degraded"`},
 		{"no room for all backups", func(n *testNode, _ *admintest.Node) {
-			n.contact.Backups = &Backups{Directory: "/backups", Interval: time.Hour, Kept: 5, Keep: 28, LimitedByDisk: true}
+			n.contact.Backups = []Backups{{Directory: "/backups", Interval: time.Hour, Kept: 5, Keep: 28, LimitedByDisk: true}}
 		}, time.Second, 200, "", `"warnings":[{"code":"backup-space","message":"only 5 of 28 backups are kept in /backups`},
 		{"a backup in time", func(n *testNode, _ *admintest.Node) {
-			n.contact.Backups = &Backups{Directory: "/backups", Interval: time.Hour, LastSuccess: admintest.Epoch.Add(-time.Hour)}
+			n.contact.Backups = []Backups{{Directory: "/backups", Interval: time.Hour, LastSuccess: admintest.Epoch.Add(-time.Hour)}}
 		}, time.Second, 200, "", `"warnings":[]`},
 		{"a disk that takes no writes", func(n *testNode, _ *admintest.Node) { n.contact.Aside = errors.New("no space left on device") },
 			time.Second, 200, "disk-not-writable", "and takes no part in the cluster: no space left on device"},

@@ -172,8 +172,11 @@ func TestCaptureMetrics(t *testing.T) {
 	}
 }
 
-func testBackups() *Backups {
-	return &Backups{Interval: time.Hour, LastSuccess: time.Unix(1_700_000_000, 0), Saved: 3, Failed: 1, Size: 4096}
+func testBackups() []Backups {
+	return []Backups{
+		{Interval: time.Hour, LastSuccess: time.Unix(1_800_000_000, 0), Saved: 2, Size: 4096},
+		{Upload: true, Interval: time.Hour, LastSuccess: time.Unix(1_700_000_000, 0), Saved: 1, Failed: 1},
+	}
 }
 
 func TestPollFailingLastsUntilAPollSucceeds(t *testing.T) {
@@ -189,14 +192,14 @@ func TestPollFailingLastsUntilAPollSucceeds(t *testing.T) {
 	}
 }
 
-// Backups are counted by result, and there is a metric with the time of the newest one.
+// Backups are counted by result, and a recent one in the directory does not hide that the bucket is behind.
 func TestBackupMetrics(t *testing.T) {
 	want := `
-# HELP honua_backup_attempts_total Scheduled backup attempts on this node, by result.
+# HELP honua_backup_attempts_total Scheduled backup attempts on this node, uploads too, by result.
 # TYPE honua_backup_attempts_total counter
 honua_backup_attempts_total{result="failed"} 1
 honua_backup_attempts_total{result="saved"} 3
-# HELP honua_backup_last_success_timestamp_seconds Unix time of the newest backup in this node's directory; 0 if there is none.
+# HELP honua_backup_last_success_timestamp_seconds Unix time of the newest complete backup in this node's directory or in the bucket, whichever is older; 0 if one has none.
 # TYPE honua_backup_last_success_timestamp_seconds gauge
 honua_backup_last_success_timestamp_seconds 1.7e+09
 `
@@ -204,7 +207,7 @@ honua_backup_last_success_timestamp_seconds 1.7e+09
 	if err := testutil.CollectAndCompare(NewBackupCollector(testBackups), strings.NewReader(want), names...); err != nil {
 		t.Error(err)
 	}
-	if n := testutil.CollectAndCount(NewBackupCollector(func() *Backups { return nil })); n != 0 {
+	if n := testutil.CollectAndCount(NewBackupCollector(func() []Backups { return nil })); n != 0 {
 		t.Errorf("a node without backups has %d series", n)
 	}
 }

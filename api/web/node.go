@@ -40,8 +40,8 @@ type Contact struct {
 	Halted error
 	// Aside is the reason why the node only serves what it has, such as a full disk, or nil.
 	Aside error
-	// Backups is nil if no backups are configured.
-	Backups *Backups
+	// Backups has an entry for the directory and one for the bucket, if they are configured.
+	Backups []Backups
 	// DifferingSettings has the keys in which the node's settings file differs from the settings in force. Overruled
 	// means that an admin has overruled the file.
 	DifferingSettings []string
@@ -64,8 +64,10 @@ type Contact struct {
 // process.
 type Backups struct {
 	Directory string
-	Interval  time.Duration
-	// LastSuccess is when the newest backup in the directory was made; zero if there is none.
+	// Upload means that Directory is the URL of a bucket.
+	Upload   bool
+	Interval time.Duration
+	// LastSuccess is when the newest complete backup in the directory was made; zero if there is none.
 	LastSuccess time.Time
 	// Err is the error of the newest attempt, or nil.
 	Err           error

@@ -11,8 +11,8 @@ import (
 // warnings lists problems of a node that do not affect what it serves.
 func (v view) warnings(now time.Time) []notice {
 	var found []health.Finding
-	if b := v.contact.Backups; b != nil {
-		found = b.findings(now)
+	for _, b := range v.contact.Backups {
+		found = append(found, b.findings(now)...)
 	}
 	if disk := v.disk(); !disk.Hangs() { // a hung disk makes the layers stale, and is reported there
 		found = append(found, disk.Findings()...)
@@ -42,7 +42,7 @@ func (v view) warnings(now time.Time) []notice {
 
 func (b *Backups) findings(now time.Time) []health.Finding {
 	backups := health.Backups{
-		Directory: b.Directory, Interval: b.Interval, LastSuccess: b.LastSuccess,
+		Directory: b.Directory, Upload: b.Upload, Interval: b.Interval, LastSuccess: b.LastSuccess,
 		LimitedByDisk: b.LimitedByDisk, Kept: b.Kept, Keep: b.Keep,
 	}
 	if b.Err != nil {

@@ -1,11 +1,16 @@
-// Package backup takes scheduled backups of the replicated state.
+// Package backup has the rules for saving, listing and deleting backups, which are the same in a directory and in a bucket:
 //
-// Every node with a directory does this independently, from its own copy of the state, so that backups do not depend on
-// who leads. A node saves a backup when the newest one in the directory is older than the interval. Nodes that share a
-// directory lock it, and so make one backup together in each interval.
+//   - A backup appears under its name only once all of it is stored, and has passed its check.
+//   - One that lacks a data file gets IncompleteSuffix, and displaces only an older incomplete one.
+//   - Only a cluster's own backups are counted and deleted, and no other cluster's is replaced unless it was restored.
 //
-// Backups often share a disk with Raft's log, so they never use its reserve. When
-// space runs short the oldest are deleted, but never the newest two.
+// Save applies them to a backup that a person names, and a Saver to those of a schedule.
+//
+// # Schedule
+//
+// A Saver keeps no state: a backup is due when the cluster's newest one in the store is older than the interval. Every node
+// with a directory saves from its own copy of the state, so that those backups do not depend on who leads. Nodes that share
+// a directory lock it, and so make one backup together in each interval. A bucket has no lock, so only the leader uploads.
 //
 // # Disk space
 //

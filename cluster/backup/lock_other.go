@@ -2,5 +2,9 @@
 
 package backup
 
-// lock does nothing on this system. Nodes that share a directory may each save a backup.
-func lock(string) (unlock func(), err error) { return func() {}, nil }
+import "os"
+
+// lockDirectory only creates a directory on this system. Nodes that share it may each save a backup.
+func lockDirectory(directory string) (unlock func(), err error) {
+	return func() {}, os.MkdirAll(directory, 0o700)
+}

@@ -10,9 +10,14 @@ import (
 	"syscall"
 )
 
-// lock locks a directory for one backup. It fails with errBusy if another
+const lockFile = ".honua-backup.lock"
+
+// lockDirectory creates a directory, and locks it for one backup. It fails with errBusy if another
 // process has the lock. The kernel releases the lock when the process ends.
-func lock(directory string) (unlock func(), err error) {
+func lockDirectory(directory string) (unlock func(), err error) {
+	if err := os.MkdirAll(directory, 0o700); err != nil {
+		return nil, err
+	}
 	file, err := os.OpenFile(filepath.Join(directory, lockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, err

@@ -17,7 +17,7 @@ func TestUnscheduledBackupRemovesOnlyWhatItsOwnAttemptsHaveLeft(t *testing.T) {
 	path := filepath.Join(directory, "upgrade.snap")
 	write := func(_ context.Context, w io.Writer, state *fsm.State) error { return fsm.WriteSnapshot(w, state) }
 	save := func() error { return SaveAs(t.Context(), path, fsm.New(), write) }
-	remove := func() error { return Delete(path) }
+	remove := func() error { return Delete(t.Context(), path) }
 	for i, step := range []struct {
 		do   func() error
 		want string

@@ -5,15 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/network/objectstore"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
-	"github.com/honua-io/honua-gitops/internal/platform/durable"
 )
 
 const (
@@ -21,51 +20,56 @@ const (
 	retryAfter = 30 * time.Second
 	// readTimeout bounds the wait for a state that holds everything acknowledged.
 	readTimeout = 10 * time.Second
-	// busyPause is the backoff while another node saves a backup, or there is nothing to save.
+	// busyPause is the backoff in a directory while another node saves a backup, or there is nothing to save.
 	busyPause = time.Second
 	// maxSleep limits the time between two checks, because the clock can be set, and timers stop while a machine is suspended.
 	maxSleep = time.Minute
 )
 
-// errBusy: another process is saving to the directory just now.
-var errBusy = errors.New("another process is saving to the directory")
+// These errors mean that a due backup has to wait, which is no failure.
+var (
+	errBusy      = errors.New("it is another node's turn")
+	errPostponed = errors.New("there is nothing to save yet")
+	errClockSet  = errors.New("the clock was set after the backup was found to be due")
+)
 
-// errPostponed means that the backup would be empty.
-var errPostponed = errors.New("there is nothing to save yet")
+// errIncomplete is the failure of the schedule while no node has a data file.
+var errIncomplete = errors.New("no node has one of the data files, so the backup is incomplete: see honua data list")
 
-// errClockSet means that the clock was set after a backup was found to be due.
-var errClockSet = errors.New("the clock was set")
-
-// Saver makes the backups of one node.
+// Saver makes the scheduled backups of one node in one store.
 type Saver struct {
-	cfg    Config
-	statfs func(directory string) (diskspace.Space, error)
+	cfg   Config
+	store Store
+	// lock fails with errBusy unless this node may save. statfs measures the room in the store.
+	lock             func() (unlock func(), err error)
+	statfs           func() (diskspace.Space, error)
+	removeUnfinished func(ctx context.Context, match func(name string) bool) error
+	// pause is the time between two checks while a due backup has to wait.
+	pause time.Duration
 
 	mu     sync.Mutex
 	status Status
+	// progressed is when the running attempt began or last wrote, or zero between attempts.
+	progressed time.Time
+	stalled    bool
 }
 
 // Status is the state of the backups. Counters begin with the process.
 type Status struct {
-	Directory string
-	Interval  time.Duration
-	// LastSuccess is when the newest backup in the directory was made, by whichever
-	// node; zero if there is none.
+	// Location is a path, or s3://BUCKET/PREFIX.
+	Location string
+	Interval time.Duration
+	// LastSuccess is when the newest complete backup in the store was made, by whichever node; zero if there is none.
 	LastSuccess time.Time
 	// Err is the error of the newest attempt, or nil.
 	Err error
 	// Saved and Failed count this process's attempts; Size is the newest file's, bytes.
 	Saved, Failed uint64
 	Size          int64
-	// Kept is the number of backups in the directory, and Keep the configured one.
+	// Kept is the number of complete backups in the store, and Keep the configured one.
 	Kept, Keep int
 	// LimitedByDisk means that there are fewer than Keep, and that the disk has no room for another.
 	LimitedByDisk bool
-}
-
-// Overdue reports whether a second backup should have been made since the newest one.
-func (s Status) Overdue(now time.Time) bool {
-	return !s.LastSuccess.IsZero() && now.Sub(s.LastSuccess) > 2*s.Interval
 }
 
 // New makes a Saver; Run makes it work.
@@ -73,28 +77,58 @@ func New(cfg Config) (*Saver, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	if cfg.Write == nil {
-		cfg.Write = func(_ context.Context, w io.Writer, state *fsm.State) error {
-			return fsm.WriteBackup(w, state, func(io.Writer, *fsm.DataFile) error { return fsm.ErrDetached })
-		}
-	}
-	return &Saver{cfg: cfg, statfs: diskspace.Of, status: Status{Directory: cfg.Directory, Interval: cfg.Interval, Keep: cfg.Keep}}, nil
+	return newSaver(cfg), nil
 }
 
-// Status returns the state of the backups.
+func newSaver(cfg Config) *Saver {
+	s := &Saver{cfg: cfg}
+	if cfg.Bucket == nil {
+		directory := objectstore.Directory(cfg.Directory)
+		s.store = directory
+		s.lock = func() (func(), error) { return lockDirectory(cfg.Directory) }
+		s.statfs = func() (diskspace.Space, error) { return diskspace.Of(cfg.Directory) }
+		s.removeUnfinished = directory.RemoveUnfinished
+		s.pause = busyPause
+	} else {
+		s.store = cfg.Bucket
+		s.lock = s.checkLeader
+		s.statfs = func() (diskspace.Space, error) { return diskspace.Space{}, errors.ErrUnsupported }
+		s.removeUnfinished = cfg.Bucket.RemoveUnfinished
+		s.pause = min(cfg.Interval, retryAfter) // stores charge for each listing
+	}
+	s.status = Status{Location: s.store.Path(""), Interval: cfg.Interval, Keep: cfg.Keep}
+	return s
+}
+
+// checkLeader is the lock of a bucket. A new leader aborts the upload of the previous one, as an unfinished one.
+func (s *Saver) checkLeader() (unlock func(), err error) {
+	if !s.cfg.Leads() {
+		return nil, errBusy
+	}
+	return func() {}, nil
+}
+
+// Status returns the state of the backups. It never waits for the store.
 func (s *Saver) Status() Status {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.status
+	status := s.status
+	if s.stalled {
+		status.Err = errStalled
+	}
+	return status
 }
 
-// Run saves a backup whenever one is due, until the context ends. It logs and
+// Run saves a backup whenever one is due, until the context ends, and then returns even if the store hangs. It logs and
 // counts failures, and tries again soon.
 func (s *Saver) Run(ctx context.Context) error {
+	var watchdog sync.WaitGroup
+	defer watchdog.Wait()
+	watchdog.Go(func() { s.watchForStalls(ctx) })
 	for {
-		wait, err := s.once(ctx)
+		wait, err := Interruptible(ctx, func() (time.Duration, error) { return s.once(ctx) })
 		if err != nil && ctx.Err() == nil {
-			s.cfg.Logger.ErrorContext(ctx, "backup failed", "directory", s.cfg.Directory, "retry_in", wait.String(), "error", err)
+			s.cfg.Logger.ErrorContext(ctx, "backup failed", "directory", s.store.Path(""), "retry_in", wait.String(), "error", err)
 		}
 		if !clock.Sleep(ctx, min(wait, maxSleep)) {
 			return nil
@@ -104,166 +138,176 @@ func (s *Saver) Run(ctx context.Context) error {
 
 // once saves a backup if one is due, and returns the time until the next check.
 func (s *Saver) once(ctx context.Context) (time.Duration, error) {
-	at, size, err := s.saveIfDue(ctx)
+	s.noteProgress()
+	defer s.noteIdle()
+	wait, err := s.saveIfDue(ctx)
 	if ctx.Err() != nil {
 		return 0, err
 	}
-	if errors.Is(err, errBusy) || errors.Is(err, errClockSet) {
-		return busyPause, nil
+	if errors.Is(err, errBusy) || errors.Is(err, errPostponed) || errors.Is(err, errClockSet) {
+		wait = s.pause
+		err = nil
 	}
-	if errors.Is(err, errPostponed) {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.status.Err = nil // the directory is usable
-		return busyPause, nil
-	}
-	kept, limited := s.retention()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.status.Err = err
-	s.status.Kept = kept
-	s.status.LimitedByDisk = limited
-	if !at.IsZero() {
-		s.status.LastSuccess = at
-	}
 	if err != nil {
 		s.status.Failed++
 		return min(s.cfg.Interval, retryAfter), err
 	}
-	if size > 0 {
-		s.status.Saved++
-		s.status.Size = size
-	}
-	return clock.UntilDue(at, s.cfg.Interval, s.cfg.Now()), nil
+	return wait, nil
 }
 
-// saveIfDue returns when the newest backup was made, and the size of the one
-// that it made itself.
-func (s *Saver) saveIfDue(ctx context.Context) (newest time.Time, size int64, err error) {
-	if err := os.MkdirAll(s.cfg.Directory, 0o700); err != nil {
-		return newest, 0, err
+// saveIfDue returns the time until the next backup is due.
+func (s *Saver) saveIfDue(ctx context.Context) (time.Duration, error) {
+	earlier, wait, err := s.survey(ctx, s.cfg.Now())
+	if err != nil || wait > 0 {
+		return wait, err
 	}
-	unlock, err := lock(s.cfg.Directory)
+	if len(earlier.complete) == 0 && s.postponed() { // without a read, so that a new cluster without a quorum reports no failure
+		return 0, errPostponed
+	}
+	unlock, err := s.lock()
 	if err != nil {
-		return newest, 0, err
+		return 0, err
 	}
 	defer unlock()
-	kept, err := list(s.cfg.Directory, s.cfg.ClusterName)
-	if err != nil {
-		return newest, 0, err
-	}
 	now := s.cfg.Now()
-	kept = byRecency(kept, now)
-	if len(kept) > 0 && !clock.InFuture(kept[0].at, now) {
-		newest = kept[0].at
-	}
-	if newest.IsZero() && s.postponed() { // without a read, so that a new cluster without a quorum reports no failure
-		return newest, 0, errPostponed
-	}
-	if !newest.IsZero() && clock.UntilDue(newest, s.cfg.Interval, now) > 0 {
-		return newest, 0, nil
-	}
-	leftoverErr := removeLeftovers(s.cfg.Directory, prefix(s.cfg.ClusterName)) // first, because they take room
-	size, err = s.save(ctx, now, kept)
+	state, err := s.read(ctx, now)
 	if err != nil {
-		return newest, 0, err
+		return 0, err
 	}
-	if err := errors.Join(leftoverErr, s.retain(now)); err != nil {
-		return now, size, fmt.Errorf("the backup was saved, but older files were not deleted: %w", err)
+	// Unfinished backups go first, because they take room, and so that none is finished after the second survey.
+	leftoverErr := s.removeUnfinished(ctx, func(name string) bool {
+		b, scheduled := parseScheduledName(name)
+		return scheduled && (b.ClusterID == "" || b.ClusterID == state.Meta().ClusterID)
+	})
+	earlier, wait, err = s.survey(ctx, now) // another node may have had its turn meanwhile
+	if err != nil || wait > 0 {
+		return wait, err
 	}
-	return now, size, nil
+	saved, err := s.save(ctx, state, now, earlier)
+	if err == nil {
+		if err = errors.Join(leftoverErr, s.retain(ctx, saved, now)); err != nil {
+			err = fmt.Errorf("the backup was saved, but older files were not deleted: %w", err)
+		}
+	}
+	if saved.Incomplete {
+		err = errors.Join(errIncomplete, err)
+	}
+	_, _, _ = s.survey(ctx, now) // for the status; the next check reports a store that cannot be listed
+	return clock.UntilDue(now, s.cfg.Interval, s.cfg.Now()), err
+}
+
+// survey lists the cluster's backups, and returns the time until a complete one is due. It derives the status from the
+// listing, so that restarted nodes and those that share the store agree.
+func (s *Saver) survey(ctx context.Context, now time.Time) (h history, untilDue time.Duration, err error) {
+	own, err := listScheduled(ctx, s.store, s.cfg.ClusterID())
+	if err != nil {
+		return history{}, 0, err
+	}
+	h = historyOf(own, now)
+	newest := latest(h.complete, now)
+	kept := len(h.complete)
+	limitedByDisk := kept > 0 && kept < s.cfg.Keep && s.budget() < h.complete[0].Size
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.status.LastSuccess = newest
+	s.status.Kept = kept
+	s.status.LimitedByDisk = limitedByDisk
+	return h, clock.UntilDue(newest, s.cfg.Interval, now), nil
 }
 
 func (s *Saver) postponed() bool { return s.cfg.Postpone != nil && s.cfg.Postpone() }
 
-// save writes a backup of the newest state.
-func (s *Saver) save(ctx context.Context, now time.Time, earlier []backupFile) (size int64, err error) {
-	bounded, cancel := context.WithTimeout(ctx, readTimeout)
+// read returns the state for a backup that is dated now.
+func (s *Saver) read(ctx context.Context, now time.Time) (*fsm.State, error) {
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	state, err := s.cfg.Read(bounded)
+	state, err := s.cfg.Read(ctx)
 	if err != nil {
-		return 0, fmt.Errorf("the state is not known to be the newest: %w", err)
+		return nil, fmt.Errorf("the state is not known to be the newest: %w", err)
 	}
-	// A cluster that was rebuilt after a loss finds the backups of its predecessor, and must not displace them.
 	if s.postponed() {
-		return 0, errPostponed
+		return nil, errPostponed
 	}
 	// A node that has just started learns the cluster's time only from a leader, for which Read has waited.
 	if s.cfg.Now().Sub(now).Abs() > clock.Tolerance {
-		return 0, errClockSet
+		return nil, errClockSet
 	}
-	path := filepath.Join(s.cfg.Directory, fileName(s.cfg.ClusterName, s.cfg.NodeID, now, state.Index()))
-	size, err = s.write(ctx, path, state, earlier)
+	return state, nil
+}
+
+// save writes a backup of a state. A complete one deletes some of the earlier ones if it needs their room.
+func (s *Saver) save(ctx context.Context, state *fsm.State, now time.Time, earlier history) (Backup, error) {
+	b := Backup{Name: scheduledName(s.cfg.ClusterName, state.Meta().ClusterID, s.cfg.NodeID, now, state.Index()), Incomplete: lacksData(state)}
+	evictable := earlier.evictable()
+	if b.Incomplete {
+		// A complete backup stays due, and is saved as soon as the file is back. Until then, one in each interval is enough.
+		if clock.UntilDue(latest(earlier.incomplete, now), s.cfg.Interval, now) > 0 {
+			return Backup{}, errIncomplete
+		}
+		b.Name += IncompleteSuffix
+		evictable = nil
+	}
+	size, err := s.write(ctx, b.Name, state, evictable)
 	if err != nil {
-		return 0, err
+		return Backup{}, err
 	}
-	s.cfg.Logger.InfoContext(ctx, "backup saved", "file", path, "index", state.Index(), "bytes", size)
-	return size, nil
-}
-
-// SaveAs saves one backup outside the schedule. It deletes no other, and leaves Raft its reserve on the disk. write is
-// as Config.Write.
-func SaveAs(ctx context.Context, path string, state *fsm.State, write func(context.Context, io.Writer, *fsm.State) error) error {
-	s := &Saver{cfg: Config{Directory: filepath.Dir(path), Write: write}, statfs: diskspace.Of}
-	if err := removeLeftovers(s.cfg.Directory, filepath.Base(path)); err != nil {
-		return err
+	b.Size = size
+	s.cfg.Logger.InfoContext(ctx, "backup saved", "file", s.store.Path(b.Name), "index", state.Index(), "bytes", size)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.status.Size = size
+	if !b.Incomplete {
+		s.status.Saved++
 	}
-	_, err := s.write(ctx, path, state, nil)
-	return err
+	return b, nil
 }
 
-// Delete deletes a backup of SaveAs, also an unfinished one. It succeeds if there is none.
-func Delete(path string) error {
-	return errors.Join(removeLeftovers(filepath.Dir(path), filepath.Base(path)), durable.RemoveIfPresent(path))
+// lacksData reports whether the backup of a state is incomplete.
+func lacksData(state *fsm.State) bool {
+	return slices.ContainsFunc(slices.Collect(state.DataFiles()), state.DataLost)
 }
 
-// write writes a backup to a temporary file, reads it back, and renames it. It deletes some of the earlier ones if it
-// needs their room.
-func (s *Saver) write(ctx context.Context, path string, state *fsm.State, earlier []backupFile) (size int64, err error) {
-	err = durable.Write(path, func(file durable.File) error {
-		w := &spaceWriter{saver: s, to: file, budget: s.budget(), backups: earlier}
-		if err := s.cfg.Write(ctx, w, state); err != nil {
-			return err
-		}
-		if _, err := file.Seek(0, io.SeekStart); err != nil {
-			return err
-		}
-		info, err := fsm.ReadSnapshotInfo(file)
-		if err == nil && info.StateHash != state.Hash() {
-			err = fmt.Errorf("%w: it holds another state", fsm.ErrSnapshotDamaged)
-		}
-		size = info.Size
-		return err
+func (s *Saver) write(ctx context.Context, name string, state *fsm.State, evictable []Backup) (size int64, err error) {
+	summary, err := put(ctx, s.store, name, lacksData(state), func(to io.Writer) error {
+		budget := s.budget()
+		return s.cfg.Write(ctx, writerFunc(func(p []byte) (n int, err error) {
+			defer s.noteProgress()
+			budget, evictable, err = s.makeRoom(ctx, int64(len(p)), budget, evictable)
+			if err != nil {
+				return 0, err
+			}
+			return to.Write(p)
+		}), state)
 	})
-	return size, err
+	return summary.Size, err
 }
 
-// retain removes the oldest backups that exceed Keep or the disk's budget. It keeps the one that was made at now: that is
-// the first by recency, because a later one would have kept it from being due.
-func (s *Saver) retain(now time.Time) error {
-	all, err := list(s.cfg.Directory, s.cfg.ClusterName)
+type writerFunc func(p []byte) (int, error)
+
+func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
+
+// retain deletes the backups that a new one displaces, and then the oldest that exceed the disk's budget.
+func (s *Saver) retain(ctx context.Context, saved Backup, now time.Time) error {
+	own, err := listScheduled(ctx, s.store, s.cfg.ClusterID()) // again, because some may have made room
 	if err != nil {
 		return err
 	}
-	all = byRecency(all, now)
+	earlier := slices.DeleteFunc(own, func(b Backup) bool { return b.Name == saved.Name })
+	displaced, kept := historyOf(earlier, now).displacedBy(saved, s.cfg.Keep)
 	budget := s.budget()
-	keep := min(s.cfg.Keep, len(all))
-	for _, old := range all[keep:] {
-		if err := os.Remove(old.path); err != nil {
+	for _, old := range displaced {
+		if err := s.store.Remove(ctx, old.Name); err != nil {
 			return err
 		}
-		budget += old.size
+		s.noteProgress()
+		budget += old.Size
 	}
-	_, _, err = s.evict(budget, all[:keep])
+	if saved.Incomplete {
+		return nil
+	}
+	_, _, err = s.evict(ctx, budget, kept)
 	return err
-}
-
-// retention counts the backups, and reports whether the disk keeps them below the configured number. It derives that from
-// the directory, so that restarted nodes and those that share it agree.
-func (s *Saver) retention() (kept int, limitedByDisk bool) {
-	all, _ := list(s.cfg.Directory, s.cfg.ClusterName) // the attempt has reported a directory that cannot be read
-	if len(all) == 0 || len(all) >= s.cfg.Keep {
-		return len(all), false
-	}
-	return len(all), s.budget() < all[0].size
 }

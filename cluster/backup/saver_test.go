@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/network/objectstore"
+	"github.com/honua-io/honua-gitops/test/lib/s3server"
 )
 
 // bench makes Savers whose clock and reads the test controls.
@@ -22,19 +24,22 @@ type bench struct {
 	now     time.Time
 	readErr error
 	dir     string
+	state   *fsm.State
 }
 
 func newBench(t *testing.T) *bench {
-	return &bench{t: t, now: time.Date(2026, 11, 21, 14, 0, 0, 0, time.UTC), dir: filepath.Join(t.TempDir(), "backups")}
+	return &bench{t: t, state: stateOf(t, labID), now: time.Date(2026, 11, 21, 14, 0, 0, 0, time.UTC), dir: filepath.Join(t.TempDir(), "backups")}
 }
 
 func (b *bench) saver(node string, change ...func(*Config)) *Saver {
 	b.t.Helper()
 	cfg := Config{
 		Directory: b.dir, Interval: time.Hour, Keep: 3, ClusterName: "lab", NodeID: node,
-		Read:   func(context.Context) (*fsm.State, error) { return fsm.New(), b.readErr },
-		Now:    func() time.Time { return b.now },
-		Logger: slog.New(slog.DiscardHandler),
+		ClusterID: func() string { return labID },
+		Read:      func(context.Context) (*fsm.State, error) { return b.state, b.readErr },
+		Write:     writeBackup,
+		Now:       func() time.Time { return b.now },
+		Logger:    slog.New(slog.DiscardHandler),
 	}
 	for _, f := range change {
 		f(&cfg)
@@ -56,13 +61,13 @@ func (b *bench) once(s *Saver, want time.Duration) {
 // files returns the names of the backups, the newest first.
 func (b *bench) files() []string {
 	b.t.Helper()
-	found, err := list(b.dir, "lab")
+	found, err := listScheduled(b.t.Context(), objectstore.Directory(b.dir), labID)
 	if err != nil {
 		b.t.Fatal(err)
 	}
 	var names []string
 	for _, k := range found {
-		names = append(names, filepath.Base(k.path))
+		names = append(names, k.Name)
 	}
 	return names
 }
@@ -78,7 +83,7 @@ func TestSavesWhenDue(t *testing.T) {
 	b.once(b.saver("node1"), 40*time.Minute) // a restart
 	other := b.saver("node2")                // another node with the same directory
 	b.once(other, 40*time.Minute)
-	if got := b.files(); len(got) != 1 || got[0] != "honua_lab_20261121T140000.000Z_node1_0.snap" {
+	if got := b.files(); len(got) != 1 || got[0] != "honua_lab_20261121T140000.000Z_node1_1_lab-id.snap" {
 		t.Fatalf("there are %v", got)
 	}
 	b.now = b.now.Add(3 * time.Hour) // no node was running
@@ -87,7 +92,7 @@ func TestSavesWhenDue(t *testing.T) {
 	if got := b.files(); len(got) != 2 || !strings.Contains(got[0], "node2") {
 		t.Fatalf("there are %v", got)
 	}
-	if s := first.Status(); s.Saved != 1 || !s.LastSuccess.Equal(b.now) || s.Overdue(b.now.Add(2*time.Hour)) || !s.Overdue(b.now.Add(2*time.Hour+1)) {
+	if s := first.Status(); s.Saved != 1 || !s.LastSuccess.Equal(b.now) {
 		t.Errorf("%+v", s)
 	}
 }
@@ -109,7 +114,7 @@ func TestKeepsTheNewest(t *testing.T) {
 		b.once(s, time.Hour)
 	}
 	names := b.files()
-	if len(names) != 3 || names[0] != "honua_lab_20261121T190000.000Z_node1_0.snap" || names[2] != "honua_lab_20261121T170000.000Z_node1_0.snap" {
+	if len(names) != 3 || names[0] != "honua_lab_20261121T190000.000Z_node1_1_lab-id.snap" || names[2] != "honua_lab_20261121T170000.000Z_node1_1_lab-id.snap" {
 		t.Fatalf("there are %v", names)
 	}
 	for _, name := range names {
@@ -119,7 +124,7 @@ func TestKeepsTheNewest(t *testing.T) {
 			t.Fatal(err)
 		}
 		state, err := fsm.ReadSnapshot(bytes.NewReader(data))
-		if err != nil || state.Hash() != fsm.New().Hash() {
+		if err != nil || state.Hash() != b.state.Hash() {
 			t.Errorf("%s: %v", name, err)
 		}
 		if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
@@ -167,10 +172,7 @@ func TestFailures(t *testing.T) {
 // While one process saves, another one waits, and that does not count as a failure.
 func TestTurns(t *testing.T) {
 	b := newBench(t)
-	if err := os.MkdirAll(b.dir, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	unlock, err := lock(b.dir)
+	unlock, err := lockDirectory(b.dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -211,7 +213,7 @@ func TestFutureBackupsDoNotPushOutNewOnes(t *testing.T) {
 		for i := range keep {
 			b.now = right.Add(time.Duration(i) * time.Hour)
 			b.once(s, time.Hour)
-			want = slices.Insert(want, 0, fmt.Sprintf("honua_lab_20261121T%d0000.000Z_node1_0.snap", 14+i))
+			want = slices.Insert(want, 0, fmt.Sprintf("honua_lab_20261121T%d0000.000Z_node1_1_lab-id.snap", 14+i))
 			if got := b.files(); len(got) != keep || !slices.Equal(got[keep-len(want):], want) {
 				t.Fatalf("keep %d: there are %v, which should end with %v", keep, got, want)
 			}
@@ -237,13 +239,13 @@ func TestNodesWithUnequalClocksKeepTheInterval(t *testing.T) {
 			}
 			b.now = b.now.Add(333300 * time.Microsecond)
 		}
-		found, err := list(b.dir, "lab")
+		found, err := listScheduled(b.t.Context(), objectstore.Directory(b.dir), labID)
 		if err != nil || len(found) < 6 {
 			t.Fatalf("skew %s: there are %v: %v", skew, b.files(), err)
 		}
 		for i, older := range found[1:] {
-			if found[i].at.Sub(older.at) < time.Second {
-				t.Errorf("skew %s: %s follows %s", skew, found[i].path, older.path)
+			if found[i].Time.Sub(older.Time) < time.Second {
+				t.Errorf("skew %s: %s follows %s", skew, found[i].Name, older.Name)
 			}
 		}
 	}
@@ -258,7 +260,7 @@ func TestClockThatIsSetDuringReadSavesNothing(t *testing.T) {
 			c.Now = func() time.Time { return b.now.Add(wrong) }
 			c.Read = func(context.Context) (*fsm.State, error) {
 				wrong = 0
-				return fsm.New(), nil
+				return b.state, nil
 			}
 		})
 		b.once(s, busyPause)
@@ -315,13 +317,100 @@ func TestRebuiltClusterLeavesTheBackupsOfItsPredecessor(t *testing.T) {
 	}
 	want := b.files()
 
-	rebuilt := b.saver("node1", func(c *Config) { c.Postpone = func() bool { return true } })
+	b.state = stateOf(t, "rebuilt")
+	rebuilt := b.saver("node1", func(c *Config) { c.ClusterID = func() string { return "rebuilt" } })
 	for range 4 {
-		b.once(rebuilt, time.Second)
+		b.once(rebuilt, time.Hour)
 		b.now = b.now.Add(time.Hour)
 	}
 	if got := b.files(); !slices.Equal(got, want) {
 		t.Errorf("there are %v, want %v", got, want)
+	}
+	if status := rebuilt.Status(); status.Saved != 4 || status.Kept != 3 {
+		t.Errorf("the status is %+v", status)
+	}
+}
+
+// Earlier releases did not put the cluster's id into the name.
+func TestBackupsOfEarlierReleasesCountByTheirHeader(t *testing.T) {
+	b := newBench(t)
+	own := "honua_lab_20261121T133000.000Z_node_1_7.snap"
+	foreign := "honua_lab_20261121T135900.000Z_node1_7.snap"
+	unreadable := "honua_lab_20261121T135901.000Z_node1_7.snap"
+	directory := objectstore.Directory(b.dir)
+	if err := os.MkdirAll(b.dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	store(t, directory, own, backupOf(t, b.state))
+	store(t, directory, foreign, backupOf(t, stateOf(t, "other")))
+	store(t, directory, unreadable, []byte("x"))
+	s := b.saver("node1", func(c *Config) { c.Keep = 1 })
+	b.once(s, 30*time.Minute)
+	b.now = b.now.Add(time.Hour)
+	b.once(s, time.Hour)
+	want := []string{foreign, unreadable, "honua_lab_20261121T150000.000Z_node1_1_lab-id.snap"}
+	if got := namesIn(t, directory); !slices.Equal(got, want) {
+		t.Errorf("there are %q, want %q", got, want)
+	}
+}
+
+func TestIncompleteBackupIsAFailureAndDisplacesOnlyItsLike(t *testing.T) {
+	b := newBench(t)
+	s := b.saver("node1", func(c *Config) { c.Keep = 1 })
+	b.once(s, time.Hour)
+	complete := b.files()[0]
+	savedAt := b.now
+	b.state = stateWithLostFile(t, labID)
+	for _, step := range []struct {
+		after time.Duration
+		dated string
+	}{{time.Hour, "T1500"}, {time.Minute, "T1500"}, {time.Hour, "T1601"}} {
+		b.now = b.now.Add(step.after)
+		if _, err := s.once(t.Context()); !errors.Is(err, errIncomplete) {
+			t.Errorf("the attempt returns %v", err)
+		}
+		got := b.files()
+		if len(got) != 2 || got[1] != complete || !strings.Contains(got[0], step.dated) || !strings.HasSuffix(got[0], ".snap.incomplete") {
+			t.Fatalf("there are %q", got)
+		}
+	}
+	if status := s.Status(); !status.LastSuccess.Equal(savedAt) || status.Saved != 1 || status.Failed != 3 || status.Kept != 1 {
+		t.Errorf("the status is %+v", status)
+	}
+
+	b.state = stateOf(t, labID) // the file is back
+	b.now = b.now.Add(time.Minute)
+	b.once(s, time.Hour)
+	if got := b.files(); !slices.Equal(got, []string{"honua_lab_20261121T160200.000Z_node1_1_lab-id.snap"}) {
+		t.Errorf("there are %q", got)
+	}
+}
+
+func TestOnlyTheLeaderUploadsAndEveryVoterReportsTheBucket(t *testing.T) {
+	b := newBench(t)
+	server := s3server.New(t)
+	leader := "node1"
+	savers := map[string]*Saver{}
+	for _, node := range []string{"node1", "node2"} {
+		savers[node] = b.saver(node, func(c *Config) {
+			c.Directory = ""
+			c.Bucket = server.Open(t, "prod")
+			c.Leads = func() bool { return leader == node }
+			c.Keep = 1
+		})
+	}
+	b.once(savers["node2"], retryAfter)
+	b.once(savers["node1"], time.Hour)
+	leader = "node2"
+	b.once(savers["node2"], time.Hour)
+	if status := savers["node2"].Status(); status.Saved != 0 || !status.LastSuccess.Equal(b.now) || status.Location != "s3://gis-backups/prod/" {
+		t.Errorf("the status is %+v", status)
+	}
+	b.now = b.now.Add(time.Hour)
+	b.once(savers["node1"], retryAfter)
+	b.once(savers["node2"], time.Hour)
+	if got := namesIn(t, server.Open(t, "prod")); !slices.Equal(got, []string{"honua_lab_20261121T150000.000Z_node2_1_lab-id.snap"}) {
+		t.Errorf("there are %q", got)
 	}
 }
 
@@ -337,7 +426,7 @@ func TestRestartedNodeReportsAndThenSavesADueBackup(t *testing.T) {
 		c.Postpone = func() bool { return !applied }
 		c.Read = func(context.Context) (*fsm.State, error) {
 			applied = b.readErr == nil
-			return fsm.New(), b.readErr
+			return b.state, b.readErr
 		}
 	})
 	if _, err := s.once(t.Context()); !errors.Is(err, b.readErr) {
@@ -352,7 +441,7 @@ func TestRestartedNodeReportsAndThenSavesADueBackup(t *testing.T) {
 
 func TestFailedCleanupSaysThatTheBackupWasSaved(t *testing.T) {
 	b := newBench(t)
-	leftover := filepath.Join(b.dir, "."+fileName("lab", "node1", b.now, 0)+".77.new")
+	leftover := filepath.Join(b.dir, "."+scheduledName("lab", labID, "node1", b.now, 0)+".77.new")
 	if err := os.MkdirAll(filepath.Join(leftover, "content"), 0o700); err != nil { // os.Remove refuses it
 		t.Fatal(err)
 	}

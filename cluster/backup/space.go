@@ -1,11 +1,10 @@
 package backup
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
-	"os"
 )
 
 // minKept is how many of the newest backups are never deleted for lack of space.
@@ -17,7 +16,7 @@ var errNoRoom = errors.New("no room on the disk")
 // spare returns the free bytes beyond Raft's reserve, and how many of them backups try to leave to the node. A disk that
 // cannot be measured has no limit.
 func (s *Saver) spare() (spare, margin int64) {
-	disk, err := s.statfs(s.cfg.Directory)
+	disk, err := s.statfs()
 	if err != nil || disk.Size == 0 {
 		return math.MaxInt64 / 2, 0
 	}
@@ -35,34 +34,24 @@ func (s *Saver) budget() int64 {
 
 // evict deletes the oldest backups until the budget is not negative, or only the newest are left. It returns the new budget
 // and the remaining backups. It counts their sizes instead of measuring again, because some file systems free space late.
-func (s *Saver) evict(budget int64, backups []backupFile) (int64, []backupFile, error) {
+func (s *Saver) evict(ctx context.Context, budget int64, backups []Backup) (int64, []Backup, error) {
 	for budget < 0 && len(backups) > minKept {
 		oldest := backups[len(backups)-1]
-		if err := os.Remove(oldest.path); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := s.store.Remove(ctx, oldest.Name); err != nil {
 			return budget, backups, err
 		}
-		s.cfg.Logger.Warn("deleted the oldest backup to free disk space", "file", oldest.path, "bytes", oldest.size)
-		budget += oldest.size
+		s.cfg.Logger.WarnContext(ctx, "deleted the oldest backup to free disk space", "file", s.store.Path(oldest.Name), "bytes", oldest.Size)
+		budget += oldest.Size
 		backups = backups[:len(backups)-1]
 	}
 	return budget, backups, nil
 }
 
-// spaceWriter writes a backup, whose compressed size is not known in advance, and makes room for it on the way.
-type spaceWriter struct {
-	saver   *Saver
-	to      io.Writer
-	budget  int64
-	backups []backupFile
-}
-
-func (w *spaceWriter) Write(p []byte) (n int, err error) {
-	w.budget, w.backups, err = w.saver.evict(w.budget-int64(len(p)), w.backups)
-	if err != nil {
-		return 0, err
+// makeRoom is evict for the next bytes of a backup, whose compressed size is not known in advance.
+func (s *Saver) makeRoom(ctx context.Context, bytes, budget int64, backups []Backup) (int64, []Backup, error) {
+	budget, backups, err := s.evict(ctx, budget-bytes, backups)
+	if spare, _ := s.spare(); err == nil && spare < bytes { // measured each time, because others write to the disk too
+		err = fmt.Errorf("%w: the backup would use the space that is reserved for Raft", errNoRoom)
 	}
-	if spare, _ := w.saver.spare(); spare < int64(len(p)) { // measured each time, because others write to the disk too
-		return 0, fmt.Errorf("%w: the backup would use the space that is reserved for Raft", errNoRoom)
-	}
-	return w.to.Write(p)
+	return budget, backups, err
 }

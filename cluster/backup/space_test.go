@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -9,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // smallDisk is a disk of 100 backups, so Raft's reserve is 10. It has the bench's directory, and what others use.
@@ -29,17 +28,13 @@ const (
 )
 
 func newSmallDisk(t *testing.T) *smallDisk {
-	var backup bytes.Buffer
-	if err := fsm.WriteBackup(&backup, fsm.New(), nil); err != nil {
-		t.Fatal(err)
-	}
-	unit := int64(backup.Len())
+	unit := int64(len(backupOf(t, stateOf(t, labID))))
 	return &smallDisk{bench: newBench(t), unit: unit, least: diskUnits * unit}
 }
 
-func (d *smallDisk) statfs(directory string) (diskspace.Space, error) {
+func (d *smallDisk) statfs() (diskspace.Space, error) {
 	free := (diskUnits - d.others) * d.unit
-	entries, err := os.ReadDir(directory)
+	entries, err := os.ReadDir(d.dir)
 	for _, e := range entries {
 		info, statErr := e.Info()
 		if statErr != nil {
@@ -66,7 +61,7 @@ func (d *smallDisk) saveHourly(s *Saver, count int) (names []string) {
 	for range count {
 		d.now = d.now.Add(time.Hour)
 		d.once(s, time.Hour)
-		names = slices.Insert(names, 0, fileName("lab", "node1", d.now, 0))
+		names = slices.Insert(names, 0, scheduledName("lab", labID, "node1", d.now, 1))
 	}
 	return names
 }
@@ -122,7 +117,7 @@ func TestNewestTwoBackupsSurviveAFullDisk(t *testing.T) {
 	d := newSmallDisk(t)
 	s := d.start(28)
 	saved := d.saveHourly(s, 5)
-	future := fileName("lab", "node2", d.now.AddDate(1, 0, 0), 0)
+	future := scheduledName("lab", labID, "node2", d.now.AddDate(1, 0, 0), 1)
 	if err := os.WriteFile(filepath.Join(d.dir, future), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -147,7 +142,7 @@ func TestLeftoverIsRemovedBeforeABackupHasToGo(t *testing.T) {
 	d := newSmallDisk(t)
 	s := d.start(28)
 	d.saveHourly(s, 4)
-	leftover := filepath.Join(d.dir, "."+fileName("lab", "node1", d.now, 0)+".77.new")
+	leftover := filepath.Join(d.dir, "."+scheduledName("lab", labID, "node1", d.now, 1)+".77.new")
 	if err := os.WriteFile(leftover, make([]byte, 85*d.unit), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +156,7 @@ func TestDiskThatCannotBeMeasuredHasNoLimit(t *testing.T) {
 	for _, err := range []error{nil, errors.ErrUnsupported} { // some network file systems report a size of zero
 		d := newSmallDisk(t)
 		s := d.start(28)
-		s.statfs = func(string) (diskspace.Space, error) { return diskspace.Space{}, err }
+		s.statfs = func() (diskspace.Space, error) { return diskspace.Space{}, err }
 		if saved := d.saveHourly(s, 4); !slices.Equal(d.files(), saved) {
 			t.Errorf("%v: kept %q", err, d.files())
 		}
@@ -188,16 +183,46 @@ func TestEvictionCountsTheSizeOfEachDeletedBackup(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		backups, err := list(d.dir, "lab")
+		backups, err := listScheduled(t.Context(), s.store, labID)
 		if err != nil {
 			t.Fatal(err)
 		}
-		left, kept, err := s.evict(test.budget, backups)
+		left, kept, err := s.evict(t.Context(), test.budget, backups)
 		if err != nil || left != test.left || len(kept) != test.kept {
 			t.Errorf("a budget of %d became %d with %d backups (%v), want %d with %d", test.budget, left, len(kept), err, test.left, test.kept)
 		}
 		if got := d.files(); !slices.Equal(got, names[:test.kept]) {
 			t.Errorf("a budget of %d kept %q, want the newest %d", test.budget, got, test.kept)
 		}
+	}
+}
+
+func TestIncompleteBackupMakesNoRoom(t *testing.T) {
+	d := newSmallDisk(t)
+	s := d.start(28)
+	saved := d.saveHourly(s, 5)
+	d.others = 85
+	d.state = stateWithLostFile(t, labID)
+	d.now = d.now.Add(time.Hour)
+	if _, err := s.once(t.Context()); !errors.Is(err, errNoRoom) {
+		t.Errorf("the backup ended with %v", err)
+	}
+	if got := d.files(); !slices.Equal(got, saved) {
+		t.Errorf("kept %q, want %q", got, saved)
+	}
+}
+
+func TestLatestStateIsNotEvictedAfterTheClockWasSetBack(t *testing.T) {
+	d := newSmallDisk(t)
+	s := d.start(28)
+	d.saveHourly(s, 3)
+	d.now = d.now.Add(-10 * time.Hour)
+	d.state = stateOf(t, labID, &pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "work"}}})
+	d.once(s, time.Hour)
+	latest := scheduledName("lab", labID, "node1", d.now, 2)
+	d.now = d.now.Add(20 * time.Hour)
+	d.others = 90
+	if _, err := s.once(t.Context()); !errors.Is(err, errNoRoom) || !slices.Contains(d.files(), latest) {
+		t.Errorf("the backup ended with %v, and left %q", err, d.files())
 	}
 }

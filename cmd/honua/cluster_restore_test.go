@@ -84,3 +84,32 @@ func TestSnapshotThatLacksDataFilesSaysSo(t *testing.T) {
 		}
 	}
 }
+
+func TestRestoreReadsStandardInput(t *testing.T) {
+	var whole strings.Builder
+	if err := fsm.WriteSnapshot(&whole, fsm.New()); err != nil {
+		t.Fatal(err)
+	}
+	var restored []string
+	address := (&fakeAPI{restore: func(_, file string) (*pb.RestoreSnapshotResponse, error) {
+		restored = append(restored, file)
+		return &pb.RestoreSnapshotResponse{}, nil
+	}}).serve(t)
+	restore := []string{"cluster", "snapshot", "restore", "-", "--reason", "a loss", "--address", address, "--yes"}
+	for _, args := range [][]string{restore, {"cluster", "snapshot", "inspect", "-"}} {
+		for _, size := range []int{0, whole.Len() / 2, whole.Len() - 1} {
+			if got := honuaWith(t.Context(), t, whole.String()[:size], args...); got.code != cli.ExitError || !strings.Contains(got.err, "the piped backup") {
+				t.Errorf("%s of %d bytes: %+v", args[2], size, got)
+			}
+		}
+		if got := honuaWith(t.Context(), t, whole.String(), args...); got.code != 0 {
+			t.Errorf("%s: %+v", args[2], got)
+		}
+	}
+	if got := honuaWith(t.Context(), t, whole.String(), restore[:len(restore)-1]...); got.code == 0 || !strings.Contains(got.err, "needs --yes") {
+		t.Errorf("without --yes: %+v", got)
+	}
+	if !slices.Equal(restored, []string{whole.String()}) {
+		t.Errorf("the cluster got %d files", len(restored))
+	}
+}

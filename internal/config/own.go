@@ -30,6 +30,9 @@ func (c *Config) Own() *Own {
 			o.files = append(o.files, file)
 		}
 	}
+	if c.Backup.S3.usesPlatformCredentials() {
+		o.addAWSCredentials()
+	}
 	for _, held := range c.values {
 		switch value := held.look().(type) {
 		case Secret:
@@ -39,6 +42,20 @@ func (c *Config) Own() *Own {
 		}
 	}
 	return o
+}
+
+// addAWSCredentials adds the variables and files from which the keys of Backup.S3 come if the settings have none.
+func (o *Own) addAWSCredentials() {
+	o.variables = append(o.variables, "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_SESSION_TOKEN",
+		"AWS_CONTAINER_AUTHORIZATION_TOKEN", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI")
+	for _, name := range []string{"AWS_SHARED_CREDENTIALS_FILE", "AWS_CONFIG_FILE", "AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"} {
+		if file := os.Getenv(name); file != "" {
+			o.files = append(o.files, file)
+		}
+	}
+	if home, err := os.UserHomeDir(); err == nil {
+		o.folders = append(o.folders, filepath.Join(home, ".aws"))
+	}
 }
 
 // refersTo adds the files and variables that a text in the node's settings names.

@@ -10,7 +10,8 @@ type SecretFile struct{ Key, Path string }
 func (c *Config) SecretFiles() []SecretFile {
 	var files []SecretFile
 	for _, held := range c.values {
-		leaderOnly := strings.HasPrefix(held.key, "GitOps.Credentials.") || strings.HasPrefix(held.key, "Notifications.")
+		leaderOnly := strings.HasPrefix(held.key, "GitOps.Credentials.") || strings.HasPrefix(held.key, "Notifications.") ||
+			strings.HasPrefix(held.key, "Backup.S3.")
 		if leaderOnly && !c.Cluster.Voter {
 			continue
 		}

@@ -18,7 +18,7 @@ func (c *Config) check() Problems {
 	if c.GitOps.StateDirectory == "" {
 		problems = append(problems, c.problem("GitOps.StateDirectory", `is required; for example "/var/honua/deployments"`))
 	}
-	return slices.Concat(problems, c.checkCluster(), c.checkTLS(), c.checkAuth(), c.checkUI(), c.checkEncryption())
+	return slices.Concat(problems, c.checkCluster(), c.checkTLS(), c.checkAuth(), c.checkUI(), c.checkEncryption(), c.checkBackup())
 }
 
 func (c *Config) checkShared() Problems {

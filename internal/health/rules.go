@@ -8,7 +8,9 @@ import (
 // Backups is the state of a node's scheduled backups.
 type Backups struct {
 	Directory string
-	Interval  time.Duration
+	// Upload means that Directory is the URL of a bucket.
+	Upload   bool
+	Interval time.Duration
 	// LastSuccess is zero if there is no backup, and Error is empty unless the newest attempt failed.
 	LastSuccess time.Time
 	Error       string
@@ -25,6 +27,8 @@ func (b Backups) Findings(now time.Time) []Finding {
 		newest = "the newest is of " + UTC(b.LastSuccess)
 	}
 	switch {
+	case b.Error != "" && b.Upload:
+		return []Finding{BackupUploadFailed.With(b.Directory, b.Error, newest)}
 	case b.Error != "":
 		return []Finding{BackupFailed.With(b.Directory, b.Error, newest)}
 	case exists && now.Sub(b.LastSuccess) > 2*b.Interval:

@@ -54,8 +54,9 @@ type Server struct {
 	StateHash   string   `json:"stateHash"`
 	Notices     []string `json:"notices"`
 	Serves      []Served `json:"serves"`
-	// Backup is nil if no backups are configured, and if the node does not answer.
-	Backup *Backup `json:"backup"`
+	// Backup is nil without Backup.Directory, and if the node does not answer. BackupUpload is the same for Backup.S3.
+	Backup       *Backup `json:"backup"`
+	BackupUpload *Backup `json:"backupUpload,omitempty"`
 	// Started is the time at which the node's process began, or nil if the node does not answer.
 	Started *Time `json:"started"`
 	// OverruledKeys are the keys in the node's settings file that `settings apply` has overruled.
@@ -124,7 +125,7 @@ func newServer(s *pb.Server) Server {
 		GossipAddress: s.GetGossipAddress(), Voter: s.GetVoter(), Leader: s.GetLeader(), Healthy: s.GetHealthy(),
 		AppliedIndex: s.GetAppliedIndex(), Version: s.GetVersion(), Format: s.GetFormat(), Incarnation: s.GetIncarnation(),
 		StateHash: s.GetStateHash(), Notices: texts(s.GetNotices()), Serves: each(s.GetServes(), newServed),
-		Backup: newBackup(s.GetBackup()), Started: millisecond(s.GetStartedMs()),
+		Backup: newBackup(s.GetBackup()), BackupUpload: newBackup(s.GetBackupUpload()), Started: millisecond(s.GetStartedMs()),
 		OverruledKeys: texts(s.GetOverruledKeys()), Warnings: texts(s.GetWarnings()), Condition: s.GetCondition(),
 	}
 }

@@ -103,8 +103,8 @@ type Config struct {
 	InspectRows func(ctx context.Context, environment string) *pb.RowReport
 	// LastCaptureRead returns when this node last read a captured table as the leader, or zero; optional.
 	LastCaptureRead func(environment, table string) time.Time
-	// Backup returns the state of this node's scheduled backups; optional.
-	Backup func() *pb.BackupStatus
+	// Backup returns the state of this node's scheduled backups in its directory and in the bucket; optional.
+	Backup func() (directory, bucket *pb.BackupStatus)
 	// Warnings returns further warnings for the operator, each with its remedy; optional.
 	Warnings func() []string
 	// RepositoryError returns why this node last failed to read the repository, or ""; optional.

@@ -50,7 +50,7 @@ func TestStatusHasAllThatTheNodeKnows(t *testing.T) {
 		c.Now = func() time.Time { return time.UnixMilli(5) }
 		c.Settings = func() (string, []byte) { return "digest", []byte("file") }
 		c.OwnSettings = func() map[string]string { return map[string]string{"key": "value"} }
-		c.Backup = func() *pb.BackupStatus { return &pb.BackupStatus{} }
+		c.Backup = func() (_, _ *pb.BackupStatus) { return &pb.BackupStatus{}, &pb.BackupStatus{} }
 		c.Warnings = func() []string { return []string{"warning"} }
 		c.RemovedData = func() []string { return []string{"the log"} }
 		c.FreeBytes = func() int64 { return 7 }

@@ -2,11 +2,13 @@ package security
 
 import (
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
 
 	"github.com/honua-io/honua-gitops/test/lib/gitserver"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
+	"github.com/honua-io/honua-gitops/test/lib/s3server"
 )
 
 const settingsOfHost1 = " host1/etc/honua/appsettings.Production.json"
@@ -100,4 +102,37 @@ func TestNoCommandIgnoresAKeyInSilence(t *testing.T) {
 
 	w.run("honua cluster remove node2 --dir prod; test ! -e prod/node2.tar.gz", "is not a member", "node2 has left prod")
 	w.fails("honua cluster remove node9 --dir prod --yes", "node9")
+}
+
+func TestInstallerRefusesOnlyChangesThatBreakTheBucket(t *testing.T) {
+	t.Parallel()
+	w := newWorkstation(t)
+	store := s3server.New(t)
+	setKey := func(key string) {
+		w.run("printf 'S3_KEY=%s\\nS3_SECRET=%s\\n' " + key + " " + s3server.SecretKey + " > prod/honua.env; honua tls renew --dir prod")
+	}
+	w.run(initProd + w.specs(1))
+	w.run(fmt.Sprintf(`sed -i.bak '1s|{|{"Backup": {"S3": {"Endpoint": %q, "Bucket": %q, "AccessKey": "${S3_KEY}", "SecretKey": "${S3_SECRET}"}},|' prod/settings.json`,
+		store.URL, s3server.Bucket))
+	const refused = "InvalidAccessKeyId"
+	setKey("WRONG")
+	w.fails(installNode(1)+" --new-cluster", "cannot take backups", refused)
+	setKey(s3server.AccessKey)
+	w.run(installNode(1)+" --new-cluster", "branch main is at")
+
+	setKey("WRONG")
+	w.fails(installNode(1), "no file of node1 was replaced", refused)
+	setKey(s3server.AccessKey)
+
+	store.SetFault(func(w http.ResponseWriter, _ *http.Request) bool {
+		s3server.Refuse(w, http.StatusForbidden, "AccountProblem", "The account is suspended.")
+		return true
+	})
+	w.run(`sed -i.bak 's|"Backup": {|&"Keep": 9, |' prod/settings.json; honua tls renew --dir prod`)
+	w.run(installNode(1), "Warning", "AccountProblem", "Changed Backup.Keep")
+	if out := w.run("honua node install prod/node1.tar.gz --root rebuilt --new-cluster --paused", "AccountProblem"); strings.Contains(out, "cannot read the repository") {
+		t.Errorf("Git is blamed for the bucket:\n%s", out)
+	}
+	w.run(`sed -i.bak 's|"Bucket"|"Prefix": "maps", &|' prod/settings.json; honua tls renew --dir prod`)
+	w.fails(installNode(1), "no file of node1 was replaced", "AccountProblem")
 }

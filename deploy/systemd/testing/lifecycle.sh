@@ -155,7 +155,7 @@ ok 'names and values stay text, and secrets stay secret'
 say 'it is lost, and rebuilt from the directory and a backup'
 operator 'honua cluster snapshot save life.snap' >/dev/null
 run operator 'systemd copy-backups'
-operator 'tar -tf backups.tar | grep -q "\.snap$"'
+operator 'tar -tf backups-*.tar | grep -q "\.snap$"'
 machines "${nodes[@]}"
 apply 0 'The machines match' '--dir life --new-cluster'
 operator 'honua environment pause --all --reason restore; honua cluster snapshot restore life.snap --reason lost --yes; honua environment resume --all' >/dev/null 2>&1

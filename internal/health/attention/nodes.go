@@ -120,9 +120,12 @@ func warnings(_ Cluster, n Node) []health.Finding {
 }
 
 func backup(c Cluster, n Node) []health.Finding {
-	b := n.GetBackup()
+	return append(backupFindings(c, n.GetBackup(), false), backupFindings(c, n.GetBackupUpload(), true)...)
+}
+
+func backupFindings(c Cluster, b *pb.BackupStatus, upload bool) []health.Finding {
 	backups := health.Backups{
-		Directory: b.GetDirectory(), Interval: time.Duration(b.GetIntervalMs()) * time.Millisecond, Error: b.GetError(),
+		Directory: b.GetDirectory(), Upload: upload, Interval: time.Duration(b.GetIntervalMs()) * time.Millisecond, Error: b.GetError(),
 		LimitedByDisk: b.GetLimitedByDisk(), Kept: int(b.GetKept()), Keep: int(b.GetKeep()),
 	}
 	if b.GetLastSuccessMs() != 0 {

@@ -30,6 +30,9 @@ type Report struct {
 	Fsync *Fsync `json:"fsync,omitempty"`
 }
 
+// BucketKey is the key of the problem that the bucket for backups failed its test. The node runs all the same.
+const BucketKey = "Backup.S3.Bucket"
+
 // Finding is one thing that is wrong or weak, with what to do about it.
 type Finding struct {
 	// Source is the file that holds the key.
@@ -114,6 +117,7 @@ func (d *doctor) checkSecrets() {
 		{"GitOps.Credentials.Password", d.config.GitOps.Credentials.Password},
 		{"GitOps.Webhook.Secret", d.config.GitOps.Webhook.Secret},
 		{"Auth.AdminToken", d.config.Auth.AdminToken},
+		{"Backup.S3.SecretKey", d.uploadKey()},
 	} {
 		if s.secret == "" || (fromEnvironment(d.config.Source(s.key)) && !strings.Contains(s.secret.Reveal(), "${")) {
 			continue
@@ -131,6 +135,14 @@ func (d *doctor) checkSecrets() {
 			d.weak(s.key, "stands in the configuration file itself; move it to a file of its own and write ${file:/path}")
 		}
 	}
+}
+
+// uploadKey returns the bucket's secret key, unless the node is a read replica, which uploads nothing.
+func (d *doctor) uploadKey() config.Secret {
+	if !d.config.Cluster.Voter {
+		return ""
+	}
+	return d.config.Backup.S3.SecretKey
 }
 
 // fromEnvironment reports whether a value comes from an environment variable.

@@ -56,9 +56,10 @@ func (in *installer) check(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("the new files cannot be staged: %w", err)
 	}
-	if err := in.checkSettings(ctx, staged); err != nil {
+	if err := in.checkSettings(ctx, staged, next); err != nil {
 		return fmt.Errorf("no file of %s was replaced, because honua config check failed:\n%w\n%s", next.Cluster.NodeID, err, checkRemedy)
 	}
+	in.hasBucket = next.Backup.S3.Bucket != "" || (in.installed != nil && in.installed.Backup.S3.Bucket != "")
 	if in.installed != nil {
 		in.checkNewGitFiles(ctx, staged)
 		return nil
@@ -67,17 +68,20 @@ func (in *installer) check(ctx context.Context) error {
 }
 
 // checkSettings runs `honua config check`, and passes on its warnings.
-func (in *installer) checkSettings(ctx context.Context, staged view) error {
-	output, messages, err := in.configCheck(ctx, staged, "--output", "json")
-	var report doctor.Report
-	if json.NewDecoder(bytes.NewReader(output)).Decode(&report) != nil {
-		return errors.Join(errors.New("it printed no report"), err, errors.New(messages))
+func (in *installer) checkSettings(ctx context.Context, staged view, next *config.Config) error {
+	report, err := in.configReport(ctx, staged)
+	if err != nil {
+		return err
+	}
+	onlyBucketFails := len(report.Problems) == 1 && bucketFails(report)
+	if onlyBucketFails && in.mayDoWithoutBucket(ctx, next) {
+		report = doctor.Report{Valid: true, Warnings: append(report.Warnings, report.Problems...)}
 	}
 	for _, warning := range report.Warnings {
 		in.warn("%s", unstage(config.Problem(warning).String()))
 	}
 	if report.Valid {
-		return err
+		return nil
 	}
 	var problems []string
 	for _, problem := range report.Problems {
@@ -86,11 +90,45 @@ func (in *installer) checkSettings(ctx context.Context, staged view) error {
 	return errors.New(strings.Join(problems, "\n"))
 }
 
+// configReport returns what `honua config check` finds in some files.
+func (in *installer) configReport(ctx context.Context, files view) (report doctor.Report, err error) {
+	output, messages, err := in.configCheck(ctx, files, "--output", "json")
+	if json.NewDecoder(bytes.NewReader(output)).Decode(&report) != nil {
+		return report, errors.Join(errors.New("it printed no report"), err, errors.New(messages))
+	}
+	if !report.Valid {
+		return report, nil // the exit code says no more than the report
+	}
+	return report, err
+}
+
+func bucketFails(report doctor.Report) bool {
+	return slices.ContainsFunc(report.Problems, func(f doctor.Finding) bool { return f.Key == doctor.BucketKey })
+}
+
+// mayDoWithoutBucket reports whether a bucket that fails its test is no reason to refuse the change. An outage of the store
+// must not block the replacement of a machine, a restore, or an update that does not cause the failure.
+func (in *installer) mayDoWithoutBucket(ctx context.Context, next *config.Config) bool {
+	if in.installed == nil {
+		return !in.createsServingCluster()
+	}
+	if in.installed.Backup.S3 != next.Backup.S3 {
+		return false
+	}
+	// The settings are the same, but the files and variables with the keys may differ.
+	before, err := in.configReport(ctx, view{settings: in.layout.Settings(), environ: in.installedEnviron})
+	return err == nil && bucketFails(before)
+}
+
+// createsServingCluster reports whether a first installation creates a cluster that does not wait for a restore.
+func (in *installer) createsServingCluster() bool {
+	return (in.NewCluster || in.archive.Node.BootstrapExpect > 1) && !in.Paused
+}
+
 // checkFirstFetch insists on Git only for a new cluster that is not paused, which has nothing to serve without it.
 func (in *installer) checkFirstFetch(ctx context.Context, staged view) error {
-	_, messages, err := in.configCheck(ctx, staged, "--git")
-	createsCluster := in.NewCluster || in.archive.Node.BootstrapExpect > 1
-	if err != nil && createsCluster && !in.Paused {
+	messages, err := in.gitCheck(ctx, staged)
+	if err != nil && in.createsServingCluster() {
 		return fmt.Errorf("%s is not installed, because it cannot read the repository:\n%s\n%s", in.archive.Node.Name, messages, checkRemedy)
 	}
 	in.say("%s", messages)
@@ -127,8 +165,17 @@ func (in *installer) readsGit(ctx context.Context, files view) bool {
 	empty := in.layout.Var(".git-check")
 	defer os.RemoveAll(empty) //nolint:errcheck // it has no content
 	files.environ = append(slices.Clone(files.environ), "Cluster__DataDirectory="+empty)
-	_, _, err := in.configCheck(ctx, files, "--git")
+	_, err := in.gitCheck(ctx, files)
 	return err == nil
+}
+
+// gitCheck runs `honua config check --git` without the bucket, whose failure would look like one of Git.
+func (in *installer) gitCheck(ctx context.Context, files view) (messages string, err error) {
+	if in.hasBucket { // else the binary may be of a release that refuses the variable
+		files.environ = append(slices.Clone(files.environ), "Backup__S3__Bucket=")
+	}
+	_, messages, err = in.configCheck(ctx, files, "--git")
+	return messages, err
 }
 
 // configCheck runs `honua config check` with the next binary, and the unit's user and variables.

@@ -53,8 +53,10 @@ type installer struct {
 	account *account
 	// installed has the node's settings, or nil if there is no node yet.
 	installed *config.Config
-	// environ has the variables that the unit passes to the node after the change.
-	environ []string
+	// environ has the variables that the unit passes to the node after the change, and installedEnviron those before it.
+	environ, installedEnviron []string
+	// hasBucket is set if the node uploads backups, before or after the change.
+	hasBucket bool
 
 	// archive is nil for a Request that has none.
 	archive *nodearchive.Archive
@@ -130,6 +132,7 @@ func (in *installer) prepare(ctx context.Context) error {
 		return err
 	}
 	in.environ, _ = nodearchive.ParseEnvironment(variables) // systemd skips invalid lines too
+	in.installedEnviron = in.environ
 	if exists(in.layout.Settings()) {
 		in.installed, err = config.Load(in.layout.Settings(), in.environ)
 		if err != nil {

@@ -2,11 +2,14 @@ package server
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/honua-io/honua-gitops/api/web"
+	"github.com/honua-io/honua-gitops/cluster"
 	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/network/objectstore"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/diskspace"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -15,18 +18,44 @@ import (
 // openBackups prepares the scheduled backups of this node, if any are configured.
 func (srv *Server) openBackups(context.Context) (err error) {
 	c := srv.config.Backup
-	if c.Directory == "" {
-		return nil
-	}
-	srv.backups, err = backup.New(backup.Config{
-		Directory: c.Directory, Interval: c.Interval, Keep: int(c.Keep),
+	schedule := backup.Config{
+		Interval: c.Interval, Keep: int(c.Keep),
 		ClusterName: srv.config.Cluster.Name, NodeID: srv.config.Cluster.NodeID,
-		Read:  srv.stateForBackup,
-		Write: srv.node.Data().WriteBackup, Headroom: srv.backupHeadroom,
+		ClusterID: func() string { return srv.cluster.Status().ClusterID },
+		Read:      srv.stateForBackup, Write: srv.node.Data().WriteBackup,
 		Postpone: func() bool { return !hasDeployed(srv.cluster.Store().State()) },
 		Now:      srv.clock.Now, Logger: srv.component("backup"),
-	})
+	}
+	if c.Directory != "" {
+		local := schedule
+		local.Directory = c.Directory
+		local.Headroom = srv.backupHeadroom
+		if srv.backups, err = backup.New(local); err != nil {
+			return err
+		}
+	}
+	if c.S3.Bucket == "" || srv.config.Cluster.Ephemeral {
+		return nil
+	}
+	schedule.Leads = func() bool { return srv.cluster.Status().State == cluster.StateLeader }
+	if schedule.Bucket, err = objectstore.NewBucket(c.S3.BucketConfig()); err != nil {
+		return err
+	}
+	srv.uploads, err = backup.New(schedule)
 	return err
+}
+
+// activeUploads returns srv.uploads, or nil on a read replica, which need not have the keys. One on which the cluster was
+// recovered leads, although its settings still say otherwise.
+func (srv *Server) activeUploads() *backup.Saver {
+	if srv.uploads == nil || srv.config.Cluster.Voter {
+		return srv.uploads
+	}
+	status := srv.cluster.Status()
+	if slices.ContainsFunc(status.Servers, func(s cluster.Server) bool { return s.ID == status.NodeID && s.Voter }) {
+		return srv.uploads
+	}
+	return nil
 }
 
 // stateForBackup returns the newest state. It also waits for the leader's time, because the backup is named after that.
@@ -81,9 +110,19 @@ func activeDataBytes(state *fsm.State) (size int64) {
 	return size
 }
 
-// runBackups saves backups until the context ends. It does nothing if none are configured.
-func (srv *Server) runBackups(ctx context.Context) error {
-	if srv.backups == nil {
+// runUploads is runBackups for the bucket. A read replica waits until it votes.
+func (srv *Server) runUploads(ctx context.Context) error {
+	for srv.uploads != nil && srv.activeUploads() == nil {
+		if !clock.Sleep(ctx, time.Minute) {
+			return nil
+		}
+	}
+	return srv.runBackups(ctx, srv.uploads)
+}
+
+// runBackups saves backups until the context ends. It does nothing if saver is nil.
+func (srv *Server) runBackups(ctx context.Context, saver *backup.Saver) error {
+	if saver == nil {
 		return nil
 	}
 	// A new node has nothing to save while it waits for the other machines, which is no failure.
@@ -93,17 +132,21 @@ func (srv *Server) runBackups(ctx context.Context) error {
 			return nil
 		}
 	}
-	return srv.backups.Run(ctx)
+	return saver.Run(ctx)
 }
 
-// backupStatus returns the state of this node's backups, or nil if it makes none.
-func (srv *Server) backupStatus() *pb.BackupStatus {
-	if srv.backups == nil {
+// backupStatus returns the state of this node's backups in its directory and in the bucket. Each is nil if it makes none.
+func (srv *Server) backupStatus() (directory, bucket *pb.BackupStatus) {
+	return backupMessage(srv.backups), backupMessage(srv.activeUploads())
+}
+
+func backupMessage(saver *backup.Saver) *pb.BackupStatus {
+	if saver == nil {
 		return nil
 	}
-	s := srv.backups.Status()
+	s := saver.Status()
 	status := &pb.BackupStatus{
-		Directory: s.Directory, IntervalMs: s.Interval.Milliseconds(),
+		Directory: s.Location, IntervalMs: s.Interval.Milliseconds(),
 		Kept: uint32(s.Kept), Keep: uint32(s.Keep), LimitedByDisk: s.LimitedByDisk,
 	}
 	if !s.LastSuccess.IsZero() {
@@ -116,13 +159,16 @@ func (srv *Server) backupStatus() *pb.BackupStatus {
 }
 
 // webBackups returns the state of this node's backups for health and metrics.
-func (srv *Server) webBackups() *web.Backups {
-	if srv.backups == nil {
-		return nil
+func (srv *Server) webBackups() (all []web.Backups) {
+	for _, saver := range []*backup.Saver{srv.backups, srv.activeUploads()} {
+		if saver == nil {
+			continue
+		}
+		s := saver.Status()
+		all = append(all, web.Backups{
+			Directory: s.Location, Upload: saver == srv.uploads, Interval: s.Interval, LastSuccess: s.LastSuccess, Err: s.Err,
+			Saved: s.Saved, Failed: s.Failed, Size: s.Size, Kept: s.Kept, Keep: s.Keep, LimitedByDisk: s.LimitedByDisk,
+		})
 	}
-	s := srv.backups.Status()
-	return &web.Backups{
-		Directory: s.Directory, Interval: s.Interval, LastSuccess: s.LastSuccess, Err: s.Err,
-		Saved: s.Saved, Failed: s.Failed, Size: s.Size, Kept: s.Kept, Keep: s.Keep, LimitedByDisk: s.LimitedByDisk,
-	}
+	return all
 }

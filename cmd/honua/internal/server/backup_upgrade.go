@@ -35,7 +35,7 @@ func (srv *Server) eraseUpgradeBackup(ctx context.Context) error {
 	path := upgradeBackupIn(srv.config.Cluster.DataDirectory)
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return backup.Delete(path) // a kill may have left a part of it
+		return backup.Delete(ctx, path) // a kill may have left a part of it
 	}
 	if err != nil {
 		return err
@@ -46,5 +46,5 @@ func (srv *Server) eraseUpgradeBackup(ctx context.Context) error {
 		return nil
 	}
 	srv.component("backup").WarnContext(ctx, "deleting the backup from before the upgrade, because it may have removed data", "file", path)
-	return backup.Delete(path)
+	return backup.Delete(ctx, path)
 }

@@ -35,7 +35,7 @@ func (srv *Server) measure() error {
 			return err
 		}
 	}
-	if srv.backups != nil {
+	if srv.backups != nil || srv.uploads != nil {
 		if err := srv.metrics.Register(web.NewBackupCollector(srv.webBackups)); err != nil {
 			return err
 		}

@@ -52,7 +52,8 @@ func (srv *Server) Run(ctx context.Context) error {
 		nodeDone <- srv.node.Run(nodeCtx)
 	}()
 
-	serve(func() error { return srv.runBackups(nodeCtx) })
+	serve(func() error { return srv.runBackups(nodeCtx, srv.backups) })
+	serve(func() error { return srv.runUploads(nodeCtx) })
 	serve(func() error { return srv.exportMetrics(nodeCtx) })
 	serve(func() error { return srv.watchCertificates(nodeCtx) })
 	serve(func() error { return srv.learnDefaultEnvironment(nodeCtx) })

@@ -365,8 +365,10 @@ type Server struct {
 	Serves  []*ServedBy `protobuf:"bytes,14,rep,name=serves,proto3" json:"serves,omitempty"`
 	// The highest format that its build knows; 0 if it was not heard yet.
 	Format uint32 `protobuf:"varint,15,opt,name=format,proto3" json:"format,omitempty"`
-	// Absent where no backups are configured, and if it does not answer.
+	// Absent without Backup.Directory, and if it does not answer.
 	Backup *BackupStatus `protobuf:"bytes,16,opt,name=backup,proto3" json:"backup,omitempty"`
+	// The same for Backup.S3. Only the leader uploads, but every voter reports what is in the bucket.
+	BackupUpload *BackupStatus `protobuf:"bytes,140,opt,name=backup_upload,json=backupUpload,proto3" json:"backup_upload,omitempty"`
 	// When its process began, Unix milliseconds; 0 if it does not answer.
 	StartedMs int64 `protobuf:"varint,17,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
 	// The keys of its settings file that an admin has overruled. It is none the
@@ -525,6 +527,13 @@ func (x *Server) GetFormat() uint32 {
 func (x *Server) GetBackup() *BackupStatus {
 	if x != nil {
 		return x.Backup
+	}
+	return nil
+}
+
+func (x *Server) GetBackupUpload() *BackupStatus {
+	if x != nil {
+		return x.BackupUpload
 	}
 	return nil
 }
@@ -2063,7 +2072,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x05error\x18\x04 \x01(\tR\x05error\"\x17\n" +
 	"\x15ListGossipKeysRequest\"O\n" +
 	"\x16ListGossipKeysResponse\x125\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\x87\x06\n" +
+	"\x05nodes\x18\x01 \x03(\v2\x1f.honua.gitops.v1.NodeGossipKeysR\x05nodes\"\xcc\x06\n" +
 	"\x06Server\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
 	"\fraft_address\x18\x02 \x01(\tR\vraftAddress\x12!\n" +
@@ -2082,7 +2091,8 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\anotices\x18\r \x03(\tR\anotices\x121\n" +
 	"\x06serves\x18\x0e \x03(\v2\x19.honua.gitops.v1.ServedByR\x06serves\x12\x16\n" +
 	"\x06format\x18\x0f \x01(\rR\x06format\x125\n" +
-	"\x06backup\x18\x10 \x01(\v2\x1d.honua.gitops.v1.BackupStatusR\x06backup\x12\x1d\n" +
+	"\x06backup\x18\x10 \x01(\v2\x1d.honua.gitops.v1.BackupStatusR\x06backup\x12C\n" +
+	"\rbackup_upload\x18\x8c\x01 \x01(\v2\x1d.honua.gitops.v1.BackupStatusR\fbackupUpload\x12\x1d\n" +
 	"\n" +
 	"started_ms\x18\x11 \x01(\x03R\tstartedMs\x12%\n" +
 	"\x0eoverruled_keys\x18\x12 \x03(\tR\roverruledKeys\x12\x1a\n" +
@@ -2281,43 +2291,44 @@ var file_honua_gitops_v1_cluster_service_proto_depIdxs = []int32{
 	3,  // 2: honua.gitops.v1.ListGossipKeysResponse.nodes:type_name -> honua.gitops.v1.NodeGossipKeys
 	28, // 3: honua.gitops.v1.Server.serves:type_name -> honua.gitops.v1.ServedBy
 	29, // 4: honua.gitops.v1.Server.backup:type_name -> honua.gitops.v1.BackupStatus
-	30, // 5: honua.gitops.v1.GetStatusRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	6,  // 6: honua.gitops.v1.GetStatusResponse.servers:type_name -> honua.gitops.v1.Server
-	31, // 7: honua.gitops.v1.GetStatusResponse.failing_links:type_name -> honua.gitops.v1.FailingLink
-	10, // 8: honua.gitops.v1.GetStatusResponse.attention:type_name -> honua.gitops.v1.Attention
-	9,  // 9: honua.gitops.v1.GetStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
-	32, // 10: honua.gitops.v1.LeaderChange.time:type_name -> google.protobuf.Timestamp
-	33, // 11: honua.gitops.v1.LeaderChange.leaderless:type_name -> google.protobuf.Duration
-	11, // 12: honua.gitops.v1.Attention.entries:type_name -> honua.gitops.v1.AttentionEntry
-	13, // 13: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
-	30, // 14: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	26, // 15: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
-	34, // 16: honua.gitops.v1.RestoreSnapshotResponse.approved_deployments:type_name -> honua.gitops.v1.Deployment
-	7,  // 17: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
-	12, // 18: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
-	15, // 19: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
-	17, // 20: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
-	19, // 21: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
-	21, // 22: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
-	1,  // 23: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
-	4,  // 24: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
-	23, // 25: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
-	25, // 26: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
-	8,  // 27: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
-	14, // 28: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
-	16, // 29: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
-	18, // 30: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
-	20, // 31: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
-	22, // 32: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
-	2,  // 33: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
-	5,  // 34: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
-	24, // 35: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
-	27, // 36: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
-	27, // [27:37] is the sub-list for method output_type
-	17, // [17:27] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	29, // 5: honua.gitops.v1.Server.backup_upload:type_name -> honua.gitops.v1.BackupStatus
+	30, // 6: honua.gitops.v1.GetStatusRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	6,  // 7: honua.gitops.v1.GetStatusResponse.servers:type_name -> honua.gitops.v1.Server
+	31, // 8: honua.gitops.v1.GetStatusResponse.failing_links:type_name -> honua.gitops.v1.FailingLink
+	10, // 9: honua.gitops.v1.GetStatusResponse.attention:type_name -> honua.gitops.v1.Attention
+	9,  // 10: honua.gitops.v1.GetStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
+	32, // 11: honua.gitops.v1.LeaderChange.time:type_name -> google.protobuf.Timestamp
+	33, // 12: honua.gitops.v1.LeaderChange.leaderless:type_name -> google.protobuf.Duration
+	11, // 13: honua.gitops.v1.Attention.entries:type_name -> honua.gitops.v1.AttentionEntry
+	13, // 14: honua.gitops.v1.ListMembersResponse.members:type_name -> honua.gitops.v1.Member
+	30, // 15: honua.gitops.v1.SaveSnapshotRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	26, // 16: honua.gitops.v1.RestoreSnapshotRequest.header:type_name -> honua.gitops.v1.RestoreSnapshotHeader
+	34, // 17: honua.gitops.v1.RestoreSnapshotResponse.approved_deployments:type_name -> honua.gitops.v1.Deployment
+	7,  // 18: honua.gitops.v1.ClusterService.GetStatus:input_type -> honua.gitops.v1.GetStatusRequest
+	12, // 19: honua.gitops.v1.ClusterService.ListMembers:input_type -> honua.gitops.v1.ListMembersRequest
+	15, // 20: honua.gitops.v1.ClusterService.AddServer:input_type -> honua.gitops.v1.AddServerRequest
+	17, // 21: honua.gitops.v1.ClusterService.RemoveServer:input_type -> honua.gitops.v1.RemoveServerRequest
+	19, // 22: honua.gitops.v1.ClusterService.TransferLeadership:input_type -> honua.gitops.v1.TransferLeadershipRequest
+	21, // 23: honua.gitops.v1.ClusterService.FinishUpgrade:input_type -> honua.gitops.v1.FinishUpgradeRequest
+	1,  // 24: honua.gitops.v1.ClusterService.ChangeGossipKey:input_type -> honua.gitops.v1.ChangeGossipKeyRequest
+	4,  // 25: honua.gitops.v1.ClusterService.ListGossipKeys:input_type -> honua.gitops.v1.ListGossipKeysRequest
+	23, // 26: honua.gitops.v1.ClusterService.SaveSnapshot:input_type -> honua.gitops.v1.SaveSnapshotRequest
+	25, // 27: honua.gitops.v1.ClusterService.RestoreSnapshot:input_type -> honua.gitops.v1.RestoreSnapshotRequest
+	8,  // 28: honua.gitops.v1.ClusterService.GetStatus:output_type -> honua.gitops.v1.GetStatusResponse
+	14, // 29: honua.gitops.v1.ClusterService.ListMembers:output_type -> honua.gitops.v1.ListMembersResponse
+	16, // 30: honua.gitops.v1.ClusterService.AddServer:output_type -> honua.gitops.v1.AddServerResponse
+	18, // 31: honua.gitops.v1.ClusterService.RemoveServer:output_type -> honua.gitops.v1.RemoveServerResponse
+	20, // 32: honua.gitops.v1.ClusterService.TransferLeadership:output_type -> honua.gitops.v1.TransferLeadershipResponse
+	22, // 33: honua.gitops.v1.ClusterService.FinishUpgrade:output_type -> honua.gitops.v1.FinishUpgradeResponse
+	2,  // 34: honua.gitops.v1.ClusterService.ChangeGossipKey:output_type -> honua.gitops.v1.ChangeGossipKeyResponse
+	5,  // 35: honua.gitops.v1.ClusterService.ListGossipKeys:output_type -> honua.gitops.v1.ListGossipKeysResponse
+	24, // 36: honua.gitops.v1.ClusterService.SaveSnapshot:output_type -> honua.gitops.v1.SaveSnapshotResponse
+	27, // 37: honua.gitops.v1.ClusterService.RestoreSnapshot:output_type -> honua.gitops.v1.RestoreSnapshotResponse
+	28, // [28:38] is the sub-list for method output_type
+	18, // [18:28] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_cluster_service_proto_init() }

@@ -2052,8 +2052,10 @@ type GetNodeStatusResponse struct {
 	// The highest command format that the node understands, and the lowest.
 	Format       uint32 `protobuf:"varint,11,opt,name=format,proto3" json:"format,omitempty"`
 	OldestFormat uint32 `protobuf:"varint,19,opt,name=oldest_format,json=oldestFormat,proto3" json:"oldest_format,omitempty"`
-	// Absent where no backups are configured.
+	// Absent without Backup.Directory.
 	Backup *BackupStatus `protobuf:"bytes,17,opt,name=backup,proto3" json:"backup,omitempty"`
+	// Absent without Backup.S3.
+	BackupUpload *BackupStatus `protobuf:"bytes,140,opt,name=backup_upload,json=backupUpload,proto3" json:"backup_upload,omitempty"`
 	// When the process began, Unix time in milliseconds.
 	StartedMs     int64  `protobuf:"varint,18,opt,name=started_ms,json=startedMs,proto3" json:"started_ms,omitempty"`
 	RaftAddress   string `protobuf:"bytes,12,opt,name=raft_address,json=raftAddress,proto3" json:"raft_address,omitempty"`
@@ -2212,6 +2214,13 @@ func (x *GetNodeStatusResponse) GetOldestFormat() uint32 {
 func (x *GetNodeStatusResponse) GetBackup() *BackupStatus {
 	if x != nil {
 		return x.Backup
+	}
+	return nil
+}
+
+func (x *GetNodeStatusResponse) GetBackupUpload() *BackupStatus {
+	if x != nil {
+		return x.BackupUpload
 	}
 	return nil
 }
@@ -3141,7 +3150,7 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	"\ahealthy\x18\x05 \x01(\bR\ahealthy\x12\x18\n" +
 	"\amessage\x18\x06 \x01(\tR\amessage\x12#\n" +
 	"\rbroken_layers\x18\a \x03(\tR\fbrokenLayers\x12:\n" +
-	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\x89\r\n" +
+	"\x06faults\x18\b \x03(\v2\".honua.gitops.v1.ServingFaultValueR\x06faults\"\xce\r\n" +
 	"\x15GetNodeStatusResponse\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -3157,7 +3166,8 @@ const file_honua_gitops_v1_node_service_proto_rawDesc = "" +
 	" \x03(\v2\x1e.honua.gitops.v1.ServedContentR\x06serves\x12\x16\n" +
 	"\x06format\x18\v \x01(\rR\x06format\x12#\n" +
 	"\roldest_format\x18\x13 \x01(\rR\foldestFormat\x125\n" +
-	"\x06backup\x18\x11 \x01(\v2\x1d.honua.gitops.v1.BackupStatusR\x06backup\x12\x1d\n" +
+	"\x06backup\x18\x11 \x01(\v2\x1d.honua.gitops.v1.BackupStatusR\x06backup\x12C\n" +
+	"\rbackup_upload\x18\x8c\x01 \x01(\v2\x1d.honua.gitops.v1.BackupStatusR\fbackupUpload\x12\x1d\n" +
 	"\n" +
 	"started_ms\x18\x12 \x01(\x03R\tstartedMs\x12!\n" +
 	"\fraft_address\x18\f \x01(\tR\vraftAddress\x12!\n" +
@@ -3335,47 +3345,48 @@ var file_honua_gitops_v1_node_service_proto_depIdxs = []int32{
 	42, // 13: honua.gitops.v1.ServedContent.faults:type_name -> honua.gitops.v1.ServingFaultValue
 	25, // 14: honua.gitops.v1.GetNodeStatusResponse.serves:type_name -> honua.gitops.v1.ServedContent
 	43, // 15: honua.gitops.v1.GetNodeStatusResponse.backup:type_name -> honua.gitops.v1.BackupStatus
-	37, // 16: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
-	38, // 17: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
-	39, // 18: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
-	29, // 19: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
-	44, // 20: honua.gitops.v1.GetNodeStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
-	27, // 21: honua.gitops.v1.GetNodeStatusResponse.old_readings:type_name -> honua.gitops.v1.OldReading
-	28, // 22: honua.gitops.v1.OldReading.differences:type_name -> honua.gitops.v1.ReadingDifference
-	45, // 23: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
-	40, // 24: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
-	46, // 25: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	0,  // 26: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
-	2,  // 27: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
-	11, // 28: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
-	13, // 29: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
-	16, // 30: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
-	18, // 31: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
-	9,  // 32: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
-	30, // 33: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
-	34, // 34: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
-	20, // 35: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
-	22, // 36: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
-	24, // 37: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
-	32, // 38: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
-	1,  // 39: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
-	8,  // 40: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
-	12, // 41: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
-	14, // 42: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
-	17, // 43: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
-	19, // 44: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
-	10, // 45: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
-	31, // 46: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
-	35, // 47: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
-	21, // 48: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
-	23, // 49: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
-	26, // 50: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
-	33, // 51: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
-	39, // [39:52] is the sub-list for method output_type
-	26, // [26:39] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	43, // 16: honua.gitops.v1.GetNodeStatusResponse.backup_upload:type_name -> honua.gitops.v1.BackupStatus
+	37, // 17: honua.gitops.v1.GetNodeStatusResponse.own_settings:type_name -> honua.gitops.v1.GetNodeStatusResponse.OwnSettingsEntry
+	38, // 18: honua.gitops.v1.GetNodeStatusResponse.layer_files:type_name -> honua.gitops.v1.GetNodeStatusResponse.LayerFilesEntry
+	39, // 19: honua.gitops.v1.GetNodeStatusResponse.shortages:type_name -> honua.gitops.v1.GetNodeStatusResponse.ShortagesEntry
+	29, // 20: honua.gitops.v1.GetNodeStatusResponse.captures:type_name -> honua.gitops.v1.ServedCapture
+	44, // 21: honua.gitops.v1.GetNodeStatusResponse.leader_changes:type_name -> honua.gitops.v1.LeaderChange
+	27, // 22: honua.gitops.v1.GetNodeStatusResponse.old_readings:type_name -> honua.gitops.v1.OldReading
+	28, // 23: honua.gitops.v1.OldReading.differences:type_name -> honua.gitops.v1.ReadingDifference
+	45, // 24: honua.gitops.v1.InspectDriftResponse.findings:type_name -> honua.gitops.v1.DriftFinding
+	40, // 25: honua.gitops.v1.InspectDriftResponse.data_files:type_name -> honua.gitops.v1.InspectDriftResponse.DataFilesEntry
+	46, // 26: honua.gitops.v1.InspectDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	0,  // 27: honua.gitops.v1.PeerService.Join:input_type -> honua.gitops.v1.JoinRequest
+	2,  // 28: honua.gitops.v1.PeerService.GetPeerState:input_type -> honua.gitops.v1.GetPeerStateRequest
+	11, // 29: honua.gitops.v1.PeerService.Propose:input_type -> honua.gitops.v1.ProposeRequest
+	13, // 30: honua.gitops.v1.PeerService.GetReadIndex:input_type -> honua.gitops.v1.GetReadIndexRequest
+	16, // 31: honua.gitops.v1.PeerService.Remove:input_type -> honua.gitops.v1.RemoveRequest
+	18, // 32: honua.gitops.v1.PeerService.Transfer:input_type -> honua.gitops.v1.TransferRequest
+	9,  // 33: honua.gitops.v1.PeerService.RaiseFormat:input_type -> honua.gitops.v1.RaiseFormatRequest
+	30, // 34: honua.gitops.v1.PeerService.ChangeKeyring:input_type -> honua.gitops.v1.ChangeKeyringRequest
+	34, // 35: honua.gitops.v1.PeerService.GetStateHash:input_type -> honua.gitops.v1.GetStateHashRequest
+	20, // 36: honua.gitops.v1.NodeService.Stage:input_type -> honua.gitops.v1.StageRequest
+	22, // 37: honua.gitops.v1.NodeService.Verify:input_type -> honua.gitops.v1.VerifyRequest
+	24, // 38: honua.gitops.v1.NodeService.GetNodeStatus:input_type -> honua.gitops.v1.GetNodeStatusRequest
+	32, // 39: honua.gitops.v1.NodeService.InspectDrift:input_type -> honua.gitops.v1.InspectDriftRequest
+	1,  // 40: honua.gitops.v1.PeerService.Join:output_type -> honua.gitops.v1.JoinResponse
+	8,  // 41: honua.gitops.v1.PeerService.GetPeerState:output_type -> honua.gitops.v1.GetPeerStateResponse
+	12, // 42: honua.gitops.v1.PeerService.Propose:output_type -> honua.gitops.v1.ProposeResponse
+	14, // 43: honua.gitops.v1.PeerService.GetReadIndex:output_type -> honua.gitops.v1.GetReadIndexResponse
+	17, // 44: honua.gitops.v1.PeerService.Remove:output_type -> honua.gitops.v1.RemoveResponse
+	19, // 45: honua.gitops.v1.PeerService.Transfer:output_type -> honua.gitops.v1.TransferResponse
+	10, // 46: honua.gitops.v1.PeerService.RaiseFormat:output_type -> honua.gitops.v1.RaiseFormatResponse
+	31, // 47: honua.gitops.v1.PeerService.ChangeKeyring:output_type -> honua.gitops.v1.ChangeKeyringResponse
+	35, // 48: honua.gitops.v1.PeerService.GetStateHash:output_type -> honua.gitops.v1.GetStateHashResponse
+	21, // 49: honua.gitops.v1.NodeService.Stage:output_type -> honua.gitops.v1.StageResponse
+	23, // 50: honua.gitops.v1.NodeService.Verify:output_type -> honua.gitops.v1.VerifyResponse
+	26, // 51: honua.gitops.v1.NodeService.GetNodeStatus:output_type -> honua.gitops.v1.GetNodeStatusResponse
+	33, // 52: honua.gitops.v1.NodeService.InspectDrift:output_type -> honua.gitops.v1.InspectDriftResponse
+	40, // [40:53] is the sub-list for method output_type
+	27, // [27:40] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_node_service_proto_init() }

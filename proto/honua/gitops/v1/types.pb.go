@@ -3943,14 +3943,15 @@ func (x *AuditRecord) GetHash() string {
 // BackupStatus is how the scheduled backups of one node are doing. Times are
 // Unix milliseconds.
 type BackupStatus struct {
-	state      protoimpl.MessageState `protogen:"open.v1"`
-	Directory  string                 `protobuf:"bytes,1,opt,name=directory,proto3" json:"directory,omitempty"`
-	IntervalMs int64                  `protobuf:"varint,2,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
-	// When the newest backup in the directory was made; 0 if there is none.
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A path, or s3://BUCKET/PREFIX.
+	Directory  string `protobuf:"bytes,1,opt,name=directory,proto3" json:"directory,omitempty"`
+	IntervalMs int64  `protobuf:"varint,2,opt,name=interval_ms,json=intervalMs,proto3" json:"interval_ms,omitempty"`
+	// When the newest complete backup in the directory was made; 0 if there is none.
 	LastSuccessMs int64 `protobuf:"varint,3,opt,name=last_success_ms,json=lastSuccessMs,proto3" json:"last_success_ms,omitempty"`
 	// Why the newest attempt failed; empty if it did not.
 	Error string `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
-	// The number of backups in the directory, and the configured one.
+	// The number of complete backups in the directory, and the configured one.
 	Kept uint32 `protobuf:"varint,5,opt,name=kept,proto3" json:"kept,omitempty"`
 	Keep uint32 `protobuf:"varint,6,opt,name=keep,proto3" json:"keep,omitempty"`
 	// Fewer backups are kept than configured, because the disk has no room for more.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/honua-io/honua-gitops/api/client"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
@@ -14,18 +13,13 @@ import (
 )
 
 // warnOfRolledBack names the active versions of a backup that the cluster has rolled back. If it cannot find out, it says so.
-func warnOfRolledBack(ctx context.Context, s *cli.Session, path string) {
-	if err := findRolledBack(ctx, s, path); err != nil {
+func warnOfRolledBack(ctx context.Context, s *cli.Session, file io.Reader) {
+	if err := findRolledBack(ctx, s, file); err != nil {
 		fmt.Fprintf(s.Err, "Warning: not checked whether a version of the backup was rolled back: %s\n", terminal.Sanitize(err.Error()))
 	}
 }
 
-func findRolledBack(ctx context.Context, s *cli.Session, path string) error {
-	file, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer file.Close() //nolint:errcheck // it is only read
+func findRolledBack(ctx context.Context, s *cli.Session, file io.Reader) error {
 	saved, err := fsm.ReadBackup(file, func(string, int64, io.Reader) error { return nil })
 	if err != nil {
 		return err

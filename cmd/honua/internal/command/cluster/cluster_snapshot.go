@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
@@ -17,12 +16,11 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/honua-io/honua-gitops/api/client"
+	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/terminal"
 	"github.com/honua-io/honua-gitops/fsm"
-	"github.com/honua-io/honua-gitops/internal/platform/durable"
 	"github.com/honua-io/honua-gitops/internal/syntax/quantity"
-	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
 // snapshotView is the header of a snapshot file.
@@ -41,41 +39,13 @@ type snapshotView struct {
 	Records     map[string]uint64 `json:"records"`
 	// MissingData are the data files that it does not carry, each with its SHA-256 and its path.
 	MissingData []string `json:"missingData,omitempty"`
+	// laterFormat means that only the file's size and cluster are known.
+	laterFormat bool
 }
 
 func newClusterSnapshotCommand(s *cli.Session) *cobra.Command {
 	return cli.NewGroup("snapshot", "Back up the state of the cluster, and restore it",
-		newSnapshotSaveCommand(s), cli.Offline(newSnapshotInspectCommand(s)), newSnapshotRestoreCommand(s))
-}
-
-func newSnapshotSaveCommand(s *cli.Session) *cobra.Command {
-	var read cli.ReadFlags
-	command := &cobra.Command{
-		Use:   "save FILE",
-		Short: "Save the whole state to a file",
-		Long: `Back up the whole state to a file: settings, history, approvals, the audit log and the retained versions. The file
-appears under its name only once it is complete and verified. It contains none of the nodes' secrets, but the whole
-configuration, so protect it like the repository.
-
-The command does not replace a backup of another cluster, unless this cluster has restored it.`,
-		Example: "  honua cluster snapshot save backup.snap",
-		Args:    cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := onAnyNode(s, func() error { return saveSnapshot(cmd.Context(), s, args[0], read) }); err != nil {
-				return err
-			}
-			err := inspectSnapshot(s, args[0])
-			if errors.Is(err, fsm.ErrSnapshotFormat) {
-				err = printLaterSnapshot(s, args[0])
-			}
-			if err != nil {
-				return fmt.Errorf("%s is saved and verified, but its summary was not printed: %w", args[0], err)
-			}
-			return nil
-		},
-	}
-	read.Register(command.Flags())
-	return command
+		newSnapshotSaveCommand(s), cli.Offline(newSnapshotListCommand(s)), cli.Offline(newSnapshotInspectCommand(s)), newSnapshotRestoreCommand(s))
 }
 
 // onAnyNode repeats the transfer of a snapshot while nodes refuse it as unavailable, for example because their disks hang.
@@ -95,70 +65,6 @@ func onAnyNode(s *cli.Session, transfer func() error) error {
 		}
 	}
 	return transfer()
-}
-
-func saveSnapshot(ctx context.Context, s *cli.Session, path string, read cli.ReadFlags) error {
-	c, err := s.Client()
-	if err != nil {
-		return err
-	}
-	ctx, extend, cancel := whileProgressing(ctx, s)
-	defer cancel()
-	stream, err := c.Cluster().SaveSnapshot(ctx, &pb.SaveSnapshotRequest{Consistency: read.Consistency()})
-	if err != nil {
-		return err
-	}
-	return durable.Write(path, func(file durable.File) error {
-		for {
-			part, err := stream.Recv()
-			if errors.Is(err, io.EOF) {
-				break
-			}
-			if err != nil {
-				return stalled(ctx, err)
-			}
-			extend(0)
-			if _, err := file.Write(part.GetData()); err != nil {
-				return err
-			}
-		}
-		if err := checkSnapshot(file); err != nil {
-			return fmt.Errorf("the downloaded backup failed its check, so it was not saved as %s: %w", path, err)
-		}
-		return checkReplaceable(path, file)
-	})
-}
-
-// checkSnapshot reads a snapshot again after it was written, so that only a file that can be restored is kept. Of a
-// later format it checks only the checksum, so that a nightly job survives an upgrade of the cluster.
-func checkSnapshot(file io.ReadSeeker) error {
-	size, err := file.Seek(0, io.SeekEnd)
-	if err != nil {
-		return err
-	}
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	if _, err := fsm.ReadSnapshotInfo(file); !errors.Is(err, fsm.ErrSnapshotFormat) {
-		return err
-	}
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	return fsm.VerifySnapshot(file, size)
-}
-
-// printLaterSnapshot says what is known of a file that checkSnapshot has accepted by its checksum.
-func printLaterSnapshot(s *cli.Session, path string) error {
-	info, err := os.Stat(path)
-	if err != nil {
-		return err
-	}
-	return s.Print(snapshotView{File: path, Size: info.Size(), Records: map[string]uint64{}}, func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "%s is intact: %s, in a later format: inspect and restore it with the cluster's version of honua\n",
-			path, quantity.Bytes(info.Size()))
-		return err
-	})
 }
 
 // whileProgressing bounds the transfer of a backup, which may have any size. Unless --timeout is given, each call of
@@ -185,24 +91,44 @@ func stalled(ctx context.Context, err error) error {
 
 func newSnapshotInspectCommand(s *cli.Session) *cobra.Command {
 	return &cobra.Command{
-		Use:     "inspect FILE",
-		Short:   "Check a snapshot file, and show what is in it; needs no cluster",
-		Example: "  honua cluster snapshot inspect backup.snap\n  honua cluster snapshot inspect backup.snap -o json",
+		Use:   "inspect FILE",
+		Short: "Check a snapshot file, and show what is in it; needs no cluster",
+		Long: `Read a whole backup, check it against its checksum, and show what is in it. FILE is a file, s3://BUCKET/KEY, or - for
+standard input.
+
+` + s3Help,
+		Example: "  honua cluster snapshot inspect backup.snap\n  honua cluster snapshot inspect - -o json < backup.snap",
 		Args:    cobra.ExactArgs(1),
-		RunE: func(_ *cobra.Command, args []string) error {
-			return inspectSnapshot(s, args[0])
+		RunE: func(cmd *cobra.Command, args []string) error {
+			shown, err := backup.Interruptible(cmd.Context(), func() (snapshotView, error) {
+				content, err := openBackup(cmd.Context(), s, args[0])
+				if err != nil {
+					return snapshotView{}, err
+				}
+				defer content.Close()
+				return readSnapshot(args[0], content)
+			})
+			if err != nil {
+				return err
+			}
+			return printSnapshot(s, shown)
 		},
 	}
 }
 
-func inspectSnapshot(s *cli.Session, path string) error {
-	shown, err := readSnapshotFile(path)
-	if err != nil {
-		return err
-	}
+func printSnapshot(s *cli.Session, shown snapshotView) error {
 	warnOfMissingData(s, shown)
 	return s.Print(shown, func(w io.Writer) error {
-		fmt.Fprintf(w, "%s is intact: %s, format %d\n", path, quantity.Bytes(shown.Size), shown.StateFormat)
+		verdict := "intact"
+		if len(shown.MissingData) > 0 {
+			verdict = "incomplete"
+		}
+		heading := fmt.Sprintf("%s is %s: %s", shown.label(), verdict, quantity.Bytes(shown.Size))
+		if shown.laterFormat {
+			_, err := fmt.Fprintf(w, "%s, in a later format, so not checked for missing data files: inspect and restore it with the cluster's version of honua\n", heading)
+			return err
+		}
+		fmt.Fprintf(w, "%s, format %d\n", heading, shown.StateFormat)
 		cli.PrintField(w, "Cluster", shown.ClusterName+" "+shown.ClusterID)
 		cli.PrintField(w, "Time", shown.Time)
 		cli.PrintField(w, "Epoch", cli.Number(shown.Epoch))
@@ -217,30 +143,44 @@ func inspectSnapshot(s *cli.Session, path string) error {
 
 func warnOfMissingData(s *cli.Session, shown snapshotView) {
 	if len(shown.MissingData) > 0 {
-		fmt.Fprintf(s.Err, "warning: %s lacks %s, which a restore cannot bring back:\n", shown.File, english.Plural(len(shown.MissingData), "data file", ""))
+		fmt.Fprintf(s.Err, "warning: %s lacks %s, which a restore cannot bring back:\n", shown.label(), english.Plural(len(shown.MissingData), "data file", ""))
 	}
 	for _, file := range shown.MissingData {
 		fmt.Fprintln(s.Err, " ", terminal.Sanitize(file))
 	}
 }
 
-func readSnapshotFile(path string) (snapshotView, error) {
-	file, err := os.Open(path)
+// readSnapshot checks a whole backup, which an argument has named.
+func readSnapshot(location string, content io.Reader) (snapshotView, error) {
+	info, err := fsm.ReadSnapshotInfo(content)
+	shown := newSnapshotView(location, backup.Summary{SnapshotInfo: info})
 	if err != nil {
-		return snapshotView{}, err
+		return snapshotView{}, fmt.Errorf("%s: %w", shown.label(), err)
 	}
-	defer file.Close() //nolint:errcheck // it was only read
-	info, err := fsm.ReadSnapshotInfo(file)
-	if err != nil {
-		return snapshotView{}, fmt.Errorf("%s: %w", path, err)
+	return shown, nil
+}
+
+func newSnapshotView(location string, info backup.Summary) snapshotView {
+	if info.LaterFormat {
+		return snapshotView{File: location, ClusterID: info.ClusterID, Size: info.Size, Records: map[string]uint64{}, laterFormat: true}
 	}
 	var missing []string
 	for _, f := range info.MissingData {
 		missing = append(missing, f.SHA256+" "+f.Path)
 	}
 	return snapshotView{
-		File: path, Format: info.Format, StateFormat: info.StateFormat, ClusterID: info.ClusterID, ClusterName: info.ClusterName,
+		File: location, Format: info.Format, StateFormat: info.StateFormat, ClusterID: info.ClusterID, ClusterName: info.ClusterName,
 		Epoch: info.Epoch, Index: info.Index, Term: info.Term, Time: time.UnixMilli(info.Time).UTC().Format(time.RFC3339),
 		StateHash: hex.EncodeToString(info.StateHash[:]), Size: info.Size, Records: info.Records, MissingData: missing,
-	}, nil
+	}
+}
+
+func (v snapshotView) label() string { return backupLabel(v.File) }
+
+// backupLabel names the backup of an argument in a sentence.
+func backupLabel(location string) string {
+	if location == cli.StandardStream {
+		return "the piped backup"
+	}
+	return location
 }

@@ -29,6 +29,8 @@ func newConfigCheckCommand(s *cli.Session) *cobra.Command {
 file. The command also checks this machine for problems such as world-readable files, certificates that expire soon,
 unknown hosts, a slow disk and clock skew, and suggests a fix for each. It exits with 1 if the node could not run.
 
+With Backup.S3, it uploads and deletes a small object, and exits with 1 if that fails.
+
 With --git, it also lists the branches on the Git server, using the node's credentials.
 
 With --migrate, it inspects an installation of Honua.Server, or a copy of one, and shows how a node would interpret
@@ -55,6 +57,7 @@ its settings, history and configuration. It changes nothing.`,
 			default:
 				shown = doctor.Examine(cmd.Context(), args[0], s.Env("HOME"), loaded)
 				checkIssuer(cmd.Context(), args[0], loaded, &shown)
+				checkBucket(cmd.Context(), args[0], loaded, &shown)
 			}
 			if err := printConfig(s, shown); err != nil || !git {
 				return err
