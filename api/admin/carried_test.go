@@ -67,7 +67,7 @@ func TestCommandsAreWhole(t *testing.T) {
 			m.(*pb.CreateTokenRequest).Hash = make([]byte, 32)
 			m.(*pb.CreateTokenRequest).ExpiresAt = timestamppb.New(epoch.AddDate(0, 0, 1))
 			m.(*pb.CreateTokenRequest).Grants = []*pb.Grant{{Role: pb.Role_ROLE_VIEWER}}
-		}, filled.Names{"expires_at_ms": other, "grants": other, "reads": other}},
+		}, filled.Names{"expires_at_ms": other, "grants": other, "reads": other, "saves_backups": other}},
 		pb.DataService_RemoveDataFile_FullMethodName: {&pb.RemoveDataFileRequest{}, nil, filled.Names{"contents": other}},
 		pb.TokenService_RevokeToken_FullMethodName:   {&pb.RevokeTokenRequest{}, nil, filled.Names{"token_id": "Id"}},
 	} {
@@ -115,7 +115,8 @@ func TestMessagesAreWhole(t *testing.T) {
 	file := record(&fsm.DataFile{}).(*fsm.DataFile)
 	keys := record(&NodeKeys{}).(*NodeKeys)
 	progress := record(&fsm.Progress{}).(*fsm.Progress)
-	token.Reads = nil // they are further grants
+	token.Reads = nil // they are further grants, and so is this
+	token.SavesBackups = false
 	const other = filled.Other
 	for name, test := range map[string]struct {
 		message proto.Message

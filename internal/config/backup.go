@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/honua-io/honua-gitops/internal/network/objectstore"
+	"github.com/honua-io/honua-gitops/internal/network/objectstore/s3config"
 )
 
 // Backup says where this node saves the cluster's state. It is off while Directory and S3.Bucket are empty.
@@ -43,8 +43,8 @@ func (s *BackupS3) describe(t *table) {
 }
 
 // BucketConfig returns the settings for objectstore.NewBucket.
-func (s BackupS3) BucketConfig() objectstore.BucketConfig {
-	cfg := objectstore.BucketConfig{Endpoint: s.Endpoint, Region: s.Region, Bucket: s.Bucket, Prefix: s.Prefix}
+func (s BackupS3) BucketConfig() s3config.Config {
+	cfg := s3config.Config{Endpoint: s.Endpoint, Region: s.Region, Bucket: s.Bucket, Prefix: s.Prefix}
 	if s.AccessKey != "" {
 		cfg.Keys = func() (string, string, error) {
 			accessKey, accessErr := s.AccessKey.Expand()

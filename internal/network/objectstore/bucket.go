@@ -8,14 +8,14 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net/url"
 	"os"
 	"strings"
 	"sync"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
-	"github.com/minio/minio-go/v7/pkg/s3utils"
+
+	"github.com/honua-io/honua-gitops/internal/network/objectstore/s3config"
 )
 
 // Scheme begins the URL of a bucket, a prefix or an object.
@@ -33,45 +33,6 @@ const (
 // errWriteFailed ends an upload. minio-go would take some errors, such as io.ErrUnexpectedEOF, for the end of the content.
 var errWriteFailed = errors.New("the content could not be written")
 
-// BucketConfig says where a bucket is.
-type BucketConfig struct {
-	// Endpoint is a URL, or a host that speaks HTTPS. It defaults to $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, and then AWS.
-	Endpoint string
-	// Region defaults to $AWS_REGION, $AWS_DEFAULT_REGION, and then to the one that the store names.
-	Region string
-	Bucket string
-	// Prefix is a folder in the bucket, or "".
-	Prefix string
-	// Keys is called for each request, so that keys can be rotated. If it is nil, the platform's credentials apply.
-	Keys func() (accessKey, secretKey string, err error)
-}
-
-// Validate checks the endpoint and the name of the bucket.
-func (c BucketConfig) Validate() error {
-	if _, err := c.endpoint(); err != nil {
-		return err
-	}
-	if err := s3utils.CheckValidBucketName(c.Bucket); err != nil {
-		return fmt.Errorf("the name of the bucket is invalid: %w", err)
-	}
-	return nil
-}
-
-func (c BucketConfig) endpoint() (*url.URL, error) {
-	text := cmp.Or(c.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "s3.amazonaws.com")
-	if !strings.Contains(text, "://") {
-		text = "https://" + text
-	}
-	u, err := url.Parse(strings.TrimSuffix(text, "/"))
-	if err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" {
-		if origin := (url.URL{Scheme: u.Scheme, Host: u.Host}); origin == *u {
-			return u, nil
-		}
-	}
-	// The text is not quoted, because it may have a key.
-	return nil, errors.New(`the endpoint must be a URL without a user or a path, such as "https://s3.example.com:9000"`)
-}
-
 // Bucket is a folder in a bucket of an S3-compatible store. Its errors never contain a key.
 type Bucket struct {
 	client minio.Core
@@ -82,11 +43,11 @@ type Bucket struct {
 }
 
 // NewBucket returns a Bucket. It sends no request.
-func NewBucket(cfg BucketConfig) (*Bucket, error) {
+func NewBucket(cfg s3config.Config) (*Bucket, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	endpoint, err := cfg.endpoint()
+	endpoint, err := cfg.EndpointURL()
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,7 @@ var errProfile = errors.New("AWS's shared files have no usable profile")
 
 // keyProvider takes the keys from the first source that has some. Unlike credentials.Chain, it reports why none has.
 type keyProvider struct {
-	// configured is BucketConfig.Keys. If it is nil, platform applies.
+	// configured is s3config.Config.Keys. If it is nil, platform applies.
 	configured func() (accessKey, secretKey string, err error)
 	platform   []credentials.Provider
 	// source is the one of platform that had the newest keys, or nil. minio-go calls a provider under a lock.

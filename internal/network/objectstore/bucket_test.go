@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/network/objectstore"
+	"github.com/honua-io/honua-gitops/internal/network/objectstore/s3config"
 	"github.com/honua-io/honua-gitops/test/lib/s3server"
 )
 
@@ -161,7 +162,7 @@ func TestOnlyMatchingUploadsAreAborted(t *testing.T) {
 func TestKeysAreReadForEachRequestAndNeverShown(t *testing.T) {
 	server := s3server.New(t)
 	accessKey := "AKIAREVOKED"
-	b, err := objectstore.NewBucket(objectstore.BucketConfig{
+	b, err := objectstore.NewBucket(s3config.Config{
 		Endpoint: server.URL, Bucket: s3server.Bucket, Keys: func() (string, string, error) { return accessKey, s3server.SecretKey, nil },
 	})
 	if err != nil {
@@ -182,7 +183,7 @@ func TestEndpointIsAnOrigin(t *testing.T) {
 		"s3.example.com": true, "s3.example.com:9000": true, "https://s3.example.com/": true, "http://[::1]:9000": true,
 		"https://key:hunter2@s3.example.com": false, "https://s3.example.com/bucket": false, "s3://bucket": false, "https://x?hunter2": false, "https://": false,
 	} {
-		err := objectstore.BucketConfig{Endpoint: endpoint, Bucket: "gis"}.Validate()
+		err := s3config.Config{Endpoint: endpoint, Bucket: "gis"}.Validate()
 		if (err == nil) != valid || strings.Contains(fmt.Sprint(err), "hunter2") {
 			t.Errorf("%s: %v", endpoint, err)
 		}
@@ -213,7 +214,7 @@ func platformBucket(t *testing.T, variables map[string]string) *objectstore.Buck
 	for name, value := range variables {
 		t.Setenv(name, strings.ReplaceAll(value, "$MOCK", mock.URL))
 	}
-	b, err := objectstore.NewBucket(objectstore.BucketConfig{Endpoint: s3server.New(t).URL, Bucket: s3server.Bucket})
+	b, err := objectstore.NewBucket(s3config.Config{Endpoint: s3server.New(t).URL, Bucket: s3server.Bucket})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"github.com/honua-io/honua-gitops/internal/network/objectstore"
+	"github.com/honua-io/honua-gitops/internal/network/objectstore/s3config"
 )
 
 // The server has this bucket, and accepts these keys.
@@ -83,7 +84,7 @@ func IsPart(r *http.Request) bool {
 // Open returns a client for a prefix.
 func (s *Server) Open(t testing.TB, prefix string) *objectstore.Bucket {
 	t.Helper()
-	bucket, err := objectstore.NewBucket(objectstore.BucketConfig{
+	bucket, err := objectstore.NewBucket(s3config.Config{
 		Endpoint: s.URL, Region: "us-east-1", Bucket: Bucket, Prefix: prefix,
 		Keys: func() (string, string, error) { return AccessKey, SecretKey, nil },
 	})

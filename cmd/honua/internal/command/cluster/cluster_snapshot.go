@@ -97,7 +97,7 @@ func newSnapshotInspectCommand(s *cli.Session) *cobra.Command {
 standard input.
 
 ` + s3Help,
-		Example: "  honua cluster snapshot inspect backup.snap\n  honua cluster snapshot inspect - -o json < backup.snap",
+		Example: "  honua cluster snapshot inspect backup.snap\n  honua cluster snapshot inspect s3://gis-backups/manual/honua.snap -o json",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			shown, err := backup.Interruptible(cmd.Context(), func() (snapshotView, error) {

@@ -14,6 +14,7 @@ import (
 	"github.com/honua-io/honua-gitops/cluster/backup"
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/cli"
 	"github.com/honua-io/honua-gitops/internal/network/objectstore"
+	"github.com/honua-io/honua-gitops/internal/network/objectstore/s3config"
 )
 
 // s3Help ends the help of the commands that accept s3:// URLs.
@@ -25,7 +26,7 @@ func storeAt(location string) (backup.Store, error) {
 	rest, inBucket := strings.CutPrefix(location, objectstore.Scheme)
 	if inBucket {
 		bucket, prefix, _ := strings.Cut(rest, "/")
-		return objectstore.NewBucket(objectstore.BucketConfig{Bucket: bucket, Prefix: prefix})
+		return objectstore.NewBucket(s3config.Config{Bucket: bucket, Prefix: prefix})
 	}
 	if scheme, _, isURL := strings.Cut(location, "://"); isURL {
 		return nil, fmt.Errorf("%s:// is not supported: use a path or %sBUCKET/KEY, or - with a pipe", scheme, objectstore.Scheme)
