@@ -67,6 +67,7 @@ func measurements() []measurement {
 		{"data", "decisions while a data file of 12.5 MB is stored, and the log of 100 commits beside 50 MB of data", 5, data},
 		{"parcels", "ten changed parcels in a file of 95 MB: sync to served beside ogr2ogr, memory, log and elections; GDAL needed", 20, parcels},
 		{"parcels10", "ten such files: memory, restart, and the backup and restore of 2 GB; 20 GB of disk needed", 1, manyParcels},
+		{"backups", "saving 2 and 21 such files to a file, a pipe and S3: time and memory; 20 GB of disk and 10 GB of memory needed", 3, backups},
 		{"transfer-link", "ten changed parcels on uplinks of 100 Mbit/s: bytes and time, in turns with the last release and rsync; root, tc and rsync needed", 3, transferOnSlowLink},
 		{"transfer-formats", "the bytes for ten edited, inserted and deleted rows in each format, beside rsync; root, tc, rsync and GDAL needed", 1, transferOfFormats},
 		{"transfer-loopback", "ten changed parcels, and a file that changed completely, in turns with the last release", 7, transferOnLoopback},
@@ -198,7 +199,7 @@ func measure(ctx context.Context, args []string) error {
 	program := flags.String("honua", "", "measure this binary instead of building one")
 	environments := flags.Int("environments", 500, "history: how many environments, with 200 deployments each")
 	importMegabytes := flags.Int("import-mb", 100, "import: the size of each file")
-	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10, transfer-formats, transfer-link, transfer-loopback: the size of each file")
+	parcelMegabytes := flags.Int("parcels-mb", 95, "parcels, parcels10, backups, transfer-formats, transfer-link, transfer-loopback: the size of each file")
 	largeMebibytes := flags.Int("memory-mib", 512, "transfer-memory: the size of the file")
 	bulkMegabytes := flags.Int("isolation-mb", 400, "isolation: the size of the other environment's file")
 	versions := flags.Int("versions", 1000, "nightly: how many versions of the file")

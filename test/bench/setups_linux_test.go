@@ -19,7 +19,7 @@ func TestMain(m *testing.M) { os.Exit(harness.Main(m)) }
 func TestBenchmarksRunToTheirEnd(t *testing.T) {
 	const hangLimit = 4 * time.Minute
 	all := measurements()
-	for _, name := range []string{"busy-table", "captures", "cost-environments", "environments", "isolation", "parcels10", "webhook"} {
+	for _, name := range []string{"backups", "busy-table", "captures", "cost-environments", "environments", "isolation", "parcels10", "webhook"} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), hangLimit)
 			defer cancel()
