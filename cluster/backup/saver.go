@@ -188,8 +188,8 @@ func (s *Saver) saveIfDue(ctx context.Context) (time.Duration, error) {
 	}
 	saved, err := s.save(ctx, state, now, earlier)
 	if err == nil {
-		if err = errors.Join(leftoverErr, s.retain(ctx, saved, now)); err != nil {
-			err = fmt.Errorf("the backup was saved, but older files were not deleted: %w", err)
+		if cleanupErr := errors.Join(leftoverErr, s.retain(ctx, saved, now)); cleanupErr != nil {
+			err = fmt.Errorf("the backup was saved, but older files were not deleted: %w", cleanupErr)
 		}
 	}
 	if saved.Incomplete {

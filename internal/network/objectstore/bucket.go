@@ -108,7 +108,8 @@ func (b *Bucket) Put(ctx context.Context, name string, write func(io.Writer) err
 	var writer sync.WaitGroup
 	var writeErr error
 	writer.Go(func() {
-		if writeErr = write(to); writeErr != nil {
+		writeErr = write(to)
+		if writeErr != nil {
 			to.CloseWithError(errWriteFailed)
 		}
 		_ = to.Close() // it keeps an earlier error

@@ -30,7 +30,8 @@ func (srv *Server) openBackups(context.Context) (err error) {
 		local := schedule
 		local.Directory = c.Directory
 		local.Headroom = srv.backupHeadroom
-		if srv.backups, err = backup.New(local); err != nil {
+		srv.backups, err = backup.New(local)
+		if err != nil {
 			return err
 		}
 	}
@@ -38,7 +39,8 @@ func (srv *Server) openBackups(context.Context) (err error) {
 		return nil
 	}
 	schedule.Leads = func() bool { return srv.cluster.Status().State == cluster.StateLeader }
-	if schedule.Bucket, err = objectstore.NewBucket(c.S3.BucketConfig()); err != nil {
+	schedule.Bucket, err = objectstore.NewBucket(c.S3.BucketConfig())
+	if err != nil {
 		return err
 	}
 	srv.uploads, err = backup.New(schedule)
