@@ -165,5 +165,6 @@ const (
 
 // Format 14, since 0.14.0.
 const (
-	Reviews = 14 // the leader concludes from recorded facts why a deployment needs approval (I5, I21, I39)
+	Reviews    = 14 // the leader concludes from recorded facts why a deployment needs approval (I5, I21, I39)
+	BackupRole = 14 // a token can have the role backup
 )
