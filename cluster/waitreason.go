@@ -94,11 +94,12 @@ func (n *Node) explainNoCluster(replies peerStates, refusals map[string]error) s
 // explainNoBootstrap says why empty nodes do not bootstrap a cluster.
 func explainNoBootstrap(self string, expect int, replies peerStates) string {
 	expected := map[int][]string{expect: {self}}
-	voters := 1
+	voters := []string{self}
 	for id, reply := range replies {
-		if len(reply.GetBootstrapIds()) > 0 || reply.GetBootstrapExpect() > 0 {
-			voters++
+		if len(reply.GetBootstrapIds()) == 0 { // a read replica, whose BootstrapExpect has no effect
+			continue
 		}
+		voters = append(voters, id)
 		value := int(reply.GetBootstrapExpect())
 		expected[value] = append(expected[value], id)
 	}
@@ -108,22 +109,21 @@ func explainNoBootstrap(self string, expect int, replies peerStates) string {
 			slices.Sort(expected[value])
 			values = append(values, fmt.Sprintf("%d on %s", value, strings.Join(expected[value], ", ")))
 		}
-		right := strconv.Itoa(voters)
-		if voters == 1 {
+		right := strconv.Itoa(len(voters))
+		if len(voters) == 1 {
 			right = "the number of nodes that begin the cluster"
 		}
 		return fmt.Sprintf("found no cluster to join: start its nodes, and open their gossip and gRPC ports. "+
 			"To create a new cluster instead, run honua node install --new-cluster on the first node, or change the settings: "+
 			"Cluster.BootstrapExpect is %s; set it to %s on all of them", strings.Join(values, ", "), right)
 	}
-	local := append(slices.Collect(maps.Keys(replies)), self)
-	slices.Sort(local)
-	if len(local) >= expect {
+	slices.Sort(voters)
+	if len(voters) >= expect {
 		return fmt.Sprintf("%s are here to begin a cluster, and do not all see each other yet: each has to reach the gossip and gRPC addresses of the others",
-			strings.Join(local, ", "))
+			strings.Join(voters, ", "))
 	}
 	return fmt.Sprintf("a new cluster begins with %d nodes, as Cluster.BootstrapExpect says; here are %s: start the others, and see that Cluster.Join names them",
-		expect, strings.Join(local, ", "))
+		expect, strings.Join(voters, ", "))
 }
 
 // explainNoLeader says why a cluster has no leader, which node has its state, and what to do. It is empty if a majority

@@ -73,6 +73,21 @@ func TestWaitReasonNamesAWrongBootstrapExpect(t *testing.T) {
 	}
 }
 
+func TestReadReplicasDoNotCountTowardsBootstrapExpect(t *testing.T) {
+	bubble(t, func(l *lab) {
+		for _, id := range []string{"c", "d"} {
+			l.machine(id, func(c *Config) {
+				c.Voter = false
+				c.BootstrapExpect = 1
+			}).start()
+		}
+		l.machine("b", func(c *Config) { c.BootstrapExpect = 3 }).start()
+		a := l.machine("a", func(c *Config) { c.BootstrapExpect = 3 }).start()
+		time.Sleep(time.Minute) // so that it has heard from the replicas
+		a.says("begins with 3 nodes", "here are a, b:")
+	})
+}
+
 // A node whose Cluster.Join leads to another cluster says so, and a removed one that it was removed.
 func TestForeignAndRemovedNodesHaveAWaitReason(t *testing.T) {
 	bubble(t, func(l *lab) {
@@ -134,13 +149,18 @@ func TestNoLeaderErrorNamesTheCause(t *testing.T) {
 }
 
 func TestWaitReasonExplainsAMissingBootstrap(t *testing.T) {
+	voter := func(expect uint32) *pb.GetPeerStateResponse {
+		return &pb.GetPeerStateResponse{BootstrapExpect: expect, BootstrapIds: []string{"a"}}
+	}
+	replica := &pb.GetPeerStateResponse{BootstrapExpect: 1}
 	for want, test := range map[string]struct {
 		expect  int
 		replies peerStates
 	}{
-		"is 1 on a; set it to the number of nodes that begin the cluster": {1, nil},
-		"is 0 on d, 2 on b, 3 on a, c; set it to 3":                       {3, peerStates{"b": {BootstrapExpect: 2}, "c": {BootstrapExpect: 3}, "d": {}}},
-		"is 0 on b, 3 on a; set it to 2":                                  {3, peerStates{"b": {BootstrapIds: []string{"b"}}}},
+		"is 1 on a; set it to the number of nodes that begin the cluster": {1, peerStates{"r": replica}},
+		"is 2 on b, 3 on a, c; set it to 3":                               {3, peerStates{"b": voter(2), "c": voter(3), "r": replica}},
+		"here are a, b: start the others":                                 {3, peerStates{"b": voter(3), "r": replica, "s": replica}},
+		"a, b, c are here to begin a cluster":                             {3, peerStates{"b": voter(3), "c": voter(3), "r": replica}},
 	} {
 		if got := explainNoBootstrap("a", test.expect, test.replies); !strings.Contains(got, want) {
 			t.Errorf("got %q, want %q", got, want)
