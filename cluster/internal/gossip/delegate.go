@@ -9,7 +9,11 @@ import (
 )
 
 // delegate receives memberlist's callbacks.
-type delegate struct{ g *Members }
+type delegate struct {
+	g *Members
+	// generation identifies the memberlist whose callbacks these are.
+	generation int
+}
 
 // NodeMeta returns the description of this node for the others.
 func (d delegate) NodeMeta(int) []byte {
@@ -47,7 +51,7 @@ func (d delegate) record(n *memberlist.Node, status MemberStatus) {
 	if m.Status != MemberLeft {
 		m.Status = status
 	}
-	d.g.put(m)
+	d.g.put(d.generation, m)
 }
 
 // NotifyAlive refuses who is no node of this cluster.

@@ -71,6 +71,8 @@ type Members struct {
 	members map[string]Member
 	self    meta
 	meta    []byte // self, encoded
+	// generation counts the memberlists. Each change of this node's address takes a new one.
+	generation int
 	// ours reports whether an id is a server's of this cluster; as long as that is not known, it is true for all.
 	ours func(id string) bool
 	// moved has the nodes that report another address than the one in memberlist, by id.
@@ -131,10 +133,11 @@ func (g *Members) config(ctx context.Context) (*memberlist.Config, error) {
 	// Without this, memberlist first resolves each name as a fully qualified one, and Kubernetes forwards such queries to
 	// external DNS servers.
 	c.DNSConfigPath = os.DevNull
-	c.Delegate = delegate{g}
-	c.Events = delegate{g}
-	c.Alive = delegate{g}
-	c.Conflict = delegate{g}
+	callbacks := g.nextDelegate()
+	c.Delegate = callbacks
+	c.Events = callbacks
+	c.Alive = callbacks
+	c.Conflict = callbacks
 	var err error
 	c.BindAddr, c.BindPort, err = splitAddress(g.cfg.Bind)
 	if err != nil {

@@ -47,7 +47,7 @@ func TestNodesOfOtherClusters(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return delegate{g}.NotifyAlive(&memberlist.Node{Name: "b", Meta: data})
+		return delegate{g: g}.NotifyAlive(&memberlist.Node{Name: "b", Meta: data})
 	}
 	if err := alive(meta{ClusterName: "gis", Cluster: "theirs"}); err != nil {
 		t.Errorf("before this node knows its cluster: %v", err)
@@ -80,7 +80,7 @@ func TestJoinsNobody(t *testing.T) {
 	} {
 		g := newMembers(t, func(c *Config) { c.Join = test.join })
 		for i, address := range test.living {
-			g.put(Member{ID: fmt.Sprint("node", i), Status: MemberAlive, Gossip: address})
+			g.put(g.generation, Member{ID: fmt.Sprint("node", i), Status: MemberAlive, Gossip: address})
 		}
 		if g.JoinsNobody() != test.want {
 			t.Errorf("%s: %t", name, !test.want)
@@ -94,7 +94,7 @@ func TestRejoinSkipsLiveSeedsOnlyInACluster(t *testing.T) {
 		absent = "127.0.34.3:3"
 	)
 	g := newMembers(t, func(c *Config) { c.Join = []string{c.Self.Gossip, live, absent} })
-	g.put(Member{ID: "b", Status: MemberAlive, Gossip: live})
+	g.put(g.generation, Member{ID: "b", Status: MemberAlive, Gossip: live})
 	if got := g.rejoinTargets(); !slices.Equal(got, []string{live, absent}) {
 		t.Errorf("without a cluster: %v", got)
 	}

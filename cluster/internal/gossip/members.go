@@ -64,9 +64,22 @@ func (g *Members) currentAddress(m Member) Member {
 	return m
 }
 
-// put records a member as memberlist describes it.
-func (g *Members) put(m Member) {
+// nextDelegate returns the delegate of a memberlist that replaces any earlier one.
+func (g *Members) nextDelegate() delegate {
 	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.generation++
+	return delegate{g: g, generation: g.generation}
+}
+
+// put records a member as memberlist describes it, unless that memberlist has been replaced. Its suspicion timers outlive
+// it, and would mark a peer as failed for good: the new list has that peer as alive, and so reports no change.
+func (g *Members) put(generation int, m Member) {
+	g.mu.Lock()
+	if generation != g.generation {
+		g.mu.Unlock()
+		return
+	}
 	g.members[m.ID] = m
 	if moved, ok := g.moved[m.ID]; ok && moved.Gossip == m.Gossip {
 		delete(g.moved, m.ID)
