@@ -45,7 +45,9 @@ func (h *Health) ready(w http.ResponseWriter, r *http.Request) {
 	if h.terse {
 		v.hideReasons()
 	}
-	document, stale := h.check(v, readiness.Purpose(r.URL.Query().Get("for")))
+	query := r.URL.Query()
+	v.emptyOK = query.Get("emptyok") == "true"
+	document, stale := h.check(v, readiness.Purpose(query.Get("for")))
 	if stale != "" {
 		w.Header().Set(staleHeader, stale)
 	}
@@ -70,6 +72,12 @@ func (h *Health) check(v view, purpose readiness.Purpose) (document readyDocumen
 	}
 	document, stale = readyDocumentOf(v, h.clusterTime())
 	h.wasReady.Store(document.Ready && len(readiness.Check(facts, readiness.Ordinary)) == 0)
+	if v.emptyOK && v.clusterIsEmpty() { // after wasReady, because a node without layers has earned no grace period
+		document.Warnings = append(document.Warnings, document.Reasons...)
+		document.Reasons = []notice{}
+		document.Ready = true
+		document.Status = degraded
+	}
 	for _, reason := range readiness.Check(facts, purpose) {
 		document.Reasons = append(document.Reasons, noticeOf(readinessConditions[reason].With()))
 	}
@@ -130,6 +138,14 @@ func (v view) notReady() []notice {
 		}
 	}
 	return append(reasons, noticeOf(health.NothingActivated.With()))
+}
+
+// clusterIsEmpty reports whether the node knows that its cluster has activated nothing. A node that has no leader, or has not
+// caught up, cannot know that: it may have lost its disk.
+func (v view) clusterIsEmpty() bool {
+	isCurrent := v.initialised && len(v.staleNode()) == 0
+	isActive := func(e environmentView) bool { return e.active != nil || e.serves() }
+	return isCurrent && !slices.ContainsFunc(v.environments, isActive)
 }
 
 func (v view) servesAny() bool { return slices.ContainsFunc(v.environments, environmentView.serves) }

@@ -21,6 +21,8 @@ type view struct {
 	// onlyRequired is the one environment without which the node is not ready, if no peer could take the readers of the
 	// others either. If it is "", the node needs all of them.
 	onlyRequired string
+	// emptyOK means that the node need not serve anything while its cluster has activated nothing.
+	emptyOK bool
 }
 
 // environmentView has the cluster's decisions about one environment, and what
