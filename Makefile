@@ -6,13 +6,15 @@ SHELL       := bash
 
 BIN     := bin/honua
 TEST_BIN := bin/test/honua
+HELM    := bin/tools/helm
 TOOLS   := internal/tools
 # Made by test/compat/record.
 RELEASED_API := test/compat/surface/released.binpb
 
 # Without inlining, a tool compiles in half the time. The standard library keeps the flags that it has in other builds,
 # so that it is compiled once, and so do the libraries in which the linter spends its time. go tool would ignore all these flags.
-RUN_TOOL := go run -gcflags='all=-l -dwarf=false' $(patsubst %,-gcflags=%=-dwarf=false,std golang.org/x/... honnef.co/...)
+TOOL_FLAGS := -gcflags='all=-l -dwarf=false' $(patsubst %,-gcflags=%=-dwarf=false,std golang.org/x/... honnef.co/...)
+RUN_TOOL   := go run $(TOOL_FLAGS)
 BUF        := $(RUN_TOOL) -modfile=$(TOOLS)/buf/go.mod github.com/bufbuild/buf/cmd/buf
 LINTER     := $(RUN_TOOL) -modfile=$(TOOLS)/lint/go.mod github.com/golangci/golangci-lint/v2/cmd/golangci-lint
 ACTIONLINT := $(RUN_TOOL) -modfile=$(TOOLS)/actionlint/go.mod github.com/rhysd/actionlint/cmd/actionlint
@@ -60,6 +62,15 @@ test test-long test-slow test-system test-system-short: export HONUA_TEST_BINARY
 .PHONY: $(TEST_BIN)
 $(TEST_BIN):
 	@CGO_ENABLED=0 go build -o $@ ./cmd/honua
+
+# These targets run helm by its name, as the manual does.
+HELM_USERS := test-kubernetes test-kubernetes-cluster test-packages packages
+$(HELM_USERS): $(HELM)
+$(HELM_USERS): export PATH := $(CURDIR)/$(dir $(HELM)):$(PATH)
+
+.PHONY: $(HELM)
+$(HELM):
+	@CGO_ENABLED=0 go build $(TOOL_FLAGS) -modfile=$(TOOLS)/helm/go.mod -o $@ helm.sh/helm/v4/cmd/helm
 
 ##@ To begin with
 
@@ -144,7 +155,7 @@ test-system: test-system-short ## the same, and then in bulk (LEADERS=…, PARTI
 	go test -count=1 -vet=off -run '^TestSecondExport$$' ./cmd/honua/internal/layeredit -exports 2000
 
 .PHONY: test-kubernetes
-test-kubernetes: ## render the Kubernetes manifests and check them against the API's types
+test-kubernetes: ## lint the Helm chart, and check it and the Kustomize manifests against the API's types; UPDATE_GOLDEN=1 generates those manifests
 	cd deploy/kubernetes/checks && go vet ./... && go test -count=1 ./...
 
 .PHONY: lint-js
@@ -287,7 +298,7 @@ test-packages: ## make the packages and install them on three fresh Debian hosts
 	LDFLAGS='$(LDFLAGS)' deploy/packages/test.sh
 
 .PHONY: packages
-packages: ## write archives for Linux, macOS and Windows, .deb and .rpm to dist, for amd64 and arm64, with checksums and SBOMs
+packages: ## write archives for Linux, macOS and Windows, .deb and .rpm to dist, for amd64 and arm64, with the Helm chart, checksums and SBOMs
 	LDFLAGS='$(LDFLAGS)' deploy/packages/build.sh dist
 
 .PHONY: sbom

@@ -11,7 +11,7 @@ updates:
         exclude-patterns: ["github.com/hashicorp/*", go.etcd.io/bbolt]
         update-types: [minor, patch]
   - package-ecosystem: gomod
-    directories: [/internal/tools, /internal/tools/actionlint, /internal/tools/buf, /internal/tools/grpcurl, /internal/tools/lint, /internal/tools/nfpm]
+    directories: [/internal/tools, /internal/tools/actionlint, /internal/tools/buf, /internal/tools/grpcurl, /internal/tools/helm, /internal/tools/lint, /internal/tools/nfpm]
     schedule: { interval: monthly }
     groups:
       tools:

@@ -11,6 +11,7 @@ export CGO_ENABLED=0
 version=$(cd test/kubernetes/kube && go list -m -f '{{.Version}}' k8s.io/kubernetes)
 nice go build -C test/kubernetes/kube -trimpath -ldflags "-s -w -X k8s.io/component-base/version.gitVersion=$version" -o "$programs/kube" .
 nice go build -C test/kubernetes/dns -trimpath -ldflags '-s -w' -o "$programs/dns" .
+nice go build -C test/kubernetes/s3 -trimpath -ldflags '-s -w' -o "$programs/s3" .
 for name in etcd kube-apiserver kube-controller-manager kube-scheduler kube-proxy kubelet kubectl; do ln -sf kube "$programs/$name"; done
 
 image() { # image NAME CONTEXT: builds the image of a folder, and writes it to a file. Docker does not keep it.

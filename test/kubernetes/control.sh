@@ -48,7 +48,7 @@ control_plane() {
     --authorization-kubeconfig "$work/scheduler.conf" --leader-elect=false
 }
 
-# dns answers for the pods and for the Git host. Answers are kept for 30 seconds, as kubeadm sets it up.
+# dns answers for the pods, the Git host and the object storage. Answers are kept for 30 seconds, as kubeadm sets it up.
 dns() {
   cat >"$work/Corefile" <<E
 .:53 {
@@ -57,6 +57,7 @@ dns() {
   log
   hosts {
     10.99.0.2 git.example.com
+    10.99.0.4 s3.example.com
     fallthrough
   }
   kubernetes cluster.local in-addr.arpa ip6.arpa {

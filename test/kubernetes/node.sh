@@ -79,7 +79,7 @@ E
 }
 
 # volumes makes the default StorageClass, and volumes on the nodes' own disks. Each node has five, because the test installs twice and loses volumes three times.
-# Each installation also gets a volume that all nodes share.
+# One more volume is shared by all nodes.
 volumes() {
   local n volume
   {
@@ -106,21 +106,19 @@ spec:
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [n$n]}]}]}}
 E
     done; done
-    for volume in a b; do
-      mkdir -p "$work/shared/$volume"
-      cat <<E
+    mkdir -p "$work/shared"
+    cat <<E
 ---
 apiVersion: v1
 kind: PersistentVolume
-metadata: {name: shared-$volume}
+metadata: {name: shared}
 spec:
   capacity: {storage: 50Gi}
   accessModes: [ReadWriteMany]
   storageClassName: local
   persistentVolumeReclaimPolicy: Retain
-  local: {path: $work/shared/$volume}
+  local: {path: $work/shared}
   nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
 E
-    done
   } | kubectl apply -f - >/dev/null
 }

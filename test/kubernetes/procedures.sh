@@ -1,11 +1,5 @@
 # The procedures that the manual's page describes in sentences, to be sourced by test.sh, whose functions they use.
 
-apply_overlay() {
-  reader 'kubectl apply -k .' >/dev/null
-  rolled_out statefulset/honua
-  rolled_out deployment/honua-readers
-}
-
 begin_reads() {
   rm -f "$work"/read{,-enough,-complete}
   start n1 reads "${account_of_operator[@]}" "$here/terminal.sh" "$work/operator" "$here/reads.sh $work/read-enough $work/read && touch $work/read-complete"
@@ -19,19 +13,43 @@ end_reads() {
   ok "none of $(wc -l <"$work/read") requests failed"
 }
 
-# newest_backup prints the path of the newest scheduled backup, and fails if there is none.
+# newest_backup prints the path of the newest backup on the shared volume, and fails if there is none.
 newest_backup() { find "$work/shared" -name '*.snap' | sort | tail -n 1 | grep .; }
 
+# processes prints what changes when a pod is replaced, or its container restarts.
+processes() {
+  kubectl -n honua get pods -l app.kubernetes.io/name=honua -o json |
+    jq -r '.items[] | select(.metadata.deletionTimestamp == null).status.containerStatuses[0].containerID'
+}
+
+# pods_present FILE: the admin port of each ready pod presents this certificate.
+pods_present() {
+  local addresses address presented
+  addresses=$(ready_pods | grep .) || return
+  for address in $addresses; do
+    # The handshake shows the certificate even if it then fails for lack of a client's.
+    presented=$(on n1 timeout 5 openssl s_client -connect "$address:7700" -alpn h2 2>/dev/null || true)
+    [[ $(openssl x509 <<<"$presented") == "$(openssl x509 -in "$1")" ]] || return
+  done
+}
+
+replace_certificates() {
+  reader "$(documented 'kubernetes renew' | grep -v '^honua tls')" >/dev/null
+  kubectl -n honua rollout restart statefulset/honua deployment/honua-readers >/dev/null
+  rolled_out statefulset/honua
+  rolled_out deployment/honua-readers
+}
+
 move_to_new_ca() {
-  cp -r "$overlay/pki" "$work/old-pki"
+  cp -r "$pki" "$work/old-pki"
   reader "$(documented 'kubernetes secrets' | sed -n '/^honua tls/s,--dir pki,&/new,p')" >/dev/null
   reader 'cat pki/new/ca.pem >>pki/ca.pem'
-  apply_overlay
+  replace_certificates
   reader 'cp pki/new/server.{pem,key} pki'
-  apply_overlay
+  replace_certificates
   eventually 'all is well while the pods trust both CAs' well
   reader 'mv pki/new/* pki'
-  apply_overlay
+  replace_certificates
   eventually 'all is well with the new CA' well
   if operator "HONUA_CERT=$work/old-pki/alice.pem HONUA_KEY=$work/old-pki/alice.key honua cluster status --timeout 5s" >/dev/null 2>&1; then
     fail 'a certificate of the old CA is accepted'
@@ -40,9 +58,8 @@ move_to_new_ca() {
 }
 
 set_voters() { # set_voters COUNT
-  sed -i '/^replicas:/,$d' "$overlay/kustomization.yaml"
-  printf 'replicas:\n  - { name: honua, count: %d }\n' "$1" >>"$overlay/kustomization.yaml"
-  apply_overlay
+  set_value voters "{ replicas: $1 }"
+  apply_values
 }
 
 run_five_voters() {
@@ -58,10 +75,4 @@ run_five_voters() {
     kubectl -n honua delete "pvc/data-honua-$n" >/dev/null
     eventually "$n voters are healthy" well "$n"
   done
-}
-
-uninstall() {
-  reader 'kubectl delete -k .' >"$work/said" 2>&1 || { cat "$work/said" >&2; fail 'the overlay is not deleted'; }
-  [[ -z $(kubectl get namespace honua --ignore-not-found; kubectl get pvc -A -o name) ]] || fail 'the namespace or a claim is left'
-  ok 'the namespace and its claims are gone'
 }

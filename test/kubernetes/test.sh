@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
-# Installs Honua on a real Kubernetes with three nodes, exactly as docs/operations/install-kubernetes.md says. Then it scales the read replicas
-# during a data commit, restarts the voters under writes, upgrades them while one hangs, loses one, two and all volumes, moves to a
-# new CA, runs five voters, uninstalls, and installs again with Secrets from elsewhere. Kubernetes is built from the Go module proxy.
-# Needs root, Docker, Go, git, and the Debian packages that the message below names.
+# Installs Honua's chart on a real Kubernetes with three nodes, exactly as docs/operations/install-kubernetes.md says. Then it scales the
+# read replicas during a data commit, restarts the voters under writes, upgrades them under reads and while one hangs, renews the
+# certificate, loses one, two and all volumes, restores from S3, moves to a new CA, runs five voters, and uninstalls. Last, it installs
+# with Kustomize, and moves that cluster to Helm. Kubernetes is built from the Go module proxy. cert-manager does not run.
+# Needs root, Docker, Go, git, helm, which make test-kubernetes-cluster builds, and the Debian packages that the message below names.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 exec </dev/null
@@ -11,9 +12,10 @@ project=honua-kubernetes-$$
 work=$(mktemp -d)
 programs=${XDG_CACHE_HOME:-$HOME/.cache}/honua-kubernetes
 here=$PWD/test/kubernetes page=docs/operations/install-kubernetes.md
+pki=$work/checkout/deploy/helm/pki values=$work/checkout/deploy/helm/my-values.yaml
 
 source deploy/testing.sh
-for part in network control node githost registry procedures remove; do source "$here/$part.sh"; done
+for part in network control node githost s3 registry values procedures remove; do source "$here/$part.sh"; done
 fail() { echo "test.sh: $*" >&2; return 1; }
 finish() {
   local code=$?
@@ -47,8 +49,7 @@ run() {
   ok "$1"
 }
 # operator COMMANDS: types commands in a terminal on a node, which reaches Services by their names.
-overlay=$work/checkout/deploy/kubernetes/overlays/example
-account_of_operator=(env HONUA_ADDRESS=honua-admin:7700 HONUA_CA="$overlay/pki/ca.pem" HONUA_CERT="$overlay/pki/alice.pem" HONUA_KEY="$overlay/pki/alice.key")
+account_of_operator=(env HONUA_ADDRESS=honua-admin:7700 HONUA_CA="$pki/ca.pem" HONUA_CERT="$pki/alice.pem" HONUA_KEY="$pki/alice.key")
 operator() { on n1 "${account_of_operator[@]}" "$here/terminal.sh" "$work/operator" "$1"; }
 served() { operator 'curl -fsS http://honua/ogc/collections/cities/items/1' | jq -e '.type == "Feature"'; }
 well() { # well [VOTERS]
@@ -57,7 +58,7 @@ well() { # well [VOTERS]
 # linked: each pod writes links with the address that the Ingress passes on.
 linked() {
   local address
-  for address in $(kubectl -n honua get pods -o 'jsonpath={.items[*].status.podIP}'); do
+  for address in $(kubectl -n honua get pods -l app.kubernetes.io/name=honua -o 'jsonpath={.items[*].status.podIP}'); do
     operator "curl -fsS -H 'X-Forwarded-Host: gis.example.com' -H 'X-Forwarded-Proto: https' http://$address:5000/ogc/collections" |
       jq -e '.links | length > 0 and all(.href | startswith("https://gis.example.com/"))' || return
   done
@@ -68,6 +69,7 @@ say 'programs and images'
 for program in docker go git jq containerd conntrack iptables sshd openssl sudo curl /usr/lib/cni/bridge; do
   command -v "$program" >/dev/null || fail "there is no $program: apt-get install containerd containernetworking-plugins conntrack iptables openssh-server openssl sudo curl jq"
 done
+command -v helm >/dev/null || fail 'there is no helm: run make test-kubernetes-cluster'
 mkdir -p "$programs" "$work"/{images,log,pid,pki,checkout,reader/programs}
 chmod 711 "$work" # the user of the Git host comes through here
 "$here/build.sh" "$programs" "$work/images"
@@ -75,7 +77,7 @@ chmod 711 "$work" # the user of the Git host comes through here
 documented 'kubernetes image' | publish
 documented 'kubernetes image' | sed 's/-dev/-next/' | publish
 
-say 'what the reader has: Kubernetes with three nodes and a StorageClass, a Git host, a checkout'
+say 'what the reader has: Kubernetes with three nodes and a StorageClass, a Git host, a bucket, a checkout'
 bridge
 control_plane
 dns
@@ -83,12 +85,14 @@ for n in 1 2 3; do node "$n"; done
 for n in 1 2 3; do eventually "n$n is ready" kubectl wait --for=condition=Ready "node/n$n" --timeout=1s; done
 volumes
 githost
+object_storage
 host reader 10.99.0.3
 git ls-files -z --cached --others --exclude-standard | tar --null -cT - | tar -xC "$work/checkout"
 ssh-keygen -q -t ed25519 -N '' -f "$work/reader/key"
 allow write "$(<"$work/reader/key.pub")"
 echo "git.example.com $(cut -d' ' -f1,2 "$work/git/host-key.pub")" >"$work/reader/known_hosts"
 ln -s "$programs/kubectl" "$work/reader/programs/kubectl"
+ln -s "$(command -v helm)" "$work/reader/programs/helm"
 mkdir "$work/operator"
 ln -s "$work/reader/programs" "$work/operator/programs"
 printf 'nameserver 10.99.0.1\n' >"$work/reader/resolv.conf"
@@ -102,9 +106,11 @@ repository your-org/honua-config.git
 run 'kubernetes repository'
 run 'kubernetes secrets'
 allow read "$(tail -n 1 "$work/said")"
-sed -i -E 's,^# (components:|  - ../../components/backups),\1,' "$overlay/kustomization.yaml"
-run 'kubernetes apply'
-eventually 'Kubernetes has made a pod' kubectl -n honua get pod honua-0
+kubectl label namespace honua pod-security.kubernetes.io/enforce=restricted >/dev/null
+documented_values helm-values >"$values"
+run 'kubernetes install'
+unpublished() { [[ $(operator "curl -sS -o /dev/null -w '%{http_code}' http://honua/ogc/collections") == 503 ]]; }
+eventually 'nothing is published before the approval' unpublished
 start reader connection "${account_of_reader[@]}" "$here/terminal.sh" "$work/reader" "$(documented 'kubernetes connect')"
 echo 'kubernetes connect' >>"$work/ran"
 eventually 'the connection to the cluster is open' grep Forwarding "$work/log/connection"
@@ -117,14 +123,21 @@ stop connection
 eventually 'the example is served' served
 rolled_out deployment/honua-readers
 eventually 'the links of all pods begin with the address of the Ingress' linked
-eventually 'a voter has saved a backup' newest_backup
-operator "honua cluster snapshot inspect $(newest_backup)" >/dev/null || fail 'the scheduled backup is not valid'
+
+say 'backups to S3'
+kubectl -n honua create secret generic honua-s3 --from-literal=access-key=test --from-literal=secret-key=test-secret >/dev/null
+account_of_reader+=(AWS_ENDPOINT_URL="$s3_endpoint" AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test-secret)
+documented_values helm-backups | sed "s,https://s3.example.com,$s3_endpoint," >>"$values"
+set_value settings '{ Backup: { Interval: 30s } }'
+apply_values
+eventually 'a backup is in the bucket' newest_upload
+reader "honua cluster snapshot inspect $(newest_upload)" >/dev/null || fail 'the uploaded backup is not valid'
 
 say 'the read replicas are scaled up and down during a data commit, under requests'
-# scale COUNT: there is no metrics-server, so the test moves both limits of the autoscaler, and does not wait for it.
+# scale COUNT: does not wait for the pods.
 scale() {
-  kubectl -n honua patch hpa honua-readers --type merge -p "{\"spec\": {\"minReplicas\": $1, \"maxReplicas\": $1}}" >/dev/null
-  kubectl -n honua scale deployment/honua-readers --replicas "$1" >/dev/null
+  set_value readers "{ replicas: $1 }"
+  reader "$(documented 'kubernetes upgrade' | sed 's/ --wait.*//')" >/dev/null
 }
 replicas() { operator 'honua cluster status -o json' | jq -e --argjson count "$1" '[.servers[] | select(.voter | not)] | length == $count and all(.healthy)'; }
 ready_pods() { kubectl -n honua get pods -o json | jq -r '.items[] | select(.metadata.deletionTimestamp == null and .status.containerStatuses[0].ready).status.podIP'; }
@@ -136,7 +149,6 @@ ready_pods_serve() {
       { fail "$address is ready, and does not serve $1"; return; }
   done
 }
-scale 2
 eventually 'two replicas are members' replicas 2
 begin_reads
 # deploy_while_scaling NAME COUNT: commits a new name for a city, and changes the number of replicas while that is deployed.
@@ -174,20 +186,45 @@ writes_are_audited >&2 || fail 'the audit has other writes than the acknowledged
 ! grep 'honua-peers\. tcp ' "$work/log/dns" >&2 || fail 'nodes ask the DNS for short names as complete ones, which leads out of the cluster'
 ok "none of $(wc -l <"$work/written") writes was lost, or executed twice"
 
-say 'an upgrade while a voter hangs'
+say 'an upgrade under reads'
 eventually 'all is well' well
 pod() { kubectl -n honua get pod "$1" -o jsonpath="{$2}"; }
+voters_run() { for n in 0 1 2; do [[ $(pod "honua-$n" .spec.containers[0].image) == *"-$1-"* ]] || fail "honua-$n does not run the image $1"; done; }
+deployments() { operator 'honua deployment list -o json' | jq -ec '[.deployments[] | {id, state}] | select(length > 0)'; }
+before=$(deployments)
+begin_reads
+sed -i '/tag:/s/-dev/-next/' "$values"
+run 'kubernetes upgrade'
+voters_run next
+eventually 'all is well' well
+end_reads
+operator 'honua environment sync production' >/dev/null
+[[ $(deployments) == "$before" ]] || fail "the upgrade changed the deployments from $before to $(deployments)"
+ok 'nothing was deployed again'
+
+say 'an upgrade while a voter hangs'
 id=$(pod honua-0 .status.containerStatuses[0].containerID) node=$(pod honua-0 .spec.nodeName)
 ctr -a "$work/$node/containerd.sock" -n k8s.io tasks ls | awk -v id="${id#containerd://}" '$1 == id {print $2}' | xargs kill -STOP
 eventually 'honua-0 is not ready' kubectl -n honua wait --for=condition=Ready=false pod/honua-0 --timeout=1s
 made() { kubectl -n honua get events --field-selector reason=SuccessfulCreate -o json | jq '[.items[] | select(.involvedObject.kind == "StatefulSet") | .count // 1] | add'; }
 before=$(made)
-sed -i '/newTag:/s/-dev/-next/' "$overlay/kustomization.yaml"
-run 'kubernetes upgrade'
+sed -i '/tag:/s/-next/-dev/' "$values"
+apply_values
 (($(made) - before == 3)) || fail "$(($(made) - before)) pods were made for three voters"
-for n in 0 1 2; do [[ $(pod "honua-$n" .spec.containers[0].image) == *-next-* ]] || fail "honua-$n runs the old version"; done
+voters_run dev
 ok 'each voter was replaced once'
 eventually 'all is well' well
+
+say 'a renewed certificate, under reads'
+before=$(processes)
+cp "$pki/server.pem" "$work/old-server.pem"
+begin_reads
+run 'kubernetes renew'
+! cmp -s "$pki/server.pem" "$work/old-server.pem" || fail 'the certificate was not renewed'
+eventually 'all pods present the renewed certificate' pods_present "$pki/server.pem"
+[[ $(processes) == "$before" ]] || fail 'a pod was restarted for the certificate'
+eventually 'all is well with the renewed certificate' well
+end_reads
 
 say 'one, two and all volumes are lost while Git is down'
 on control ip link set git down
@@ -213,21 +250,22 @@ eventually 'honua-1 has a new volume' has_new_volume honua-1 "$lost"
 eventually 'honua-1 is ready' kubectl -n honua wait --for=condition=Ready pod/honua-1 --timeout=1s
 await_repair
 
-operator "honua cluster snapshot save $work/backup.snap" >/dev/null
 kubectl -n honua delete pvc/data-honua-{1,2} pod/honua-{1,2} >/dev/null
 advises_recovery() { operator 'honua status --address honua-0.honua-peers:7700 || true' 2>&1 | grep 'honua cluster recover'; }
 eventually 'the status advises a recovery' advises_recovery
 run 'kubernetes recover'
 await_repair
 
-sed -i '/- GitOps__RepositoryUrl=/a\      - GitOps__StartPaused=true' "$overlay/kustomization.yaml"
+await_upload
 run 'kubernetes rebuild'
-eventually 'a new cluster accepts changes' operator 'honua environment pause --all --reason restore'
-operator "honua cluster snapshot restore $work/backup.snap --reason 'the volumes were lost' --yes; honua environment resume --all" >/dev/null
+account_of_reader+=(BACKUP="$(newest_upload)")
+start reader connection "${account_of_reader[@]}" "$here/terminal.sh" "$work/reader" "$(documented 'kubernetes connect')"
+eventually 'the connection to the cluster is open' grep Forwarding "$work/log/connection"
+run 'kubernetes restore'
+stop connection
 await_repair
-sed -i '/GitOps__StartPaused/d' "$overlay/kustomization.yaml"
 on control ip link set git up
-diff <(sed -n 's/^ *```console //p' $page) "$work/ran" || fail "the test runs the commands of $page in another order than a reader meets them"
+apply_values # without StartPaused
 
 say 'a new CA, and five voters, under requests'
 begin_reads
@@ -235,23 +273,38 @@ move_to_new_ca
 run_five_voters
 end_reads
 
-say 'a new cluster, whose Secrets are not in the overlay'
-uninstall
-sed -i '/^secretGenerator:/,/^patches:/{/^patches:/!d}' "$overlay/kustomization.yaml"
-reader 'kubectl apply -k .' >/dev/null
-reader 'kubectl -n honua create secret generic honua-secrets --from-env-file=secrets.env
-  kubectl -n honua create secret generic honua-git --from-file=ssh-key --from-file=known_hosts
-  kubectl -n honua create secret generic honua-tls --from-file=ca.crt=pki/ca.pem --from-file=tls.crt=pki/server.pem --from-file=tls.key=pki/server.key' >/dev/null
+say 'a new cluster from Kustomize, which Helm then adopts'
+run 'kubernetes uninstall'
+kubectl -n honua get pvc/data-honua-{0,1,2} secret/honua-{secrets,git,tls} >/dev/null || fail 'a claim or a Secret is gone with the release'
+kubectl delete namespace honua >/dev/null
+reader "$(documented 'kubernetes secrets' | grep '^kubectl')" >/dev/null
+sed -i -E 's,^# (components:|  - ../../components/backups),\1,' "$work/checkout/deploy/kubernetes/overlays/existing-secrets/kustomization.yaml"
+run 'kubernetes kustomize'
+rolled_out statefulset/honua
 waiting() { operator 'honua deployment list -o json' | jq -er '.deployments[] | select(.state == "AwaitingApproval").id'; }
 eventually 'the first deployment waits, and honua-admin says so' waiting
-[[ $(pod honua-0 '.status.containerStatuses[0].ready') == false ]] || fail 'honua-0 was ready before anything was deployed'
+eventually 'nothing is published before the approval' unpublished
 operator "honua deployment approve $(waiting)" >"$work/said" 2>&1 || { cat "$work/said" >&2; fail 'honua-admin refuses the approval'; }
-rolled_out statefulset/honua
 eventually 'the example is served' served
-secrets() { kubectl -n honua get secrets -o json | jq -S '[.items[] | {(.metadata.name): .data}]'; }
-secrets >"$work/secrets"
-reader 'kubectl apply -k .; kubectl apply -k . --server-side --force-conflicts' >/dev/null
-secrets | diff "$work/secrets" - >/dev/null || fail 'applying the manifests again changed the Secrets'
-ok 'applying the manifests again keeps the Secrets'
+eventually 'a voter has saved a backup' newest_backup
+operator "honua cluster snapshot inspect $(newest_backup)" >/dev/null || fail 'the scheduled backup is not valid'
+eventually 'two replicas are members' replicas 2
+rolled_out deployment/honua-readers
+
+claims() { kubectl -n honua get pvc -o 'jsonpath={.items[*].metadata.uid}'; }
+before="$(claims) $(deployments)"
+documented_values helm-values >"$values"
+set_value backups '{ volume: { enabled: true } }'
+set_value readers '{ autoscaling: { enabled: true } }'
+begin_reads
+run 'kubernetes adopt'
+sed -i '/tag:/s/-dev/-next/' "$values" # a field that kubectl has set
+apply_values
+voters_run next
 eventually 'all is well' well
+end_reads
+[[ "$(claims) $(deployments)" == "$before" ]] || fail 'the release has other claims or deployments than the overlay had'
+[[ -z $(pod honua-0 '.spec.containers[0].envFrom[*]') ]] || fail "the overlay's ConfigMap still overrides the values"
+ok 'the release continues the cluster of the overlay'
+diff <(sed -n 's/^ *```console //p' $page) "$work/ran" || fail "the test runs the commands of $page in another order than a reader meets them"
 say "done: $checks checks, ${SECONDS}s"

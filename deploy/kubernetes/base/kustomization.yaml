@@ -1,20 +1,12 @@
+# Generated from deploy/helm/honua by UPDATE_GOLDEN=1 make test-kubernetes. DO NOT EDIT.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-labels:
-  - pairs:
-      app.kubernetes.io/name: honua
-      app.kubernetes.io/part-of: honua-gitops
 resources:
-  - serviceaccount.yaml
-  - configmap.yaml
-  - services.yaml
-  - statefulset.yaml
-  - readers.yaml
-  - ingress.yaml
-  - disruption.yaml
-  - networkpolicy.yaml
-images:
-  - name: honua-gitops
-    newName: ghcr.io/honua-io/honua-gitops
-    # deploy/packages/release-notes.sh refuses a release with another tag.
-    newTag: v0.14.0
+- configmap.yaml
+- disruption.yaml
+- ingress.yaml
+- networkpolicy.yaml
+- readers.yaml
+- serviceaccount.yaml
+- services.yaml
+- statefulset.yaml

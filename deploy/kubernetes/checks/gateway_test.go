@@ -7,17 +7,14 @@ import (
 	networking "k8s.io/api/networking/v1"
 	gateway "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/yaml"
-
-	"github.com/honua-io/honua-gitops/test/lib/pages"
 )
 
 func TestDocumentedRouteMatchesTheIngressAndTheService(t *testing.T) {
 	services := render(t, "overlays/example").services
-	t.Chdir("../../..") // the manual belongs to the module there
 	var route gateway.HTTPRoute
 	var ingress networking.Ingress
 	for info, object := range map[string]any{"yaml gateway": &route, "yaml ingress": &ingress} {
-		if err := yaml.UnmarshalStrict([]byte(pages.One(t, info).Text), object); err != nil {
+		if err := yaml.UnmarshalStrict([]byte(documented(t, info).Text), object); err != nil {
 			t.Fatalf("%s: %v", info, err)
 		}
 	}

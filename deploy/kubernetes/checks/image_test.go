@@ -5,20 +5,21 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/honua-io/honua-gitops/test/lib/pages"
+	"github.com/honua-io/honua-gitops/internal/buildinfo"
 )
 
-func TestExampleRunsTheImageThatTheGuidePushes(t *testing.T) {
-	example := render(t, "overlays/example")
-	t.Chdir("../../..") // the manual belongs to the module there
-	commands := pages.One(t, "console kubernetes image").Commands()
-	checkImages(t, example, strings.TrimPrefix(commands[len(commands)-1], "docker push "))
+func TestExamplesRunTheImageThatTheGuidePushes(t *testing.T) {
+	commands := documented(t, "console kubernetes image").Commands()
+	pushed := strings.TrimPrefix(commands[len(commands)-1], "docker push ")
+	checkImages(t, render(t, "overlays/example"), pushed)
+	checkImages(t, render(t, "overlays/existing-secrets"), pushed)
+	checkImages(t, renderChart(t, "honua", valuesOf(t, documented(t, "yaml helm-values").Text)), pushed)
 }
 
-// A release checks only the tag in the base.
-func TestOverlaysInheritTheReleasedImage(t *testing.T) {
-	released := render(t, "base").sets["honua"].Spec.Template.Spec.Containers[0].Image
-	for _, overlay := range []string{"overlays/production", "overlays/staging"} {
+func TestChartAndOverlaysRunTheReleasedImage(t *testing.T) {
+	const released = "ghcr.io/honua-io/honua-gitops:v" + buildinfo.Next
+	checkImages(t, renderChart(t, "honua", smallest), released)
+	for _, overlay := range []string{"base", "overlays/production", "overlays/staging"} {
 		checkImages(t, render(t, overlay), released)
 	}
 }

@@ -1,6 +1,7 @@
 package checks
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"os"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	core "k8s.io/api/core/v1"
+	policy "k8s.io/api/policy/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -19,7 +21,7 @@ import (
 )
 
 func folders() []string {
-	return []string{"base", "overlays/production", "overlays/staging", "overlays/example"}
+	return []string{"base", "overlays/production", "overlays/staging", "overlays/example", "overlays/existing-secrets"}
 }
 
 // workload is a StatefulSet or a Deployment.
@@ -39,6 +41,7 @@ func (o *objects) plainSecrets() map[string]*core.Secret {
 	return plain
 }
 
+// workloads returns the voters, and then the read replicas.
 func (o *objects) workloads() []workload {
 	var list []workload
 	for name, s := range o.sets {
@@ -54,9 +57,6 @@ func TestManifests(t *testing.T) {
 	for _, folder := range folders() {
 		t.Run(folder, func(t *testing.T) {
 			o := render(t, folder)
-			if len(o.workloads()) != 2 {
-				t.Fatalf("%d workloads", len(o.workloads()))
-			}
 			if len(o.secrets) == 0 {
 				o.secrets = render(t, "overlays/example").plainSecrets()
 			} else if folder != "overlays/example" {
@@ -65,16 +65,37 @@ func TestManifests(t *testing.T) {
 			if len(o.monitors)+len(o.rules) > 0 {
 				t.Error("clusters without the Prometheus operator refuse it")
 			}
+			o.check(t)
 			for _, w := range o.workloads() {
-				o.checkPod(t, w)
-				o.checkVolumes(t, w)
-				checkConfiguration(t, o, w)
+				from := w.pod.Spec.Containers[0].EnvFrom
+				if len(from) != 1 || !strings.HasPrefix(from[0].ConfigMapRef.Name, "honua-environment") {
+					t.Errorf("%s: an overlay cannot change the settings", w.name)
+				}
 			}
-			o.checkSelectors(t)
-			o.checkPorts(t)
-			o.checkQuorum(t)
 		})
 	}
+}
+
+func TestOverlayWithExistingSecretsRendersFromGitAlone(t *testing.T) {
+	if o := renderIn(t, "..", "overlays/existing-secrets"); len(o.workloads()) != 2 {
+		t.Errorf("%d workloads", len(o.workloads()))
+	}
+}
+
+// check makes the checks that hold for every installation. o.secrets must have the Secrets that its operator creates.
+func (o *objects) check(t *testing.T) {
+	t.Helper()
+	if len(o.workloads()) != 2 {
+		t.Fatalf("%d workloads", len(o.workloads()))
+	}
+	for _, w := range o.workloads() {
+		o.checkPod(t, w)
+		o.checkVolumes(t, w)
+		checkConfiguration(t, o, w)
+	}
+	o.checkSelectors(t)
+	o.checkPorts(t)
+	o.checkQuorum(t)
 }
 
 // checkPod checks that a pod has a restricted security context, resource limits, probes, and a pause before it stops.
@@ -110,9 +131,9 @@ func (o *objects) checkPod(t *testing.T, w workload) {
 	if c.StartupProbe == nil || c.LivenessProbe == nil || c.ReadinessProbe == nil || c.Lifecycle == nil || c.Lifecycle.PreStop == nil {
 		t.Errorf("%s lacks a probe or preStop", w.name)
 	}
-	ready := "/health/ready"
+	ready := "/health/ready?emptyok=true"
 	if len(w.claims) > 0 { // a voter, whose vote the next one may need
-		ready += "?for=rollout"
+		ready = "/health/ready?for=rollout&emptyok=true"
 	}
 	for probe, path := range map[*core.Probe]string{c.StartupProbe: "/health/live", c.LivenessProbe: "/health/live", c.ReadinessProbe: ready} {
 		if !hasPort(w, probe.HTTPGet.Port) || probe.HTTPGet.Path != path {
@@ -134,6 +155,8 @@ func (o *objects) checkVolumes(t *testing.T, w workload) {
 			t.Errorf("%s: no ConfigMap %s", w.name, v.ConfigMap.Name)
 		case v.Secret != nil && o.secrets[v.Secret.SecretName] == nil:
 			t.Errorf("%s: no Secret %s", w.name, v.Secret.SecretName)
+		case v.PersistentVolumeClaim != nil && o.claims[v.PersistentVolumeClaim.ClaimName] == nil:
+			t.Errorf("%s: no claim %s", w.name, v.PersistentVolumeClaim.ClaimName)
 		}
 	}
 	for _, c := range slices.Concat(w.pod.Spec.InitContainers, w.pod.Spec.Containers) {
@@ -141,13 +164,17 @@ func (o *objects) checkVolumes(t *testing.T, w workload) {
 			if !names[m.Name] {
 				t.Errorf("%s: container %s mounts %s, which is no volume", w.name, c.Name, m.Name)
 			}
+			if m.SubPath != "" {
+				t.Errorf("%s: Kubernetes never updates %s, because it has a subPath", w.name, m.MountPath)
+			}
 		}
 		for _, e := range c.Env {
 			if e.ValueFrom == nil || e.ValueFrom.SecretKeyRef == nil {
 				continue
 			}
 			ref := e.ValueFrom.SecretKeyRef
-			if s := o.secrets[ref.Name]; s == nil || !hasKey(s, ref.Key) {
+			optional := ref.Optional != nil && *ref.Optional
+			if s := o.secrets[ref.Name]; s == nil || (!optional && !hasKey(s, ref.Key)) {
 				t.Errorf("%s: no key %s in Secret %s", w.name, ref.Key, ref.Name)
 			}
 		}
@@ -160,18 +187,16 @@ func hasKey(s *core.Secret, key string) bool {
 	return data || text
 }
 
-// checkConfiguration checks that the program accepts the configuration with the pod's environment variables, and that
-// the files in it are mounted. It returns that configuration.
-func checkConfiguration(t *testing.T, o *objects, w workload) *config.Config {
-	t.Helper()
-	var environ []string
-	for _, c := range slices.Concat(w.pod.Spec.InitContainers, w.pod.Spec.Containers) {
-		if len(c.EnvFrom) != 1 || c.EnvFrom[0].ConfigMapRef == nil {
-			t.Fatalf("%s: an overlay cannot change the settings of container %s", w.name, c.Name)
+// absolutePath matches the paths in settings and environment variables, including those of ${file:PATH}.
+var absolutePath = regexp.MustCompile(`(?:"|=|file:)(/[\w./-]+)`)
+
+// settingsOf returns the settings file and the environment variables of a workload's first pod.
+func (o *objects) settingsOf(w workload) (text string, environ []string) {
+	for _, from := range w.pod.Spec.Containers[0].EnvFrom {
+		if from.ConfigMapRef == nil || o.configs[from.ConfigMapRef.Name] == nil {
+			continue
 		}
-	}
-	if extra := o.configs[w.pod.Spec.Containers[0].EnvFrom[0].ConfigMapRef.Name]; extra != nil {
-		for name, value := range extra.Data {
+		for name, value := range o.configs[from.ConfigMapRef.Name].Data {
 			environ = append(environ, name+"="+value)
 		}
 	}
@@ -182,11 +207,24 @@ func checkConfiguration(t *testing.T, o *objects, w workload) *config.Config {
 		}
 		environ = append(environ, e.Name+"="+value)
 	}
-	text := o.configs["honua-config"].Data["appsettings.Production.json"]
+	return o.configs["honua-config"].Data["appsettings.Production.json"], environ
+}
+
+func parseConfiguration(t *testing.T, o *objects, w workload) *config.Config {
+	t.Helper()
+	text, environ := o.settingsOf(w)
 	c, err := config.Parse("honua-config", []byte(text), environ)
 	if err != nil {
 		t.Fatalf("%s: %v", w.name, err)
 	}
+	return c
+}
+
+// checkConfiguration checks that the program accepts the configuration with the pod's environment variables, and that
+// the files in it are mounted. It returns that configuration.
+func checkConfiguration(t *testing.T, o *objects, w workload) *config.Config {
+	t.Helper()
+	c := parseConfiguration(t, o, w)
 	if len(c.Warnings) > 0 {
 		t.Errorf("%s: %v", w.name, c.Warnings)
 	}
@@ -201,15 +239,13 @@ func checkConfiguration(t *testing.T, o *objects, w workload) *config.Config {
 	if c.Cluster.Ephemeral != reader {
 		t.Errorf("%s: Cluster.Ephemeral is %t", w.name, c.Cluster.Ephemeral)
 	}
-	if c.Cluster.Voter == reader || (reader && c.Cluster.BootstrapExpect != 1) || (!reader && c.Cluster.BootstrapExpect != len(c.Cluster.Join)) {
+	if c.Cluster.Voter == reader || (reader && c.Cluster.BootstrapExpect != 1) || (!reader && c.Cluster.BootstrapExpect != int(*o.sets["honua"].Spec.Replicas)) {
 		t.Errorf("%s: voter %v, expects %d", w.name, c.Cluster.Voter, c.Cluster.BootstrapExpect)
 	}
-	for _, path := range []string{
-		c.Cluster.DataDirectory, c.GitOps.StateDirectory, c.GitOps.ApprovalDirectory, c.GitOps.RepositoryPath, c.Registry.DataDirectory,
-		c.Cluster.TLS.CAFile, c.Cluster.TLS.CertFile, c.Cluster.TLS.KeyFile, c.GitOps.Credentials.SSHKeyFile,
-	} {
-		if !o.mounted(w, path) {
-			t.Errorf("%s: %s is on no volume, or no key of it", w.name, path)
+	text, environ := o.settingsOf(w)
+	for _, path := range absolutePath.FindAllStringSubmatch(text+strings.Join(environ, "\n"), -1) {
+		if !o.mounted(w, path[1]) {
+			t.Errorf("%s: %s is on no volume, or no key of it", w.name, path[1])
 		}
 	}
 	for _, peer := range c.Cluster.Join {
@@ -224,13 +260,14 @@ func checkConfiguration(t *testing.T, o *objects, w workload) *config.Config {
 // mounted reports whether a path is below a mount. If the mount is a secret, the path must be one of its keys.
 func (o *objects) mounted(w workload, path string) bool {
 	for _, m := range w.pod.Spec.Containers[0].VolumeMounts {
-		rest, below := strings.CutPrefix(path, m.MountPath+"/")
+		rest, below := strings.CutPrefix(path+"/", m.MountPath+"/")
 		if !below {
 			continue
 		}
 		for _, v := range w.pod.Spec.Volumes {
 			if v.Name == m.Name && v.Secret != nil {
-				return hasKey(o.secrets[v.Secret.SecretName], rest)
+				secret := o.secrets[v.Secret.SecretName]
+				return secret != nil && hasKey(secret, strings.TrimSuffix(rest, "/"))
 			}
 		}
 		return true
@@ -277,7 +314,7 @@ func (o *objects) checkSelectors(t *testing.T) {
 		}
 	}
 	for name, h := range o.scalers {
-		if o.readers[h.Spec.ScaleTargetRef.Name] == nil || *h.Spec.MinReplicas != 2 || h.Spec.MaxReplicas > 10 {
+		if o.readers[h.Spec.ScaleTargetRef.Name] == nil || *h.Spec.MinReplicas < 2 {
 			t.Errorf("HorizontalPodAutoscaler %s: %+v", name, h.Spec)
 		}
 	}
@@ -288,7 +325,7 @@ func (o *objects) checkSelectors(t *testing.T) {
 		}
 	}
 	if !o.services["honua-admin"].Spec.PublishNotReadyAddresses {
-		t.Error("nobody can approve the first deployment, because no voter is ready before it")
+		t.Error("nobody can ask a voter why it is not ready")
 	}
 }
 
@@ -350,23 +387,29 @@ func TestDocumentedLabelSelectsTheComponent(t *testing.T) {
 // HonuaQuorumLost fires only if no node of a Prometheus job has a quorum, so each cluster needs its own job.
 func TestProductionAndStagingAreSeparateJobs(t *testing.T) {
 	for overlay, want := range map[string]string{"production": "honua", "staging": "honua-staging"} {
-		o := renderWithPrometheus(t, "overlays/"+overlay)
-		monitor := o.monitors["honua"]
-		service := o.services["honua"]
-		job := service.Labels[monitor.Spec.JobLabel]
-		for _, rule := range monitor.Spec.Endpoints[0].RelabelConfigs {
-			if rule.Regex == nil || rule.TargetLabel != "job" || fmt.Sprint(rule.SourceLabels) != "[__meta_kubernetes_namespace]" {
-				t.Fatalf("this test cannot evaluate %+v", rule)
-			}
-			// Prometheus anchors the expression, and by default writes its first group.
-			if match := regexp.MustCompile("^(?:" + *rule.Regex + ")$").FindStringSubmatch(service.Namespace); match != nil {
-				job = match[1]
-			}
-		}
-		if job != want {
+		if job := renderWithPrometheus(t, "overlays/"+overlay).job(t); job != want {
 			t.Errorf("%s is scraped as the job %q, want %q", overlay, job, want)
 		}
 	}
+}
+
+// job returns the label job that Prometheus gives the nodes.
+func (o *objects) job(t *testing.T) string {
+	t.Helper()
+	monitor := o.monitors["honua"]
+	service := o.services["honua"]
+	job := service.Labels[monitor.Spec.JobLabel]
+	for _, rule := range monitor.Spec.Endpoints[0].RelabelConfigs {
+		if rule.Regex == nil || rule.TargetLabel != "job" || fmt.Sprint(rule.SourceLabels) != "[__meta_kubernetes_namespace]" {
+			t.Fatalf("this test cannot evaluate %+v", rule)
+		}
+		// Prometheus anchors the expression, and by default writes its first group.
+		pattern := regexp.MustCompile("^(?:" + *rule.Regex + ")$")
+		if pattern.MatchString(service.Namespace) {
+			job = pattern.ReplaceAllString(service.Namespace, *cmp.Or(rule.Replacement, new("$1")))
+		}
+	}
+	return job
 }
 
 func hasPort(w workload, port intstr.IntOrString) bool {
@@ -395,6 +438,12 @@ func (o *objects) checkPorts(t *testing.T) {
 			}
 		}
 	}
+	for name, route := range o.routes {
+		backend := route.Spec.Rules[0].BackendRefs[0]
+		if service := o.services[string(backend.Name)]; service == nil || service.Spec.Ports[0].Port != *backend.Port {
+			t.Errorf("HTTPRoute %s leads nowhere", name)
+		}
+	}
 	for name, i := range o.ingresses {
 		for _, rule := range i.Spec.Rules {
 			for _, path := range rule.HTTP.Paths {
@@ -407,17 +456,22 @@ func (o *objects) checkPorts(t *testing.T) {
 	}
 }
 
-// checkQuorum checks that there are always three voters, and that only the number of readers changes.
+// checkQuorum checks that no upgrade or eviction costs the quorum, and that no read replica blocks a drain in vain.
 func (o *objects) checkQuorum(t *testing.T) {
 	t.Helper()
 	voters := o.sets["honua"]
-	if voters == nil || *voters.Spec.Replicas != 3 || len(voters.Spec.VolumeClaimTemplates) == 0 {
+	if voters == nil || *voters.Spec.Replicas < 3 || len(voters.Spec.VolumeClaimTemplates) == 0 {
 		t.Fatal("no three voters with volumes of their own")
 	}
 	if u := voters.Spec.UpdateStrategy; u.Type != "" && (u.RollingUpdate == nil || u.RollingUpdate.Partition == nil) {
 		t.Error("an upgrade can make a pod of the old revision again and again")
 	}
-	if o.readers["honua-readers"].Spec.Replicas != nil {
-		t.Error("the readers' number is the autoscaler's")
+	if fixed := o.readers["honua-readers"].Spec.Replicas != nil; fixed == (len(o.scalers) > 0) {
+		t.Errorf("the number of readers is fixed: %t, and there are %d autoscalers", fixed, len(o.scalers))
+	}
+	for name, want := range map[string]policy.UnhealthyPodEvictionPolicyType{"honua": policy.IfHealthyBudget, "honua-readers": policy.AlwaysAllow} {
+		if got := o.budgets[name].Spec.UnhealthyPodEvictionPolicy; got == nil || *got != want {
+			t.Errorf("PodDisruptionBudget %s lacks the policy %s", name, want)
+		}
 	}
 }

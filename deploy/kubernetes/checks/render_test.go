@@ -1,40 +1,53 @@
 package checks
 
 import (
-	"bytes"
+	"encoding/json/v2"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
 
+	certmanager "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	monitoring "github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring/v1"
 	apps "k8s.io/api/apps/v1"
 	autoscaling "k8s.io/api/autoscaling/v2"
 	core "k8s.io/api/core/v1"
 	networking "k8s.io/api/networking/v1"
 	policy "k8s.io/api/policy/v1"
+	gateway "sigs.k8s.io/gateway-api/apis/v1"
 	"sigs.k8s.io/kustomize/api/krusty"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
+	kyaml "sigs.k8s.io/kustomize/kyaml/yaml"
 	"sigs.k8s.io/yaml"
 )
 
-// objects has the objects of one kustomization, by kind and name.
+// objects has the objects of a kustomization or a release, by kind and name.
 type objects struct {
-	accounts  map[string]*core.ServiceAccount
-	spaces    map[string]*core.Namespace
-	configs   map[string]*core.ConfigMap
-	secrets   map[string]*core.Secret
-	services  map[string]*core.Service
-	sets      map[string]*apps.StatefulSet
-	readers   map[string]*apps.Deployment
-	scalers   map[string]*autoscaling.HorizontalPodAutoscaler
-	budgets   map[string]*policy.PodDisruptionBudget
-	policies  map[string]*networking.NetworkPolicy
-	ingresses map[string]*networking.Ingress
-	monitors  map[string]*monitoring.ServiceMonitor
-	rules     map[string]*monitoring.PrometheusRule
-	claims    map[string]*core.PersistentVolumeClaim
+	accounts     map[string]*core.ServiceAccount
+	spaces       map[string]*core.Namespace
+	configs      map[string]*core.ConfigMap
+	secrets      map[string]*core.Secret
+	services     map[string]*core.Service
+	sets         map[string]*apps.StatefulSet
+	readers      map[string]*apps.Deployment
+	scalers      map[string]*autoscaling.HorizontalPodAutoscaler
+	budgets      map[string]*policy.PodDisruptionBudget
+	policies     map[string]*networking.NetworkPolicy
+	ingresses    map[string]*networking.Ingress
+	monitors     map[string]*monitoring.ServiceMonitor
+	rules        map[string]*monitoring.PrometheusRule
+	claims       map[string]*core.PersistentVolumeClaim
+	routes       map[string]*gateway.HTTPRoute
+	issuers      map[string]*certmanager.Issuer
+	certificates map[string]*certmanager.Certificate
+	pods         map[string]*core.Pod
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 // copied copies the manifests to a temporary folder, and adds the files that an operator has to write.
@@ -44,8 +57,15 @@ func copied(t *testing.T) (folder string) {
 	if err := os.CopyFS(folder, os.DirFS("..")); err != nil {
 		t.Fatal(err)
 	}
+	writeSecretFiles(t, folder)
+	return folder
+}
+
+// writeSecretFiles writes the files of the example overlay's Secrets, without anything that is optional.
+func writeSecretFiles(t *testing.T, folder string) {
+	t.Helper()
 	for name, content := range map[string]string{
-		"secrets.env": "gossip.key=a2V5\ndb-connection-string=Host=db;Password=a=b", "ssh-key": "key", "known_hosts": "host",
+		"secrets.env": "gossip.key=a2V5", "ssh-key": "key", "known_hosts": "host",
 		"pki/ca.pem": "authority", "pki/server.pem": "certificate", "pki/server.key": "key",
 	} {
 		path := filepath.Join(folder, "overlays/example", name)
@@ -53,7 +73,6 @@ func copied(t *testing.T) (folder string) {
 			t.Fatal(err)
 		}
 	}
-	return folder
 }
 
 func render(t *testing.T, folder string) *objects {
@@ -62,71 +81,79 @@ func render(t *testing.T, folder string) *objects {
 }
 
 // renderIn renders a kustomization in a copy of the manifests.
-func renderIn(t *testing.T, root, folder string) *objects {
+func renderIn(t *testing.T, manifests, folder string) *objects {
 	t.Helper()
-	made, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), filepath.Join(root, folder))
+	made, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), filepath.Join(manifests, folder))
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := &objects{
-		map[string]*core.ServiceAccount{}, map[string]*core.Namespace{}, map[string]*core.ConfigMap{}, map[string]*core.Secret{},
-		map[string]*core.Service{}, map[string]*apps.StatefulSet{}, map[string]*apps.Deployment{},
-		map[string]*autoscaling.HorizontalPodAutoscaler{}, map[string]*policy.PodDisruptionBudget{},
-		map[string]*networking.NetworkPolicy{}, map[string]*networking.Ingress{},
-		map[string]*monitoring.ServiceMonitor{}, map[string]*monitoring.PrometheusRule{},
-		map[string]*core.PersistentVolumeClaim{},
-	}
+	o := &objects{}
 	for _, r := range made.Resources() {
-		text, err := r.AsYAML()
-		if err == nil {
-			err = o.add(r.GetGvk().String(), r.GetName(), text)
-		}
-		if err != nil {
-			t.Errorf("%s: %s %s: %v", folder, r.GetKind(), r.GetName(), err)
-		}
+		o.add(t, &r.RNode)
 	}
 	return o
 }
 
 // add decodes one object strictly: an unknown or doubled field is an error.
-func (o *objects) add(gvk, name string, text []byte) error {
-	switch gvk {
-	case "ServiceAccount.v1.[noGrp]":
-		return decode(o.accounts, name, text)
-	case "Namespace.v1.[noGrp]":
-		return decode(o.spaces, name, text)
-	case "ConfigMap.v1.[noGrp]":
-		return decode(o.configs, name, text)
-	case "Secret.v1.[noGrp]":
-		return decode(o.secrets, name, text)
-	case "Service.v1.[noGrp]":
-		return decode(o.services, name, text)
-	case "PersistentVolumeClaim.v1.[noGrp]":
-		return decode(o.claims, name, text)
-	case "StatefulSet.v1.apps":
-		return decode(o.sets, name, text)
-	case "Deployment.v1.apps":
-		return decode(o.readers, name, text)
-	case "HorizontalPodAutoscaler.v2.autoscaling":
-		return decode(o.scalers, name, text)
-	case "PodDisruptionBudget.v1.policy":
-		return decode(o.budgets, name, text)
-	case "NetworkPolicy.v1.networking.k8s.io":
-		return decode(o.policies, name, text)
-	case "Ingress.v1.networking.k8s.io":
-		return decode(o.ingresses, name, text)
-	case "ServiceMonitor.v1.monitoring.coreos.com":
-		return decode(o.monitors, name, text)
-	case "PrometheusRule.v1.monitoring.coreos.com":
-		return decode(o.rules, name, text)
+func (o *objects) add(t *testing.T, object *kyaml.RNode) {
+	t.Helper()
+	kind := object.GetApiVersion() + " " + object.GetKind()
+	switch kind {
+	case "v1 ServiceAccount":
+		decode(t, &o.accounts, object)
+	case "v1 Namespace":
+		decode(t, &o.spaces, object)
+	case "v1 ConfigMap":
+		decode(t, &o.configs, object)
+	case "v1 Secret":
+		decode(t, &o.secrets, object)
+	case "v1 Service":
+		decode(t, &o.services, object)
+	case "v1 PersistentVolumeClaim":
+		decode(t, &o.claims, object)
+	case "v1 Pod":
+		decode(t, &o.pods, object)
+	case "apps/v1 StatefulSet":
+		decode(t, &o.sets, object)
+	case "apps/v1 Deployment":
+		decode(t, &o.readers, object)
+	case "autoscaling/v2 HorizontalPodAutoscaler":
+		decode(t, &o.scalers, object)
+	case "policy/v1 PodDisruptionBudget":
+		decode(t, &o.budgets, object)
+	case "networking.k8s.io/v1 NetworkPolicy":
+		decode(t, &o.policies, object)
+	case "networking.k8s.io/v1 Ingress":
+		decode(t, &o.ingresses, object)
+	case "gateway.networking.k8s.io/v1 HTTPRoute":
+		decode(t, &o.routes, object)
+	case "monitoring.coreos.com/v1 ServiceMonitor":
+		decode(t, &o.monitors, object)
+	case "monitoring.coreos.com/v1 PrometheusRule":
+		decode(t, &o.rules, object)
+	case "cert-manager.io/v1 Issuer":
+		decode(t, &o.issuers, object)
+	case "cert-manager.io/v1 Certificate":
+		decode(t, &o.certificates, object)
+	default:
+		t.Errorf("unexpected kind %s", kind)
 	}
-	return fmt.Errorf("unexpected kind %s", gvk)
 }
 
-func decode[T any](into map[string]*T, name string, text []byte) error {
-	if into[name] != nil {
-		return fmt.Errorf("twice")
+func decode[T any](t *testing.T, into *map[string]*T, object *kyaml.RNode) {
+	t.Helper()
+	name := object.GetName()
+	if *into == nil {
+		*into = map[string]*T{}
 	}
-	into[name] = new(T)
-	return yaml.UnmarshalStrict(bytes.TrimSpace(text), into[name])
+	if (*into)[name] != nil {
+		t.Errorf("there are two of %s %s", object.GetKind(), name)
+	}
+	// By way of JSON, because sigs.k8s.io/yaml would convert a number to a string where Kubernetes refuses it.
+	encoded, err := yaml.YAMLToJSONStrict([]byte(object.MustString()))
+	must(t, err)
+	(*into)[name] = new(T)
+	if err := json.Unmarshal(encoded, (*into)[name], json.RejectUnknownMembers(true)); err != nil {
+		t.Errorf("%s %s: %v", object.GetKind(), name, err)
+	}
 }

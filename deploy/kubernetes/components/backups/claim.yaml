@@ -1,3 +1,4 @@
+# Generated from deploy/helm/honua by UPDATE_GOLDEN=1 make test-kubernetes. DO NOT EDIT.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -6,7 +7,7 @@ metadata:
     app.kubernetes.io/name: honua
     app.kubernetes.io/part-of: honua-gitops
 spec:
-  # If the default StorageClass lacks this mode, patch storageClassName. The voters stay Pending until the claim is bound.
+  # The voters stay Pending until a StorageClass with this mode binds the claim.
   accessModes: [ReadWriteMany]
   resources:
-    requests: { storage: 50Gi }
+    requests: {storage: 50Gi}

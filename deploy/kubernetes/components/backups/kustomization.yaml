@@ -1,8 +1,10 @@
-# Scheduled backups, on one volume that all voters share. They take turns, and the backups outlive the voters' own volumes.
+# Generated from deploy/helm/honua by UPDATE_GOLDEN=1 make test-kubernetes. DO NOT EDIT.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
-resources:
-  - claim.yaml
 patches:
-  - target: { kind: StatefulSet, name: honua }
-    path: voters.yaml
+- path: voters.yaml
+  target:
+    kind: StatefulSet
+    name: honua
+resources:
+- claim.yaml

@@ -1,3 +1,4 @@
+# Generated from deploy/helm/honua by UPDATE_GOLDEN=1 make test-kubernetes. DO NOT EDIT.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -6,11 +7,14 @@ spec:
   template:
     spec:
       containers:
-        - name: honua
-          env:
-            - { name: Backup__Directory, value: /var/backups/honua }
-          volumeMounts:
-            - { name: backups, mountPath: /var/backups/honua }
+      - env:
+        - name: Backup__Directory
+          value: /var/backups/honua
+        name: honua
+        volumeMounts:
+        - mountPath: /var/backups/honua
+          name: backups
       volumes:
-        - name: backups
-          persistentVolumeClaim: { claimName: honua-backups }
+      - name: backups
+        persistentVolumeClaim:
+          claimName: honua-backups

@@ -1,10 +1,6 @@
-# Scraping and alerts, for clusters with the Prometheus operator.
+# Generated from deploy/helm/honua by UPDATE_GOLDEN=1 make test-kubernetes. DO NOT EDIT.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
-labels:
-  - pairs:
-      app.kubernetes.io/name: honua
-      app.kubernetes.io/part-of: honua-gitops
 resources:
-  - servicemonitor.yaml
-  - prometheusrule.yaml
+- prometheusrule.yaml
+- servicemonitor.yaml

@@ -1,8 +1,11 @@
-# For the Prometheus operator. The job's name begins with "honua", as the alert rules expect.
+# Generated from deploy/helm/honua by UPDATE_GOLDEN=1 make test-kubernetes. DO NOT EDIT.
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: honua
+  labels:
+    app.kubernetes.io/name: honua
+    app.kubernetes.io/part-of: honua-gitops
 spec:
   jobLabel: app.kubernetes.io/name
   selector:
@@ -10,9 +13,10 @@ spec:
       app.kubernetes.io/name: honua
       honua.io/scrape: "true"
   endpoints:
-    - port: http
-      path: /metrics
-      interval: 15s
-      # The alert rules tell clusters apart by their job. With one job for two, the quorum of one would hide its loss in the other.
-      relabelings:
-        - { sourceLabels: [__meta_kubernetes_namespace], regex: "(honua.*)", targetLabel: job }
+  - port: http
+    path: /metrics
+    interval: 15s
+    # The alert rules expect a job that begins with "honua", and tell clusters apart by it. With one job for two, the quorum
+    # of one would hide its loss in the other.
+    relabelings:
+    - {action: replace, sourceLabels: [__meta_kubernetes_namespace], regex: "(honua.*)", targetLabel: job}

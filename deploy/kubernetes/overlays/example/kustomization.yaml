@@ -1,6 +1,6 @@
-# An overlay of your own. Copy this folder, name your repository, and put the files of the Secrets beside this one. Keep them
-# out of Git. Or leave secretGenerator out, and make Secrets with these names and keys by other means, such as External
-# Secrets, Sealed Secrets, or cert-manager for honua-tls. The names of the files' contents are in docs/operations/install-kubernetes.md.
+# An overlay that generates its Secrets from files beside this one. Copy this folder, and name your repository. Keep those files
+# out of Git. docs/operations/install-kubernetes.md shows how to generate the keys and certificates.
+# To apply an overlay from Git, start from ../existing-secrets.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: honua
@@ -18,7 +18,7 @@ configMapGenerator:
       - GitOps__RepositoryUrl=ssh://git@git.example.com/your-org/honua-config.git
 secretGenerator:
   - name: honua-secrets
-    envs: [secrets.env] # gossip.key=… and db-connection-string=…, the value of "${DB_CONNECTION_STRING}" in datasources.json
+    envs: [secrets.env] # gossip.key=…, and optionally db-connection-string=…, the value of "${DB_CONNECTION_STRING}" in datasources.json
   - name: honua-git
     files: [ssh-key, known_hosts] # a deploy key with read access, and the host's key
   - name: honua-tls

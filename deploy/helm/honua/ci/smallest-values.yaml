@@ -1,0 +1,2 @@
+git:
+  url: ssh://git@git.example.com/your-org/honua-config.git
