@@ -24,15 +24,17 @@ jobs:
         with: { go-version: "1.27", check-latest: true, cache: false } # the newest security fixes, and nothing from other runs
       - name: Check the version, and extract the release notes
         run: deploy/packages/release-notes.sh "$GITHUB_REF_NAME" >"$RUNNER_TEMP/notes.md"
-      - name: Build the archives, packages, SBOMs and checksums
+      - name: Build the archives, packages, chart, SBOMs and checksums
         run: make packages
-      - name: Build and push the image that the Kubernetes manifests name
+      - name: Build and push the image that the chart names, and push the chart
         env:
           TOKEN: ${{ github.token }}
         run: |
-          image=$(awk '$1 == "newName:" { print $2 }' deploy/kubernetes/base/kustomization.yaml)
+          image=$(awk '$1 == "repository:" { print $2 }' deploy/helm/honua/values.yaml)
           docker login "${image%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
           deploy/docker/image.sh --push "$image" "$GITHUB_REF_NAME"
+          bin/tools/helm registry login "${image%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+          bin/tools/helm push "dist/honua-${GITHUB_REF_NAME#v}.tgz" "oci://${image%/*}/charts"
       - name: Publish the release
         env:
           GH_TOKEN: ${{ github.token }}

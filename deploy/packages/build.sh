@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Writes the packages of this checkout to a folder, dist without an argument. For each of SYSTEMS and ARCHITECTURES there is an
-# archive and an SBOM, and for Linux also a .deb and an .rpm. SHA256SUMS lists them all. The same commit gives the same bytes.
-# LDFLAGS, as the Makefile has them, name the version in the program.
+# archive and an SBOM, and for Linux also a .deb and an .rpm. SHA256SUMS lists them all, and the Helm chart. The same commit gives
+# the same bytes. LDFLAGS, as the Makefile has them, name the version in the program. It needs helm, which make packages builds.
 set -euo pipefail
 umask 022
 cd "$(dirname "$0")/../.."
@@ -61,6 +61,10 @@ pack_linux() { # pack_linux ARCHITECTURE: writes the archive, the .deb and the .
     go tool -modfile=internal/tools/nfpm/go.mod nfpm package --config deploy/packages/nfpm.yaml --packager "$packager" --target "$out/"
   done
 }
+chart() { # a chart's version is semantic, so a prerelease follows a hyphen
+  local version=${PACKAGE_VERSION//\~/-}
+  helm package deploy/helm/honua --version "$version" --app-version "$version" --destination "$out"
+}
 together() { # together FUNCTION ARGUMENT…: runs the function for all arguments at the same time; fails if one fails
   local function=$1 jobs=() job
   shift
@@ -71,6 +75,7 @@ together() { # together FUNCTION ARGUMENT…: runs the function for all argument
 read -ra architectures <<<"${ARCHITECTURES:-amd64 arm64}"
 rm -f "$out"/honua[-_]* "$out/SHA256SUMS"
 documents
+chart
 for system in ${SYSTEMS:-linux darwin windows}; do
   together program "${architectures[@]}"
   together "pack_$system" "${architectures[@]}"

@@ -14,9 +14,11 @@ if [[ -z $notes ]]; then
   echo "CHANGELOG.md has no section for $version: rename Unreleased" >&2
   exit 1
 fi
-if ! grep -qxF "    newTag: v$version" deploy/kubernetes/base/kustomization.yaml; then
-  echo "newTag in deploy/kubernetes/base/kustomization.yaml is not v$version" >&2
-  exit 1
-fi
+for key in version appVersion; do
+  if ! grep -qxF "$key: $version" deploy/helm/honua/Chart.yaml; then
+    echo "$key in deploy/helm/honua/Chart.yaml is not $version" >&2
+    exit 1
+  fi
+done
 # On a release page, links into the manual have to be absolute.
 sed -E "s|\]\(([A-Za-z][^:)]*)\)|](https://github.com/honua-io/honua-gitops/blob/$1/\1)|g" <<<"$notes"

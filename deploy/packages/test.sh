@@ -192,7 +192,8 @@ say 'the same bytes'
 wait "$again" || fail "$(tail -n 20 "$work/again.log")"
 grep _amd64 "$work/dist/SHA256SUMS" >"$work/amd64"
 grep x86_64 "$work/dist/SHA256SUMS" >>"$work/amd64"
-(($(wc -l <"$work/amd64") == 8)) || fail "there should be a .deb, an .rpm, and for each of three systems an archive and an SBOM: $(<"$work/amd64")"
+grep '\.tgz$' "$work/dist/SHA256SUMS" >>"$work/amd64"
+(($(wc -l <"$work/amd64") == 9)) || fail "there should be a chart, a .deb, an .rpm, and for each of three systems an archive and an SBOM: $(<"$work/amd64")"
 (cd "$work/again" && sha256sum --check --quiet "$work/amd64") || fail 'a second build gives other packages'
 ok 'a second build gives the same packages'
 say "done: $checks checks, ${SECONDS}s"

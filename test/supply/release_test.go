@@ -47,12 +47,12 @@ func TestReleaseNotesNeedAPreparedCheckout(t *testing.T) {
 		{"1.2.0", "v1.2.0", "### New\n\n- [Tags](https://github.com/honua-io/honua-gitops/blob/v1.2.0/docs/git.md#tags), [RFC](https://example.org)", true},
 		{"1.3.0", "v1.2.0", "Next in internal/buildinfo/buildinfo.go is not 1.2.0", false},
 		{"1.3.0", "v1.3.0", "CHANGELOG.md has no section for 1.3.0: rename Unreleased", false},
-		{"1.1.0", "v1.1.0", "newTag in deploy/kubernetes/base/kustomization.yaml is not v1.1.0", false},
+		{"1.1.0", "v1.1.0", "version in deploy/helm/honua/Chart.yaml is not 1.1.0", false},
 	} {
 		dir := t.TempDir()
 		writeFiles(t, dir, map[string]string{
 			script: source(t, script), "CHANGELOG.md": changelog, "internal/buildinfo/buildinfo.go": `const Next = "` + test.next + "\"\n",
-			"deploy/kubernetes/base/kustomization.yaml": "    newTag: v1.2.0\n",
+			"deploy/helm/honua/Chart.yaml": "version: 1.2.0\nappVersion: 1.2.0\n",
 		})
 		out, err := exec.CommandContext(t.Context(), "bash", filepath.Join(dir, script), test.tag).CombinedOutput()
 		if strings.TrimSpace(string(out)) != test.want || (err == nil) != test.ok {
