@@ -23,6 +23,12 @@ const (
 	minStrayFeatures = 20
 )
 
+const (
+	// minMirrorFeatures is the least number of features of which a majority can show where the layer is.
+	minMirrorFeatures = 3
+	continentMetres   = 5_000_000
+)
+
 // FirstSigns returns the signs of a layer's first version. `srid` is the EPSG code of the CRS from which it was converted, or 0.
 func FirstSigns(s Side, srid int) []Evidence {
 	features := newSide(s, model.PropertyNames(s.Columns))
@@ -58,7 +64,7 @@ func (s *side) firstOutliers(srid int) Evidence {
 	core := orb.Bound{}
 	limit := math.Inf(1)
 	if len(sample) >= minStrayFeatures {
-		core = coreOf(sample)
+		core = coreOf(sample, len(sample)/20)
 		limit = max(strayDiagonals*diagonal(core), strayMetres)
 	}
 	var rows []int
@@ -79,11 +85,59 @@ func (s *side) firstOutliers(srid int) Evidence {
 			farthest = max(farthest, away)
 		}
 	}
-	if len(rows) == 0 {
+	mirrored := slices.DeleteFunc(s.firstMirrored(sample), func(row int) bool {
+		_, isFar := slices.BinarySearch(rows, row)
+		return isFar
+	})
+	var message string
+	switch {
+	case len(rows)+len(mirrored) == 0:
 		return Evidence{}
+	case len(mirrored) == 0:
+		message = outliersMessage(atOrigin, len(rows)-atOrigin, len(s.Rows), farthest)
+	case len(rows) == 0:
+		message = mirroredMessage(len(mirrored), len(s.Rows))
+	default:
+		message = outliersMessage(atOrigin, len(rows)-atOrigin, len(s.Rows), farthest) + ", and " + mirroredMessage(len(mirrored), len(s.Rows))
 	}
-	message := outliersMessage(atOrigin, len(rows)-atOrigin, len(s.Rows), farthest)
+	rows = slices.Sorted(slices.Values(append(rows, mirrored...)))
 	return Evidence{Code: model.SignOutliers, Message: message, Rows: slices.Values(rows)}
+}
+
+// firstMirrored returns the rows of the features that are more than strayMetres from the others, and would be among them
+// with swapped axes or another sign. Unlike a limit in diagonals, that also works for a few features or a whole country.
+func (s *side) firstMirrored(sample []orb.Point) (rows []int) {
+	if len(sample) < minMirrorFeatures {
+		return nil
+	}
+	core := coreOf(sample, max(1, len(sample)/20))
+	others := newFootprint()
+	var remote []int32
+	for i, centre := range s.centres {
+		switch {
+		case !s.located(int32(i)), within(centre, orb.Point{}, tolerance):
+		case core.Contains(centre), distanceTo(core, centre) <= strayMetres:
+			others.add(centre)
+		default:
+			remote = append(remote, int32(i))
+		}
+	}
+	extent, _ := others.extent()
+	mirrors := mirrorsOf(extent)
+	for _, i := range remote {
+		centre := s.centres[i]
+		isImage := func(reflect mirror) bool {
+			return others.prefersImage(centre, reflect(centre)) && others.distance(reflect(centre)) <= minMirrorDistance
+		}
+		if slices.ContainsFunc(mirrors, isImage) {
+			rows = append(rows, int(s.Rows[i]))
+		}
+	}
+	// In a layer that spans continents, some correct places have an image by chance, as Perth has in China.
+	if diagonal(core) > continentMetres && 2*len(rows) < len(remote) {
+		return nil
+	}
+	return rows
 }
 
 // MisfitMessage describes a layer that does not lie where its CRS is in use.
@@ -94,8 +148,8 @@ func MisfitMessage(fit projection.Fit, srid int) string {
 	return fmt.Sprintf("most features are far outside the area of use of EPSG:%d", srid)
 }
 
-// coreOf returns the box around the middle nine tenths of some positions, on each axis. It may continue beyond 180°.
-func coreOf(positions []orb.Point) orb.Bound {
+// coreOf returns the box around some positions, without the outermost few on each side. It may continue beyond 180°.
+func coreOf(positions []orb.Point, outermost int) orb.Bound {
 	var sin, cos float64
 	for _, p := range positions {
 		sin += math.Sin(p.Lon() * math.Pi / 180)
@@ -110,8 +164,8 @@ func coreOf(positions []orb.Point) orb.Bound {
 	}
 	slices.Sort(lons)
 	slices.Sort(lats)
-	low := len(positions) / 20
-	high := len(positions) - 1 - low
+	low := outermost
+	high := len(positions) - 1 - outermost
 	return orb.Bound{Min: orb.Point{lons[low], lats[low]}, Max: orb.Point{lons[high], lats[high]}}
 }
 

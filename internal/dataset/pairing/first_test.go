@@ -65,3 +65,39 @@ func TestFirstVersionNamesEveryRowWithGarbledText(t *testing.T) {
 		t.Errorf("got %+v", signs)
 	}
 }
+
+func TestFirstVersionOfAnySizeHasOutliersForSwappedAxesAndLostSigns(t *testing.T) {
+	type places = [][2]float64
+	grid := func(west, south float64, columns, rows int, step float64) (all places) {
+		for i := range columns * rows {
+			all = append(all, [2]float64{west + step*float64(i%columns), south + step*float64(i/columns)})
+		}
+		return all
+	}
+	peru := grid(-80.5, -18.25, 11, 18, 1)
+	eurasia := grid(0.5, 25.5, 30, 8, 4)
+	for name, test := range map[string]struct {
+		layer, further places
+		want           int
+	}{
+		"a country":                  {peru, places{{-9.4, -76.8}, {76.7, -7.2}, {-76.7, 14.2}}, 3},
+		"three features":             {peru[:2], places{{80.4, -18.2}}, 1},
+		"two features":               {peru[:1], places{{80.4, -18.2}}, 0},
+		"a remote island":            {peru, places{{-109.4, -27.1}}, 0},
+		"just across the equator":    {grid(-75.5, -12.5, 10, 10, 1), places{{-70.5, 3.5}}, 0},
+		"a continent":                {eurasia, places{{116.4, -39.9}}, 1},
+		"several in the other south": {eurasia, places{{115.9, -32}, {151.2, -33.9}, {174.8, -36.8}, {-58.4, -34.6}}, 0},
+	} {
+		var features []feature
+		for _, place := range slices.Concat(test.layer, test.further) {
+			features = append(features, feature{positions: [][2]float64{place}})
+		}
+		var rows []int
+		for _, sign := range FirstSigns(export{noIDs: true}.side(features), 0) {
+			rows = slices.AppendSeq(rows, sign.Rows)
+		}
+		if len(rows) != test.want || (len(rows) > 0 && rows[0] != len(test.layer)) {
+			t.Errorf("%s: the outliers are %v, want %d", name, rows, test.want)
+		}
+	}
+}

@@ -35,9 +35,13 @@ type footprint struct {
 	occupied, nearest map[gridCell]int
 }
 
+func newFootprint() *footprint {
+	return &footprint{occupied: map[gridCell]int{}, nearest: map[gridCell]int{}}
+}
+
 // footprintOf leaves out the features at 0,0, which have no real position.
 func footprintOf(s *side) *footprint {
-	f := &footprint{occupied: map[gridCell]int{}, nearest: map[gridCell]int{}}
+	f := newFootprint()
 	last := none
 	for i := range int32(len(s.Rows)) {
 		if box, stored := s.storedBound(s.Rows[i]); stored && f.covers(box) {

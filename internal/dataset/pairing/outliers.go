@@ -77,8 +77,12 @@ func (r *Result) outliers(t *tally) Evidence {
 		found.Message = outliersMessage(atOrigin, outside, *r.Change.After, farthest)
 		return found
 	}
-	found.Message = outOf(len(affected), *r.Change.After) + " would be near the others only with swapped axes or a flipped sign"
+	found.Message = mirroredMessage(len(affected), *r.Change.After)
 	return found
+}
+
+func mirroredMessage(count, total int) string {
+	return outOf(count, total) + " would be near the others only with swapped axes or a flipped sign"
 }
 
 func outliersMessage(atOrigin, outside, total int, farthest float64) string {
