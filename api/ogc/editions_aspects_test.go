@@ -124,6 +124,7 @@ func fieldChanges(b *bench) map[string]fieldChange {
 		"DataSource.Options.Delimiter":  {changesFeatures, func(_ *layer, s *source) { s.Options.Delimiter = ";" }},
 		"DataSource.Options.Encoding":   {changesFeatures, func(_ *layer, s *source) { s.Options.Encoding = "windows-1251" }},
 		"DataSource.Options.FileColumn": {changesFeatures, func(_ *layer, s *source) { s.Options.FileColumn = "" }},
+		"DataSource.Options.Range":      {eitherWay, func(_ *layer, s *source) { s.Options.Range = "B3:H" }},
 		"DataSource.Options.Records":    {changesFeatures, func(_ *layer, s *source) { s.Options.Records = "former" }},
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 )
@@ -32,10 +33,11 @@ func (c *Cache) startChild() *child {
 
 // runChild imports in a child process. It calls active while the child uses the CPU, because a throttled one sends rarely.
 //
-// Consecutive small imports share a child, because its start costs far more than they do. A child cannot raise its memory
-// limit, and is not trusted with another file after a faulty one.
+// Consecutive small imports share a child, because its start costs far more than they do. So do workbooks of any size,
+// whose sheets need the same texts. A child cannot raise its memory limit, and is not trusted with another file after a faulty one.
 func (c *Cache) runChild(ctx context.Context, j *job, to destination, active func()) error {
-	shares := j.isSmall() && !j.alone && j.Memory == c.config.MaxMemory
+	gainsByReuse := j.isSmall() || j.Spec.Type == fileformat.Excel
+	shares := gainsByReuse && !j.alone && j.Memory == c.config.MaxMemory
 	var worker *child
 	if shares {
 		worker = c.idle.take()

@@ -2,6 +2,7 @@ package dataset
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -10,7 +11,9 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 	"github.com/honua-io/honua-gitops/test/lib/wait"
+	"github.com/honua-io/honua-gitops/test/lib/workbook"
 )
 
 // startSharing returns a cache whose idle child does not time out.
@@ -143,5 +146,26 @@ func TestChildIsStartedInAdvanceOnlyAfterACommitThatNeededOne(t *testing.T) {
 	c.ExpectCommit()
 	if c.idle.take() != nil {
 		t.Error("a child was started after a commit without imports")
+	}
+}
+
+func TestSheetsOfALargeWorkbookShareAChild(t *testing.T) {
+	l := newLab(t)
+	c := l.startSharing()
+	rows := [][]any{{"lon", "lat"}, {7.5, 51.5}}
+	parts := workbook.Book{Sheets: []workbook.Sheet{{Name: "A", Rows: rows}, {Name: "B", Rows: rows}}}.Parts()
+	photo := make([]byte, smallBytes)
+	_, _ = rand.Read(photo) // it never fails
+	parts["xl/media/image1.png"] = string(photo)
+	spec := l.commit(string(workbook.Pack(parts)))
+	spec.Type = fileformat.Excel
+	spec.Dialect = model.NewestDialect
+	var children []*child
+	for _, spec.Table = range []string{"A", "B"} {
+		l.open(c, spec)
+		children = append(children, c.idle.child)
+	}
+	if children[0] == nil || children[0] != children[1] {
+		t.Error("the second sheet got another child, which has to parse the texts again")
 	}
 }

@@ -36,6 +36,8 @@ type FileError struct {
 	Path, Reason string
 	// Choices are lines that may follow the Reason. They quote the file, so only local commands show them.
 	Choices string
+	// Trial is set if options would settle the Reason.
+	Trial reader.Trial
 	// Invalid makes the error match ErrInvalid.
 	Invalid bool
 	// killed makes it match ErrKilled.
@@ -52,7 +54,7 @@ func (e *FileError) Is(target error) bool {
 }
 
 // readerOf returns the reader for a type of data source, or nil.
-func readerOf(sourceType string) reader.Func {
+func readerOf(sourceType string, workbooks *xlsx.Books) reader.Func {
 	switch sourceType {
 	case fileformat.GeoJSON:
 		return jsonfile.Read
@@ -65,7 +67,7 @@ func readerOf(sourceType string) reader.Func {
 	case fileformat.JSON:
 		return jsonfile.ReadRecords
 	case fileformat.Excel:
-		return xlsx.Read
+		return workbooks.Read
 	}
 	return nil
 }
@@ -85,6 +87,8 @@ type job struct {
 	newRemainder func(Spec) *remainder.Set
 	readers      map[string]reader.Func
 	verified     bool
+	// workbooks belongs to the process that runs the job.
+	workbooks *xlsx.Books
 }
 
 // invalid returns an error about the files as a whole.
@@ -107,7 +111,7 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 			err = j.invalid("its reader failed: %v", cause)
 		}
 	}()
-	read := readerOf(j.Spec.Type)
+	read := readerOf(j.Spec.Type, j.workbooks)
 	groups := j.Spec.groups()
 	if own := j.readers[j.Spec.Type]; own != nil {
 		read = own
@@ -117,12 +121,16 @@ func (j *job) run(ctx context.Context, to destination) (err error) {
 		rest = j.newRemainder(j.Spec)
 	}
 	to = &lockedDestination{to: to}
-	w := index.NewWriter(to, index.Options{
+	options := index.Options{
 		Dialect: j.Spec.Dialect, SRID: j.Spec.SRID, IDColumn: j.Spec.IDColumn, FileColumn: j.Spec.FileColumn, Several: len(groups) > 1,
 		Schemaless: j.Spec.Type == fileformat.GeoJSON || j.Spec.Type == fileformat.JSON,
 		Remainder:  rest, Epochs: j.Spec.Epochs,
 		GeometryDialect: j.Spec.GeometryDialect,
-	})
+	}
+	if options.Schemaless && j.Spec.Dialect >= dialects.NormalizedNames { // the readers of tables name their columns
+		options.Names = &j.Spec.Options
+	}
+	w := index.NewWriter(to, options)
 	if j.Spec.View != nil {
 		read = func(_ context.Context, in reader.Input, out reader.Sink) error {
 			return capturefile.Read(in.Stream(), j.Spec.View, out, w.SetKeyColumn)
@@ -228,6 +236,7 @@ func (j *job) readInput(ctx context.Context, read reader.Func, in reader.Input, 
 		failure := &FileError{Path: in.Path, Reason: reason, Invalid: true, noGeometry: errors.Is(err, reader.ErrNoGeometry)}
 		if reason == err.Error() {
 			failure.Choices = reader.EncodingChoices(err)
+			failure.Trial = reader.TrialOf(err)
 		}
 		return failure
 	}

@@ -11,7 +11,7 @@
 // Indexes are written in aligned blocks of 2 MiB. On a file system with large folios, Linux then
 // maps them in huge pages for as long as they stay in the page cache, which saves most TLB misses of a query.
 //
-// Small imports share a child, which exits after an idle second or a faulty file. If it dies, its file is retried
+// Small imports and workbooks share a child, which exits after an idle second or a faulty file. If it dies, its file is retried
 // alone. After a commit that needed one, the next webhook or sync starts it in advance.
 //
 // # Integrity
@@ -60,6 +60,9 @@ func SpecOf(source model.DataSource, layer *model.Layer) Spec {
 	isJSON := source.Type == model.TypeGeoJSON || source.Type == fileformat.JSON
 	convertsDates := isJSON && source.Dialect >= dialects.StandardDates
 	for _, p := range layer.Properties {
+		if source.Type != fileformat.Capture && spec.Normalize(p.Name) != p.Name {
+			spec.Spellings = append(spec.Spellings, p.Name)
+		}
 		isConvertedDate := convertsDates && (p.Type == "date" || p.Type == "datetime")
 		if p.Epoch == "" && p.Format == "" && p.TimeZone == "" && !isConvertedDate {
 			continue
@@ -94,8 +97,8 @@ func specWithoutEpochs(source model.DataSource, layer *model.Layer) Spec {
 	}
 	spec.Options = reader.Options{
 		Dialect: max(source.Dialect, dialects.FileFormats), X: o.X, Y: o.Y, WKT: o.WKT, Delimiter: o.Delimiter, Encoding: o.Encoding,
-		HiddenRows: o.HiddenRows,
-		Table:      layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),
+		HiddenRows: o.HiddenRows, Range: o.Range,
+		Table: layer.Table, GeometryColumn: layer.GeometryColumn, SRID: layer.SRID, Types: make(map[string]string, len(layer.Properties)),
 	}
 	for _, p := range layer.Properties {
 		spec.Types[p.Name] = p.Type

@@ -28,7 +28,7 @@ func TestSpecHasTheOptionsOfSourceAndLayer(t *testing.T) {
 
 func TestEveryFileFormatHasAReader(t *testing.T) {
 	for format := range fileformat.All() {
-		if readerOf(format.Name) == nil {
+		if readerOf(format.Name, nil) == nil {
 			t.Errorf("readerOf lacks %s", format.Name)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"runtime/debug"
 
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/xlsx"
 	"github.com/honua-io/honua-gitops/internal/platform/confined"
 )
 
@@ -28,8 +29,9 @@ func WorkerMain(ctx context.Context, in io.Reader, out io.Writer) int {
 	jobs := gob.NewDecoder(in)
 	to := &pipe{out: bufio.NewWriter(out)}
 	to.encoder = gob.NewEncoder(to.out)
+	var workbooks xlsx.Books
 	for first := true; ; first = false {
-		var j job
+		j := job{workbooks: &workbooks}
 		err := jobs.Decode(&j)
 		if errors.Is(err, io.EOF) && !first {
 			return 0
@@ -48,7 +50,7 @@ func (j *job) runConfined(ctx context.Context, to *pipe) error {
 	if !j.isSmall() {
 		// Nearly all that stays in memory is arrays without pointers, so collecting often is cheap. The reserve is never
 		// touched, and keeps the collector from running all the time while the heap is small.
-		debug.SetGCPercent(25)
+		defer debug.SetGCPercent(debug.SetGCPercent(25))
 		defer runtime.KeepAlive(make([]byte, 32<<20))
 	}
 	to.read = 0

@@ -62,6 +62,7 @@ type FileOptions struct {
 	FileColumn string // a further column, with the path of the file that each feature comes from
 	Records    string `json:",omitempty"` // JSON: the path of the records, such as data.stops
 	HiddenRows string `json:",omitempty"` // Excel: HiddenRowsPublish or HiddenRowsSkip; without it, a sheet with such rows is refused
+	Range      string `json:",omitempty"` // Excel: the cells of the table, such as B3:H
 }
 
 // The values of FileOptions.HiddenRows.

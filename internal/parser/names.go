@@ -63,6 +63,9 @@ func namesOf(dialect model.Dialect) names {
 	if dialect >= dialects.Workbooks {
 		n.dataSource = append(n.dataSource, "hiddenRows")
 	}
+	if dialect >= dialects.SheetGrids {
+		n.dataSource = append(n.dataSource, "range")
+	}
 	if dialect >= dialects.ZoomRange {
 		n.layer = append(n.layer, "minZoom", "maxZoom")
 	}

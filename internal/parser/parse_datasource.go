@@ -106,7 +106,7 @@ func (p *parser) dataSource(v value, taken map[string]model.Position) model.Data
 		case "capture":
 			capture = member
 		case "x", "y", "wkt", "delimiter", "encoding", "fileColumn": // they depend on the type
-		case "records", "hiddenRows": // so do these, which only their dialects know
+		case "records", "hiddenRows", "range": // so do these, which only their dialects know
 		case "description":
 			s.Description = member.text()
 		default:

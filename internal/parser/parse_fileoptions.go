@@ -10,6 +10,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
+	"github.com/honua-io/honua-gitops/internal/syntax/cellrange"
 	"github.com/honua-io/honua-gitops/internal/syntax/charset"
 	"github.com/honua-io/honua-gitops/internal/syntax/excerpt"
 )
@@ -31,6 +32,7 @@ func FileOptionsOf(o *model.FileOptions) []FileOption {
 		{"fileColumn", &o.FileColumn},
 		{"records", &o.Records},
 		{"hiddenRows", &o.HiddenRows},
+		{"range", &o.Range},
 	}
 }
 
@@ -60,7 +62,7 @@ func (p *parser) fileOptions(v value, s *model.DataSource) {
 		owner, isLater := laterOwner(option.Name)
 		switch {
 		case member.doc == nil:
-		case isLater && int(p.problems.dialect) < owner.Since: // it is an unknown key
+		case isLater && !slices.Contains(p.known.dataSource, option.Name): // it is an unknown key
 		case isLater && s.Type != owner.Name: // earlier dialects accept it with any value
 			member.warn(model.CodeNoEffect, "has no effect: it is an option of %s, not of %s", owner.Name, s.Type)
 			s.Extra = member.store(s.Extra)
@@ -103,6 +105,11 @@ func (p *parser) FileOption(name string, v value) string {
 		}
 	case "hiddenRows":
 		return p.word(v, "value", hiddenRowsValues())
+	case "range":
+		v.needDialect(dialects.SheetGrids, "range")
+		if _, err := cellrange.Parse(text); err != nil {
+			v.fail(model.CodeInvalid, "%s is no range of cells; %v", excerpt.Quote(text), err)
+		}
 	case "encoding":
 		_, known := charset.LookupStored(text)
 		if !known && p.problems.dialect >= dialects.DeclaredText {

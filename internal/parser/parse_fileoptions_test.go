@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 func TestFileOptions(t *testing.T) {
@@ -53,5 +54,70 @@ func TestUnreadableDataSourcesCauseNoErrorsInLayers(t *testing.T) {
 	}).Problems
 	if len(problems) != 1 || problems[0].File != DataSourcesPath("production") {
 		t.Errorf("got %v", problems)
+	}
+}
+
+func TestRangeNeedsItsDialectAndAWorkbook(t *testing.T) {
+	parse := func(dialect model.Dialect, options string) Parsed {
+		return ParseIn(dialect, "production", []File{
+			{Path: "environments/common/data/a"},
+			{Path: "environments/production/metadata.yaml", Content: []byte(
+				"services: [{id: s, title: S, layers: [{id: a, title: A, datasource: d}]}]\ndataSources: [{id: d, path: data/a, " + options + "}]")},
+		})
+	}
+	const valid = "type: Excel, range: 'B3:H'"
+	if got := parse(model.NewestDialect, valid); got.Model.DataSources[0].Options.Range != "B3:H" || got.Dialect != dialects.SheetGrids || !got.Must {
+		t.Errorf("%+v", got)
+	}
+	if got := parse(dialects.SheetGrids-1, valid); got.Model.DataSources[0].Options.Range != "" {
+		t.Errorf("a stored version reads it: %+v", got)
+	}
+	for options, want := range map[string]string{"type: Excel, range: B3": "is no range of cells", "type: CSV, range: 'B3:H'": "an option of Excel"} {
+		if got := parse(model.NewestDialect, options); !strings.Contains(fmt.Sprint(got.Problems), want) {
+			t.Errorf("%s: %v", options, got.Problems)
+		}
+	}
+}
+
+func TestPatternSkipsTheLockFileOfAWorkbook(t *testing.T) {
+	for dialect, want := range map[model.Dialect]int{dialects.LockFiles - 1: 2, dialects.LockFiles: 1} {
+		got := ParseIn(dialect, "production", []File{
+			{Path: "environments/common/data/a.xlsx"},
+			{Path: "environments/common/data/~$a.xlsx"},
+			{Path: "environments/production/metadata.yaml", Content: []byte("services: []\ndataSources: [{id: d, type: Excel, path: data/*.xlsx}]")},
+		})
+		if files := got.Model.DataSources[0].Files; len(files) != want {
+			t.Errorf("dialect %d: got %v", dialect, files)
+		}
+	}
+}
+
+func TestReferencesToAColumnGetItsListedSpelling(t *testing.T) {
+	spell := strings.NewReplacer("LISTED", "Gro\u0308ße", "TYPED", "Gr\u00f6ße", "NFD", "A\u0308", "NFC", "\u00c4").Replace
+	got := ParseIn(model.NewestDialect, "production", []File{
+		{Path: "environments/common/data/a.csv"},
+		{Path: "environments/production/metadata.yaml", Content: []byte(spell(`
+dataSources: [{id: d, type: CSV, path: data/a.csv}]
+services:
+  - id: s
+    title: S
+    layers:
+      - id: a
+        title: A
+        datasource: d
+        properties: [{name: LISTED, type: date}]
+        idColumn: TYPED
+        filter: "\"NFD\" = 'NFD' AND TYPED IS NOT NULL"
+        time: {column: TYPED}
+        checks: [{unique: [TYPED, NFD]}]
+`))},
+	})
+	if len(got.Problems) > 0 {
+		t.Fatal(got.Problems)
+	}
+	layer, _ := got.Model.Layer("a")
+	names := fmt.Sprint(layer.IDColumn, "|", layer.Filter, "|", layer.Time.Start, "|", layer.Checks[0].Unique)
+	if want := spell(`LISTED|"NFC" = 'NFD' AND "LISTED" IS NOT NULL|LISTED|[LISTED NFC]`); names != want {
+		t.Errorf("got %+q, want %+q", names, want)
 	}
 }

@@ -83,6 +83,7 @@ func (p *parser) layer(v value, of *serviceParts) (l model.Layer, hidden bool) {
 	if checks.doc != nil {
 		p.checks(checks, &l)
 	}
+	p.respell(&l)
 	p.changeLimits(limits, &l)
 	p.setDialectRules(v, &l)
 	p.adviseOnMissingFile(&l)

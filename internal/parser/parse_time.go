@@ -21,7 +21,7 @@ func (p *parser) time(layer value, l *model.Layer) *datasetinfo.Time {
 	v := layer.get("time")
 	legacy := layer.get("storage").get(TemporalColumnKey)
 	if v.doc == nil {
-		return temporalColumn(legacy, l)
+		return p.temporalColumn(legacy, l)
 	}
 	if legacy.doc != nil {
 		legacy.warn(model.CodeNoEffect, "has no effect, because the layer has the key time")
@@ -33,7 +33,7 @@ func (p *parser) time(layer value, l *model.Layer) *datasetinfo.Time {
 			member.refuseUnknown(timeKeys())
 			continue
 		}
-		columns[name] = p.freeName(member)
+		columns[name] = p.servedSpelling(l, p.freeName(member))
 		if problem := timeColumnProblem(columns[name], l.Properties); problem != "" && columns[name] != "" {
 			member.fail(model.CodeDangling, "%s", problem)
 		}
@@ -46,8 +46,8 @@ func (p *parser) time(layer value, l *model.Layer) *datasetinfo.Time {
 	return &datasetinfo.Time{Start: cmp.Or(columns["column"], columns["start"]), End: cmp.Or(columns["column"], columns["end"])}
 }
 
-func temporalColumn(v value, l *model.Layer) *datasetinfo.Time {
-	name := optionalText(v)
+func (p *parser) temporalColumn(v value, l *model.Layer) *datasetinfo.Time {
+	name := p.servedSpelling(l, optionalText(v))
 	if name == "" {
 		return nil
 	}

@@ -77,8 +77,8 @@ func (p *parser) translation(v value, of translatable) (t datasetinfo.Translatio
 func (p *parser) columnTexts(v value, published []model.Property) (texts []datasetinfo.ColumnText) {
 	names := model.PropertyNames(published)
 	for written, member := range v.members() {
-		name := string(written)
-		if len(names) > 0 && !slices.Contains(names, name) {
+		name, isListed := p.listedSpelling(string(written), published)
+		if len(names) > 0 && !isListed {
 			member.warn(model.CodeNoEffect, "has no effect: the layer publishes no column %s%s", excerpt.Quote(name), spelling.Suggest(name, names))
 			continue
 		}

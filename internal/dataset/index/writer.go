@@ -34,6 +34,8 @@ type Options struct {
 	Several bool
 	// Schemaless means that the format declares no columns, so that one disappears with its last value.
 	Schemaless bool
+	// Names is set if the writer has to spell the names of the properties, as its ColumnName says.
+	Names *reader.Options
 	// Epochs lists the columns whose Unix timestamps are converted to dates; see reader.Options.
 	Epochs map[string]reader.Epoch
 	// Remainder collects the values in the source file that belong to a feature but are not stored in the index. It may
@@ -78,7 +80,7 @@ type Writer struct {
 	systems    map[reader.System]*system
 	used       []*system // the same, in the order of the files
 
-	tidy, converted, distinct, joined, dated []byte // reused for each feature
+	tidy, converted, distinct, joined, dated, respelled []byte // reused for each feature
 }
 
 // NewWriter begins an index.
@@ -206,7 +208,7 @@ func (w *Writer) Add(f *reader.Feature) error {
 	if wellFormed && (len(f.Flaws) == 0 || repaired) {
 		w.usable++
 	}
-	properties, err := w.properties(w.convertEpochs(f.Properties))
+	properties, err := w.properties(w.convertEpochs(w.respell(f.Properties)))
 	if err != nil {
 		return err
 	}

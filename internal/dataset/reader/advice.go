@@ -27,6 +27,8 @@ func Identify(f File) (sourceType, advice string) {
 	switch {
 	case magic(pointerStart):
 		return "", PointerAdvice(f)
+	case fileformat.IsLockFile(f.Path) && !magic("PK"):
+		return "", "it is the lock file of a workbook that is open in Excel; leave it out, and add ~$* to .gitignore"
 	case sidecar.Role == fileformat.Part:
 		return "", "it is a companion of a " + owner.Noun + "; name " + withEnding(f.Path, owner.Extensions[0])
 	case magic("\x00\x00\x27\x0a"):
@@ -114,7 +116,7 @@ func identifyArchive(f File) (sourceType, advice string) {
 	if archive == nil {
 		return fileformat.Shapefile, ""
 	}
-	advice = "it is a ZIP archive without a Shapefile; unpack it with `unzip " + ShellPath(f.Path) + "`, and name the file that is in it"
+	advice = "it is a ZIP archive without a Shapefile or a GeoPackage; unpack it with `unzip " + ShellPath(f.Path) + "`, and name the file that is in it"
 	if len(archive.File) == 0 {
 		advice = "it is an empty ZIP archive; export the data again"
 	}
@@ -125,11 +127,16 @@ func identifyArchive(f File) (sourceType, advice string) {
 			return fileformat.Shapefile, ""
 		case name == "xl/workbook.xml":
 			return fileformat.Excel, ""
+		case strings.HasSuffix(name, ".gpkg") && IsContent(member):
+			sourceType = fileformat.GeoPackage
 		case name == "xl/workbook.bin", name == "content.xml":
 			advice = spreadsheet(f)
 		case strings.HasSuffix(name, ".kml") && strings.EqualFold(path.Ext(f.Path), ".kmz"):
 			advice = convert(f, "KMZ")
 		}
+	}
+	if sourceType != "" {
+		return sourceType, ""
 	}
 	return "", advice
 }

@@ -11,13 +11,18 @@ import (
 
 // EncodingError adds the remedy to an error of package charset, and returns any other error as it is.
 func EncodingError(err error) error {
-	if _, ok := errors.AsType[*charset.Error](err); !ok {
+	failure, ok := errors.AsType[*charset.Error](err)
+	if !ok {
 		return err
 	}
-	return fmt.Errorf("%w; save the file as UTF-8, or set encoding (--encoding) to its code page", err)
+	var trial Trial
+	if readings := failure.Readings(); len(readings) > 0 {
+		trial = Trial{"encoding": readings[0].Encoding}
+	}
+	return Ask(fmt.Errorf("%w; save the file as UTF-8, or set encoding (--encoding) to its code page", err), trial)
 }
 
-// EncodingChoices shows the word at which a reader has failed in the common code pages, one on each line, or returns "".
+// EncodingChoices shows words of a file in the code pages that read it differently, one on each line, or returns "".
 // The text quotes the file, so only local commands may show it.
 func EncodingChoices(err error) string {
 	failure, ok := errors.AsType[*charset.Error](err)
@@ -26,7 +31,7 @@ func EncodingChoices(err error) string {
 	}
 	var text strings.Builder
 	for _, reading := range failure.Readings() {
-		fmt.Fprintf(&text, "\n  --encoding %-12s reads %q", reading.Encoding, reading.Word)
+		fmt.Fprintf(&text, "\n  --encoding %-12s reads %q", reading.Encoding, reading.Text)
 	}
 	return text.String()
 }

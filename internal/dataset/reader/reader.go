@@ -87,6 +87,10 @@ type Options struct {
 	Records string `json:",omitempty"`
 	// HiddenRows is that of model.FileOptions.
 	HiddenRows string `json:",omitempty"`
+	// Range is that of model.FileOptions.
+	Range string `json:",omitempty"`
+	// Spellings are the columns that the layer lists in another form than NFC; see ColumnName.
+	Spellings []string `json:",omitempty"`
 	// ForReview accepts what can be compared, although it could not be served: a table without geometries, and one with
 	// several that are equally likely, of which the first is read.
 	ForReview bool `json:",omitempty"`
@@ -110,6 +114,9 @@ func (o Options) DeclaredText() bool { return o.Dialect >= dialects.DeclaredText
 
 // StatedAxes reports whether a file is refused if it leaves its axes open. A review publishes nothing, so it may assume them.
 func (o Options) StatedAxes() bool { return o.Dialect >= dialects.StatedAxes && !o.ForReview }
+
+// StatedCRS reports whether a file is refused if neither it nor the layer names a CRS. A review may assume WGS 84.
+func (o Options) StatedCRS() bool { return o.Dialect >= dialects.StatedCRS && !o.ForReview }
 
 // DropAssumedZone takes JSON that ends with the value of `text` as a property of some type. If that is a time to which the
 // conversion has added UTC, it removes the zone again, from dialects.ExplicitTimes on.

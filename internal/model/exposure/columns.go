@@ -3,6 +3,8 @@ package exposure
 import (
 	"slices"
 	"strings"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // Pseudo-columns begin with a control character, which no column name contains.
@@ -52,8 +54,8 @@ func (c Columns) has(column string) bool {
 	return c.Contains(column) || (isNamed(column) && c.Contains(OtherColumns))
 }
 
-// mayHave reports whether the set may include a column. Names can be case-insensitive, and a geometry or an id can be
-// read under several names.
+// mayHave reports whether the set may include a column. Names can be case-insensitive or in another form of Unicode,
+// and a geometry or an id can be read under several names.
 func (c Columns) mayHave(column string) bool {
 	if c.has(column) {
 		return true
@@ -61,7 +63,7 @@ func (c Columns) mayHave(column string) bool {
 	if !isNamed(column) {
 		return column != OtherColumns
 	}
-	return slices.ContainsFunc(c, func(name string) bool { return strings.EqualFold(name, column) })
+	return slices.ContainsFunc(c, func(name string) bool { return strings.EqualFold(norm.NFC.String(name), norm.NFC.String(column)) })
 }
 
 // possiblyShared returns the columns of c that the other set may include.

@@ -222,3 +222,14 @@ func TestIdentityOfSources(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesInTwoFormsOfUnicodeMayBeTheSame(t *testing.T) {
+	sheet := func(name string) *Source {
+		return &Source{Location: RepositoryFile("a.xlsx"), Table: name, Names: []string{name}}
+	}
+	composed := sheet("z\u00fcrich")
+	decomposed := sheet("zu\u0308rich")
+	if !composed.maySameFile(decomposed) || composed.groupKeys()[0] != decomposed.groupKeys()[0] || !NewColumns(composed.Table).mayHave(decomposed.Table) {
+		t.Error("a public layer could show what a private one hides under the other form")
+	}
+}

@@ -4,6 +4,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // Source is one file, or one table of a file or database, as its driver resolves it. Restrictions store it as JSON, so
@@ -52,7 +54,7 @@ func (s *Source) samePattern(o *Source) bool {
 }
 
 func (s *Source) maySameTable(o *Source) bool {
-	return s.Table == "" || o.Table == "" || sharesAny(s.Names, o.Names)
+	return s.Table == "" || o.Table == "" || s.sharesName(o)
 }
 
 // maySameFile reports whether both may be the same table of one file or database, or of its copy.
@@ -82,7 +84,7 @@ func (s *Source) nodeFileName() string {
 
 // maySame reports whether both may be the same data. A table name is enough, because many connection strings lead to one
 // database, and tables are exported under their names.
-func (s *Source) maySame(o *Source) bool { return s.maySameFile(o) || sharesAny(s.Names, o.Names) }
+func (s *Source) maySame(o *Source) bool { return s.maySameFile(o) || s.sharesName(o) }
 
 // fileKeys returns keys of which two sources share one if they may be the same file.
 func (s *Source) fileKeys() []string {
@@ -101,12 +103,19 @@ func (s *Source) fileKeys() []string {
 // groupKeys returns the keys that all files of a pattern share: the pattern, and the names of the table.
 func (s *Source) groupKeys() (keys []string) {
 	for _, name := range s.Names {
-		keys = append(keys, "table:"+name)
+		keys = append(keys, "table:"+norm.NFC.String(name))
 	}
 	if s.Pattern != "" {
 		keys = append(keys, "pattern:"+s.Pattern)
 	}
 	return keys
+}
+
+// sharesName compares in NFC, as the readers of files do.
+func (s *Source) sharesName(o *Source) bool {
+	return slices.ContainsFunc(s.Names, func(own string) bool {
+		return slices.ContainsFunc(o.Names, func(other string) bool { return norm.NFC.String(own) == norm.NFC.String(other) })
+	})
 }
 
 func sharesAny(a, b []string) bool {

@@ -1,8 +1,11 @@
 package fileformat
 
 import (
+	"path"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 )
 
 // Sidecar is a kind of file that belongs to the main file of the same name, and has no features of its own.
@@ -79,12 +82,20 @@ func (s Sidecar) spellings(main string) []string {
 
 // AcceptsMatch reports whether a data source reads features from a file that its pattern matches.
 func (f Format) AcceptsMatch(dialect int, name string) bool {
+	if dialect >= dialects.LockFiles && IsLockFile(name) {
+		return false
+	}
 	if f.HasParts() { // programs write many more parts than are read, such as .qix and .sbn
 		return f.IsMain(name) || f.isArchive(name)
 	}
 	sidecar, _ := SidecarByPath(name)
 	skipped := sidecar.Role == Auxiliary || sidecar.Role == Ignored
 	return !skipped || dialect < sidecar.Since
+}
+
+// IsLockFile reports whether a file is named like the one that Excel keeps beside an open workbook.
+func IsLockFile(name string) bool {
+	return strings.HasPrefix(path.Base(name), "~$") && Extension(name) == ".xlsx"
 }
 
 // Group pairs each main file with the sidecars that follow it in paths. A group has indexes into paths, the main file first.

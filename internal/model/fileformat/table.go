@@ -80,7 +80,7 @@ var formats = []Format{
 		Noun:       "workbook",
 		Since:      dialects.Workbooks,
 		Extensions: []string{".xlsx"},
-		Options:    []string{"x", "y", "wkt", "hiddenRows", "fileColumn"},
+		Options:    []string{"x", "y", "wkt", "hiddenRows", "range", "fileColumn"},
 		HasTables:  true,
 	},
 }

@@ -41,7 +41,7 @@ func TestValidateNamesTheLineAndTheWord(t *testing.T) {
 		{"a\n\n\xff", "shift_jis", "line 3 is not shift_jis", ""},
 	} {
 		failure, ok := errors.AsType[*Error](Validate(section(test.content), test.declared))
-		if !ok || failure.Error() != test.want || string(failure.Word) != test.word {
+		if !ok || failure.Error() != test.want || firstWord(failure) != test.word {
 			t.Errorf("%.20q: got %#v, want %s at %q", test.content, failure, test.want, test.word)
 		}
 	}
@@ -55,8 +55,49 @@ func TestReadingsIncludeTheRightOne(t *testing.T) {
 		"\x93\x8c\x8b\x9e": {"shift_jis", "東京"},
 		"\xa5\x78\xa5\x5f": {"big5", "台北"},
 	} {
-		if got := (&Error{Word: []byte(word)}).Readings(); !slices.Contains(got, want) {
+		if got := readingsOf(t, word); !slices.Contains(got, want) {
 			t.Errorf("%q: got %v, want %v among them", word, got, want)
 		}
+	}
+}
+
+func firstWord(failure *Error) string {
+	if len(failure.Sample.words) == 0 {
+		return ""
+	}
+	return string(failure.Sample.words[0])
+}
+
+func readingsOf(t *testing.T, text string) []Reading {
+	t.Helper()
+	failure, ok := errors.AsType[*Error](Validate(section(text), ""))
+	if !ok {
+		t.Fatalf("%q is valid", text)
+	}
+	return failure.Readings()
+}
+
+func TestReadingsAllDiffer(t *testing.T) {
+	// The first word is the same in both code pages, and the one that differs is beyond the first buffer.
+	polish := "Krak\xf3w\n" + strings.Repeat("Radom\n", 20_000) + "Gda\xf1sk"
+	for text, want := range map[string][]Reading{
+		"M\xfcller": {{"windows-1252", "Müller"}, {"windows-1251", "Mьller"}},
+		polish:      {{"windows-1252", "Kraków, Gdañsk"}, {"windows-1250", "Kraków, Gdańsk"}},
+	} {
+		got := readingsOf(t, text)
+		if len(got) < 2 || !slices.Equal(got[:2], want) || countTexts(got) != len(got) {
+			t.Errorf("%.10q: got %v, want %v first", text, got, want)
+		}
+	}
+}
+
+func TestLongJapaneseTextKeepsItsEncodingAmongTheReadings(t *testing.T) {
+	page, _ := Lookup("shift_jis")
+	text, err := page.NewEncoder().String("a" + strings.Repeat("東京都", 12) + "港区アーク森ビル12ｶｲ" + strings.Repeat("和歌山県の公共施設1", 5) + "表示")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := readingsOf(t, text); !slices.ContainsFunc(got, func(r Reading) bool { return r.Encoding == "shift_jis" }) {
+		t.Errorf("got %v", got)
 	}
 }

@@ -72,7 +72,7 @@ func Validate(file *io.SectionReader, declared string) error {
 			return err
 		}
 		if valid := ValidPrefix(part); valid < len(part) {
-			return &Error{Place: placeOf(line, part[:valid]), Encoding: UTF8, Word: WordAt(part, valid)}
+			return &Error{Place: placeOf(line, part[:valid]), Encoding: UTF8, Sample: sampleOf(part[wordStart(part, valid):], text)}
 		}
 		// Decoders have no other way to report a byte that their encoding lacks.
 		if before, _, ok := bytes.Cut(part, []byte("\ufffd")); isCodePage && ok {
@@ -80,6 +80,15 @@ func Validate(file *io.SectionReader, declared string) error {
 		}
 		line += bytes.Count(part, []byte{'\n'})
 	}
+}
+
+// sampleOf returns the sample of a part of a text and of its rest.
+func sampleOf(part []byte, rest *bufio.Reader) (sample Sample) {
+	for len(part) > 0 {
+		sample.Add(part)
+		part, _ = nextPart(rest) // the text is refused anyway
+	}
+	return sample
 }
 
 // ValidPrefix returns the offset of the first byte that is not UTF-8, or else the length of the text.

@@ -1,10 +1,8 @@
 package charset
 
 import (
-	"bytes"
+	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 )
 
 // Error says that a text is not in the encoding in which it has to be read. Its message quotes nothing of the text,
@@ -13,8 +11,8 @@ type Error struct {
 	// Place is like "line 3".
 	Place    string
 	Encoding string
-	// Word is the first word that is not UTF-8, as the file has it. It is empty if Encoding is a code page.
-	Word []byte
+	// Sample is empty if Encoding is a code page.
+	Sample Sample
 }
 
 func (e *Error) Error() string {
@@ -30,38 +28,38 @@ var commonPages = []string{
 	"windows-1257", "windows-874", "shift_jis", "gbk", "big5", "euc-kr",
 }
 
-// Reading is a word as one encoding reads it.
-type Reading struct{ Encoding, Word string }
+// Reading is some words of a file as one encoding reads them.
+type Reading struct{ Encoding, Text string }
 
-// Readings returns the Word in each common code page that has all its characters. People recognize their language at a
-// glance, where a program can only guess.
+// Readings returns the common code pages that have all characters of the Sample, each with the words that tell it from the
+// others. Of those that read the whole Sample alike, it returns the first. People recognize their language at a glance,
+// where a program can only guess.
 func (e *Error) Readings() (readings []Reading) {
+	var decoded [][]string
 	for _, name := range commonPages {
-		page, _ := Lookup(name)
-		word, err := page.NewDecoder().String(string(e.Word))
-		if len(e.Word) == maxWordBytes { // it may end within a character
-			word = strings.TrimSuffix(word, "\ufffd")
+		words, fits := e.Sample.decode(name)
+		isRepeated := slices.ContainsFunc(decoded, func(other []string) bool { return slices.Equal(other, words) })
+		if fits && !isRepeated {
+			decoded = append(decoded, words)
+			readings = append(readings, Reading{Encoding: name})
 		}
-		isForeign := func(r rune) bool { return r == utf8.RuneError || unicode.IsControl(r) }
-		if err == nil && word != "" && !strings.ContainsFunc(word, isForeign) {
-			readings = append(readings, Reading{name, word})
+	}
+	for word := range e.Sample.words {
+		longer := slices.Clone(readings)
+		for i := range longer {
+			longer[i].Text = strings.TrimPrefix(longer[i].Text+", "+decoded[i][word], ", ")
+		}
+		if word == 0 || countTexts(longer) > countTexts(readings) {
+			readings = longer
 		}
 	}
 	return readings
 }
 
-const (
-	// separators are bytes that no common code page uses within a character.
-	separators   = " \t\r\n,;\""
-	maxWordBytes = 40
-)
-
-// WordAt returns a copy of the word around an offset.
-func WordAt(text []byte, offset int) []byte {
-	begin := max(bytes.LastIndexAny(text[:offset], separators)+1, offset-maxWordBytes/2)
-	word := text[begin:min(len(text), begin+maxWordBytes)]
-	if end := bytes.IndexAny(word, separators); end >= 0 {
-		word = word[:end]
+func countTexts(readings []Reading) int {
+	texts := map[string]bool{}
+	for _, r := range readings {
+		texts[r.Text] = true
 	}
-	return bytes.Clone(word)
+	return len(texts)
 }

@@ -13,7 +13,7 @@ func TestValidateSplitsNoCharacterOrWordAtTheEndOfItsBuffer(t *testing.T) {
 			t.Errorf("a character after %d bytes: %v", before, err)
 		}
 		failure, ok := errors.AsType[*Error](Validate(section("\n"+strings.Repeat(" ", before-1)+"Plze\xf2\n"), ""))
-		if !ok || failure.Place != "line 2" || string(failure.Word) != "Plze\xf2" {
+		if !ok || failure.Place != "line 2" || firstWord(failure) != "Plze\xf2" {
 			t.Errorf("a word after %d bytes: %#v", before, failure)
 		}
 	}
@@ -26,7 +26,7 @@ func TestWordHasAtMost40BytesOfWhich20PrecedeTheOffset(t *testing.T) {
 		word := func(before, after int) string {
 			return strings.Repeat("a", before) + "\xff" + strings.Repeat("b", after)
 		}
-		got := WordAt([]byte("x,"+word(test.before, test.after)+",y"), 2+test.before)
+		got := wordAt([]byte("x,"+word(test.before, test.after)+",y"), 2+test.before)
 		if want := word(test.wantBefore, test.wantAfter); string(got) != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

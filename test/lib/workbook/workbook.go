@@ -9,12 +9,20 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/honua-io/honua-gitops/internal/syntax/cellrange"
 )
 
 // Formatted is a number with a format, such as 00000 or yyyy-mm-dd.
 type Formatted struct {
 	Value  float64
 	Format string
+	// BuiltIn is the number of a built-in format, instead of Format.
+	BuiltIn int
+	// Formula has the Value as its result. It may be empty.
+	Formula string
+	// ISO is the Value of a date or a time as a strict workbook has it.
+	ISO string
 }
 
 // Raw is the XML of a cell after its reference, such as `t="e"><v>#N/A</v>`.
@@ -29,12 +37,18 @@ type Sheet struct {
 	HiddenRows, HiddenColumns []int
 	// Merged has ranges such as A1:C1.
 	Merged []string
+	// TableWithTotals is the range of an Excel table whose last row has its totals, or empty.
+	TableWithTotals string
 }
 
-// Book is a workbook with at most 26 columns in each sheet.
+// Book is a workbook.
 type Book struct {
 	Sheets   []Sheet
 	From1904 bool
+	// Strict writes Strict Open XML.
+	Strict bool
+	// AwaitsCalculation asks Excel to calculate the formulas when it opens the workbook.
+	AwaitsCalculation bool
 }
 
 // Of returns a workbook with one sheet, named Data.
@@ -54,7 +68,7 @@ func (b Book) Bytes() []byte { return Pack(b.Parts()) }
 
 // Parts returns the XML of each part by its name.
 func (b Book) Parts() map[string]string {
-	w := writer{numbers: map[string]int{}}
+	w := writer{numbers: map[string]int{}, strict: b.Strict}
 	parts := map[string]string{}
 	var sheets, links, types strings.Builder
 	add := func(id, kind, name, content string) {
@@ -69,16 +83,30 @@ func (b Book) Parts() map[string]string {
 		}
 		fmt.Fprintf(&sheets, `<sheet name="%s" sheetId="%d" state="%s" r:id="rId%[2]d"/>`, escape(s.Name), i+1, state)
 		add(fmt.Sprint("rId", i+1), "worksheet", fmt.Sprintf("worksheets/sheet%d.xml", i+1), w.sheet(s))
+		if s.TableWithTotals != "" {
+			table := fmt.Sprintf("tables/table%d.xml", i+1)
+			parts["xl/"+table] = fmt.Sprintf(`<table %s id="%d" displayName="Table%[2]d" ref="%s" totalsRowCount="1"/>`, mainNamespace, i+1, s.TableWithTotals)
+			parts[fmt.Sprintf("xl/worksheets/_rels/sheet%d.xml.rels", i+1)] = fmt.Sprintf(linkList, fmt.Sprintf(link, "rId1", "table", "../"+table))
+		}
 	}
 	add("styles", "styles", "styles.xml", w.styles())
 	add("strings", "sharedStrings", "sharedStrings.xml", "<sst "+mainNamespace+">"+w.strings.String()+"</sst>")
 	fmt.Fprintf(&types, contentType, "workbook.xml", "sheet.main")
-	parts["xl/workbook.xml"] = fmt.Sprintf(`<workbook %s xmlns:r="%s"><workbookPr date1904="%t"/><sheets>%s</sheets></workbook>`,
-		mainNamespace, linkTypes, b.From1904, &sheets)
+	parts["xl/workbook.xml"] = fmt.Sprintf(`<workbook %s xmlns:r="%s"><workbookPr date1904="%t"/><sheets>%s</sheets><calcPr fullCalcOnLoad="%t"/></workbook>`,
+		mainNamespace, linkTypes, b.From1904, &sheets, b.AwaitsCalculation)
 	parts["xl/_rels/workbook.xml.rels"] = fmt.Sprintf(linkList, &links)
 	parts["_rels/.rels"] = fmt.Sprintf(linkList, fmt.Sprintf(link, "rId1", "officeDocument", "xl/workbook.xml"))
 	parts["[Content_Types].xml"] = `<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">` +
 		`<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` + types.String() + "</Types>"
+	if b.Strict {
+		namespaces := strings.NewReplacer(
+			"http://schemas.openxmlformats.org/spreadsheetml/2006/main", "http://purl.oclc.org/ooxml/spreadsheetml/main",
+			linkTypes, "http://purl.oclc.org/ooxml/officeDocument/relationships",
+		)
+		for name, content := range parts {
+			parts[name] = namespaces.Replace(content)
+		}
+	}
 	return parts
 }
 
@@ -98,7 +126,8 @@ func Pack(parts map[string]string) []byte {
 type writer struct {
 	strings strings.Builder
 	numbers map[string]int // of the shared strings
-	formats []string
+	formats []Formatted    // by style, from 1
+	strict  bool
 }
 
 func (w *writer) sheet(s Sheet) string {
@@ -112,7 +141,7 @@ func (w *writer) sheet(s Sheet) string {
 		fmt.Fprintf(&out, `<row r="%d" hidden="%t">`, i+1, slices.Contains(s.HiddenRows, i+1))
 		for column, value := range row {
 			if value != nil {
-				fmt.Fprintf(&out, `<c r="%c%d" %s</c>`, 'A'+column, i+1, w.cell(value))
+				fmt.Fprintf(&out, `<c r="%s" %s</c>`, cellrange.CellName(column, i+1), w.cell(value))
 			}
 		}
 		out.WriteString("</row>")
@@ -121,7 +150,11 @@ func (w *writer) sheet(s Sheet) string {
 	for _, cells := range s.Merged {
 		fmt.Fprintf(&out, `<mergeCell ref="%s"/>`, cells)
 	}
-	return out.String() + "</mergeCells></worksheet>"
+	out.WriteString("</mergeCells>")
+	if s.TableWithTotals != "" {
+		fmt.Fprintf(&out, `<tableParts><tablePart xmlns:r="%s" r:id="rId1"/></tableParts>`, linkTypes)
+	}
+	return out.String() + "</worksheet>"
 }
 
 func (w *writer) cell(value any) string {
@@ -137,21 +170,38 @@ func (w *writer) cell(value any) string {
 		}
 		return fmt.Sprintf(`t="s"><v>%d</v>`, w.numbers[v])
 	case Formatted:
-		if !slices.Contains(w.formats, v.Format) {
-			w.formats = append(w.formats, v.Format)
-		}
-		return fmt.Sprintf(`s="%d"><v>%.17g</v>`, slices.Index(w.formats, v.Format)+1, v.Value)
+		return w.formatted(v)
 	case float64:
 		return fmt.Sprintf(`><v>%.17g</v>`, v)
 	}
 	return fmt.Sprintf(`><v>%d</v>`, value)
 }
 
+func (w *writer) formatted(v Formatted) string {
+	format := Formatted{Format: v.Format, BuiltIn: v.BuiltIn}
+	if !slices.Contains(w.formats, format) {
+		w.formats = append(w.formats, format)
+	}
+	style := slices.Index(w.formats, format) + 1
+	formula := ""
+	if v.Formula != "" {
+		formula = "<f>" + escape(v.Formula) + "</f>"
+	}
+	if w.strict && v.ISO != "" {
+		return fmt.Sprintf(`s="%d" t="d">%s<v>%s</v>`, style, formula, v.ISO)
+	}
+	return fmt.Sprintf(`s="%d">%s<v>%.17g</v>`, style, formula, v.Value)
+}
+
 func (w *writer) styles() string {
 	var formats, styles strings.Builder
 	for i, format := range w.formats {
-		fmt.Fprintf(&formats, `<numFmt numFmtId="%d" formatCode="%s"/>`, firstFormat+i, escape(format))
-		fmt.Fprintf(&styles, `<xf numFmtId="%d"/>`, firstFormat+i)
+		id := format.BuiltIn
+		if format.Format != "" {
+			id = firstFormat + i
+			fmt.Fprintf(&formats, `<numFmt numFmtId="%d" formatCode="%s"/>`, id, escape(format.Format))
+		}
+		fmt.Fprintf(&styles, `<xf numFmtId="%d" applyNumberFormat="1"/>`, id)
 	}
 	return fmt.Sprintf(`<styleSheet %s><numFmts>%s</numFmts><cellXfs><xf numFmtId="0"/>%s</cellXfs></styleSheet>`, mainNamespace, &formats, &styles)
 }

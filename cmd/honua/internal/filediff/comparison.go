@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
@@ -189,7 +191,8 @@ func (c *comparison) compare(ctx context.Context) error {
 
 // limitColumns applies the option Columns.
 func (c *comparison) limitColumns() error {
-	for _, name := range c.options.Columns {
+	for _, typed := range c.options.Columns {
+		name := norm.NFC.String(typed)
 		was, had := c.before.column(name)
 		is, has := c.after.column(name)
 		switch {

@@ -7,6 +7,8 @@ import (
 	"path"
 	"slices"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/honua-io/honua-gitops/cmd/honua/internal/layeredit"
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset"
@@ -57,7 +59,7 @@ func (s *side) read(ctx context.Context, o layeredit.Options) {
 		return
 	}
 	s.source.Files = s.files
-	s.layer = model.Layer{SRID: o.SRID, IDColumn: o.IDColumn}
+	s.layer = model.Layer{SRID: o.SRID, IDColumn: norm.NFC.String(o.IDColumn)}
 	if kind, _ := fileformat.ByName(s.source.Type); kind.HasTables {
 		s.layer.Table = s.table
 		s.layer.GeometryColumn = o.GeometryColumn

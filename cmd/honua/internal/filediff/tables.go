@@ -11,7 +11,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
-	"github.com/honua-io/honua-gitops/internal/dataset/reader/xlsx"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
@@ -30,7 +29,7 @@ func (s *staged) tables(ctx context.Context, o Options) (tables []reader.Table) 
 		case fileformat.Shapefile:
 			tables, err = shapefile.Tables(file)
 		case fileformat.Excel:
-			tables, err = xlsx.Tables(ctx, reader.Input{File: file, Options: o.headerOptions()})
+			tables, err = s.workspace.workbooks.Tables(ctx, reader.Input{File: file, Options: o.headerOptions()})
 		}
 		if err != nil {
 			tables = nil
@@ -42,7 +41,7 @@ func (s *staged) tables(ctx context.Context, o Options) (tables []reader.Table) 
 
 // headerOptions returns what a reader needs to find the coordinates in a header.
 func (o Options) headerOptions() reader.Options {
-	return reader.Options{X: o.X, Y: o.Y, WKT: o.WKT, SRID: o.SRID, Dialect: model.NewestDialect, ForReview: true}
+	return reader.Options{X: o.X, Y: o.Y, WKT: o.WKT, Range: o.Range, SRID: o.SRID, Dialect: model.NewestDialect, ForReview: true}
 }
 
 // format returns the name of the format in which the file is read, or "".
@@ -67,8 +66,9 @@ func selectTables(old, next []reader.Table, wanted []string) (_, _ []reader.Tabl
 
 // isCalled accepts the name of a Shapefile in an archive with or without its folder and its extension.
 func isCalled(t reader.Table, name string) bool {
+	rules := reader.Options{Dialect: model.NewestDialect}
 	return slices.ContainsFunc([]string{t.Name, path.Base(t.Name)}, func(own string) bool {
-		return strings.EqualFold(own, name) || strings.EqualFold(own+".shp", name)
+		return rules.SameName(own, name) || rules.SameName(own+".shp", name)
 	})
 }
 
@@ -207,12 +207,9 @@ func (s *staged) describe(ctx context.Context, o Options, own, others []reader.T
 	}
 	switch s.format(o) {
 	case fileformat.Shapefile:
-		for _, t := range own {
-			if t.Unreadable != "" && cannotHoldMapData(t.Name) && !followsFromFeatures(t.Name) {
-				s.rest.AddToFile(path.Base(t.Name), reader.BinaryValue([]byte(t.Checksum)))
-			}
-		}
+		s.describeMembers(own)
 	case fileformat.GeoPackage:
+		s.describeMembers(own)
 		inBoth := map[string]bool{} // an added or removed table is reported separately
 		for _, t := range others {
 			inBoth[t.Name] = true
@@ -220,6 +217,15 @@ func (s *staged) describe(ctx context.Context, o Options, own, others []reader.T
 		return s.withMain(func(file reader.File) error { return s.workspace.packages.AddMetadata(ctx, file, inBoth, s.rest) })
 	}
 	return nil
+}
+
+// describeMembers adds the documents and styles in an archive to s.rest.
+func (s *staged) describeMembers(tables []reader.Table) {
+	for _, t := range tables {
+		if t.Unreadable != "" && cannotHoldMapData(t.Name) && !followsFromFeatures(t.Name) {
+			s.rest.AddToFile(path.Base(t.Name), reader.BinaryValue([]byte(t.Checksum)))
+		}
+	}
 }
 
 // renaming returns an OtherChange with the old and the new name if the file's only table was renamed, and otherwise

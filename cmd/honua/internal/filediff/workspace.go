@@ -19,6 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/gpkg"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/jsonfile"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/shapefile"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/xlsx"
 	"github.com/honua-io/honua-gitops/internal/dataset/remainder"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/fileformat"
@@ -36,9 +37,10 @@ type workspace struct {
 	// paths has the location of each content, by its hash.
 	paths map[string]string
 	// These fields cache what all tables of a file share, so that it is parsed once. outlines is keyed by the file's path on disk.
-	packages gpkg.Files
-	archives shapefile.Archives
-	outlines map[string]*jsonfile.Outline
+	packages  gpkg.Files
+	archives  shapefile.Archives
+	workbooks xlsx.Books
+	outlines  map[string]*jsonfile.Outline
 
 	// sources has the results of sourceOf.
 	sources map[sourceKey]model.DataSource
@@ -71,6 +73,7 @@ func (w *workspace) newCache(size int64) *dataset.Cache {
 		Readers: map[string]reader.Func{
 			fileformat.GeoPackage: w.packages.Read,
 			fileformat.Shapefile:  w.archives.Read,
+			fileformat.Excel:      w.workbooks.Read,
 			fileformat.JSON:       w.readRecords,
 		},
 		NewRemainder: func(spec dataset.Spec) *remainder.Set {

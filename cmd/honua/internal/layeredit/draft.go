@@ -47,6 +47,7 @@ func (d *draft) yaml() []byte {
 		set("delimiter", d.Delimiter)
 		set("encoding", d.Encoding)
 		set("hiddenRows", d.HiddenRows)
+		set("range", d.Range)
 		set("fileColumn", d.FileColumn)
 		out.WriteByte('\n')
 		indent = ""

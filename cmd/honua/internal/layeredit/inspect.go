@@ -8,8 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/unicode/norm"
+
 	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/dataset/index"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -65,10 +68,11 @@ func (e *Editor) inspect(ctx context.Context, source model.DataSource, layer mod
 	case source.Data.Path == "":
 		return inspection{}, fmt.Errorf("the data source %q is a file on the nodes; only files of the repository and tables of PostgreSQL can be read from here", source.ID)
 	}
+	layer.IDColumn = cmp.Or(spellingIn(model.PropertyNames(layer.Properties), layer.IDColumn, source), servedName(source, layer.IDColumn))
 	spec := dataset.SpecOf(source, &layer)
 	x, err := e.indexes.Open(ctx, spec)
 	if failure, ok := errors.AsType[*dataset.FileError](err); ok {
-		return inspection{}, fmt.Errorf("%w%s", err, failure.Choices)
+		return inspection{}, reader.Ask(fmt.Errorf("%w%s", err, failure.Choices), failure.Trial)
 	}
 	if err != nil {
 		return inspection{}, err
@@ -153,10 +157,14 @@ func (i *inspection) refusalOf(code string) error {
 		if f.Warning || (code != "" && f.Code != code) {
 			continue
 		}
+		var trial reader.Trial
+		if f.Field == "srid" && i.imported.SRID == 0 {
+			trial = reader.TrialSRID()
+		}
 		if flag := map[string]string{"srid": "--srid", "table": "--table", "idColumn": "--id-column", "geometryColumn": "--geometry-column"}[f.Field]; flag != "" {
 			f.Field += " (" + flag + ")"
 		}
-		return fmt.Errorf("%s: %s", cmp.Or(f.Field, "its data"), f.Message)
+		return reader.Ask(fmt.Errorf("%s: %s", cmp.Or(f.Field, "its data"), f.Message), trial)
 	}
 	return nil
 }
@@ -206,8 +214,10 @@ func (e *Editor) checkTableID(ctx context.Context, source model.DataSource, foun
 // column returns the column that a flag names.
 func (i *inspection) column(name string) (model.Property, error) {
 	all := model.PropertyNames(i.Columns)
-	if at := slices.Index(all, name); at >= 0 {
-		return i.Columns[at], nil
+	for _, spelled := range []string{name, norm.NFC.String(name)} {
+		if at := slices.Index(all, spelled); at >= 0 {
+			return i.Columns[at], nil
+		}
 	}
 	return model.Property{}, fmt.Errorf("--column: there is no column %q%s", name, spelling.Suggest(name, all))
 }

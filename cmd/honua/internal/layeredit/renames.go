@@ -1,6 +1,7 @@
 package layeredit
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -38,8 +39,8 @@ type Columns struct {
 func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataSource, found *inspection, given Columns) (map[string]string, error) {
 	used := append(model.PropertyNames(s.layer.Properties), s.layer.IDColumn)
 	present := model.PropertyNames(found.Columns)
-	gone := slices.DeleteFunc(slices.Clone(used), func(name string) bool { return name == "" || slices.Contains(present, name) })
-	unused := slices.DeleteFunc(slices.Clone(present), func(name string) bool { return slices.Contains(used, name) })
+	gone := slices.DeleteFunc(slices.Clone(used), func(name string) bool { return name == "" || slices.Contains(present, servedName(source, name)) })
+	unused := slices.DeleteFunc(slices.Clone(present), func(name string) bool { return spellingIn(used, name, source) != "" })
 	renames := map[string]string{}
 	adopt := func(from, to string) {
 		if slices.Contains(gone, from) && slices.Contains(unused, to) {
@@ -48,8 +49,9 @@ func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataS
 			unused = slices.DeleteFunc(unused, func(name string) bool { return name == to })
 		}
 	}
-	for _, from := range slices.Sorted(maps.Keys(given.Rename)) {
-		to := given.Rename[from]
+	for _, typed := range slices.Sorted(maps.Keys(given.Rename)) {
+		from := cmp.Or(spellingIn(gone, typed, source), typed)
+		to := servedName(source, given.Rename[typed])
 		switch {
 		case !slices.Contains(gone, from):
 			return nil, fmt.Errorf("--rename: %q is no column of the layer that the data have lost", from)
@@ -74,7 +76,7 @@ func (e *Editor) findRenames(ctx context.Context, s *subject, source model.DataS
 	if !isKnown && len(gone) == 1 && len(given.Add) == 1 {
 		// There are no earlier data to compare. If exactly one column is gone and the user adds exactly one, assume a
 		// rename.
-		adopt(gone[0], given.Add[0])
+		adopt(gone[0], servedName(source, given.Add[0]))
 	}
 	return renames, nil
 }

@@ -21,7 +21,7 @@ import (
 type Settings map[string]string
 
 func sourceKeys() []string {
-	return []string{"type", "path", "records", "x", "y", "wkt", "delimiter", "encoding", "hiddenRows", "fileColumn"}
+	return []string{"type", "path", "records", "x", "y", "wkt", "delimiter", "encoding", "hiddenRows", "range", "fileColumn"}
 }
 
 // layerKeys ends with the id, by which the edits of the others find the layer.
@@ -32,7 +32,7 @@ func layerKeys() []string {
 func settingsOf(layer model.Layer, source model.DataSource) Settings {
 	o := source.Options
 	return Settings{
-		"type": source.Type, "path": source.Path, "records": o.Records, "hiddenRows": o.HiddenRows,
+		"type": source.Type, "path": source.Path, "records": o.Records, "hiddenRows": o.HiddenRows, "range": o.Range,
 		"x": o.X, "y": o.Y, "wkt": o.WKT, "delimiter": o.Delimiter, "encoding": o.Encoding, "fileColumn": o.FileColumn,
 		"title": layer.Title, "access": Access(layer.Private), "license": layer.Terms.License.Name, "attribution": layer.Terms.Attribution,
 		"datasource": layer.DataSource, "table": layer.Table, "geometryColumn": layer.GeometryColumn, "geometryType": layer.GeometryType,
@@ -92,7 +92,7 @@ func (e *Editor) subjectOf(ctx context.Context, environment string, layer model.
 	wanted := s.before.without()
 	switch {
 	case given.has("path") && s.given["type"] != source.Type:
-		wanted = wanted.without("records", "x", "y", "wkt", "delimiter", "encoding", "hiddenRows", "table", "geometryColumn", "srid")
+		wanted = wanted.without("records", "x", "y", "wkt", "delimiter", "encoding", "hiddenRows", "range", "table", "geometryColumn", "srid")
 	case given["wkt"] != "":
 		wanted = wanted.without("x", "y")
 	case given["x"] != "" || given["y"] != "":
@@ -127,7 +127,7 @@ func (e *Editor) inspectWith(ctx context.Context, s *subject, settings Settings)
 		d := &draft{path: settings["path"],
 			ID: layer.ID, Title: layer.ID, Service: defaultService, DataSource: source.ID, Type: settings["type"], Table: s.given["table"],
 			X: settings["x"], Y: settings["y"], WKT: settings["wkt"], Delimiter: settings["delimiter"], Encoding: settings["encoding"], FileColumn: settings["fileColumn"],
-			Records: settings["records"], HiddenRows: settings["hiddenRows"]}
+			Records: settings["records"], HiddenRows: settings["hiddenRows"], Range: settings["range"]}
 		var err error
 		source, err = parseSource(s.environment, d, source.Files)
 		if err != nil {

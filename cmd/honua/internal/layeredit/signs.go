@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/change/compare"
 	"github.com/honua-io/honua-gitops/internal/dataset/pairing"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/geo"
 	"github.com/honua-io/honua-gitops/internal/geo/projection"
 	"github.com/honua-io/honua-gitops/internal/model"
@@ -31,7 +32,8 @@ func (e *Editor) judgeFirstVersion(ctx context.Context, source model.DataSource,
 		return err
 	}
 	if first.Fit != projection.Fits && found.options["x"] != "" && guessesTypes(source) { // a .csvt declares the axes
-		return axesError(first.Fit, x.SRID(), found.options["x"], found.options["y"])
+		err := axesError(first.Fit, x.SRID(), found.options["x"], found.options["y"])
+		return reader.Ask(err, reader.LocationTrial(found.options["y"], found.options["x"], ""))
 	}
 	isGarbled := slices.ContainsFunc(first.Signs, func(sign datachange.Sign) bool { return sign.Code == model.SignGarbledText })
 	if page := x.CodePage(); page != "" && source.Options.Encoding == "" && (isGarbled || wasUTF8(found.samples, page)) {

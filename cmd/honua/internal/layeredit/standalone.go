@@ -39,7 +39,7 @@ func SourceOf(sourceType string, options model.FileOptions) (model.DataSource, e
 func optionsOf(f fileformat.Format, o model.FileOptions) model.FileOptions {
 	for name, value := range map[string]*string{
 		"records": &o.Records, "x": &o.X, "y": &o.Y, "wkt": &o.WKT, "delimiter": &o.Delimiter, "encoding": &o.Encoding,
-		"hiddenRows": &o.HiddenRows,
+		"hiddenRows": &o.HiddenRows, "range": &o.Range,
 	} {
 		if !slices.Contains(f.Options, name) {
 			*value = ""

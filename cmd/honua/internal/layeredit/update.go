@@ -260,7 +260,8 @@ func (e *Editor) compare(
 		if err != nil {
 			return found, edit, err
 		}
-		if slices.Contains(model.PropertyNames(layer.Properties), name) {
+		isListed := func(p model.Property) bool { return servedName(source, p.Name) == column.Name }
+		if slices.ContainsFunc(layer.Properties, isListed) {
 			continue
 		}
 		if reason := whyUnlistable(name, model.PropertyNames(layer.Properties)); reason != "" {

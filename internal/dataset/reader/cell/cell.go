@@ -98,6 +98,15 @@ func IsFailure(text []byte) bool {
 	return false
 }
 
+// IsNewerFailure is IsFailure for the further errors of Excel, which count from dialects.ShownValues on.
+func IsNewerFailure(text []byte) bool {
+	switch string(text) {
+	case "#NULL!", "#SPILL!", "#CALC!", "#FIELD!", "#BLOCKED!", "#BUSY!", "#CONNECT!", "#UNKNOWN!", "#PYTHON!", "#GETTING_DATA":
+		return true
+	}
+	return false
+}
+
 // Date reads a day that has only one meaning: 2030-12-31, 2030/12/31, 20301231 or 31.12.2030.
 func Date(text []byte) (time.Time, bool) {
 	var year, month, day int

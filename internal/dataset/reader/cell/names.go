@@ -1,6 +1,7 @@
 package cell
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -21,19 +22,20 @@ func Name(written string) string {
 	return strings.TrimSpace(strings.Join(strings.FieldsFunc(strings.ToValidUTF8(written, "\ufffd"), isBreak), " "))
 }
 
-// Names returns a name for each column that a layer can list. A column without one is called by its number, as GDAL does.
-// A name that is repeated, in any case, gets a number too.
-func Names(written []string, warn func(reader.Warning)) ([]string, error) {
+// NameAt is Name for the column at a position, from 0. A column without a name is called by its number, as GDAL does.
+func NameAt(written string, position int) string {
+	return cmp.Or(Name(written), "field_"+strconv.Itoa(position+1))
+}
+
+// Names returns a name for each column that a layer can list. A name that is repeated, in any case, gets a number.
+func Names(written []string, o reader.Options, warn func(reader.Warning)) ([]string, error) {
 	if len(written) > MaxColumns {
 		return nil, fmt.Errorf("it has %d columns; the limit is %d", len(written), MaxColumns)
 	}
 	names := make([]string, len(written))
 	owner := map[string]int{} // by name in lower case: the number of its first column
 	for i := len(written) - 1; i >= 0; i-- {
-		names[i] = Name(written[i])
-		if names[i] == "" {
-			names[i] = "field_" + strconv.Itoa(i+1)
-		}
+		names[i] = o.ColumnName(NameAt(written[i], i))
 		owner[strings.ToLower(names[i])] = i + 1
 	}
 	repeats := map[string]int{}

@@ -20,6 +20,8 @@ type column struct {
 	fractions fractions
 
 	hasText                          bool // a cell states that it is text
+	showsFractions                   bool // the format of a cell does
+	uncalculated                     bool // a formula has no result
 	filled, hasInteger               bool
 	notBoolean, notDate, notDateTime bool
 	point, comma                     numberStats
@@ -59,7 +61,8 @@ func (c *column) observe(text []byte, stated CellType, line int) {
 		return
 	}
 	c.filled = true
-	c.hasText = c.hasText || stated == TextCell
+	c.hasText = c.hasText || stated.Has(TextCell)
+	c.showsFractions = c.showsFractions || stated.Has(DecimalCell)
 	if c.point.fits() || c.comma.fits() {
 		var scratch [40]byte
 		_, withPoint := cell.AppendNumber(scratch[:0], text, '.')
@@ -67,7 +70,7 @@ func (c *column) observe(text []byte, stated CellType, line int) {
 		switch {
 		case withPoint == cell.Valid|cell.Whole:
 			c.hasInteger = true
-		case stated == NumberCell: // 1.234 is never a thousand
+		case stated.Has(NumberCell): // 1.234 is never a thousand
 			withComma = 0
 		default:
 			_, withComma = cell.AppendNumber(scratch[:0], text, ',')
@@ -130,7 +133,7 @@ func (c *column) decide(fileMark, delimiter byte, strict bool, warn func(reader.
 	case ambiguous, chosen.groupedLine > 0 && chosen.forms&cell.Decimal == 0, c.mark == ',' && fileMark != ',' && delimiter == ',':
 		c.kind = "string"
 		warn(textWarning(max(chosen.groupedLine, c.point.failedLine), c.name, strict))
-	case chosen.forms&cell.Decimal != 0:
+	case chosen.forms&cell.Decimal != 0, c.showsFractions:
 		c.kind = "number"
 	default:
 		c.kind = "integer"

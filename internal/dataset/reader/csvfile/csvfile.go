@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
@@ -32,7 +33,12 @@ type table struct {
 	at       location
 	// headerEnd is the last line before the data.
 	headerEnd int
-	eastFirst bool // in a column with both coordinates
+	// leftMargin is the number of columns with notes on the left of a grid, and footer its first line of notes below, or 0.
+	leftMargin, footer int
+	// units has the text of the lines between the header and the data, by column.
+	units       map[int]string
+	hemispheres locate.Hemispheres
+	eastFirst   bool // in a column with both coordinates
 	// lacksOrder means that nothing settles eastFirst, so that a pair among the geometries of a column is unreadable.
 	lacksOrder bool
 	columns    []column
@@ -50,18 +56,28 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 }
 
 func newTable(in reader.Input, out reader.Sink) *table {
-	return &table{in: in, out: out, detected: map[string]string{}, projected: locate.IsProjected(in.Options)}
+	return &table{in: in, out: out, detected: map[string]string{}, units: map[int]string{}, projected: locate.IsProjected(in.Options)}
 }
 
 func (t *table) read(ctx context.Context) error {
 	if err := t.findHeader(); err != nil {
 		return err
 	}
-	names, err := cell.Names(t.names, t.out.Warn)
+	if t.isGrid() {
+		if err := t.frame(); err != nil {
+			return err
+		}
+	}
+	names, err := cell.Names(t.names, t.in.Options, t.out.Warn)
 	if err != nil {
 		return fmt.Errorf("line %d: %w", t.line, err)
 	}
-	if t.in.X == "" && t.in.WKT == "" && find(names, t.in.GeometryColumn) >= 0 {
+	if t.sheet != nil {
+		if err := t.sheet.AdmitNames(len(strings.Join(names, `":null,"`))); err != nil {
+			return err
+		}
+	}
+	if t.in.X == "" && t.in.WKT == "" && t.find(names, t.in.GeometryColumn) >= 0 {
 		t.in.WKT = t.in.GeometryColumn
 	}
 	if err := t.findColumns(names); err != nil {
@@ -104,7 +120,17 @@ func (t *table) findColumns(names []string) error {
 	if t.in.StrictImport() {
 		t.skipSubheaders()
 	}
-	return nil
+	t.hemispheres, err = locate.StatedHemispheres(t.in.Options, t.heading(t.at.x), t.heading(t.at.y), names)
+	if err == nil && t.isGrid() {
+		err = t.findFooter()
+	}
+	return err
+}
+
+// heading returns the name and the units of the column with one coordinate, or else of that with both.
+func (t *table) heading(axis int) locate.Heading {
+	column := max(axis, t.at.wkt)
+	return locate.Heading{Name: t.columns[column].name, Units: t.units[column]}
 }
 
 // gdalArguments returns what GDAL needs to read the same geometries.
@@ -125,7 +151,14 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 	for i := range t.columns {
 		c := &t.columns[i]
 		blank := t.names[i] == "" && !c.filled && c.kind == ""
-		if i == t.at.wkt || blank {
+		if i == t.at.wkt || i < t.leftMargin || blank {
+			continue
+		}
+		if c.uncalculated { // so that no filter or check takes its values for null
+			t.out.Warn(reader.Warning{
+				Code: reader.CodeColumnLeftOut, Column: c.name,
+				Message: fmt.Sprintf("column %q is left out: its formulas were never calculated", c.name),
+			})
 			continue
 		}
 		if (i == t.at.x || i == t.at.y) && (c.kind == "" || c.kind == "number") {
@@ -151,7 +184,11 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 }
 
 // oddRows are the rows that do not have the form of the header.
-type oddRows struct{ notes, short, long tally }
+type oddRows struct {
+	notes, short, long tally
+	margins            tally // rows with a value in a column without a heading
+	totals, footer     tally // of a grid
+}
 
 // row is a row of data.
 type row struct {
@@ -162,6 +199,11 @@ type row struct {
 
 // eachRow calls `visit` for each data row. It calls `skip`, which may be nil, for every other row except the header.
 func (t *table) eachRow(ctx context.Context, skip func(row), visit func(row) error) (odd oddRows, err error) {
+	if t.isGrid() {
+		return t.eachGridRow(ctx, skip, visit)
+	}
+	var unnamed error // about the first row with a value beyond the names
+	isRagged := false
 	s := t.rows(t.delimiter)
 	for err == nil && s.Scan() {
 		r := s.Row()
@@ -177,7 +219,19 @@ func (t *table) eachRow(ctx context.Context, skip func(row), visit func(row) err
 			}
 			continue
 		case len(r.Cells) > len(t.names) && width(r.Cells) > len(t.names):
-			return odd, t.unnamedCellsError(r)
+			if len(r.Cells) != t.cellCount || t.in.Dialect < dialects.SheetGrids {
+				return odd, t.unnamedCellsError(r)
+			}
+			if odd.margins.count == 0 {
+				unnamed = t.unnamedCellsError(r)
+			}
+			odd.margins.add(r.Line)
+			if width(r.Cells[:len(t.names)]) == 0 {
+				if skip != nil {
+					skip(row{Row: r})
+				}
+				continue
+			}
 		case len(r.Cells) == 1 && len(t.names) > 1 && !locate.IsGeometry(r.Cells[0]):
 			odd.notes.add(r.Line)
 			if skip != nil {
@@ -192,12 +246,16 @@ func (t *table) eachRow(ctx context.Context, skip func(row), visit func(row) err
 			odd.long.add(r.Line)
 			defects = reader.LongRow
 		}
+		isRagged = isRagged || len(s.Row().Cells) != t.cellCount
 		for i := 0; t.padded && i < len(r.Cells); i++ {
 			r.Cells[i] = bytes.TrimSpace(r.Cells[i])
 		}
 		if err = ctx.Err(); err == nil {
 			err = visit(row{r, defects})
 		}
+	}
+	if isRagged { // only if all rows have as many cells as the header is it certain that no value has shifted
+		err = cmp.Or(err, unnamed)
 	}
 	return odd, cmp.Or(err, s.Err())
 }
@@ -221,8 +279,12 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			if geometry, err := stored.GeometryIn(cmp.Or(t.srid, t.in.SRID, geo.WGS84), string(cells[t.at.wkt])); err == nil {
 				f.WKB = geometry.WKB
 			}
-		} else if t.readPoint(&x, &y, cells) {
-			f.WKB = locate.AppendPoint(f.WKB, x.Value, y.Value)
+		} else {
+			isComplete := t.readPoint(&x, &y, cells)
+			t.hemispheres.Apply(&x, &y, r.Line)
+			if isComplete {
+				f.WKB = locate.AppendPoint(f.WKB, x.Value, y.Value)
+			}
 		}
 		if len(f.WKB) == 0 && !t.lacksPosition(cells) {
 			f.Flaws = []string{"its geometry in " + t.at.describe(t.names) + " cannot be read"}
@@ -230,7 +292,8 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 		}
 		if t.in.Remainder != nil {
 			t.leaveOutPosition(&f, cells)
-			leaveOutFailures(&f, properties, cells)
+			t.leaveOutFailures(&f, properties, r.Row)
+			t.leaveOutMargins(r.Row)
 		}
 		for _, c := range properties {
 			text := cells[c.index]
@@ -242,6 +305,10 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 			case c.index == t.at.y && c.kind == "number":
 				text = y.JSON
 				mark = '.'
+			case c.kind != "string" && t.isError(r.Row, c.index):
+				text = nil
+			case c.kind == "date" && t.isGrid():
+				text = withoutHiddenTime(text, r.typeOf(c.index))
 			}
 			var fits bool
 			f.Properties, fits = t.appendValue(append(f.Properties, c.key...), c.kind, text, mark)
@@ -252,7 +319,17 @@ func (t *table) emit(ctx context.Context, properties []*column) error {
 		f.Properties = append(f.Properties, '}')
 		return t.out.Add(&f)
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return t.hemispheres.Report(t.out.Warn)
+}
+
+// isError reports whether a cell has an error that cell.IsMissing may not know.
+func (t *table) isError(r Row, column int) bool {
+	text := r.Cells[column]
+	mayBeError := len(text) > 0 && text[0] == '#' && t.in.Dialect >= dialects.ShownValues
+	return r.typeOf(column).Has(ErrorCell) || (mayBeError && cell.IsNewerFailure(text))
 }
 
 // appendValue is cell.Append by the rules of the file's dialect.

@@ -29,6 +29,16 @@ type header struct {
 	locates   bool // it names columns with coordinates or geometries
 	hasValues bool // it has numbers or geometries, so it may be no header at all
 	comment   bool // it begins like a comment or a tag; set from dialects.StrictImport on
+
+	// These are set for a grid.
+	types  []CellType
+	merged []heading
+}
+
+// precedes reports whether a row below the header shows that the data have begun.
+func (h header) precedes(next header) bool {
+	sameForm := len(next.names) == len(h.names) && !h.comment
+	return h.locates && (next.hasValues || sameForm)
 }
 
 // better reports whether a row is more likely the header than another.
@@ -55,7 +65,7 @@ func (t *table) findHeader() error {
 	if t.line == 0 {
 		return cmp.Or(failure, errors.New("it is empty"))
 	}
-	if t.above > 0 {
+	if t.above > 0 && (t.sheet == nil || t.sheet.Range == nil) {
 		t.out.Warn(reader.Warning{
 			Code:    "preamble",
 			Message: fmt.Sprintf("the names of the columns are in line %d; what stands above it is left out", t.line),
@@ -69,23 +79,13 @@ func (t *table) findHeader() error {
 
 // headerWith returns the best row before the data. Titles and notes above a table have fewer cells, and name no coordinates.
 func (t *table) headerWith(delimiter byte) (best header, err error) {
+	if t.isGrid() {
+		return t.gridHeader()
+	}
 	s := t.rows(delimiter)
 	for above := 0; above < sampleRows && s.Scan(); above++ {
-		r := s.Row()
-		cells := r.Cells[:width(r.Cells)]
-		h := header{delimiter: delimiter, line: r.Line, above: above, cellCount: len(r.Cells), padded: len(cells) > 1 && t.sheet == nil}
-		for i, text := range cells {
-			text = text[:min(len(text), 1024)] // too long for a name anyway
-			h.hasValues = h.hasValues || isNumber(text) || locate.IsGeometry(text)
-			h.padded = h.padded && (i == 0 || bytes.HasPrefix(text, []byte{' '}))
-			h.names = append(h.names, cell.Name(string(text)))
-		}
-		if t.in.StrictImport() {
-			h.hasValues = h.hasValues || h.hasCoordinates()
-			h.comment = strings.HasPrefix(h.names[0], "#") || strings.HasPrefix(h.names[0], "//")
-		}
-		sameForm := len(h.names) == len(best.names) && !best.comment
-		if best.locates && (h.hasValues || sameForm) {
+		h := t.candidate(s.Row(), delimiter, above)
+		if best.precedes(h) {
 			break
 		}
 		h.locates = t.namesGeometry(h.names)
@@ -96,15 +96,37 @@ func (t *table) headerWith(delimiter byte) (best header, err error) {
 	return best, s.Err()
 }
 
+// candidate returns the header that a row would be, except for locates.
+func (t *table) candidate(r Row, delimiter byte, above int) header {
+	cells := r.Cells[:width(r.Cells)]
+	h := header{delimiter: delimiter, line: r.Line, above: above, cellCount: len(r.Cells), padded: len(cells) > 1 && t.sheet == nil}
+	for i, text := range cells {
+		text = text[:min(len(text), maxNameBytes)]
+		h.hasValues = h.hasValues || isNumber(text) || locate.IsGeometry(text)
+		h.padded = h.padded && (i == 0 || bytes.HasPrefix(text, []byte{' '}))
+		h.names = append(h.names, nameOf(text))
+	}
+	if t.in.StrictImport() {
+		h.hasValues = h.hasValues || h.hasCoordinates()
+		h.comment = strings.HasPrefix(h.names[0], "#") || strings.HasPrefix(h.names[0], "//")
+	}
+	return h
+}
+
+// maxNameBytes is more than any valid name has.
+const maxNameBytes = 1024
+
+func nameOf(text []byte) string { return cell.Name(string(text[:min(len(text), maxNameBytes)])) }
+
 func (t *table) namesGeometry(names []string) bool {
 	switch {
 	case t.in.WKT != "":
-		return find(names, t.in.WKT) >= 0
+		return t.find(names, t.in.WKT) >= 0
 	case t.in.X != "":
 		pair, _ := t.statedPair(names)
-		return pair >= 0 || (find(names, t.in.X) >= 0 && find(names, t.in.Y) >= 0)
+		return pair >= 0 || (t.find(names, t.in.X) >= 0 && t.find(names, t.in.Y) >= 0)
 	}
-	return len(axisColumns(names)) > 0 || slices.ContainsFunc(names, locate.IsGeometryName)
+	return len(t.axisColumns(names)) > 0 || slices.ContainsFunc(names, locate.IsGeometryName)
 }
 
 var twoCoordinates = lazyregexp.New(`\d[.,]\d+[°NSEW ]*[,;|\s]+[-NSEW]?\d+[.,]\d|\d°\s*\d`)
@@ -128,10 +150,12 @@ func (t *table) describe() string {
 	switch {
 	case h.hasValues, h.hasCoordinates():
 		return "the first row must have the names of the columns"
+	case t.isGrid():
+		return "its columns are " + cell.List(h.names) + "; if its table is elsewhere, set range (--range)"
 	case t.sheet != nil:
 	case len(h.names) == 1:
 		return fmt.Sprintf("with the delimiter %q it has only one column: set delimiter (--delimiter)", string(h.delimiter))
-	case h.above > 0 && !h.locates && len(axisColumns(h.names)) == 0:
+	case h.above > 0 && !h.locates && len(t.axisColumns(h.names)) == 0:
 		return fmt.Sprintf("check that this line has the names of the columns, and that the delimiter (--delimiter) is %q", string(h.delimiter))
 	}
 	return "its columns are " + cell.List(h.names)

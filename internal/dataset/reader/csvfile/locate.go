@@ -3,8 +3,9 @@ package csvfile
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"math"
 	"slices"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
@@ -30,7 +31,7 @@ func (t *table) findLocation(names, declared []string) error {
 		return err
 	}
 	var named bool
-	t.eastFirst, named = locate.PairOrder(names[t.at.wkt], t.projected)
+	t.eastFirst, named = locate.PairOrder(names[t.at.wkt], t.projected, t.in.Dialect)
 	if t.in.StatedAxes() && !named {
 		return t.settlePairOrder(names[t.at.wkt])
 	}
@@ -42,9 +43,9 @@ func (t *table) findLocation(names, declared []string) error {
 
 // chooseLocation sets the columns that the options name, or else the most likely ones.
 func (t *table) chooseLocation(names, declared []string) error {
-	t.at = location{x: find(names, t.in.X), y: find(names, t.in.Y), wkt: find(names, t.in.WKT)}
+	t.at = location{x: t.find(names, t.in.X), y: t.find(names, t.in.Y), wkt: t.find(names, t.in.WKT)}
 	for _, option := range [][2]string{{"x", t.in.X}, {"y", t.in.Y}, {"wkt", t.in.WKT}} {
-		if option[1] != "" && find(names, option[1]) < 0 {
+		if option[1] != "" && t.find(names, option[1]) < 0 {
 			return fmt.Errorf("line %d: there is no column %q, which %s names; %s", t.line, option[1], option[0], t.describe()+t.updateAdvice())
 		}
 	}
@@ -52,7 +53,7 @@ func (t *table) chooseLocation(names, declared []string) error {
 		return nil
 	}
 	const options = "set x and y (--x, --y), or wkt (--wkt)"
-	found := append(t.geometryColumns(), axisColumns(t.names)...)
+	found := append(t.geometryColumns(), t.axisColumns(t.names)...)
 	if at, marked := declaredLocation(declared); marked {
 		found = []location{at}
 	}
@@ -61,17 +62,19 @@ func (t *table) chooseLocation(names, declared []string) error {
 	}
 	if len(found) == 0 || (t.hasValues && !t.locates) {
 		advice := t.describe()
-		if t.optionsMayHelp() {
+		mayHelp, trial := t.optionsMayHelp(names)
+		if mayHelp {
 			advice = options + "; " + advice
 		}
-		return fmt.Errorf("line %d: %w; %s", t.line, reader.ErrNoGeometry, advice)
+		return reader.Ask(fmt.Errorf("line %d: %w; %s", t.line, reader.ErrNoGeometry, advice), trial)
 	}
 	slices.SortStableFunc(found, func(a, b location) int { return cmp.Compare(t.rank(a), t.rank(b)) })
 	if len(found) > 1 {
 		first := found[0].describe(names)
 		second := found[1].describe(names)
 		if t.rank(found[0]) == t.rank(found[1]) && !t.in.ForReview {
-			return fmt.Errorf("line %d: the geometry can be in %s, or in %s; %s", t.line, first, second, options)
+			err := fmt.Errorf("line %d: the geometry can be in %s, or in %s; %s", t.line, first, second, options)
+			return reader.Ask(err, found[0].trial(names))
 		}
 		t.out.Warn(reader.Warning{
 			Code: "several_geometries", Column: first,
@@ -90,28 +93,37 @@ func (t *table) chooseLocation(names, declared []string) error {
 
 // optionsMayHelp reports whether the user could make the file readable by naming its geometry columns with --x and --y,
 // or with --wkt. That requires a header row, and either two numeric columns or one column of coordinate pairs.
-func (t *table) optionsMayHelp() bool {
+// The trial is nil unless the values leave only one choice of columns.
+func (t *table) optionsMayHelp(names []string) (bool, reader.Trial) {
 	if t.hasValues || t.hasCoordinates() {
-		return false
+		return false, nil
 	}
+	precise := map[int]bool{} // the columns with decimals or with metres, unlike ids and counts
 	numeric := map[int]bool{}
+	hasPairs := false
 	var c locate.Coordinate
 	s := t.rows(t.delimiter)
 	for n := 0; n <= t.above+sampleRows && s.Scan(); n++ { // errors are reported by the survey
 		r := s.Row()
 		for i, text := range r.Cells {
-			if _, _, isPair := locate.SplitPair(text); isPair && r.Line > t.line {
-				return true
-			}
+			_, _, isPair := locate.SplitPair(text)
+			hasPairs = hasPairs || (isPair && r.Line > t.line)
 			for _, hemispheres := range []string{"EW", "NS"} {
 				c.Read(text, 0, hemispheres)
 				if len(c.JSON) > 0 && r.Line > t.line {
 					numeric[i] = true
+					isPrecise := c.Value != math.Trunc(c.Value) || math.Abs(c.Value) >= 100_000
+					if isPrecise && i < len(names) {
+						precise[i] = true
+					}
 				}
 			}
 		}
 	}
-	return len(numeric) >= 2
+	if columns := slices.Sorted(maps.Keys(precise)); len(columns) == 2 {
+		return true, location{x: columns[0], y: columns[1], wkt: -1}.trial(names)
+	}
+	return hasPairs || len(numeric) >= 2, nil
 }
 
 // updateAdvice is the end of an error about options that a new export may have outdated.
@@ -143,6 +155,14 @@ func (l location) names(all []string) []string {
 	return []string{all[l.x], all[l.y]}
 }
 
+// trial returns the options that name the columns.
+func (l location) trial(names []string) reader.Trial {
+	if l.wkt >= 0 {
+		return reader.LocationTrial("", "", names[l.wkt])
+	}
+	return reader.LocationTrial(names[l.x], names[l.y], "")
+}
+
 func (l location) describe(names []string) string {
 	if l.wkt >= 0 {
 		return fmt.Sprintf("%q", names[l.wkt])
@@ -151,9 +171,9 @@ func (l location) describe(names []string) string {
 }
 
 // find returns the position of a name, in any case, or -1.
-func find(names []string, name string) int {
+func (t *table) find(names []string, name string) int {
 	name = cell.Name(name)
-	return slices.IndexFunc(names, func(other string) bool { return name != "" && strings.EqualFold(name, other) })
+	return slices.IndexFunc(names, func(other string) bool { return name != "" && t.in.SameName(name, other) })
 }
 
 // geometryColumns returns the columns whose first values are geometries, and empty ones that are called so.
@@ -179,8 +199,8 @@ func (t *table) geometryColumns() (found []location) {
 }
 
 // axisColumns returns the pairs of columns that are named like coordinates.
-func axisColumns(names []string) (found []location) {
-	for _, axes := range locate.FindAxes(names) {
+func (t *table) axisColumns(names []string) (found []location) {
+	for _, axes := range locate.FindAxes(t.in.Options, names) {
 		found = append(found, location{x: axes.X, y: axes.Y, wkt: -1, degrees: axes.Degrees, qualified: axes.Qualified})
 	}
 	return found

@@ -30,7 +30,7 @@ func (t *table) pairColumns() (found []location) {
 				continue
 			}
 			first, second, _ := locate.SplitPair(text)
-			eastFirst, _ := locate.PairOrder(t.names[i], t.projected)
+			eastFirst, _ := locate.PairOrder(t.names[i], t.projected, t.in.Dialect)
 			precise := bytes.ContainsAny(first, ".,°") && bytes.ContainsAny(second, ".,°")
 			readable := t.readPair(&x, &y, first, second, eastFirst) || (t.in.StatedAxes() && t.readPair(&x, &y, first, second, !eastFirst))
 			if precise && readable {
@@ -102,7 +102,7 @@ func (t *table) settlePairOrder(name string) (err error) {
 
 // explainPair says in which order a column with both coordinates is assumed to be, unless its name does.
 func (t *table) explainPair(name string) {
-	eastFirst, named := locate.PairOrder(name, t.projected)
+	eastFirst, named := locate.PairOrder(name, t.projected, t.in.Dialect)
 	switch {
 	case named:
 	case eastFirst:
@@ -123,11 +123,11 @@ func (t *table) explainPair(name string) {
 // statedPair returns the column whose two coordinates the options x and y name, as geo.0 and geo.1 do, or -1.
 func (t *table) statedPair(names []string) (column int, eastFirst bool) {
 	name, eastFirst, namesBoth := locate.StatedPair(t.in.X, t.in.Y)
-	isColumn := find(names, t.in.X) >= 0 // as in flattened JSON
+	isColumn := t.find(names, t.in.X) >= 0 // as in flattened JSON
 	if !namesBoth || isColumn || t.in.Dialect < dialects.PairOrder {
 		return -1, false
 	}
-	return find(names, name), eastFirst
+	return t.find(names, name), eastFirst
 }
 
 // swapAdvice says how to read a column of pairs in the other order. Earlier dialects can only rename the column.

@@ -38,6 +38,9 @@ func (t *table) skipSubheaders() {
 	}
 	for i := 0; i < min(len(rows), maxSubheaders) && t.isSubheader(rows[i], rows[i+1:]); i++ {
 		t.headerEnd = lines[i]
+		for column, text := range rows[i] {
+			t.units[column] += " " + string(text)
+		}
 		t.out.Warn(reader.Warning{
 			Code:    "subheader",
 			Message: fmt.Sprintf("line %d is left out, because it has units or tags, and is no feature", lines[i]),
@@ -54,7 +57,11 @@ func (t *table) isSubheader(row [][]byte, below [][][]byte) bool {
 	if t.at.wkt >= 0 {
 		positions = []int{t.at.wkt}
 	}
-	if !slices.ContainsFunc(positions, func(i int) bool { return !annotation().Match(row[i]) }) {
+	isUnit := func(i int) bool {
+		isHemisphere := t.in.Dialect >= dialects.StatedHemispheres && slices.Contains(positions, i) && locate.IsHemisphere(string(row[i]))
+		return isHemisphere || annotation().Match(row[i])
+	}
+	if !slices.ContainsFunc(positions, func(i int) bool { return !isUnit(i) }) {
 		return true
 	}
 	filled := false
@@ -64,7 +71,7 @@ func (t *table) isSubheader(row [][]byte, below [][][]byte) bool {
 			continue
 		case isNumber(text), locate.IsGeometry(text), slices.Contains(positions, i) && bytes.ContainsAny(text, "0123456789"):
 			return false
-		case !annotation().Match(text) && !hasOnlyNumbers(below, i):
+		case !isUnit(i) && !hasOnlyNumbers(below, i):
 			return false
 		}
 		filled = true

@@ -50,7 +50,15 @@ func (t *table) survey(ctx context.Context) error {
 			if unchecked && bytes.Contains(cells[i], []byte("\ufffd")) {
 				return reader.EncodingError(&charset.Error{Place: fmt.Sprintf("line %d", line), Encoding: t.encoding})
 			}
-			t.columns[i].observe(cells[i], r.typeOf(i), line)
+			switch {
+			case i < t.leftMargin, t.isError(r.Row, i):
+			case !r.typeOf(i).Has(UncalculatedCell):
+				t.columns[i].observe(cells[i], r.typeOf(i), line)
+			case t.mayPublish(i):
+				return uncalculatedError(i, line)
+			default:
+				t.columns[i].uncalculated = true
+			}
 		}
 		total = (tally{})
 		if isTotal(cells[0]) {
@@ -71,13 +79,16 @@ func (t *table) survey(ctx context.Context) error {
 		return fmt.Errorf("line %d: the latitudes in %s are beyond 90 degrees; %s, or set srid (--srid)",
 			s.swapped.line, t.at.describe(t.names), advice)
 	case 2*s.swapped.count > s.located.count:
-		return fmt.Errorf("line %d: the latitudes in %q are beyond 90 degrees; if the columns are swapped, set x and y (--x, --y), or else srid (--srid)",
+		err := fmt.Errorf("line %d: the latitudes in %q are beyond 90 degrees; if the columns are swapped, set x and y (--x, --y), or else srid (--srid)",
 			s.swapped.line, t.names[t.at.y])
+		return reader.Ask(err, reader.LocationTrial(t.columns[t.at.y].name, t.columns[t.at.x].name, ""))
 	case 2*s.outside.count > s.located.count:
-		return reader.NoGeometryError(fmt.Sprintf("line %d: the numbers in %s are not degrees; set srid (--srid) to the EPSG code of their CRS",
-			s.outside.line, t.at.describe(t.names)))
+		return locate.AskForSRID(fmt.Sprintf("line %d: the numbers in %s are not degrees", s.outside.line, t.at.describe(t.names)))
 	}
 	t.warn("note_row", odd.notes, "left out, because there is only one cell, as in a note")
+	t.warn("margin_notes", odd.margins, "values beside the table are left out, because their column has no heading")
+	t.warn("footer_notes", odd.footer, "left out, as a note or a sum below the table")
+	t.warn("totals_left_out", odd.totals, "left out, as a row of totals")
 	t.warn("total_row", total, "the last row looks like a sum, and is served as a feature; delete it if it is none")
 	t.warn("short_row", odd.short, "fewer cells than columns; the last columns have no value")
 	if t.in.Dialect >= dialects.Defects {

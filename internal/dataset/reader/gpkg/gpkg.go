@@ -15,11 +15,13 @@ import (
 	"unicode/utf8"
 
 	_ "modernc.org/sqlite" // the driver "sqlite"
+	"modernc.org/sqlite/vfs"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/geo/stored"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/fileuri"
 )
 
@@ -34,35 +36,73 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 // Files keeps GeoPackages open between their tables, because SQLite parses the whole schema each time that it opens one.
 // The zero value is ready for use by one goroutine at a time.
 type Files struct {
-	byPath map[string]*sql.DB
+	byPath map[string]*database
+}
+
+// database is an open GeoPackage.
+type database struct {
+	*sql.DB
+
+	size int64
+	// memory serves the content of an archive to SQLite. It is nil for a plain file.
+	memory *vfs.FS
 }
 
 // Close closes all files.
 func (f *Files) Close() {
 	for _, db := range f.byPath {
-		_ = db.Close() // only read from
+		db.close()
 	}
 }
 
-func (f *Files) open(file reader.File) (*sql.DB, error) {
+func (d *database) close() {
+	if d.DB != nil {
+		_ = d.Close() // only read from
+	}
+	if d.memory != nil {
+		_ = d.memory.Close() // it fails only if it is closed already
+	}
+}
+
+func (f *Files) open(file reader.File) (*database, error) {
 	if db := f.byPath[file.DiskPath]; db != nil {
 		return db, nil
 	}
-	path, err := filepath.Abs(file.DiskPath)
-	if err != nil {
-		return nil, err
-	}
-	// With immutable, SQLite makes no files beside this one, even if QGIS left it in WAL mode.
-	options := url.Values{"mode": {"ro"}, "immutable": {"1"}, "_pragma": {"query_only(1)", "trusted_schema(0)", "cell_size_check(1)"}}
-	db, err := sql.Open("sqlite", fileuri.Format(path, options))
-	if err != nil {
+	db := &database{size: file.Size}
+	if err := db.connect(file); err != nil {
+		db.close()
 		return nil, err
 	}
 	if f.byPath == nil {
-		f.byPath = map[string]*sql.DB{}
+		f.byPath = map[string]*database{}
 	}
 	f.byPath[file.DiskPath] = db
 	return db, nil
+}
+
+func (d *database) connect(file reader.File) error {
+	// With immutable, SQLite makes no files beside this one, even if QGIS left it in WAL mode.
+	options := url.Values{"mode": {"ro"}, "immutable": {"1"}, "_pragma": {"query_only(1)", "trusted_schema(0)", "cell_size_check(1)"}}
+	if !isArchive(file) {
+		path, err := filepath.Abs(file.DiskPath)
+		if err == nil {
+			d.DB, err = sql.Open("sqlite", fileuri.Format(path, options))
+		}
+		return err
+	}
+	content, err := unpack(file)
+	if err != nil {
+		return err
+	}
+	d.size = content.info.Size()
+	var name string
+	name, d.memory, err = vfs.New(content)
+	if err != nil {
+		return err
+	}
+	options.Set("vfs", name)
+	d.DB, err = sql.Open("sqlite", "file:"+unpackedName+"?"+options.Encode())
+	return err
 }
 
 // Read is the function Read for a file that stays open.
@@ -71,11 +111,14 @@ func (f *Files) Read(ctx context.Context, in reader.Input, out reader.Sink) erro
 		return fmt.Errorf("its last edits may still be in %s-wal; close the program that edits it, or run `sqlite3 %s 'PRAGMA wal_checkpoint(TRUNCATE)'`, and commit it again",
 			in.Path, reader.ShellPath(in.Path))
 	}
+	if in.Dialect < dialects.ZippedPackages && isArchive(in.File) {
+		return errors.New("it is a ZIP archive, from which a GeoPackage is read only once the upgrade to 0.14 is finished")
+	}
 	db, err := f.open(in.File)
 	if err != nil {
 		return err
 	}
-	t, err := describe(ctx, db, in, out.Warn)
+	t, err := describe(ctx, db.DB, in, out.Warn)
 	if err != nil {
 		return err
 	}
@@ -89,7 +132,7 @@ func (f *Files) Read(ctx context.Context, in reader.Input, out reader.Sink) erro
 	if err := out.Begin(schema); err != nil {
 		return err
 	}
-	return t.emit(ctx, db, in.Size, out)
+	return t.emit(ctx, db.DB, db.size, out)
 }
 
 func (t *table) emit(ctx context.Context, db *sql.DB, size int64, out reader.Sink) error {

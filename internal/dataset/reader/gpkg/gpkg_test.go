@@ -24,6 +24,25 @@ CREATE TABLE "we""lls" (fid INTEGER PRIMARY KEY, geom POINT, name TEXT(9), open 
 INSERT INTO "we""lls" VALUES (5, x'47500001070000000101000000000000000000f03f0000000000000040', '7', 1, '2030-01-02'), (9, NULL, 'b', NULL, NULL);
 `
 
+// create writes the wells, changed by some SQL.
+func create(t *testing.T, dir, change string) reader.File {
+	t.Helper()
+	path := filepath.Join(dir, "a.gpkg")
+	db, err := sql.Open("sqlite", path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = db.Exec(wells + change)
+	err = errors.Join(err, db.Close())
+	content, readErr := os.ReadFile(path)
+	if err := errors.Join(err, readErr); err != nil {
+		t.Fatal(err)
+	}
+	file := readertest.File("a.gpkg", content)
+	file.DiskPath = path
+	return file
+}
+
 func TestRead(t *testing.T) {
 	type o = reader.Options
 	const plain = `5 Point [1,2] {"fid":5,"name":"7","open":true,"seen":"2030-01-02"}`
@@ -37,6 +56,7 @@ func TestRead(t *testing.T) {
 		"one table":         {"", o{}, plain, ""},
 		"two tables":        {other, o{}, "", `error: set table (--table) to one of "we\"lls", "other"`},
 		"one of two":        {other, o{Table: `WE"LLS`}, plain, ""},
+		"no CRS":            {"UPDATE gpkg_geometry_columns SET srs_id = -1", o{Dialect: model.NewestDialect}, "", "error: it names no CRS; set srid"},
 		"wrong table":       {"", o{Table: "x"}, "", `error: no table "x"`},
 		"wrong column":      {"", o{GeometryColumn: "x"}, "", `error: not in "x"`},
 		"view":              {other + "CREATE VIEW other" + endless, o{Table: "other"}, "", "error: not an ordinary table"},
@@ -52,14 +72,7 @@ func TestRead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			file := reader.File{DiskPath: filepath.Join(dir, "a.gpkg"), Size: 1 << 14}
-			db, err := sql.Open("sqlite", file.DiskPath)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if _, err := db.Exec(wells + c.sql); errors.Join(err, db.Close()) != nil {
-				t.Fatal(err)
-			}
+			file := create(t, dir, c.sql)
 			got := readertest.Read(t, Read, reader.Input{File: file, Options: c.options})
 			got.Says(c.says)
 			if got.Err != nil {
@@ -76,19 +89,11 @@ func TestRead(t *testing.T) {
 }
 
 func TestTimeWithoutAZoneIsUTCOnlyInStoredVersions(t *testing.T) {
-	file := reader.File{DiskPath: filepath.Join(t.TempDir(), "a.gpkg"), Size: 1 << 14}
-	db, err := sql.Open("sqlite", file.DiskPath)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = db.Exec(wells + `
+	file := create(t, t.TempDir(), `
 ALTER TABLE "we""lls" ADD local DATETIME DEFAULT '2030-06-01T19:00:00.000';
 ALTER TABLE "we""lls" ADD zoned DATETIME DEFAULT '2030-06-01T19:00:00.000Z';
 ALTER TABLE "we""lls" ADD kept DATETIME DEFAULT '2030-06-01T19:00:00.000';
 ALTER TABLE "we""lls" ADD listed TEXT DEFAULT '2030-06-01 19:00'`)
-	if err := errors.Join(err, db.Close()); err != nil {
-		t.Fatal(err)
-	}
 	for dialect, zone := range map[model.Dialect]string{12: "Z", 13: ""} {
 		options := reader.Options{Dialect: dialect, Types: map[string]string{"kept": "string", "listed": "datetime", "seen": "datetime"}}
 		got := readertest.Read(t, Read, reader.Input{File: file, Options: options})

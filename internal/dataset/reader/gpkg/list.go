@@ -15,7 +15,7 @@ func (f *Files) Tables(ctx context.Context, file reader.File) ([]reader.Table, e
 		return nil, err
 	}
 	type object struct{ name, kind, definition string }
-	objects, err := query(ctx, db, func(o *object) []any { return []any{&o.name, &o.kind, &o.definition} },
+	objects, err := query(ctx, db.DB, func(o *object) []any { return []any{&o.name, &o.kind, &o.definition} },
 		`SELECT name, type, upper(coalesce(sql, '')) FROM sqlite_schema WHERE type IN ('table', 'view') ORDER BY name`)
 	if err != nil {
 		return nil, err
@@ -31,6 +31,9 @@ func (f *Files) Tables(ctx context.Context, file reader.File) ([]reader.Table, e
 			t.Unreadable = "it is a view or a virtual table; convert it with " + source.Command()
 		}
 		tables = append(tables, t)
+	}
+	if db.memory != nil {
+		tables = append(tables, otherMembers(file)...)
 	}
 	return tables, nil
 }

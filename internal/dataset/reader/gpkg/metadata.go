@@ -25,10 +25,11 @@ var derivedColumns = []string{"last_change", "timestamp", "min_x", "min_y", "max
 // rows hold titles, descriptions and CRSs, for example. A row that describes a particular table is added only if `tables`
 // contains that table's name.
 func (f *Files) AddMetadata(ctx context.Context, file reader.File, tables map[string]bool, to *remainder.Set) error {
-	db, err := f.open(file)
+	opened, err := f.open(file)
 	if err != nil {
 		return err
 	}
+	db := opened.DB
 	names, err := query(ctx, db, func(name *string) []any { return []any{name} },
 		`SELECT name FROM sqlite_schema WHERE type = 'table' AND name LIKE 'gpkg%' ORDER BY name`)
 	if err != nil {

@@ -77,7 +77,8 @@ func chooseList(found found, wanted string) (list, error) {
 	case len(found.lists) == 1:
 		return found.lists[0], nil
 	case len(found.lists) > 1:
-		return list{}, fmt.Errorf("several lists could be the records; set records (--records) to one of %s", cell.List(paths))
+		err := fmt.Errorf("several lists could be the records; set records (--records) to one of %s", cell.List(paths))
+		return list{}, reader.Ask(err, reader.Trial{"records": paths[0]})
 	case wanted != "":
 		return list{}, fmt.Errorf("there are no records at %q; set records (--records) to the path of a list or an object of objects", wanted)
 	}
@@ -93,11 +94,12 @@ type recordReader struct {
 	scanner
 	list
 
-	options   reader.Options
-	sink      reader.Sink
-	remainder *remainder.Set // may be nil
-	projected bool
-	at        location
+	options     reader.Options
+	sink        reader.Sink
+	remainder   *remainder.Set // may be nil
+	projected   bool
+	at          location
+	hemispheres locate.Hemispheres
 
 	// count is the number of records. Of those, so many have the members of the location, and so many no position.
 	count, withMembers, withoutPosition int
@@ -128,6 +130,9 @@ func (r *recordReader) begin(agreed *sharedChoices) (err error) {
 			return err
 		}
 	}
+	if err := r.findHemispheres(); err != nil {
+		return err
+	}
 	detected := map[string]string{}
 	if r.options.Records == "" && (r.path != rootPath || agreed.isOuterRecord) {
 		detected["records"] = r.path
@@ -141,6 +146,16 @@ func (r *recordReader) begin(agreed *sharedChoices) (err error) {
 		detected["y"] = r.at.y
 	}
 	return r.sink.Begin(reader.Schema{Detected: detected})
+}
+
+func (r *recordReader) findHemispheres() (err error) {
+	if r.empty {
+		return nil
+	}
+	x := locate.Heading{Name: cmp.Or(r.at.wkt, r.at.pair, r.at.x)}
+	y := locate.Heading{Name: cmp.Or(r.at.wkt, r.at.pair, r.at.y)}
+	r.hemispheres, err = locate.StatedHemispheres(r.options, x, y, r.sample.paths())
+	return err
 }
 
 func (r *recordReader) read() error {
@@ -168,7 +183,7 @@ func (r *recordReader) finish() error {
 	}
 	r.warn("no_position", r.withoutPosition, "record has", "records have", "no position; served without a geometry")
 	r.warn("no_record", r.leftOut, "member is", "members are", "left out, because a record has to be an object")
-	return nil
+	return r.hemispheres.Report(r.sink.Warn)
 }
 
 func (r *recordReader) warn(code string, count int, singular, plural, problem string) {
@@ -332,6 +347,7 @@ func (r *recordReader) leaveOutGeometry(record, value []byte) {
 
 func (r *recordReader) readPoint(east, north []byte) {
 	if readCoordinate(&r.x, east, r.projected, "EW") && readCoordinate(&r.y, north, r.projected, "NS") {
+		r.hemispheres.Apply(&r.x, &r.y, 0)
 		r.wkb = locate.AppendPoint(r.wkb[:0], r.x.Value, r.y.Value)
 		r.feature.WKB = r.wkb
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/locate"
 	"github.com/honua-io/honua-gitops/internal/geo/rawjson"
-	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
@@ -77,13 +76,13 @@ type sample struct {
 	members   []*member
 	byPath    map[string]*member
 	projected bool
-	dialect   model.Dialect
+	options   reader.Options
 	// locations are those that the records have, the likeliest first. If the options name one, there is no other.
 	locations []location
 }
 
 func newSample(records iter.Seq[[]byte], o reader.Options) *sample {
-	s := &sample{byPath: map[string]*member{}, projected: locate.IsProjected(o), dialect: o.Dialect}
+	s := &sample{byPath: map[string]*member{}, projected: locate.IsProjected(o), options: o}
 	for record := range records {
 		s.observe(rootPath, record, 1)
 	}
@@ -197,9 +196,7 @@ func (s *sample) mayHavePositions() bool {
 var pairName = lazyregexp.New(`(?i)coord|koord|loc|pos|point|geo|gps|cent(er|re|roid)|lat|lon|lng|east|north`)
 
 func (s *sample) detect() {
-	var paths []string
 	for _, m := range s.members {
-		paths = append(paths, m.path)
 		switch {
 		case m.geometries > 0 && locate.IsGeometryName(m.path):
 			s.locations = append(s.locations, location{wkt: m.path, rank: rankGeometry, records: m.records, files: m.files, nested: m.nested})
@@ -209,7 +206,7 @@ func (s *sample) detect() {
 			s.locations = append(s.locations, s.pairIn(m))
 		}
 	}
-	for _, axes := range locate.FindAxes(paths) {
+	for _, axes := range locate.FindAxes(s.options, s.paths()) {
 		x := s.members[axes.X]
 		y := s.members[axes.Y]
 		// Many files have an x and a y that are pixels.
@@ -230,7 +227,7 @@ func (s *sample) detect() {
 
 // pairOrder is locate.PairOrder, except that an array of the name coordinates has the order of GeoJSON.
 func (s *sample) pairOrder(m *member) (eastFirst, named bool) {
-	eastFirst, named = locate.PairOrder(m.path, s.projected)
+	eastFirst, named = locate.PairOrder(m.path, s.projected, s.options.Dialect)
 	likeGeoJSON := m.arrayPairs > 0 && strings.HasSuffix(m.path, "coordinates")
 	return eastFirst || (likeGeoJSON && !named), named
 }
@@ -241,7 +238,7 @@ func (s *sample) pairIn(m *member) location {
 	eastFirst, named := s.pairOrder(m)
 	at := location{wkt: m.path, eastFirst: eastFirst, rank: rankPair, records: m.records, files: m.files, nested: m.nested}
 	advice := "rename it to lon_lat or lat_lon, in the order of its values"
-	if s.dialect >= dialects.JSONPairOrder {
+	if s.options.Dialect >= dialects.JSONPairOrder {
 		advice = locate.SwapAdvice(m.path, eastFirst)
 	}
 	if m.arrayPairs > m.textPairs {
@@ -277,7 +274,7 @@ func (s *sample) named(o reader.Options) location {
 	at.records = m.records
 	at.nested = m.nested
 	at.eastFirst, _ = s.pairOrder(m)
-	if path, eastFirst, ok := locate.StatedPair(o.X, o.Y); ok && s.dialect >= dialects.JSONPairOrder {
+	if path, eastFirst, ok := locate.StatedPair(o.X, o.Y); ok && s.options.Dialect >= dialects.JSONPairOrder {
 		pair := s.find(path)
 		at.pair = pair.path
 		at.eastFirst = eastFirst
@@ -295,7 +292,7 @@ func (s *sample) find(path string) *member {
 		return m
 	}
 	for _, m := range s.members {
-		if path != "" && strings.EqualFold(m.path, path) {
+		if path != "" && s.options.SameName(m.path, path) {
 			return m
 		}
 	}
@@ -319,7 +316,8 @@ func (s *sample) choose(o reader.Options, warn func(reader.Warning)) (location, 
 	if len(s.locations) > 1 {
 		other := s.locations[1]
 		if other.rank == at.rank && !o.ForReview {
-			return location{}, fmt.Errorf("the geometry can be in %s, or in %s; %s", at, other, locationOptions)
+			err := fmt.Errorf("the geometry can be in %s, or in %s; %s", at, other, locationOptions)
+			return location{}, reader.Ask(err, reader.LocationTrial(at.x, at.y, at.wkt))
 		}
 		warn(reader.Warning{
 			Code: "several_geometries", Column: at.String(),
@@ -355,12 +353,15 @@ func (s *sample) settleAxes(at location, o reader.Options) (location, error) {
 	return at, err
 }
 
-func (s *sample) describe() string {
-	var paths []string
+func (s *sample) paths() (paths []string) {
 	for _, m := range s.members {
 		paths = append(paths, m.path)
 	}
-	return "the first records have " + cmp.Or(cell.List(paths), "no members")
+	return paths
+}
+
+func (s *sample) describe() string {
+	return "the first records have " + cmp.Or(cell.List(s.paths()), "no members")
 }
 
 func isMissing(value []byte) bool {

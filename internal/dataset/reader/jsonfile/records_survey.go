@@ -70,7 +70,7 @@ func (s *Survey) Add(in reader.Input) {
 	for _, l := range lists {
 		p := s.pools[l.path]
 		if s.pools == nil {
-			p = &pool{byPath: map[string]*member{}, projected: l.sample.projected, dialect: l.sample.dialect}
+			p = &pool{byPath: map[string]*member{}, projected: l.sample.projected, options: l.sample.options}
 		}
 		if p == nil {
 			continue

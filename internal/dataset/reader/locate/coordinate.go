@@ -31,12 +31,15 @@ type Coordinate struct {
 	Value float64
 	JSON  []byte // empty if the cell has no coordinate
 	Mark  byte   // its decimal mark, or 0
+	// hasLetter means that the cell names its own hemisphere, as in 48.2 N.
+	hasLetter bool
 }
 
 // Read sets the coordinate. mark is the decimal mark in case of doubt, or 0 for degrees, which have no thousands.
 // hemispheres are the letters for positive and for negative degrees.
 func (c *Coordinate) Read(text []byte, mark byte, hemispheres string) {
 	text = bytes.TrimSpace(text)
+	c.hasLetter = false
 	marks := [2]byte{'.', ','}
 	if mark == ',' {
 		marks = [2]byte{',', '.'}
@@ -56,6 +59,7 @@ func (c *Coordinate) Read(text []byte, mark byte, hemispheres string) {
 	c.Mark = 0
 	if value, ok := angle(text, hemispheres); ok && mark == 0 {
 		c.Value = value
+		c.hasLetter = bytes.ContainsAny(runewidth.Fold.Bytes(text), hemispheres)
 		c.JSON = cell.AppendFloat(c.JSON, value)
 	}
 }

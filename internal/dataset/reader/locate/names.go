@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -39,7 +40,28 @@ type Axes struct {
 }
 
 // FindAxes returns the names that differ only in the axis. So long_jump is no longitude, unless there is a lat_jump.
-func FindAxes(names []string) (found []Axes) {
+func FindAxes(o reader.Options, names []string) []Axes {
+	found := findAxes(names, func(name string) []string { return words(o.Normalize(name)) })
+	if len(found) > 0 || o.Dialect < dialects.AxisNames {
+		return found
+	}
+	return findAxes(names, func(name string) []string { return plainWords(o.Normalize(name)) })
+}
+
+// plainWords is words without the hemisphere, and with the usual word for an axis that is named twice.
+func plainWords(name string) (plain []string) {
+	for _, word := range words(name) {
+		switch {
+		case word == "xlongitude", word == "ylatitude":
+			plain = append(plain, word[1:])
+		case !IsHemisphere(word):
+			plain = append(plain, word)
+		}
+	}
+	return plain
+}
+
+func findAxes(names []string, split func(name string) []string) (found []Axes) {
 	type key struct {
 		axis      axis
 		qualifier string
@@ -47,7 +69,7 @@ func FindAxes(names []string) (found []Axes) {
 	keys := make([]key, len(names))
 	columns := map[key][]int{}
 	for i, name := range names {
-		for _, word := range words(name) {
+		for _, word := range split(name) {
 			if a := axisOf(word); a != noAxis {
 				keys[i].axis = max(keys[i].axis, a) // in "X (latitude)", the second word counts
 			} else if !isFiller(word) {
@@ -68,7 +90,10 @@ func FindAxes(names []string) (found []Axes) {
 	return found
 }
 
-const setSRID = "set srid (--srid) to the EPSG code of their CRS"
+// AskForSRID returns the refusal of coordinates that cannot be degrees, for some reason.
+func AskForSRID(reason string) error {
+	return reader.Ask(reader.NoGeometryError(reason+"; set srid (--srid) to the EPSG code of their CRS"), reader.TrialSRID())
+}
 
 // CheckGridNames refuses columns that are named like the axes of a grid if the layer names no CRS. The metres of a building
 // site are small enough to pass for degrees.
@@ -78,7 +103,7 @@ func CheckGridNames(o reader.Options, names ...string) error {
 	}
 	for _, name := range names {
 		if o.StatedAxes() && o.SRID == 0 && slices.ContainsFunc(words(name), isGridAxis) {
-			return reader.NoGeometryError(fmt.Sprintf("by its name, %.100q has the coordinates of a grid, and no degrees; %s", name, setSRID))
+			return AskForSRID(fmt.Sprintf("by its name, %.100q has the coordinates of a grid, and no degrees", name))
 		}
 	}
 	return nil

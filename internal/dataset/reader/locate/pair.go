@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"strings"
 
+	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
@@ -33,9 +35,12 @@ var (
 // PairOrder says which coordinate comes first in a column, and whether its name says so. Otherwise it returns what reviews
 // and the dialects before dialects.StatedAxes assume: degrees begin with the latitude, as in ISO 6709 and on web maps, and
 // projected coordinates with the easting.
-func PairOrder(name string, projected bool) (eastFirst, named bool) {
+func PairOrder(name string, projected bool, dialect model.Dialect) (eastFirst, named bool) {
 	joined := strings.Join(words(name), "")
 	switch {
+	case dialect >= dialects.AxisNames && joined == "coordonneesxy":
+		// The French schemas for open data define this one. Other names with XY often have the latitude first.
+		return true, true
 	case eastFirstName().MatchString(joined):
 		return true, true
 	case northFirstName().MatchString(joined):

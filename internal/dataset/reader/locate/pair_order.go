@@ -58,17 +58,19 @@ func (s *PairSample) Add(first, second float64) {
 func (s PairSample) Order(column string, projected bool) (eastFirst bool, err error) {
 	firstIsEast := 2*s.BeyondPole[0] > s.Pairs
 	secondIsEast := 2*s.BeyondPole[1] > s.Pairs
-	east := "longitude"
-	north := "latitude"
+	xAxis := "longitude"
+	yAxis := "latitude"
 	switch {
 	case projected:
-		east = "easting"
-		north = "northing"
+		xAxis = "easting"
+		yAxis = "northing"
 	case firstIsEast && secondIsEast:
-		return false, reader.NoGeometryError(fmt.Sprintf("the numbers in %.100q are not degrees; %s", column, setSRID))
+		return false, AskForSRID(fmt.Sprintf("the numbers in %.100q are not degrees", column))
 	case firstIsEast || secondIsEast:
 		return firstIsEast, nil
 	}
-	return false, fmt.Errorf("neither the name nor the values of %.100q say which coordinate comes first; set x and y: %s reads the %s first, and %s the %s",
-		column, pairFlags(column, true), east, pairFlags(column, false), north)
+	err = fmt.Errorf("neither the name nor the values of %.100q say which coordinate comes first; set x and y: %s reads the %s first, and %s the %s",
+		column, pairFlags(column, true), xAxis, pairFlags(column, false), yAxis)
+	x, y := PairOptions(column, true)
+	return false, reader.Ask(err, reader.Trial{"x": x, "y": y})
 }

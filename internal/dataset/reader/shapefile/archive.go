@@ -81,7 +81,7 @@ func (a *Archives) open(file reader.File) (*archive, error) {
 // parts returns the component files of the Shapefile that `in.Table` names. If `in.Table` is empty, the archive must
 // contain only one Shapefile.
 func (a *archive) parts(in reader.Input) (parts, error) {
-	chosen, err := a.chooseShapefile(in.Table)
+	chosen, err := a.chooseShapefile(in.Options)
 	if err != nil {
 		return nil, err
 	}
@@ -111,11 +111,6 @@ func (a *archive) parts(in reader.Input) (parts, error) {
 	return found, nil
 }
 
-// isResourceFork reports whether macOS added a member for the metadata of another.
-func isResourceFork(stem string) bool {
-	return strings.HasPrefix(stem, "__MACOSX/") || strings.HasPrefix(path.Base(stem), "._")
-}
-
 // Tables lists the Shapefiles of an archive without their endings, and its other files as unreadable.
 func Tables(file reader.File) (tables []reader.Table, err error) {
 	archive, err := openArchive(file)
@@ -131,15 +126,11 @@ func Tables(file reader.File) (tables []reader.Table, err error) {
 	for _, member := range archive.File {
 		stem, ending := splitName(member)
 		switch {
-		case isResourceFork(stem), member.FileInfo().IsDir():
+		case !reader.IsContent(member):
 		case ending == ".shp":
 			tables = append(tables, reader.Table{Name: stem})
 		case !isPart(ending) || !stems[strings.ToLower(stem)]:
-			tables = append(tables, reader.Table{
-				Name:       member.Name,
-				Unreadable: "only the Shapefiles of an archive are read; unpack it with `unzip " + reader.ShellPath(file.Path) + "`",
-				Checksum:   fmt.Sprint(member.CRC32, member.UncompressedSize64),
-			})
+			tables = append(tables, reader.UnreadableMember(file, member, "only the Shapefiles of an archive are read"))
 		}
 	}
 	return tables, nil
@@ -151,24 +142,25 @@ func splitName(member *zip.File) (stem, ending string) {
 }
 
 // chooseShapefile returns the name, without the ending, of the only Shapefile or of the one that table names.
-func (a *archive) chooseShapefile(table string) (string, error) {
+func (a *archive) chooseShapefile(o reader.Options) (string, error) {
+	table := o.Table
 	if strings.EqualFold(path.Ext(table), ".shp") {
 		table = table[:len(table)-len(".shp")]
 	}
 	for _, member := range a.byStem[foldCase(table)] {
 		stem, ending := splitName(member)
-		if table != "" && ending == ".shp" && !isResourceFork(stem) && strings.EqualFold(stem, table) {
+		if table != "" && ending == ".shp" && reader.IsContent(member) && strings.EqualFold(stem, table) {
 			return stem, nil
 		}
 	}
 	var all, matches []string
 	for _, member := range a.File {
 		stem, ending := splitName(member)
-		if ending != ".shp" || isResourceFork(stem) {
+		if ending != ".shp" || !reader.IsContent(member) {
 			continue
 		}
 		all = append(all, stem)
-		if table == "" || strings.EqualFold(path.Base(stem), table) {
+		if table == "" || o.SameName(path.Base(stem), table) || o.SameName(stem, table) {
 			matches = append(matches, stem)
 		}
 	}
@@ -178,7 +170,8 @@ func (a *archive) chooseShapefile(table string) (string, error) {
 	case len(matches) == 0:
 		return "", fmt.Errorf("the archive has no Shapefile %q; set table (--table) to one of %s", table, cell.List(all))
 	case len(matches) > 1:
-		return "", fmt.Errorf("the archive has several Shapefiles; set table (--table) to one of %s", cell.List(matches))
+		err := fmt.Errorf("the archive has several Shapefiles; set table (--table) to one of %s", cell.List(matches))
+		return "", reader.Ask(err, reader.Trial{"table": matches[0]})
 	}
 	return matches[0], nil
 }

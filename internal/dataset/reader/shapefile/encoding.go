@@ -100,7 +100,9 @@ type decoder struct {
 	isAssumed bool
 	// unsupported is set if the table declares an unknown code page, which does no harm while all texts are ASCII.
 	unsupported error
-	buffer      []byte
+	// sample has words of all texts, for a refusal.
+	sample charset.Sample
+	buffer []byte
 }
 
 // newDecoder takes a name that charset.Lookup knows.
@@ -122,8 +124,8 @@ func (d *decoder) decode(text []byte, width int, row int64) ([]byte, error) {
 		if d.isAssumed && isASCII(uncut) { // the last byte of "Café" in windows-1252 looks like a cut character
 			uncut = text
 		}
-		if valid := charset.ValidPrefix(uncut); valid < len(uncut) {
-			return nil, d.refusal(row, charset.WordAt(text, valid))
+		if !utf8.Valid(uncut) {
+			return nil, d.refusal(row)
 		}
 		return uncut, nil
 	}
@@ -133,15 +135,15 @@ func (d *decoder) decode(text []byte, width int, row int64) ([]byte, error) {
 		d.buffer = bytes.TrimSuffix(d.buffer, []byte("\ufffd"))
 	}
 	if err != nil || bytes.Contains(d.buffer, []byte("\ufffd")) {
-		return nil, d.refusal(row, charset.WordAt(text, 0))
+		return nil, d.refusal(row)
 	}
 	return d.buffer, nil
 }
 
-func (d *decoder) refusal(row int64, word []byte) error {
+func (d *decoder) refusal(row int64) error {
 	place := fmt.Sprintf("row %d of the .dbf", row)
 	if row == 0 {
 		place = "the header of the .dbf"
 	}
-	return reader.EncodingError(&charset.Error{Place: place, Encoding: d.name, Word: word})
+	return reader.EncodingError(&charset.Error{Place: place, Encoding: d.name, Sample: d.sample})
 }

@@ -13,7 +13,11 @@ import (
 // This file finds the encoding of a table before dialects.DeclaredText, so that stored versions are served as they were.
 
 // textSurvey samples the texts of a table: whole, and without what may be the beginning of a character of UTF-8.
-type textSurvey struct{ whole, uncut sample }
+type textSurvey struct {
+	whole, uncut sample
+	// words are for the refusal of a later dialect.
+	words charset.Sample
+}
 
 // sample has enough of the texts beyond ASCII for charset.StoredEncoding.
 type sample struct {
@@ -33,6 +37,9 @@ func (s *sample) add(text []byte) {
 }
 
 func (s *textSurvey) add(text []byte, width int) {
+	if !isASCII(text) {
+		s.words.Add(text)
+	}
 	s.whole.add(text)
 	s.uncut.add(withoutCutRune(text, width))
 }

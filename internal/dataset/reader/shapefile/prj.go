@@ -2,6 +2,7 @@ package shapefile
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"math"
 	"regexp"
@@ -29,7 +30,9 @@ func findSystem(p parts, bound orb.Bound, options reader.Options, warn func(read
 		switch {
 		case srid != 0:
 		case !isDegrees(bound.Min[0], bound.Max[0], 360) || !isDegrees(bound.Min[1], bound.Max[1], 90.001):
-			return reader.System{}, reader.NoGeometryError("it has no .prj, and its coordinates are not degrees; " + setSRID)
+			return reader.System{}, reader.Ask(reader.NoGeometryError("it has no .prj, and its coordinates are not degrees; "+setSRID), reader.TrialSRID())
+		case options.StatedCRS(): // the same degrees are hundreds of metres apart in two datums
+			return reader.System{}, reader.Ask(errors.New("it has no .prj; "+setSRID+", which is 4326 for WGS 84"), reader.TrialSRID())
 		default:
 			warn(reader.Warning{
 				Code:    "no_crs",

@@ -233,3 +233,12 @@ func TestTimeWithoutAZoneIsUTCOnlyInStoredVersions(t *testing.T) {
 		}
 	}
 }
+
+func TestFileWithoutPRJNeedsSRID(t *testing.T) {
+	f := twoPoints()
+	delete(f, ".prj")
+	f.read(t, reader.Options{Dialect: dialects.Newest}).Says("error: it has no .prj; set srid")
+	f.read(t, reader.Options{Dialect: dialects.Newest, SRID: 4326}).Says("")
+	f.read(t, reader.Options{Dialect: dialects.Newest, ForReview: true}).Says("is read as longitudes and latitudes")
+	f.read(t, reader.Options{Dialect: dialects.StatedCRS - 1}).Says("is read as longitudes and latitudes")
+}

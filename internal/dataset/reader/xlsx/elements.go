@@ -22,12 +22,13 @@ type elements struct {
 	name, attributes []byte // the name has no prefix
 	// depth is the number of open elements, including the current one.
 	depth int
+	rules rules
 }
 
-func newElements(part *zip.File) *elements {
+func newElements(part *zip.File, r rules) *elements {
 	const bufferBytes = 32 << 10
 	content, err := openPart(part)
-	e := &elements{events: gosax.NewReaderSize(content, bufferBytes), err: err}
+	e := &elements{events: gosax.NewReaderSize(content, bufferBytes), err: err, rules: r}
 	e.events.EmitSelfClosingTag = true
 	return e
 }
@@ -49,6 +50,17 @@ func (e *elements) within(depth int) bool {
 	return false
 }
 
+// child is within for the direct children of an element. Others with the same name belong to extensions, such as the row
+// at which a button is anchored.
+func (e *elements) child(depth int) bool {
+	for e.within(depth) {
+		if e.depth == depth+1 || !e.rules.showsValues() {
+			return true
+		}
+	}
+	return false
+}
+
 func (e *elements) advance() gosax.Event {
 	event, err := e.events.Event()
 	switch {
@@ -56,6 +68,7 @@ func (e *elements) advance() gosax.Event {
 		e.err = err
 	case event.Type() == gosax.EventStart:
 		e.depth++
+		e.err = cmp.Or(e.err, e.rules.checkDepth(e.depth))
 	case event.Type() == gosax.EventEnd:
 		e.depth--
 	case event.Type() == gosax.EventEOF && e.depth > 0:

@@ -4,25 +4,36 @@ import (
 	"archive/zip"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 	"unicode/utf8"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
-	"github.com/honua-io/honua-gitops/internal/syntax/lazyregexp"
 )
 
-// numberFormat is what the format of a cell says about the meaning of its number. How the number is displayed, such as its
-// rounding, currency or percent sign, changes no value.
-type numberFormat struct {
+// cellFormat is what the format of a cell says about the meaning of its number. How the number is displayed, such as its
+// rounding, currency or percent sign, changes no value. The zero value is the format General.
+type cellFormat struct {
+	// sections are tried in their order.
+	sections []section
+	// showsFractions means that the numbers are no integers, even if one happens to be.
+	showsFractions bool
+}
+
+// section is the part of a format for some numbers, such as the negative ones.
+type section struct {
+	// applies is nil if it takes all numbers that are left.
+	applies          func(float64) bool
 	hasDate, hasTime bool
 	// isDuration means that the hours go on beyond 24, as in [h]:mm.
 	isDuration bool
-	// code is set if the format pads with zeros, as 00000 does for a postcode. It has the format's literal text, and
-	// zeroDigit or optionalDigit for each placeholder.
+	// code is set if the section pads with zeros or separates digits, as 00000 does for a postcode. It has the literal
+	// text, and zeroDigit or optionalDigit for each placeholder.
 	code []rune
+	// hemisphere is the letter N, S, E or W if the section shows one, or 0.
+	hemisphere byte
 }
 
 const (
@@ -31,7 +42,7 @@ const (
 )
 
 // readFormats returns the number format of each style.
-func readFormats(part *zip.File) ([]numberFormat, error) {
+func readFormats(part *zip.File, r rules) ([]cellFormat, error) {
 	var styles struct {
 		Formats []struct {
 			ID   int    `xml:"numFmtId,attr"`
@@ -41,18 +52,26 @@ func readFormats(part *zip.File) ([]numberFormat, error) {
 			Format int `xml:"numFmtId,attr"`
 		} `xml:"cellXfs>xf"`
 	}
-	if err := decodePart(part, &styles); err != nil {
+	if err := decodePart(part, r, &styles); err != nil {
 		return nil, err
 	}
-	custom := map[int]numberFormat{}
+	custom := map[int]cellFormat{}
 	for _, f := range styles.Formats {
-		custom[f.ID] = parseFormat(f.Code)
+		switch {
+		case r.isBounded() && len(f.Code) > maxFormatBytes:
+			return nil, limitError(fmt.Sprintf("a number format is longer than its limit of %d bytes; delete it", maxFormatBytes))
+		case r.showsValues():
+			custom[f.ID] = parseFormat(f.Code)
+		default:
+			custom[f.ID] = cellFormat{sections: []section{parseStoredFormat(f.Code)}}
+		}
 	}
-	formats := make([]numberFormat, len(styles.Cells))
+	formats := make([]cellFormat, len(styles.Cells))
 	for i, style := range styles.Cells {
-		format, isCustom := custom[style.Format]
-		if !isCustom {
+		format, isKnown := custom[style.Format]
+		if !isKnown {
 			format = builtInFormat(style.Format)
+			custom[style.Format] = format
 		}
 		formats[i] = format
 	}
@@ -61,92 +80,120 @@ func readFormats(part *zip.File) ([]numberFormat, error) {
 
 // builtInFormat returns a format that a workbook names only by its number (ECMA-376, part 1, 18.8.30). Those from 27 on
 // belong to East Asian and Thai versions of Excel.
-func builtInFormat(id int) numberFormat {
+func builtInFormat(id int) cellFormat {
+	withFractions := []int{2, 4, 7, 8, 9, 10, 11, 12, 13, 39, 40, 43, 44, 48, 60, 62, 67, 68, 69, 70}
+	return cellFormat{sections: []section{builtInSection(id)}, showsFractions: slices.Contains(withFractions, id)}
+}
+
+func builtInSection(id int) section {
 	within := func(low, high int) bool { return id >= low && id <= high }
 	switch {
 	case id == 46, id == 79:
-		return numberFormat{hasTime: true, isDuration: true}
+		return section{hasTime: true, isDuration: true}
 	case id == 22, id == 77:
-		return numberFormat{hasDate: true, hasTime: true}
+		return section{hasDate: true, hasTime: true}
 	case within(18, 21), within(32, 33), within(45, 47), within(75, 80):
-		return numberFormat{hasTime: true}
+		return section{hasTime: true}
 	case within(14, 17), within(27, 36), within(50, 58), within(71, 74), id == 81:
-		return numberFormat{hasDate: true}
+		return section{hasDate: true}
 	}
-	return numberFormat{}
+	return section{}
 }
 
-// formatToken matches one token of a format: a literal in quotes or after a backslash, a space as wide as a character, a
-// fill, a colour or locale in brackets, a word, or one character.
-var formatToken = lazyregexp.New(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|am/pm|e[+-]|.`)
+// general is the section that shows a number as it is. It is never modified.
+var general section
 
-// parseFormat reads the first section of a format, which is that for positive numbers.
-func parseFormat(format string) (f numberFormat) {
-	var code []rune
-	zeros := 0
-	isQuantity := false
-	hasMonthOrMinute := false
-	for _, token := range formatToken().FindAllString(format, -1) {
-		if token == ";" {
-			break
-		}
-		lower := strings.ToLower(token)
-		switch {
-		case token[0] == '"', token[0] == '\\':
-			code = append(code, []rune(strings.Trim(strings.TrimPrefix(token, `\`), `"`))...)
-		case token[0] == '[':
-			f.isDuration = f.isDuration || (len(token) > 2 && strings.Trim(lower, "[]hms") == "")
-		case token[0] == '_', token[0] == '*':
-		case lower == "y", lower == "d", lower == "e": // e is the year of an era
-			f.hasDate = true
-		case lower == "h", lower == "s":
-			f.hasTime = true
-		case lower == "m":
-			hasMonthOrMinute = true
-		case token == "0":
-			zeros++
-			code = append(code, zeroDigit)
-		case token == "#":
-			code = append(code, optionalDigit)
-		case len(token) > 1 && token[0] < utf8.RuneSelf, strings.ContainsAny(token, ".,%/?@"):
-			isQuantity = true
-		default:
-			code = append(code, []rune(token)...)
+// sectionFor returns the section that shows a number.
+func (f cellFormat) sectionFor(v float64) *section {
+	for i := range f.sections {
+		if s := &f.sections[i]; s.applies == nil || s.applies(v) {
+			return s
 		}
 	}
-	f.hasTime = f.hasTime || f.isDuration
-	f.hasDate = f.hasDate || (hasMonthOrMinute && !f.hasTime)
-	if zeros > 1 && !isQuantity && !f.hasDate && !f.hasTime {
-		f.code = code
-	}
-	return f
+	return &general
 }
 
-// appendNumber adds the number of a cell as the text that a CSV file would have, and returns the type of that text.
-func (f *numberFormat) appendNumber(out []byte, v float64, from1904 bool) ([]byte, csvfile.CellType) {
-	const day = 24 * 60 * 60 * 1000
+// appendShown adds the number of a cell as the text that a CSV file would have, and returns the type of that text.
+func (f cellFormat) appendShown(out []byte, v float64, from1904 bool) ([]byte, csvfile.CellType) {
+	s := f.sectionFor(v)
+	if !s.hasDate && !s.hasTime {
+		out, kind := s.appendNumber(out, roundToShown(v), from1904)
+		if kind.Has(csvfile.NumberCell) && f.showsFractions {
+			kind |= csvfile.DecimalCell
+		}
+		isWestOrSouth := s.hemisphere == 'W' || s.hemisphere == 'S'
+		isEastOrNorth := s.hemisphere == 'E' || s.hemisphere == 'N'
+		// A section for negative numbers shows no minus sign.
+		if (v > 0 && isWestOrSouth) || (v < 0 && isEastOrNorth && s != &f.sections[0]) {
+			kind |= csvfile.ReversedCell
+		}
+		return out, kind
+	}
+	// A time of day has no date, even if its format has one. One that is typed as 24:00 or later is shown without the days.
+	hasOnlyTime := v > 0 && v < 1 && !from1904
+	isPastMidnight := !s.hasDate && v >= 0 && v < missingLeapDay
+	if !s.isDuration && (hasOnlyTime || isPastMidnight) {
+		return appendClock(out, millisecondsOf(v)%millisecondsPerDay), csvfile.TextCell
+	}
+	return s.appendNumber(out, v, from1904)
+}
+
+// roundToShown rounds to the 15 digits that Excel shows, so that 0.07*100 is 7. An integer keeps all digits: a program may
+// have written an id.
+func roundToShown(v float64) float64 {
+	const shownDigits = 15
+	if v == math.Trunc(v) {
+		return v
+	}
+	var buffer [32]byte
+	rounded, _ := strconv.ParseFloat(string(strconv.AppendFloat(buffer[:0], v, 'e', shownDigits-1, 64)), 64) // it is a number
+	return rounded
+}
+
+const (
+	millisecondsPerDay = 24 * 60 * 60 * 1000
+	// Like Lotus 1-2-3, Excel takes 1900 for a leap year.
+	missingLeapDay = 60
+)
+
+// millisecondsOf converts a number of days. Excel knows nothing finer.
+func millisecondsOf(days float64) int64 { return int64(math.Round(days * millisecondsPerDay)) }
+
+// appendNumber is the part of appendShown that all dialects share.
+func (s *section) appendNumber(out []byte, v float64, from1904 bool) ([]byte, csvfile.CellType) {
+	const day = millisecondsPerDay
 	const lastSerial = 2_958_465 // 9999-12-31
-	isTime := (f.hasDate || f.hasTime) && math.Abs(v) <= lastSerial
-	milliseconds := int64(math.Round(v * day)) // Excel knows nothing finer
+	isTime := (s.hasDate || s.hasTime) && math.Abs(v) <= lastSerial
+	milliseconds := millisecondsOf(v)
 	switch {
-	case isTime && v >= 0 && !f.hasDate && (f.isDuration || v < 1):
+	case isTime && v >= 0 && !s.hasDate && (s.isDuration || v < 1):
 		return appendClock(out, milliseconds), csvfile.TextCell
-	case isTime && !f.isDuration:
-		out = appendDay(out, int(math.Floor(float64(milliseconds)/day)), from1904)
-		if clock := (milliseconds%day + day) % day; clock != 0 || f.hasTime {
-			out = appendClock(append(out, 'T'), clock)
+	case isTime && !s.isDuration:
+		serial := int(math.Floor(float64(milliseconds) / day))
+		out, kind := s.appendTimeOfDay(appendDay(out, serial, from1904), (milliseconds%day+day)%day)
+		if !from1904 && (serial == 0 || serial == missingLeapDay) { // a formula that refers to an empty cell gives 0
+			kind = csvfile.ErrorCell
 		}
-		return out, csvfile.UntypedCell
-	case f.code != nil && v >= 0 && v == math.Trunc(v):
-		return f.appendCode(out, v), csvfile.TextCell
+		return out, kind
+	case s.code != nil && v >= 0 && v == math.Trunc(v):
+		return s.appendCode(out, v), csvfile.TextCell | csvfile.CodeCell
 	}
 	return cell.AppendFloat(out, v), csvfile.NumberCell
 }
 
+// appendTimeOfDay completes a date.
+func (s *section) appendTimeOfDay(out []byte, milliseconds int64) ([]byte, csvfile.CellType) {
+	if milliseconds != 0 || s.hasTime {
+		out = appendClock(append(out, 'T'), milliseconds)
+	}
+	if !s.hasTime {
+		return out, csvfile.DayCell
+	}
+	return out, csvfile.UntypedCell
+}
+
 // appendDay adds the date with a serial number.
 func appendDay(out []byte, serial int, from1904 bool) []byte {
-	// Like Lotus 1-2-3, Excel takes 1900 for a leap year. These two days do not exist, so their column has strings.
-	const missingLeapDay = 60
 	switch {
 	case from1904:
 		serial += 1462
@@ -168,15 +215,15 @@ func appendClock(out []byte, milliseconds int64) []byte {
 }
 
 // appendCode fills the placeholders from the right, as Excel does. The first one takes all digits that are left.
-func (f *numberFormat) appendCode(out []byte, v float64) []byte {
+func (s *section) appendCode(out []byte, v float64) []byte {
 	digits := strconv.FormatFloat(v, 'f', 0, 64)
 	left := 0 // placeholders
-	for _, r := range f.code {
+	for _, r := range s.code {
 		if r < 0 {
 			left++
 		}
 	}
-	for _, r := range f.code {
+	for _, r := range s.code {
 		if r >= 0 {
 			out = utf8.AppendRune(out, r)
 			continue

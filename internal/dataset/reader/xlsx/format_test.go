@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestNumbersAtTheEndsOfTheirFormats(t *testing.T) {
+func TestStoredNumbersAtTheEndsOfTheirFormats(t *testing.T) {
 	const (
 		date     = "yyyy-mm-dd"
 		dateTime = "yyyy-mm-dd hh:mm"
@@ -43,7 +43,7 @@ func TestNumbersAtTheEndsOfTheirFormats(t *testing.T) {
 		{`00\-00`, 12345, "123-45"},
 		{"000;yyyy", 7, "007"},
 	} {
-		format := parseFormat(test.format)
+		format := parseStoredFormat(test.format)
 		if got, _ := format.appendNumber(nil, test.value, false); string(got) != test.want {
 			t.Errorf("%v as %s: got %s, want %s", test.value, test.format, got, test.want)
 		}
@@ -57,7 +57,7 @@ func TestBuiltInFormatsOfAllLanguages(t *testing.T) {
 	}
 	times := []int{18, 19, 20, 21, 22, 32, 33, 45, 46, 47, 75, 76, 77, 78, 79, 80}
 	for id := range 164 {
-		f := builtInFormat(id)
+		f := builtInSection(id)
 		isDuration := id == 46 || id == 79
 		if f.hasDate != slices.Contains(dates, id) || f.hasTime != slices.Contains(times, id) || f.isDuration != isDuration {
 			t.Errorf("format %d is %+v", id, f)

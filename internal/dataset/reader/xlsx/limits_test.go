@@ -11,11 +11,13 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
+	"github.com/honua-io/honua-gitops/internal/dataset/reader/readertest"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/test/lib/workbook"
 )
 
 func openBytes(content []byte) (*openBook, error) {
-	return openWorkbook(reader.File{ReaderAt: bytes.NewReader(content), Size: int64(len(content))})
+	return openWorkbook(reader.File{ReaderAt: bytes.NewReader(content), Size: int64(len(content))}, dialects.Newest)
 }
 
 // surveyed returns the sheet whose element worksheet has this XML.
@@ -27,7 +29,10 @@ func surveyed(t *testing.T, xml string) (*sheet, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return book.sheets[0], book.sheets[0].survey(t.Context())
+	if err := book.readValues(); err != nil {
+		t.Fatal(err)
+	}
+	return book.sheets[0], book.sheets[0].survey(t.Context(), "")
 }
 
 // cellsOf lists the rows of a surveyed sheet, as in "1,2;3,".
@@ -82,7 +87,7 @@ func TestEachRangeOfHiddenColumnsIncludesBothEnds(t *testing.T) {
 
 func TestSurveyCountsEveryHiddenRowWithAValue(t *testing.T) {
 	const value = "<c><v>1</v></c></row>"
-	s, err := surveyed(t, `<row hidden="1"/><row>`+value+`<row hidden="1">`+value+`<row>`+value+`<row ht="0">`+value)
+	s, err := surveyed(t, `<sheetData><row hidden="1"/><row>`+value+`<row hidden="1">`+value+`<row>`+value+`<row ht="0">`+value+"</sheetData>")
 	if err != nil || s.hiddenRows != 2 || s.firstHiddenRow != 3 {
 		t.Errorf("%d hidden rows from %d on, %v; want 2 from 3 on", s.hiddenRows, s.firstHiddenRow, err)
 	}
@@ -99,11 +104,11 @@ func TestEachMergedRangeKeepsOnlyItsFirstCell(t *testing.T) {
 		"A1:XFD1":       "1,,;1,2,3;1,2,3",
 		"A1:XFD1 A1:A2": "overlap",
 	} {
-		xml := strings.Repeat(grid, 3)
+		xml := "<sheetData>" + strings.Repeat(grid, 3) + "</sheetData><mergeCells>"
 		for cells := range strings.FieldsSeq(ranges) {
 			xml += `<mergeCell ref="` + cells + `"/>`
 		}
-		s, err := surveyed(t, xml)
+		s, err := surveyed(t, xml+"</mergeCells>")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -137,7 +142,7 @@ func TestSheetsShareTheRoomOfTheCache(t *testing.T) {
 			t.Fatal(err)
 		}
 		book.cacheRoom = 350
-		err = errors.Join(book.readValues(), book.sheets[0].survey(t.Context()), book.sheets[1].survey(t.Context()))
+		err = errors.Join(book.readValues(), book.sheets[0].survey(t.Context(), ""), book.sheets[1].survey(t.Context(), ""))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -191,7 +196,7 @@ func exceedsALimit(err error) bool {
 func TestPartsTogetherMayUnpackTo200TimesTheFileWithin16MiBAnd2GiB(t *testing.T) {
 	for fileSize, limit := range map[int64]uint64{1000: 16 << 20, 1 << 20: 200 << 20, 100 << 20: 2 << 30} {
 		for _, total := range []uint64{limit - 1, limit, limit + 1} {
-			_, err := openWorkbook(claiming(t, fileSize, limit/2, 1, total-limit/2-1))
+			_, err := openWorkbook(claiming(t, fileSize, limit/2, 1, total-limit/2-1), dialects.Newest)
 			// Within the limit, the reader goes on, and misses the parts of a workbook.
 			if exceedsALimit(err) != (total > limit) || errors.Is(err, errMissingPart) == (total > limit) {
 				t.Errorf("%d bytes that unpack to %d: %v", fileSize, total, err)
@@ -207,8 +212,8 @@ func TestPartInMemoryIsLimitedTo256MiB(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, stringsErr := readSharedStrings(archive.File[0])
-		_, stylesErr := readFormats(archive.File[0])
+		_, stringsErr := readSharedStrings(archive.File[0], dialects.Newest)
+		_, stylesErr := readFormats(archive.File[0], dialects.Newest)
 		if exceedsALimit(stringsErr) != refused || exceedsALimit(stylesErr) != refused {
 			t.Errorf("%d bytes: the strings give %v, and the styles %v", size, stringsErr, stylesErr)
 		}
@@ -230,5 +235,82 @@ func TestSharedStringsEndWithTheLastOne(t *testing.T) {
 		if text, found := s.at(i); found != (want != "missing") || (found && string(text) != want) {
 			t.Errorf("string %d is %q, %t; want %q", i, text, found, want)
 		}
+	}
+}
+
+func TestLimitCountsATextEachTimeThatItIsUsed(t *testing.T) {
+	long := strings.Repeat("x", 32<<10)
+	wideHeader := []any{"lon", "lat"}
+	for i := range 128 {
+		wideHeader = append(wideHeader, fmt.Sprintf("%0248d.", i))
+	}
+	for name, bookOf := range map[string]func(rows int) workbook.Book{
+		"shared text": func(rows int) workbook.Book { return withValues(slices.Repeat([]any{long}, rows)...) },
+		"names of columns": func(rows int) workbook.Book {
+			return workbook.Of(append([][]any{wideHeader}, slices.Repeat([][]any{{1, 2}}, rows)...)...)
+		},
+	} {
+		// Each row takes about 32 KiB, so 512 of them reach 16 MiB.
+		if got := read(t, bookOf(500).Bytes(), reader.Options{}); got.Err != nil {
+			t.Errorf("%s within the limit: %v", name, got.Err)
+		}
+		got := read(t, bookOf(520).Bytes(), reader.Options{})
+		if !strings.Contains(fmt.Sprint(got.Err), "limit of 16 MiB") || len(got.Properties) > 0 {
+			t.Errorf("%s: got %d features, %v", name, len(got.Properties), got.Err)
+		}
+		if got := read(t, bookOf(520).Bytes(), reader.Options{Dialect: dialects.Workbooks}); got.Err != nil {
+			t.Errorf("%s in a stored version: %v", name, got.Err)
+		}
+	}
+}
+
+func TestEveryPartIsLimitedTo100Levels(t *testing.T) {
+	book := withValues("a")
+	book.Sheets[0].TableWithTotals = "A8:B9"
+	for name, content := range book.Parts() {
+		if name == "[Content_Types].xml" { // it is not read
+			continue
+		}
+		if strings.HasSuffix(content, "/>") {
+			content = strings.TrimSuffix(content, "/>") + "></table>"
+		}
+		end := strings.LastIndex(content, "</")
+		nested := func(levels int) []byte {
+			parts := book.Parts()
+			parts[name] = content[:end] + strings.Repeat("<a>", levels-1) + strings.Repeat("</a>", levels-1) + content[end:]
+			return workbook.Pack(parts)
+		}
+		read(t, nested(100), reader.Options{}).Says("")
+		read(t, nested(101), reader.Options{}).Says("error: deeper than its limit of 100 levels")
+		read(t, nested(101), reader.Options{Dialect: dialects.Workbooks}).Says("")
+	}
+}
+
+func TestFormatIsLimitedTo1024Bytes(t *testing.T) {
+	read(t, withValues(formatted(1, strings.Repeat("#", 1024))).Bytes(), reader.Options{}).Says("")
+	read(t, withValues(formatted(1, strings.Repeat("#", 1025))).Bytes(), reader.Options{}).Says("error: limit of 1024 bytes")
+}
+
+func TestSheetsOfAWorkbookShareOneReadingOfItsTexts(t *testing.T) {
+	var books Books
+	open := func(path, text string) *values {
+		in := reader.Input{File: readertest.File("a.xlsx", withValues(text).Bytes()), Dialect: dialects.Newest}
+		in.DiskPath = path
+		book, err := books.open(in)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return book.values
+	}
+	old := open("old", "a")
+	next := open("next", "a")
+	if old == next || open("old", "a") != old || open("next", "a") != next {
+		t.Error("two versions that are read in turns do not keep their own texts")
+	}
+	if edited := open("next", "b"); edited == next {
+		t.Error("an edited file has its earlier texts")
+	}
+	if open("old", "a") == old {
+		t.Error("a third workbook has displaced none")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
+	"github.com/honua-io/honua-gitops/internal/syntax/cellrange"
 )
 
 // rows implements csvfile.Rows for a surveyed sheet. As in Excel's CSV export, every row has the width of the sheet.
@@ -17,7 +18,7 @@ type rows struct {
 
 	row csvfile.Row
 	// `merged` has the ranges that include the current row, and `below` those that begin further down.
-	merged, below []cellRange
+	merged, below []cellrange.Range
 }
 
 func newRows(s *sheet) *rows {
@@ -35,7 +36,7 @@ func (r *rows) Err() error { return cmp.Or(r.stored.failure(), r.err) }
 func (r *rows) Scan() bool {
 	for r.err == nil {
 		stored := r.stored.next()
-		if stored == nil {
+		if stored == nil || stored.number > r.sheet.area.Bottom {
 			return false
 		}
 		if stored.hidden && r.sheet.skipsHiddenRows {
@@ -57,6 +58,10 @@ func (r *rows) fill(stored *storedRow) {
 	clear(r.row.Cells)
 	clear(r.row.Types)
 	for _, c := range stored.cells {
+		if c.kind.Has(csvfile.FormulaCell) && r.sheet.hasPlaceholders {
+			c.kind = c.kind&csvfile.SumCell | csvfile.UncalculatedCell
+			c.text = []byte(csvfile.Uncalculated)
+		}
 		if c.column < len(r.row.Cells) {
 			r.row.Cells[c.column] = c.text
 			r.row.Types[c.column] = c.kind
@@ -71,24 +76,25 @@ func (r *rows) fill(stored *storedRow) {
 // clearCovered empties the cells under a merged range, except its first. LibreOffice keeps their values, which nobody sees.
 func (r *rows) clearCovered() {
 	row := r.row.Line
-	for len(r.below) > 0 && r.below[0].top <= row {
+	for len(r.below) > 0 && r.below[0].Top <= row {
 		r.merged = append(r.merged, r.below[0])
 		r.below = r.below[1:]
 	}
-	r.merged = slices.DeleteFunc(r.merged, func(m cellRange) bool { return m.bottom < row })
+	r.merged = slices.DeleteFunc(r.merged, func(m cellrange.Range) bool { return m.Bottom < row })
 	covered := 0
 	for _, m := range r.merged {
-		covered += max(1, m.right-m.left+1)
-		if covered > maxColumns {
+		covered += max(1, m.Right-m.Left+1)
+		if covered > cellrange.MaxColumns {
 			r.err = damaged(fmt.Errorf("merged cells overlap in row %d", row))
 			return
 		}
-		first := m.left
-		if row == m.top {
+		first := m.Left
+		if row == m.Top {
 			first++
 		}
-		for column := max(first, 0); column <= min(m.right, len(r.row.Cells)-1); column++ {
+		for column := max(first, 0); column <= min(m.Right, len(r.row.Cells)-1); column++ {
 			r.row.Cells[column] = nil
+			r.row.Types[column] = csvfile.UntypedCell
 		}
 	}
 }

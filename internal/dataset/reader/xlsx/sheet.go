@@ -12,38 +12,44 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
+	"github.com/honua-io/honua-gitops/internal/syntax/cellrange"
 	"github.com/honua-io/honua-gitops/internal/syntax/pinned"
-)
-
-// These are Excel's own limits.
-const (
-	maxRows    = 1 << 20
-	maxColumns = 1 << 14
 )
 
 // sheet is one worksheet. Rows count from 1 as in Excel, and columns from 0.
 type sheet struct {
-	book   *openBook
-	name   string
-	hidden bool
-	part   *zip.File
+	book     *openBook
+	name     string
+	hidden   bool
+	partName string
+	part     *zip.File
 
 	// These are set by survey.
+	area                       cellrange.Range // the option range, or else the whole sheet
+	hasRange                   bool
 	width                      int // up to the last column with a value
+	rowCount, rowsBelow        int // with values: within the area or above it, and below it
 	hiddenColumns              []bool
-	hiddenRows, firstHiddenRow int         // of those with values
-	merged                     []cellRange // sorted by top
-	cache                      rowCache
+	hiddenRows, firstHiddenRow int               // of those with values
+	merged                     []cellrange.Range // sorted by top
+	totals                     []cellrange.Range
+	// hasPlaceholders means that the results of the formulas are not real.
+	hasPlaceholders bool
+	cache           rowCache
 
 	skipsHiddenRows bool
 }
 
-// cellRange includes its last row and column.
-type cellRange struct{ top, bottom, left, right int }
-
 // table returns the sheet as package csvfile reads it.
 func (s *sheet) table() csvfile.Sheet {
-	return csvfile.Sheet{Name: s.name, HiddenColumns: s.hiddenColumns, Rows: func() csvfile.Rows { return newRows(s) }}
+	table := csvfile.Sheet{
+		Rows: func() csvfile.Rows { return newRows(s) }, HiddenColumns: s.hiddenColumns, Merged: s.merged, Totals: s.totals,
+		AdmitNames: func(bytes int) error { return s.book.checkProduced(s.book.produced + int64(s.rowCount)*int64(bytes)) },
+	}
+	if s.hasRange {
+		table.Range = &s.area
+	}
+	return table
 }
 
 // checksum returns a hash of the values, or "" if they cannot be read. The archive's own checksum would miss a changed
@@ -64,27 +70,72 @@ func (s *sheet) checksum() string {
 	return string(hash.Sum(nil))
 }
 
-// survey reads the whole sheet once, because its merged ranges follow its rows.
-func (s *sheet) survey(ctx context.Context) error {
+// survey reads the whole sheet once, because its merged ranges follow its rows. `area` is the option range.
+func (s *sheet) survey(ctx context.Context, area string) (err error) {
+	s.area = cellrange.All()
+	s.hasRange = area != ""
+	if s.hasRange {
+		s.area, err = cellrange.Parse(area)
+		if err != nil {
+			return fmt.Errorf("range: %w", err)
+		}
+	}
 	parser := newRowParser(s)
 	e := parser.elements
 	s.hiddenColumns = make([]bool, cell.MaxColumns)
-	for e.within(0) && ctx.Err() == nil {
+	hasTables := false
+	for parser.nextItem() && ctx.Err() == nil {
 		switch {
 		case e.is("col"):
 			s.noteColumns(e)
 		case e.is("row"):
 			parser.readRow()
-			s.noteRow(&parser.row, parser.width)
+			if err := s.noteRow(parser); err != nil {
+				return err
+			}
 		case e.is("mergeCell"):
 			s.noteMerged(e)
+		case e.is("tablePart"):
+			hasTables = true
 		}
 	}
-	slices.SortFunc(s.merged, func(a, b cellRange) int { return cmp.Compare(a.top, b.top) })
+	slices.SortFunc(s.merged, func(a, b cellrange.Range) int { return cmp.Compare(a.Top, b.Top) })
+	// XlsxWriter stores 0 for every formula, and leaves the calculation to Excel. Other programs ask for one too, but have results.
+	s.hasPlaceholders = s.book.awaitsCalculation && !parser.hasResults
 	if s.width > cell.MaxColumns {
 		return fmt.Errorf("sheet %.100q has values in %d columns; the limit is %d", s.name, s.width, cell.MaxColumns)
 	}
-	return cmp.Or(ctx.Err(), e.failure())
+	if err := cmp.Or(ctx.Err(), e.failure()); err != nil || !hasTables || !s.book.rules.hasGrids() {
+		return err
+	}
+	return s.readTotals()
+}
+
+// readTotals finds the totals rows of the sheet's Excel tables.
+func (s *sheet) readTotals() error {
+	links, err := s.book.relationshipsOf(s.partName)
+	if err != nil {
+		return err
+	}
+	for _, link := range links {
+		part := s.book.parts[link.Target]
+		if link.Type != "table" || part == nil {
+			continue
+		}
+		delete(s.book.parts, link.Target) // reading one part many times would evade the limits
+		var table struct {
+			Cells  string `xml:"ref,attr"`
+			Totals int    `xml:"totalsRowCount,attr"`
+		}
+		if err := decodePart(part, s.book.rules, &table); err != nil {
+			return err
+		}
+		if cells, err := cellrange.Parse(table.Cells); err == nil && table.Totals > 0 {
+			cells.Top = cells.Bottom - table.Totals + 1
+			s.totals = append(s.totals, cells)
+		}
+	}
+	return nil
 }
 
 func (s *sheet) noteColumns(e *elements) {
@@ -107,21 +158,42 @@ func (s *sheet) noteColumns(e *elements) {
 	}
 }
 
-func (s *sheet) noteRow(row *storedRow, width int) {
+func (s *sheet) noteRow(parser *rowParser) error {
+	row := &parser.row
+	for _, c := range row.cells {
+		s.book.produced += int64(len(c.text))
+	}
+	if err := s.book.checkProduced(s.book.produced); err != nil {
+		return err
+	}
+	hasValues := parser.width > 0
+	if s.book.rules.showsValues() { // formulas that give empty texts fill the rows of many templates
+		hasValues = slices.ContainsFunc(row.cells, storedCell.hasValue)
+	}
+	if row.number > s.area.Bottom {
+		if hasValues {
+			s.rowsBelow++
+		}
+		return nil
+	}
 	s.cache.add(row, &s.book.cacheRoom)
-	s.width = max(s.width, width)
-	if row.hidden && width > 0 {
+	s.width = max(s.width, parser.width)
+	if len(row.cells) > 0 {
+		s.rowCount++
+	}
+	if row.hidden && hasValues && row.number >= s.area.Top {
 		s.hiddenRows++
 		s.firstHiddenRow = cmp.Or(s.firstHiddenRow, row.number)
 	}
+	return nil
 }
 
 func (s *sheet) noteMerged(e *elements) {
 	for name, value := range e.eachAttribute {
 		if first, last, isRange := bytes.Cut(value, []byte(":")); isRange && string(name) == "ref" {
-			var r cellRange
-			r.left, r.top = parseReference(first)
-			r.right, r.bottom = parseReference(last)
+			var r cellrange.Range
+			r.Left, r.Top = cellrange.ParseCell(first)
+			r.Right, r.Bottom = cellrange.ParseCell(last)
 			s.merged = append(s.merged, r)
 		}
 	}
@@ -146,7 +218,7 @@ func readRowHeader(e *elements, previous rowHeader) rowHeader {
 			row.hidden = row.hidden || string(value) == "0"
 		}
 	}
-	if row.number <= previous.number || row.number > maxRows {
+	if row.number <= previous.number || row.number > cellrange.MaxRows {
 		e.fail("the row after row %d has an impossible number", previous.number)
 	}
 	return row
@@ -160,7 +232,9 @@ const (
 	sharedValue
 	textValue // in the cell itself, or the result of a formula
 	booleanValue
-	otherValue // an error such as #N/A, or a date in ISO 8601
+	errorValue // such as #N/A
+	isoValue   // a date, a time or a duration in ISO 8601, as Strict Open XML has them
+	otherValue
 )
 
 // cellHeader has the attributes of a cell.
@@ -175,14 +249,14 @@ func readCellHeader(e *elements, previous cellHeader) cellHeader {
 	for name, value := range e.eachAttribute {
 		switch string(name) {
 		case "r":
-			c.column, _ = parseReference(value)
+			c.column, _ = cellrange.ParseCell(value)
 		case "s":
 			c.style = integer(value)
 		case "t":
 			c.kind = valueTypeOf(value)
 		}
 	}
-	if c.column <= previous.column || c.column >= maxColumns {
+	if c.column <= previous.column || c.column >= cellrange.MaxColumns {
 		e.fail("a cell has an impossible column")
 	}
 	return c
@@ -198,17 +272,12 @@ func valueTypeOf(attribute []byte) valueType {
 		return textValue
 	case "b":
 		return booleanValue
+	case "e":
+		return errorValue
+	case "d":
+		return isoValue
 	}
 	return otherValue
-}
-
-// parseReference reads a name such as B7. The column or the row is -1 if it is missing.
-func parseReference(name []byte) (column, row int) {
-	for len(name) > 0 && name[0] >= 'A' && name[0] <= 'Z' && column <= maxColumns {
-		column = 26*column + int(name[0]-'A') + 1
-		name = name[1:]
-	}
-	return column - 1, integer(name)
 }
 
 // integer returns the value of some digits, or -1.

@@ -18,11 +18,11 @@ type sharedStrings struct {
 	ends []uint32
 }
 
-func readSharedStrings(part *zip.File) (s sharedStrings, err error) {
+func readSharedStrings(part *zip.File, r rules) (s sharedStrings, err error) {
 	if part.UncompressedSize64 > maxLoaded {
 		return s, tooLarge(maxLoaded)
 	}
-	e := newElements(part)
+	e := newElements(part, r)
 	for e.within(0) {
 		if e.is("si") {
 			s.text = appendRichText(s.text, e)

@@ -13,38 +13,33 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader"
 )
 
-// The limits are checked against the sizes that the archive states, before anything is unpacked. archive/zip fails if a part
-// exceeds its stated size. Real workbooks unpack to about ten times their size.
-const (
-	maxRatio    = 200
-	minUnpacked = 16 << 20
-	maxUnpacked = 2 << 30
-	// maxLoaded limits each part that is held in memory.
-	maxLoaded = 256 << 20
-)
-
 // openBook is a workbook whose list of sheets has been read.
 type openBook struct {
 	parts  map[string]*zip.File // by name in lower case
 	sheets []*sheet
+	rules  rules
+	// limit is the number of bytes that the parts may unpack to, and also that the cells may produce.
+	limit uint64
+	// produced counts the bytes in the cells of the surveyed sheets.
+	produced int64
+	// awaitsCalculation means that the workbook asks to be calculated when it is opened.
+	awaitsCalculation bool
 	// from1904 means that dates count from 1904, as old versions of Excel for the Mac did, and not from 1900.
 	from1904                bool
 	stylesPart, stringsPart *zip.File // either may be nil
 
-	// These are set by readValues.
-	formats []numberFormat // by style
-	strings sharedStrings
+	*values // set by Books.open
 
 	cacheRoom int // see rowCache
 }
 
-func openWorkbook(file reader.File) (*openBook, error) {
+func openWorkbook(file reader.File, r rules) (*openBook, error) {
 	archive, err := zip.NewReader(file, file.Size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
 		return nil, damaged(err)
 	}
-	w := &openBook{parts: map[string]*zip.File{}, cacheRoom: maxCached}
 	limit := uint64(min(max(maxRatio*file.Size, minUnpacked), maxUnpacked))
+	w := &openBook{parts: map[string]*zip.File{}, rules: r, limit: limit, cacheRoom: maxCached}
 	room := limit
 	for _, part := range archive.File {
 		if part.UncompressedSize64 > room {
@@ -57,11 +52,10 @@ func openWorkbook(file reader.File) (*openBook, error) {
 }
 
 func damaged(err error) error {
+	if _, ok := errors.AsType[limitError](err); ok {
+		return err
+	}
 	return fmt.Errorf("the workbook is damaged or cut off (%w); save it again, and make sure that .gitattributes does not treat it as text", err)
-}
-
-func tooLarge(limit uint64) error {
-	return fmt.Errorf("the workbook unpacks to more than its limit of %d MiB; save the sheet as CSV UTF-8, and publish that", limit>>20)
 }
 
 // relationship is a link from one part to another.
@@ -71,14 +65,19 @@ type relationship struct {
 	Target string `xml:"Target,attr"`
 }
 
+func relationshipsPart(name string) string {
+	folder, base := path.Split(name)
+	return folder + "_rels/" + base + ".rels"
+}
+
 // relationshipsOf returns the links of a part, or of the package for "". Their Type is only its last word, such as
 // worksheet, which the strict and the transitional standard share. Their Target is a key of w.parts.
 func (w *openBook) relationshipsOf(name string) ([]relationship, error) {
-	folder, base := path.Split(name)
+	folder, _ := path.Split(name)
 	var list struct {
 		Relationships []relationship `xml:"Relationship"`
 	}
-	err := decodePart(w.parts[folder+"_rels/"+base+".rels"], &list)
+	err := decodePart(w.parts[relationshipsPart(name)], w.rules, &list)
 	for i := range list.Relationships {
 		r := &list.Relationships[i]
 		r.Type = path.Base(r.Type)
@@ -103,16 +102,20 @@ func (w *openBook) readSheetList() error {
 		Properties struct {
 			Date1904 bool `xml:"date1904,attr"`
 		} `xml:"workbookPr"`
+		Calculation struct {
+			OnLoad string `xml:"fullCalcOnLoad,attr"`
+		} `xml:"calcPr"`
 		Sheets []struct {
 			Name  string `xml:"name,attr"`
 			State string `xml:"state,attr"`
 			Link  string `xml:"id,attr"`
 		} `xml:"sheets>sheet"`
 	}
-	if err := decodePart(w.parts[links[main].Target], &list); err != nil {
+	if err := decodePart(w.parts[links[main].Target], w.rules, &list); err != nil {
 		return err
 	}
 	w.from1904 = list.Properties.Date1904
+	w.awaitsCalculation = isTrue([]byte(list.Calculation.OnLoad))
 	links, err = w.relationshipsOf(links[main].Target)
 	if err != nil {
 		return err
@@ -139,20 +142,9 @@ func (w *openBook) readSheetList() error {
 		}
 		taken[target] = true
 		hidden := listed.State == "hidden" || listed.State == "veryHidden"
-		w.sheets = append(w.sheets, &sheet{book: w, name: listed.Name, hidden: hidden, part: w.parts[target]})
+		w.sheets = append(w.sheets, &sheet{book: w, name: listed.Name, hidden: hidden, partName: target, part: w.parts[target]})
 	}
 	return nil
-}
-
-// readValues reads the parts to which cells refer.
-func (w *openBook) readValues() (err error) {
-	if w.stylesPart != nil {
-		w.formats, err = readFormats(w.stylesPart)
-	}
-	if err == nil && w.stringsPart != nil {
-		w.strings, err = readSharedStrings(w.stringsPart)
-	}
-	return err
 }
 
 var errMissingPart = errors.New("a part is missing")
@@ -166,13 +158,13 @@ func openPart(part *zip.File) (io.Reader, error) {
 }
 
 // decodePart reads a small part into a struct.
-func decodePart(part *zip.File, into any) error {
+func decodePart(part *zip.File, r rules, into any) error {
 	if part != nil && part.UncompressedSize64 > maxLoaded {
 		return tooLarge(maxLoaded)
 	}
 	content, err := openPart(part)
 	if err == nil {
-		err = xml.NewDecoder(content).Decode(into)
+		err = xml.NewTokenDecoder(&shallowTokens{decoder: xml.NewDecoder(content), rules: r}).Decode(into)
 	}
 	if err != nil {
 		return damaged(err)

@@ -1,5 +1,5 @@
 // Package xlsx reads a sheet of an Excel workbook (ECMA-376, SpreadsheetML). It only decodes cells; package csvfile finds
-// the header, the coordinates and the types, so that a sheet and its CSV export give the same features.
+// the header, the coordinates and the types, as it does in a CSV file.
 //
 // Rows are streamed from the archive. Only the shared strings, the number formats, the merged ranges and a cache of limited
 // size are in memory. No formula is evaluated, and no link to another file is followed.
@@ -12,7 +12,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/dustin/go-humanize/english"
 
@@ -20,15 +19,13 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/syntax/cellrange"
 )
 
 // Read is the reader.Func for workbooks.
-func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
-	book, err := openWorkbook(in.File)
+func (b *Books) Read(ctx context.Context, in reader.Input, out reader.Sink) error {
+	book, err := b.open(in)
 	if err != nil {
-		return err
-	}
-	if err := book.readValues(); err != nil {
 		return err
 	}
 	s, err := book.chooseSheet(ctx, in, out.Warn)
@@ -50,12 +47,9 @@ func Read(ctx context.Context, in reader.Input, out reader.Sink) error {
 
 // Tables lists the sheets of a workbook that have values, also the hidden ones. Beside a sheet with coordinates, those
 // without, such as a page of notes, are unreadable.
-func Tables(ctx context.Context, in reader.Input) (tables []reader.Table, err error) {
-	book, err := openWorkbook(in.File)
+func (b *Books) Tables(ctx context.Context, in reader.Input) (tables []reader.Table, err error) {
+	book, err := b.open(in)
 	if err != nil {
-		return nil, err
-	}
-	if err := book.readValues(); err != nil {
 		return nil, err
 	}
 	located, others, err := surveySheets(ctx, in, book.sheets)
@@ -74,7 +68,7 @@ func Tables(ctx context.Context, in reader.Input) (tables []reader.Table, err er
 // surveySheets returns the sheets with values. If some of them name coordinates, only those are candidates for a layer.
 func surveySheets(ctx context.Context, in reader.Input, sheets []*sheet) (candidates, others []*sheet, err error) {
 	for _, s := range sheets {
-		if err := s.survey(ctx); err != nil {
+		if err := s.survey(ctx, in.Range); err != nil {
 			return nil, nil, err
 		}
 		switch {
@@ -95,11 +89,11 @@ func surveySheets(ctx context.Context, in reader.Input, sheets []*sheet) (candid
 // values, or else the only one that names coordinates.
 func (w *openBook) chooseSheet(ctx context.Context, in reader.Input, warn func(reader.Warning)) (*sheet, error) {
 	if in.Table != "" {
-		at := slices.IndexFunc(w.sheets, func(s *sheet) bool { return strings.EqualFold(s.name, in.Table) })
+		at := slices.IndexFunc(w.sheets, func(s *sheet) bool { return in.SameName(s.name, in.Table) })
 		if at < 0 {
 			return nil, fmt.Errorf("it has no sheet %.100q; set table (--table) to one of %s", in.Table, namesOf(w.sheets))
 		}
-		return w.sheets[at], w.sheets[at].survey(ctx)
+		return w.sheets[at], w.sheets[at].survey(ctx, in.Range)
 	}
 	hidden := slices.DeleteFunc(slices.Clone(w.sheets), func(s *sheet) bool { return !s.hidden })
 	visible := slices.DeleteFunc(slices.Clone(w.sheets), func(s *sheet) bool { return s.hidden })
@@ -109,9 +103,13 @@ func (w *openBook) chooseSheet(ctx context.Context, in reader.Input, warn func(r
 	}
 	switch {
 	case len(located) > 1:
-		return nil, fmt.Errorf("it has several sheets; set table (--table) to one of %s", namesOf(located))
+		err := fmt.Errorf("it has several sheets; set table (--table) to one of %s", namesOf(located))
+		return nil, reader.Ask(err, reader.Trial{"table": located[0].name})
 	case len(located) == 0 && len(hidden) > 0:
-		return nil, fmt.Errorf("its visible sheets are empty; to publish a hidden one, set table (--table) to one of %s", namesOf(hidden))
+		err := fmt.Errorf("its visible sheets are empty; to publish a hidden one, set table (--table) to one of %s", namesOf(hidden))
+		return nil, reader.Ask(err, reader.Trial{"table": hidden[0].name})
+	case len(located) == 0 && in.Range != "":
+		return nil, reader.NoGeometryError("it has no values in the range " + in.Range)
 	case len(located) == 0:
 		return nil, reader.NoGeometryError("it is empty")
 	}
@@ -137,14 +135,24 @@ func (s *sheet) review(in reader.Input, warn func(reader.Warning)) error {
 	s.skipsHiddenRows = in.HiddenRows == model.HiddenRowsSkip
 	if s.hiddenRows > 0 && in.HiddenRows == "" && !in.ForReview {
 		// A forgotten filter hides rows that belong to the data, and an author hides those that do not.
-		return fmt.Errorf("sheet %.100q has %s, beginning with row %d; clear its filter, or set hiddenRows (--hidden-rows) to publish or skip",
+		err := fmt.Errorf("sheet %.100q has %s, beginning with row %d; clear its filter, or set hiddenRows (--hidden-rows) to publish or skip",
 			s.name, english.Plural(s.hiddenRows, "hidden row", "hidden rows"), s.firstHiddenRow)
+		return reader.Ask(err, reader.Trial{"hiddenRows": model.HiddenRowsSkip})
 	}
-	tall := slices.DeleteFunc(slices.Clone(s.merged), func(r cellRange) bool { return r.top == r.bottom })
+	if s.rowsBelow > 0 { // the table may have grown
+		warn(reader.Warning{
+			Code: "below_range", Count: s.rowsBelow,
+			Message: fmt.Sprintf("the range ends in row %d, which leaves out %s with values", s.area.Bottom, english.Plural(s.rowsBelow, "row", "rows")),
+		})
+	}
+	tall := slices.DeleteFunc(slices.Clone(s.merged), func(r cellrange.Range) bool {
+		isOutside := r.Bottom <= s.area.Top || r.Top > s.area.Bottom || !s.area.HasColumn(r.Left)
+		return r.Top == r.Bottom || (s.hasRange && isOutside)
+	})
 	if len(tall) > 0 {
 		warn(reader.Warning{
 			Code: "merged_cells", Count: len(tall),
-			Message: fmt.Sprintf("cells are merged across rows, beginning with row %d; as in a CSV export, only the first of these rows has the value", tall[0].top),
+			Message: fmt.Sprintf("cells are merged across rows, beginning with row %d; as in a CSV export, only the first of these rows has the value", tall[0].Top),
 		})
 	}
 	return nil

@@ -1,6 +1,7 @@
 package xlsx
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -16,8 +17,8 @@ import (
 
 func read(t testing.TB, content []byte, o reader.Options) *readertest.Result {
 	t.Helper()
-	o.Dialect = dialects.Workbooks
-	return readertest.Read(t, Read, reader.Input{File: readertest.File("a.xlsx", content), Options: o})
+	o.Dialect = cmp.Or(o.Dialect, dialects.Newest)
+	return readertest.Read(t, new(Books).Read, reader.Input{File: readertest.File("a.xlsx", content), Options: o})
 }
 
 func formatted(value float64, format string) workbook.Formatted {
@@ -54,7 +55,7 @@ func TestSheetGivesTheFeaturesOfItsCSVExport(t *testing.T) {
 		"Mühle & Co,North,01061,1.234,TRUE,2030-01-02,13.7,51.05\r\n\"two\nlines\",,10115,,FALSE,,-3,4.25\r\n"
 	got := read(t, book.Bytes(), reader.Options{})
 	got.Says("cells are merged across rows, beginning with row 4")
-	want := readertest.Read(t, csvfile.Read, reader.Input{File: readertest.File("a.csv", export), Dialect: dialects.Workbooks})
+	want := readertest.Read(t, csvfile.Read, reader.Input{File: readertest.File("a.csv", export), Dialect: dialects.Newest})
 	if len(want.Properties) != 2 || !slices.Equal(got.Properties, want.Properties) || !slices.Equal(got.Geometries, want.Geometries) {
 		t.Errorf("got %q at %q, want %q at %q", got.Properties, got.Geometries, want.Properties, want.Geometries)
 	}
@@ -145,14 +146,14 @@ func TestDamagedWorkbooksAreRefused(t *testing.T) {
 		return func(sheet string) string { return strings.Replace(sheet, old, new, 1) }
 	}
 	for says, damage := range map[string]func(string) string{
-		"unexpected EOF":                 func(sheet string) string { return strings.Split(sheet, `<row r="3"`)[0] },
-		"more than its limit of 16 MiB":  func(sheet string) string { return sheet + strings.Repeat(" ", minUnpacked) },
-		"formula without a stored":       replace("<v>1.5</v>", "<f>1+2</f><v/>"),
-		"a text that is missing":         replace("<v>3</v>", "<v>99</v>"),
-		"a number that cannot be read":   replace("<v>1.5</v>", "<v>x</v>"),
-		"impossible number":              replace(`<row r="3"`, `<row r="2"`),
-		"impossible column":              replace(`r="B2"`, `r="ZZZZ2"`),
-		"in 16384 columns; the limit is": replace(`r="C2"`, `r="XFD2"`),
+		"unexpected EOF":                  func(sheet string) string { return strings.Split(sheet, `<row r="3"`)[0] },
+		"more than its limit of 16 MiB":   func(sheet string) string { return sheet + strings.Repeat(" ", minUnpacked) },
+		"B2 has a formula that was never": replace("<v>1.5</v>", "<f>1+2</f><v/>"),
+		"a text that is missing":          replace("<v>3</v>", "<v>99</v>"),
+		"a number that cannot be read":    replace("<v>1.5</v>", "<v>x</v>"),
+		"impossible number":               replace(`<row r="3"`, `<row r="2"`),
+		"impossible column":               replace(`r="B2"`, `r="ZZZZ2"`),
+		"in 16384 columns; the limit is":  replace(`r="C2"`, `r="XFD2"`),
 	} {
 		parts := withValues("a", "b").Parts()
 		parts[part] = damage(parts[part])

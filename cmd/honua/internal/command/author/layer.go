@@ -46,9 +46,9 @@ func newLayerAddCommand(s *cli.Session) *cobra.Command {
 		Use:   "add FILE|PATTERN...",
 		Short: "Write a layer for a file of the repository, or for a table",
 		Long: `Write environments/common/layers/ID.yaml for each GeoJSON, JSON, CSV, Excel (.xlsx), Shapefile
-(.shp or .zip) or GeoPackage file, or for tables of PostGIS. All files of a pattern in quotes are one layer.
+or GeoPackage file (both also as .zip), or for tables of PostGIS. All files of a pattern in quotes are one layer.
 The files stay where they are, nothing is committed, and no cluster is needed. What no flag says is
-detected. If the file does not decide its encoding or the order of its axes, the command names the choices.
+detected. If the file does not decide its encoding or its CRS, for example, the command asks all such questions at once.
 
 With --datasource, --table can be repeated, and * in it matches any characters. Tables that have a layer
 are skipped, and so are matches that cannot be published, each with the reason.
@@ -67,6 +67,9 @@ run "honua layer update".`,
 				return &cli.UsageError{Command: cmd, Err: err}
 			}
 			answer, err := editLayers(cmd.Context(), o, o.settings(cmd.Flags(), args), args)
+			if open, ok := errors.AsType[*layeredit.QuestionsError](err); ok {
+				return fmt.Errorf("%w\nReplace the words in capitals, and run:\n  %s", err, answeringCommand(cmd, open))
+			}
 			if err != nil {
 				return err
 			}
@@ -140,6 +143,7 @@ func registerFileFlags(flags *pflag.FlagSet, o *layeredit.Options) {
 	flags.StringVar(&o.Delimiter, "delimiter", "", "CSV: one character, or tab")
 	flags.StringVar(&o.Encoding, "encoding", "", "CSV and Shapefile: a name such as windows-1252 or shift_jis")
 	flags.StringVar(&o.HiddenRows, "hidden-rows", "", "Excel: publish or skip the rows that the sheet hides")
+	flags.StringVar(&o.Range, "range", "", "Excel: the cells of the table, from its first heading, such as B3:H")
 }
 
 // check refuses flags that would have no effect.
@@ -169,16 +173,20 @@ func (o layerAddFlags) check(args []string) error {
 	return nil
 }
 
-// settings returns what the flags and the argument of an update say. Flags that are not given change nothing.
-func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.Settings {
-	keys := map[string]string{
+// settingKeys has the key in the configuration for each flag whose value is written as it is.
+func settingKeys() map[string]string {
+	return map[string]string{
 		"id": "id", "title": "title", "service": "service", "license": "license", "attribution": "attribution", "datasource": "datasource",
 		"geometry-column": "geometryColumn", "id-column": "idColumn",
-		"type": "type", "records": "records", "hidden-rows": "hiddenRows",
+		"type": "type", "records": "records", "hidden-rows": "hiddenRows", "range": "range",
 		"x": "x", "y": "y", "wkt": "wkt", "delimiter": "delimiter", "encoding": "encoding", "file-column": "fileColumn",
 	}
+}
+
+// settings returns what the flags and the argument of an update say. Flags that are not given change nothing.
+func (o layerAddFlags) settings(flags *pflag.FlagSet, args []string) layeredit.Settings {
 	given := layeredit.Settings{}
-	for flag, key := range keys {
+	for flag, key := range settingKeys() {
 		if flags.Changed(flag) {
 			given[key] = flags.Lookup(flag).Value.String()
 		}
