@@ -4,7 +4,7 @@ set -euo pipefail
 
 packages=(
   git make curl jq sqlite3 unzip openssl openssh-server openssh-client prometheus systemd util-linux mount e2fsprogs strace wrk iproute2 nftables
-  postgresql-15 postgresql-15-postgis-3 chromium pgbouncer debootstrap rpm gdal-bin nginx haproxy exim4-daemon-light python3-owslib python3-qgis libjs-leaflet
+  postgresql-15 postgresql-15-postgis-3 chromium pgbouncer debootstrap rpm gdal-bin libreoffice-calc-nogui nginx haproxy exim4-daemon-light python3-owslib python3-qgis libjs-leaflet
   eslint node-typescript cgi-mapserver p7zip-full zip git-lfs python3-xlwt osmium-tool qgis-common
   python3-grpcio python3-protobuf protobuf-compiler protobuf-compiler-grpc libprotobuf-dev flake8 mypy python3-typeshed ansible-core
   mkdocs mkdocs-material graphviz
