@@ -107,7 +107,7 @@ func observe(t *testing.T, program, clean, damaged string) (observations, map[st
 			}
 		}
 	}
-	accepted := slices.DeleteFunc(edgeCases(), func(e edgeCase) bool { return !s.addEdgeCase(seen, e) })
+	accepted := slices.DeleteFunc(edgeCases(t), func(e edgeCase) bool { return !s.addEdgeCase(seen, e) })
 	s.publish()
 	for _, e := range accepted {
 		s.observeEdgeCase(seen, e)

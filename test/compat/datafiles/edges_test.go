@@ -3,12 +3,17 @@
 package datafiles
 
 import (
+	"archive/zip"
 	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
 	"path"
+	"path/filepath"
+	"slices"
 	"strings"
+	"testing"
 
 	"github.com/honua-io/honua-gitops/test/lib/workbook"
 )
@@ -18,7 +23,8 @@ type edgeCase struct{ file, content, flags string }
 
 func (e edgeCase) id() string { return strings.TrimSuffix(e.file, path.Ext(e.file)) }
 
-func edgeCases() []edgeCase {
+func edgeCases(t *testing.T) []edgeCase {
+	t.Helper()
 	const square = "((8 50,9 50,9 51,8 50))"
 	return []edgeCase{
 		{"undeclared.csv", "name,lon,lat\nPlze\xf2,13.4,49.7\n", ""},
@@ -36,7 +42,55 @@ func edgeCases() []edgeCase {
 		{"islands.csv", "name,wkt\nOne,\"POLYGON" + square + "\"\nTwo,\"MULTIPOLYGON(" + square + ")\"\n", ""},
 		{"dateline.csv", "name,lon,lat\nSuva,178.4,-18.1\nLau,-178.8,-18.2\n", "--id-column name"},
 		{"book.xlsx", string(workbook.Of([]any{"name", "lon", "lat"}, []any{"Mill", 8.5, 50}).Bytes()), ""},
+		{"postcode.xlsx", bookWith(workbook.Formatted{Value: 600001, Format: `[<=999]000;[<=9999]000\-00;000\-0000`}, nil), ""},
+		{"inexact.xlsx", bookWith(7.000000000000001, nil), ""},
+		{"twice.xlsx", bookWith(workbook.Raw(`t="inlineStr"><v>12</v><is><t>12</t></is>`), nil), ""},
+		{"strict.xlsx", bookWith(workbook.Formatted{ISO: "10:59:59.9999999999984025", Format: "h:mm"}, func(b *workbook.Book) { b.Strict = true }), ""},
+		{"placeholder.xlsx", bookWith(workbook.Raw("><f>B2+C2</f><v>0</v>"), func(b *workbook.Book) { b.AwaitsCalculation = true }), ""},
+		{"footnote.xlsx", bookWith("Mill", func(b *workbook.Book) { b.Sheets[0].Rows = append(b.Sheets[0].Rows, []any{"Source: the city"}) }), ""},
+		{"headings.xlsx", bookWith("Mill", func(b *workbook.Book) {
+			b.Sheets[0].Rows = append([][]any{{"name", "place"}, {nil, "lon", "lat"}}, b.Sheets[0].Rows[1])
+			b.Sheets[0].Merged = []string{"A1:A2", "B1:C1"}
+		}), ""},
+		{"repeated.xlsx", bookWith(strings.Repeat("x", 32_000), func(b *workbook.Book) {
+			b.Sheets[0].Rows = append(b.Sheets[0].Rows, slices.Repeat(b.Sheets[0].Rows[1:], 600)...)
+		}), "--column lon"},
+		{"margin.csv", "name,lon,lat,\nMill,8.5,50,check this\n", ""},
+		{"west.csv", "name,lon,lat\n,degrees_west,degrees_north\nTepic,104.9,21.5\n", ""},
+		{"french.csv", "nom,Xlongitude,Ylatitude\nParis,2.35,48.85\n", ""},
+		{"decomposed.csv", "Gro\u0308sse,lon,lat\n1,8.5,50\n", ""},
+		{"unsigned.csv", "name,lon,lat\nLima,-77,-12\nCusco,-72,-13.5\nIca,75.7,-14\n", ""},
+		{"bare.zip", archiveOf(t, "ESRI Shapefile", "a.shp", "a.shx", "a.dbf"), ""},
+		{"package.zip", archiveOf(t, "GPKG", "a.gpkg"), ""},
 	}
+}
+
+// bookWith returns a workbook with one value, after an edit that may be nil.
+func bookWith(value any, edit func(*workbook.Book)) string {
+	book := workbook.Of([]any{"v", "lon", "lat"}, []any{value, 8.5, 50})
+	if edit != nil {
+		edit(&book)
+	}
+	return string(book.Bytes())
+}
+
+// archiveOf returns a ZIP archive with some of the files that GDAL writes for one point, the main file first.
+func archiveOf(t *testing.T, driver string, names ...string) string {
+	t.Helper()
+	dir := t.TempDir()
+	gdal(t, "ogr2ogr", "-f", driver, filepath.Join(dir, names[0]), `{"type":"Feature","properties":{"v":1},"geometry":{"type":"Point","coordinates":[8.5,50]}}`)
+	var out strings.Builder
+	archive := zip.NewWriter(&out)
+	for _, name := range names {
+		content, err := os.ReadFile(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		member, _ := archive.Create(name) // writing to memory does not fail
+		_, _ = member.Write(content)
+	}
+	_ = archive.Close()
+	return out.String()
 }
 
 // addEdgeCase runs `layer add`, and reports whether it accepts the file.
