@@ -36,7 +36,7 @@ func imports(ctx context.Context, b *bench) (err error) {
 	} {
 		err = errors.Join(err, format.measure(ctx, b), os.RemoveAll(b.scratch))
 	}
-	return errors.Join(err, importWorkbook(ctx, b), os.RemoveAll(b.scratch))
+	return errors.Join(err, importWorkbook(ctx, b), importSheets(ctx, b), os.RemoveAll(b.scratch))
 }
 
 func (f importFormat) measure(ctx context.Context, b *bench) error {
@@ -89,12 +89,17 @@ func importBesideRelease(ctx context.Context, b *bench, name string, spec datase
 
 // writeRepositoryFor makes the folder of some files a repository with one layer.
 func writeRepositoryFor(spec dataset.Spec) (repository string, err error) {
+	return writeRepositoryWith(spec, []string{`{"id": "areas", "title": "Areas", "datasource": "areas"}`})
+}
+
+// writeRepositoryWith is writeRepositoryFor with some layers of the data source "areas", in JSON.
+func writeRepositoryWith(spec dataset.Spec, layers []string) (repository string, err error) {
 	file := spec.Files[0].Path
 	repository = filepath.Dir(file)
 	environment := filepath.Join(repository, "environments", "production")
 	metadata := fmt.Sprintf(`{"datasources": [{"id": "areas", "type": %q, "path": "/%s"}],
-"services": [{"id": "land", "title": "Land", "layers": [{"id": "areas", "title": "Areas", "datasource": "areas"}]}]}`,
-		spec.Type, filepath.Base(file))
+"services": [{"id": "land", "title": "Land", "layers": [%s]}]}`,
+		spec.Type, filepath.Base(file), strings.Join(layers, ", "))
 	if err := os.MkdirAll(environment, 0o700); err != nil {
 		return "", err
 	}
