@@ -89,7 +89,7 @@ func readMember(member *zip.File) ([]byte, error) {
 	if _, err := io.ReadFull(packed, content); err != nil {
 		return nil, err
 	}
-	_, err = io.Copy(io.Discard, packed) // the checksum is compared at the end
+	_, err = io.ReadAll(packed) // at the stated size, archive/zip compares the checksum, and fails if more follows
 	return content, err
 }
 
