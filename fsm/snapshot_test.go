@@ -212,7 +212,7 @@ var goldenHashes = map[string]string{
 	"v11.snap": "57217f10e3e5dfff062fd3b095bb99bc6749e81e317da021e282c4cd4d76059e",
 	"v12.snap": "cca7f485970b7206e139944c809674c4d9c2efbe3d16265b98473b46baf7380e",
 	"v13.snap": "1ce7b8f2084580213cf5e17a0f2d724632cbe74f38111d6e6dace337064a0094",
-	"v14.snap": "856cfb96542a59b3788d6f8e52f89d3ddab365e39a6e596d881742df6fa4f18e",
+	"v14.snap": "b73263b133c07cafbf142db9556b6da0515833d236b9bb9a002e2c9bec44866a",
 }
 
 func TestSnapshotInfo(t *testing.T) {

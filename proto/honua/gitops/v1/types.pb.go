@@ -782,7 +782,8 @@ type Deployment struct {
 	Held string `protobuf:"bytes,51,opt,name=held,proto3" json:"held,omitempty"`
 	// The branch has moved while it waits, and the leader has yet to see whether its commit is still there.
 	AncestryUnknown bool `protobuf:"varint,52,opt,name=ancestry_unknown,json=ancestryUnknown,proto3" json:"ancestry_unknown,omitempty"`
-	// The reasons why it needs approval, while it waits. approval_reasons has their codes. Empty before format 14.
+	// The reasons why it needs approval, while it waits. approval_reasons has their codes. For a deployment that can be retried,
+	// GetDeployment returns those that the retry would have. Empty before format 14.
 	Review        []*ApprovalReason `protobuf:"bytes,53,rep,name=review,proto3" json:"review,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
