@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"slices"
-
 	"github.com/honua-io/honua-gitops/fsm/format"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -104,15 +102,7 @@ func (c *change) restart(env *Environment, d *Deployment, command *pb.RetryComma
 		return err
 	}
 	if command.GetOverride() && c.meta.Format >= format.Reviews {
-		c.addDecision(d, Approval{Keys: keysForRetry(d.Review, command.GetAcceptedKeys()), Override: true})
+		c.addDecision(d, Approval{Keys: append([]string{firstReviewKey}, command.GetAcceptedKeys()...), Override: true})
 	}
 	return c.await(env, d, nil)
-}
-
-// keysForRetry returns the keys that the override of a retry covers. The new attempt has no review yet, so it answers that of
-// the previous one, which may be nil.
-func keysForRetry(previous *Review, accepted []string) []string {
-	explicit := previous.ExplicitKeys()
-	keys := slices.DeleteFunc(previous.Keys(), func(key string) bool { return slices.Contains(explicit, key) })
-	return append(keys, accepted...)
 }

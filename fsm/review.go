@@ -189,11 +189,28 @@ func (c *change) setReview(d *Deployment, value *pb.ReviewValue, difference stri
 
 // applyReview changes a deployment's fields for a review, and has no other effect.
 func (c *change) applyReview(d *Deployment, value *pb.ReviewValue) {
+	review := reviewOf(value)
 	if d.Review == nil {
+		d.extendOverrideOfRetry(review)
 		d.inheritDecisions(value.GetInheritedKeys())
 	}
-	d.Review = reviewOf(value)
+	d.Review = review
 	c.tally(d)
+}
+
+// firstReviewKey stands in the override of a retry for the keys of the new attempt, which has no review yet.
+const firstReviewKey = "first review"
+
+// extendOverrideOfRetry replaces firstReviewKey with the keys of a review, except for the explicit ones.
+func (d *Deployment) extendOverrideOfRetry(first *Review) {
+	if len(d.Decisions) != 1 || slices.Index(d.Decisions[0].Keys, firstReviewKey) != 0 {
+		return
+	}
+	explicit := first.ExplicitKeys()
+	keys := slices.DeleteFunc(first.Keys(), func(key string) bool { return slices.Contains(explicit, key) })
+	override := d.Decisions[0]
+	override.Keys = append(keys, override.Keys[1:]...)
+	d.Decisions = []Approval{override}
 }
 
 // asReviewed returns a deployment as it will be at the end of the command.

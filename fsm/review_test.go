@@ -126,8 +126,10 @@ func TestOverrideOfARetryCoversOnlyAcceptedExplicitReasons(t *testing.T) {
 		l.ok(l.submit("ann", &pb.CancelCommand{DeploymentId: id, Reason: "wrong"}))
 		l.ok(l.submit("admin", &pb.RetryCommand{DeploymentId: id, Override: true, Reason: "outage", AcceptedKeys: strings.Fields(accepted)}))
 		l.refused(l.submit("admin", &pb.ApproveCommand{DeploymentId: id, Override: true, Reason: "now"}), fsm.ClassPrecondition, fsm.CodeChanged)
-		l.review(id, "a", "b!", "c!", "~x")
+		l.review(id, "a", "b!", "c!", "~x", "~y")
 		l.is(id, want)
+		l.review(id, "a", "b!", "c!", "~x", "~y", "~z") // it covers only the first review
+		l.is(id, fsm.AwaitingApproval)
 	}
 }
 
