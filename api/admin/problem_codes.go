@@ -48,8 +48,6 @@ const (
 	codeNotSearchable fsm.Code = "not_searchable"
 	// codeEphemeralReplica means that the node is a read replica without a persistent disk.
 	codeEphemeralReplica fsm.Code = "ephemeral_replica"
-	// codeFormatNotEnabled means that the request needs a format that the cluster has not enabled yet.
-	codeFormatNotEnabled fsm.Code = "format_not_enabled"
 	// codeCutOff means that the upload of a backup ended early.
 	codeCutOff fsm.Code = "cut_off"
 	// codeBackupUnreadable means that a version in the backup cannot be read.

@@ -28,14 +28,14 @@ func (c *check) layers(names []string) (folded []string) {
 	return folded
 }
 
-// checkFormatForRefusals refuses what needs format 14 before that is enabled. feature names it.
-func checkFormatForRefusals(state *fsm.State, feature string) error {
-	if state.FormatEnabled(format.Reviews) {
+// checkFormat refuses a feature before the format that it needs is enabled.
+func checkFormat(state *fsm.State, needed uint32, feature string) error {
+	if state.FormatEnabled(needed) {
 		return nil
 	}
 	return &problem{
 		failure: Precondition, reason: codeUpgradeUnfinished,
-		message: feature + " needs format 14: upgrade every node, and run honua cluster finish-upgrade",
+		message: fmt.Sprintf("%s needs format %d: upgrade every node, and run honua cluster finish-upgrade", feature, needed),
 	}
 }
 
@@ -48,7 +48,7 @@ func (c *core) checkNarrowing(ctx context.Context, requestID string, layers []st
 	if err != nil || isRepeated(state, requestID) {
 		return err
 	}
-	if err := checkFormatForRefusals(state, "naming layers"); err != nil {
+	if err := checkFormat(state, format.Reviews, "naming layers"); err != nil {
 		return err
 	}
 	v, err := versions(state)
@@ -145,7 +145,7 @@ func (s *environments) EndHold(ctx context.Context, r *pb.EndHoldRequest) (*pb.E
 	if err := s.checkEnvironmentExists(ctx, r.GetEnvironment()); err != nil {
 		return nil, err
 	}
-	if err := checkFormatForRefusals(s.awaitConclusions(ctx, r.GetEnvironment()), "ending a hold"); err != nil {
+	if err := checkFormat(s.awaitConclusions(ctx, r.GetEnvironment()), format.Reviews, "ending a hold"); err != nil {
 		return nil, err
 	}
 	command := &pb.EndHoldCommand{Environment: r.GetEnvironment(), Layers: layers, Reason: r.GetReason()}

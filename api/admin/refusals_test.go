@@ -106,7 +106,10 @@ func TestRevertedCommitHasFailed(t *testing.T) {
 	a.node.Finish("production")
 	wrong := a.commitTo(t, "production", admintest.Commit("wrong"), inProduction(titled("Wrong", "Cadastre")))
 	must(a.deployments.ApproveDeployment(t.Context(), &pb.ApproveDeploymentRequest{Id: wrong, Approver: "bob"}))(t)
-	a.commitTo(t, "production", admintest.Commit("revert"), inProduction(titled("Roads", "Parcels")))
+	id := a.commitTo(t, "production", admintest.Commit("revert"), inProduction(titled("Roads", "Parcels")))
+	revert := a.state().Deployment(id)
+	finding := &pb.PollFinding{Environment: "production", Commit: revert.Commit, Digest: revert.Digest}
+	a.node.Lead(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: &pb.ObservePoll{Branch: "main", Head: revert.Commit, Findings: []*pb.PollFinding{finding}}}})
 	a.wantCommit(t, "production", "wrong", "FAILED reverted")
 }
 

@@ -48,6 +48,14 @@ func (c *core) reviewOfRetry(state *fsm.State, d *fsm.Deployment) *fsm.Review {
 	return review.NewReader(state, c.Versions).Review(state.DraftOfRetry(d))
 }
 
+// getsExplicitReason reports whether the leader is about to add an explicit reason to the review of a waiting deployment.
+func (c *core) getsExplicitReason(state *fsm.State, d *fsm.Deployment) bool {
+	if !state.FormatEnabled(format.Reviews) {
+		return false
+	}
+	return review.NewReader(state, c.Versions).Review(d).NotAccepted(d.ID, d.Review.ExplicitKeys()) != nil
+}
+
 // acceptedKeys checks the keys of a request.
 func (c *check) acceptedKeys(keys []string) {
 	if len(keys) > maxAcceptedKeys {

@@ -411,7 +411,7 @@ func TestPausedAndHeld(t *testing.T) {
 	cluster.Call(&pb.Payload{Command: &pb.Payload_Pause{Pause: &pb.PauseCommand{All: true, Reason: "r"}}})
 	collector := newDeploymentCollector(&testNode{state: cluster.Store().State(), contact: leading()}, after(0))
 	want := `
-# HELP honua_gitops_holds Versions that are on hold.
+# HELP honua_gitops_holds Versions that are set aside.
 # TYPE honua_gitops_holds gauge
 honua_gitops_holds{environment="development"} 0
 honua_gitops_holds{environment="production"} 1

@@ -11,6 +11,7 @@ import (
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
+	"github.com/honua-io/honua-gitops/internal/change/review/reviewtest"
 	"github.com/honua-io/honua-gitops/internal/network/objectstore"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/test/lib/s3server"
@@ -67,10 +68,10 @@ func stateWithLostFile(t *testing.T, id string) *fsm.State {
 		&pb.Payload{Command: &pb.Payload_UploadChunk{UploadChunk: &pb.UploadChunk{
 			UploadId: "u", Digest: digest, Total: 1, RawSize: int64(len(version)), Data: versioncodec.Compress(version),
 		}}},
-		&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
+		reviewtest.Complete(reserved, &pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: &pb.CreateDeployment{
 			Environment: "production", ExpectedSequence: reserved.Environment("production").Sequence, IdStem: "production-20261121-140000",
 			Commit: commit, Digest: digest, Branch: "main", Voters: []string{"n1"},
-		}}},
+		}}}),
 	)
 	return stateOf(t, id, append(commands, &pb.Payload{Command: &pb.Payload_RecordData{RecordData: &pb.RecordData{
 		NodeId: "n1", Incarnation: "i1", Index: uint64(len(commands) + 1), Missing: []string{file.SHA256},

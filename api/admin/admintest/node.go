@@ -37,7 +37,7 @@ type Node struct {
 func New(t testing.TB) *Node {
 	t.Helper()
 	if strings.HasPrefix(t.Name(), "TestFormat13") {
-		return NewInFormat(t, format.LayerHolds)
+		return NewInFormat(t, format.Reviews-1)
 	}
 	return NewInFormat(t, fsm.FormatVersion)
 }
