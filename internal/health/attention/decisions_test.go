@@ -1,6 +1,7 @@
 package attention
 
 import (
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -53,5 +54,25 @@ func TestGateNeedsNoAttentionAfterACorrection(t *testing.T) {
 			e := &pb.Environment{Name: "a", Waiting: []*pb.Deployment{d}}
 			wantOneEntry(t, e, test.code, "a-1 waits for b", test.code == "change_replaced")
 		})
+	}
+}
+
+func TestRefusalGivesOneEntry(t *testing.T) {
+	hold := func(layer string) *pb.LayerHold {
+		return &pb.LayerHold{Layer: layer, Reason: "rolled_back", DeploymentId: "a-1", Actor: "ada", Message: "wrong", Since: timestamppb.Now()}
+	}
+	e := &pb.Environment{
+		Name: "a", LatestCommit: "1111111", LatestDigest: "d",
+		Holds:             []*pb.Hold{{Commit: "1111111", Digest: "d", Reason: "rolled_back", DeploymentId: "a-1"}},
+		LayerHolds:        []*pb.LayerHold{hold("parks"), hold("wells")},
+		CurrentDeployment: &pb.Deployment{Id: "a-1", Commit: "1111111", State: pb.DeploymentState_DEPLOYMENT_STATE_ROLLED_BACK},
+	}
+	for _, digest := range []string{"d", "another layer has changed too"} {
+		e.LatestDigest = digest
+		got := environmentEntries(Cluster{Environments: []Environment{{Environment: e}}})
+		if len(got) != 1 || !strings.Contains(got[0].GetMessage(), "parks") || !strings.Contains(got[0].GetMessage(), "wells") {
+			t.Errorf("%s: got %v, want one entry that names both layers", digest, got)
+		}
+		e.LatestCommit = "2222222"
 	}
 }

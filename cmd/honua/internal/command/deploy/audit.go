@@ -47,7 +47,7 @@ func auditTable(s *cli.Session, w io.Writer, records []view.AuditRecord) error {
 	t := cli.NewTable(w, s.Columns(narrow, "SEQ", "AT", "ACTOR", "ACTION", "ENVIRONMENT", "OBJECT", "REASON",
 		"DETAIL", "SOURCE", "AUTHENTICATION", "REQUEST", "HASH")...)
 	for _, r := range records {
-		t.Row(s.Columns(narrow, cli.Number(r.Sequence), cli.UTC(r.At), terminal.Sanitize(r.Actor), r.Action, r.Environment, terminal.Sanitize(r.Object),
+		t.Row(s.Columns(narrow, cli.Number(r.Sequence), cli.UTC(r.At), terminal.Line(r.Actor), r.Action, r.Environment, terminal.Line(r.Object),
 			s.Clip(r.Reason, 60), s.Clip(r.Detail, 60), r.Source, r.Authentication, r.RequestID, r.Hash)...)
 	}
 	return t.Flush()

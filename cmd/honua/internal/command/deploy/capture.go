@@ -246,6 +246,6 @@ func printAwaitingCaptures(w io.Writer, captures []*view.Capture) {
 	}
 	for _, c := range captures {
 		fmt.Fprintf(w, "  %s  %s  risk %s, %d of %d approvals\n    %s\n    honua capture show %[1]s · honua capture approve %[1]s\n",
-			c.ID, terminal.Sanitize(c.Table), c.Risk, len(c.Approvals), c.RequiredApprovers, terminal.Sanitize(heldBack(c)))
+			c.ID, terminal.Line(c.Table), c.Risk, len(c.Approvals), c.RequiredApprovers, terminal.Line(heldBack(c)))
 	}
 }

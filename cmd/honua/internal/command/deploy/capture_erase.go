@@ -227,7 +227,7 @@ func (t erasedTable) warning(served *pb.Capture) string {
 	if !t.AwaitsRefresh {
 		return cli.ServedAfterErasure(served)
 	}
-	return terminal.Sanitize(fmt.Sprintf("%s: table %s has the rows of a materialized view, which have not changed: refresh it, and run "+
+	return terminal.Line(fmt.Sprintf("%s: table %s has the rows of a materialized view, which have not changed: refresh it, and run "+
 		"this command again. If it reads other materialized views, refresh those first. "+
 		"If it was refreshed after the rows were deleted, add --confirm-refreshed.", t.Environment, t.Table))
 }
@@ -235,7 +235,7 @@ func (t erasedTable) warning(served *pb.Capture) string {
 func (v *erasureView) print(w io.Writer) error {
 	var shared []string
 	for _, t := range v.Tables {
-		fmt.Fprintln(w, terminal.Sanitize(t.Environment+": "+t.Table+": "+t.Message))
+		fmt.Fprintln(w, terminal.Line(t.Environment+": "+t.Table+": "+t.Message))
 		if t.Environment != v.environment {
 			shared = append(shared, t.Environment)
 		}

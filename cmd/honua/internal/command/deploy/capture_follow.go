@@ -152,7 +152,7 @@ func takenOf(t *pb.CapturedTable) takenTable {
 func printTake(s *cli.Session, shown takeView, exitCode bool) error {
 	err := s.Print(shown, func(w io.Writer) error {
 		for _, t := range shown.Tables {
-			if _, err := fmt.Fprintf(w, "%s: %s\n", terminal.Sanitize(t.Table), terminal.Sanitize(t.Message)); err != nil {
+			if _, err := fmt.Fprintf(w, "%s: %s\n", terminal.Line(t.Table), terminal.Line(t.Message)); err != nil {
 				return err
 			}
 		}
@@ -196,7 +196,7 @@ func decideCapture(ctx context.Context, s *cli.Session, write *cli.WriteFlags, c
 	}
 	shown := view.NewCapture(capture)
 	err = s.Print(shown, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, terminal.Sanitize(describeCapture(shown)))
+		_, err := fmt.Fprintln(w, terminal.Line(describeCapture(shown)))
 		return err
 	})
 	waits := shown.State == "AwaitingApproval" || shown.State == "Pending"

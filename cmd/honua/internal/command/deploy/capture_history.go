@@ -64,7 +64,7 @@ func (h captureHistoryView) layers() (ids []string) {
 
 // printChanges prints the limits of one layer, and below them what each capture changed.
 func (h captureHistoryView) printChanges(w io.Writer, layer string) error {
-	fmt.Fprintf(w, "\nChanges of %s (! exceeds a limit):\n", terminal.Sanitize(layer))
+	fmt.Fprintf(w, "\nChanges of %s (! exceeds a limit):\n", terminal.Line(layer))
 	// Show the FEATURES column only if the layer's change limits include bounds (a range for the feature count, and a
 	// bounding box).
 	columns := 5

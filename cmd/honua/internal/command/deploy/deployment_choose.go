@@ -117,7 +117,7 @@ func waitingDeployment(ctx context.Context, s *cli.Session, c deploymentChoice, 
 func listWaiting(s *cli.Session, problem string, list []*pb.Deployment) error {
 	fmt.Fprintf(s.Err, "Error: %s:\n", terminal.Sanitize(problem))
 	for _, d := range list {
-		fmt.Fprintf(s.Err, "  %s  %s  commit %s  plan %s  %s\n", d.GetId(), stateName(d), view.Short(d.GetCommit()), cmp.Or(d.GetPlanId(), "-"), terminal.Sanitize(view.FirstLine(d.GetMessage())))
+		fmt.Fprintf(s.Err, "  %s  %s  commit %s  plan %s  %s\n", d.GetId(), stateName(d), view.Short(d.GetCommit()), cmp.Or(d.GetPlanId(), "-"), terminal.Line(view.FirstLine(d.GetMessage())))
 	}
 	return cli.ErrReported
 }

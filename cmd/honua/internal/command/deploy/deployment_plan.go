@@ -62,7 +62,7 @@ func newDeploymentPlanCommand(s *cli.Session) *cobra.Command {
 				return err
 			}
 			if d := view.NewDeployment(answer.GetDeployment()); d.State == "Failed" {
-				fmt.Fprintf(s.Err, "%s %s\n", d.ID, terminal.Sanitize(d.Ending()))
+				fmt.Fprintf(s.Err, "%s %s\n", d.ID, terminal.Line(d.Ending()))
 			}
 			return nil
 		},

@@ -111,7 +111,7 @@ func rollbackPlan(ctx context.Context, s *cli.Session, request *pb.RollbackDeplo
 			fmt.Fprintf(s.Err, "The newest commit, %s, never went live. This rollback undoes the version that is served.\n", view.Short(commit))
 		}
 		fmt.Fprintf(s.Err, "Undoes %s\n", active)
-		fmt.Fprintf(s.Err, "Back to %s: %s\n", target.GetId(), terminal.Sanitize(view.FirstLine(target.GetMessage())))
+		fmt.Fprintf(s.Err, "Back to %s: %s\n", target.GetId(), terminal.Line(view.FirstLine(target.GetMessage())))
 	}
 	return answer, nil
 }
@@ -234,7 +234,7 @@ func untilRolledBack(ctx context.Context, s *cli.Session, environment string, an
 		return err
 	}
 	if outcome := last.GetLastOutcome(); outcome.GetOperationId() == answer.GetOperationId() && outcome.GetMessage() != "" {
-		fmt.Fprintf(s.Err, "Warning: %s\n", terminal.Sanitize(outcome.GetMessage()))
+		fmt.Fprintf(s.Err, "Warning: %s\n", terminal.Line(outcome.GetMessage()))
 	}
 	warnUnconfirmed(ctx, s, last)
 	warnOfHeld(ctx, s, answer.GetDeployment().GetId())
@@ -275,7 +275,7 @@ func rollbackLines(head string, e *pb.Environment, operation uint64) []string {
 		return []string{head}
 	}
 	if reason := e.GetCurrentDeployment().GetWaitingFor(); reason != "" { // no node is staging yet
-		return []string{head, "  waiting: " + terminal.Sanitize(reason)}
+		return []string{head, "  waiting: " + terminal.Line(reason)}
 	}
 	if phase := view.Name(op.GetPhase()); phase != "" {
 		head += " / " + phase

@@ -111,7 +111,7 @@ func deploymentDetails(s *cli.Session, w io.Writer, d view.Deployment, why expla
 	if d.ActivationIndex > 0 {
 		cli.PrintField(w, "Activation", cli.Number(d.ActivationIndex))
 	}
-	cli.PrintField(w, "Waits for", terminal.Sanitize(strings.TrimPrefix(d.WaitingFor, "waits for ")))
+	cli.PrintField(w, "Waits for", strings.TrimPrefix(d.WaitingFor, "waits for "))
 	if d.BeginsByItself() && !d.AtClosedGate() {
 		cli.PrintField(w, "Starts", cmp.Or(cli.UTC(d.MayBeginAt), "as soon as it can")+"; to stop it: honua deployment cancel "+d.ID+" --reason WHY")
 	}
@@ -124,7 +124,7 @@ func deploymentDetails(s *cli.Session, w io.Writer, d view.Deployment, why expla
 	approvals(w, d, why)
 	failure(w, d)
 	for _, warning := range d.Warnings {
-		cli.PrintField(w, "Warning", terminal.Sanitize(warning))
+		cli.PrintField(w, "Warning", warning)
 	}
 	if len(d.Nodes) > 0 {
 		cli.Newline(w)
@@ -146,7 +146,7 @@ func signature(w io.Writer, d view.Deployment) {
 func contributors(w io.Writer, d view.Deployment) {
 	for i, c := range d.Contributions {
 		if !slices.ContainsFunc(d.Contributions[:i], func(before view.Contribution) bool { return before.Person() == c.Person() && before.Commit == c.Commit }) {
-			cli.PrintField(w, "Contributor", strings.TrimSpace(terminal.Sanitize(c.Person())+"  "+view.Short(c.Commit)))
+			cli.PrintField(w, "Contributor", strings.TrimSpace(c.Person()+"  "+view.Short(c.Commit)))
 		}
 	}
 	if d.ContributorsUnknown {
@@ -171,13 +171,13 @@ func rewritten(w io.Writer, d view.Deployment) {
 // beforeApproval prints what an approver has to know beside the plan and its warnings.
 func beforeApproval(w io.Writer, d view.Deployment) {
 	cli.PrintField(w, "Plan", d.PlanID)
-	cli.PrintField(w, "Asked again", terminal.Sanitize(d.AskedAgain))
+	cli.PrintField(w, "Asked again", d.AskedAgain)
 	for _, notice := range d.Notices {
-		cli.PrintField(w, "Notice", terminal.Sanitize(notice))
+		cli.PrintField(w, "Notice", notice)
 	}
 	if g := d.Gate; g != nil {
 		if !strings.Contains(d.WaitingFor, g.WaitingFor) {
-			cli.PrintField(w, "Gate", terminal.Sanitize(g.WaitingFor))
+			cli.PrintField(w, "Gate", g.WaitingFor)
 		}
 		cli.PrintField(w, "Tried there", strings.Join(g.Tried, ", "))
 		cli.PrintField(w, "Replaced by", strings.Join(g.ReplacedBy, ", "))
@@ -228,7 +228,7 @@ func nodeTable(w io.Writer, d view.Deployment) {
 		if n.ServedIndex > 0 {
 			serves = cli.Number(n.ServedIndex)
 		}
-		t.Row(n.NodeID, cli.YesNo(n.Staged), cli.YesNo(n.Verified), serves, terminal.Sanitize(note))
+		t.Row(n.NodeID, cli.YesNo(n.Staged), cli.YesNo(n.Verified), serves, terminal.Line(note))
 	}
 	// If this fails, so does the last write of the page, which reports the error.
 	_ = t.Flush()
@@ -248,7 +248,7 @@ func printTransitions(s *cli.Session, w io.Writer, d view.Deployment) {
 		if step.Phase != "" {
 			to += " (" + step.Phase + ")"
 		}
-		fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("  %s  %s  %s", cli.UTC(step.Timestamp), to, terminal.Sanitize(step.Message)), " "))
+		fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("  %s  %s  %s", cli.UTC(step.Timestamp), to, terminal.Line(step.Message)), " "))
 	}
 }
 

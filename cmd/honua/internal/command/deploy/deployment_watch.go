@@ -112,9 +112,9 @@ func printEvent(s *cli.Session, m *pb.WatchDeploymentsResponse) error {
 	if t := m.GetTransfer(); t != nil {
 		var nodes []string
 		for _, n := range t.GetNodes() {
-			nodes = append(nodes, terminal.Sanitize(n.GetNodeId())+" "+view.NewDataProgress(n).String())
+			nodes = append(nodes, terminal.Line(n.GetNodeId())+" "+view.NewDataProgress(n).String())
 		}
-		_, err := fmt.Fprintf(s.Err, "%s  %s  %s\n", terminal.Sanitize(t.GetEnvironment()), view.Short(t.GetCommit()), strings.Join(nodes, "; "))
+		_, err := fmt.Fprintf(s.Err, "%s  %s  %s\n", terminal.Line(t.GetEnvironment()), view.Short(t.GetCommit()), strings.Join(nodes, "; "))
 		return err
 	}
 	if m.GetDeployment() == nil && m.GetEvent() == nil {
@@ -142,9 +142,9 @@ func printEvent(s *cli.Session, m *pb.WatchDeploymentsResponse) error {
 func (v eventView) line(s *cli.Session) string {
 	d := v.Deployment
 	if d == nil {
-		return terminal.Sanitize(fmt.Sprintf("%s  %s  -  -  %s", cli.UTC(v.Event.At), v.Event.Object, v.Event.Action))
+		return terminal.Line(fmt.Sprintf("%s  %s  -  -  %s", cli.UTC(v.Event.At), v.Event.Object, v.Event.Action))
 	}
 	event := cmp.Or(v.Event, &view.AuditRecord{At: d.UpdatedAt})
 	return fmt.Sprintf("%s  %s  %s  %s  %s%s",
-		cli.UTC(event.At), d.ID, s.Paint(d.StateLabel()), view.Short(d.Commit), terminal.Sanitize(event.Action), because(*d))
+		cli.UTC(event.At), d.ID, s.Paint(d.StateLabel()), view.Short(d.Commit), terminal.Line(event.Action), because(*d))
 }

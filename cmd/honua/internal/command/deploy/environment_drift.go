@@ -134,10 +134,10 @@ func printDrift(s *cli.Session, d driftView, exitCode bool) error {
 			fmt.Fprintf(w, "%s: %s\n", d.Environment, english.Plural(len(d.Findings), "difference", ""))
 		}
 		for _, finding := range d.Findings {
-			fmt.Fprintf(w, "  - %s\n", terminal.Sanitize(finding))
+			fmt.Fprintf(w, "  - %s\n", terminal.Line(finding))
 		}
 		for _, corrected := range d.Corrected {
-			fmt.Fprintf(w, "  - put right: %s\n", terminal.Sanitize(corrected))
+			fmt.Fprintf(w, "  - put right: %s\n", terminal.Line(corrected))
 		}
 		printRows(w, d.Rows)
 		return nil
@@ -161,6 +161,6 @@ func printRows(w io.Writer, rows *view.RowReport) {
 	}
 	fmt.Fprintln(w)
 	for _, finding := range rows.Findings {
-		fmt.Fprintf(w, "  - %s (%s)\n", terminal.Sanitize(finding.Message), terminal.Sanitize(finding.Code))
+		fmt.Fprintf(w, "  - %s (%s)\n", terminal.Line(finding.Message), terminal.Line(finding.Code))
 	}
 }

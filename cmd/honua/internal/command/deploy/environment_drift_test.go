@@ -47,7 +47,7 @@ func TestDriftSaysWhyGitIsAhead(t *testing.T) {
 	held.Holds = []view.Hold{{Commit: "other", Reason: "no"}, {Commit: ahead.LatestCommit, Reason: "rolled back"}}
 	waiting.CurrentDeployment = &view.Deployment{ID: "production-1", Commit: ahead.LatestCommit, State: "AwaitingApproval"}
 	for want, e := range map[string]view.Environment{
-		base: ahead, base + ": paused by ada since : census": paused, base + ": on hold: rolled back": held,
+		base: ahead, base + ": paused by ada since : census": paused, base + ": set aside: rolled back": held,
 		base + ": production-1 is AwaitingApproval": waiting,
 	} {
 		if d := newDrift(e, nil); !slices.Equal(d.Findings, []string{want}) {

@@ -60,7 +60,7 @@ func freezeLines(w io.Writer, freezes []view.Pause) {
 }
 
 func pauseText(p view.Pause) string {
-	text := fmt.Sprintf(" by %s since %s: %s", terminal.Sanitize(p.Actor), cli.UTC(p.Since), terminal.Sanitize(p.Reason))
+	text := fmt.Sprintf(" by %s since %s: %s", terminal.Line(p.Actor), cli.UTC(p.Since), terminal.Line(p.Reason))
 	if p.Until != nil {
 		text += ", until " + cli.UTC(p.Until)
 	}
@@ -125,13 +125,13 @@ func policyTable(w io.Writer, p *view.EffectivePolicy) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "\nThe policy in effect comes from %s.\n", terminal.Sanitize(p.Origin()))
+	fmt.Fprintf(w, "\nThe policy in effect comes from %s.\n", terminal.Line(p.Origin()))
 	if p.Retained {
 		fmt.Fprintln(w, "A rollback retained it, and it stays until the next deployment.")
 	}
 	t := cli.NewTable(w, "POLICY", "VALUE")
 	for _, rule := range rules {
-		t.Row(terminal.Sanitize(rule.Key), terminal.Sanitize(rule.Value))
+		t.Row(terminal.Line(rule.Key), terminal.Line(rule.Value))
 	}
 	return t.Flush()
 }
@@ -146,11 +146,11 @@ func configurationTable(s *cli.Session, w io.Writer, c *view.Configuration) erro
 	t := cli.NewTable(w, "CONFIGURATION", "VALUE", "FROM", "OVERRIDES")
 	for _, setting := range c.Settings {
 		if setting.Source != "" {
-			t.Row(terminal.Sanitize(setting.Name), s.Clip(string(setting.Value), 40), terminal.Sanitize(setting.Source), terminal.Sanitize(setting.Overrides))
+			t.Row(terminal.Line(setting.Name), s.Clip(string(setting.Value), 40), terminal.Line(setting.Source), terminal.Line(setting.Overrides))
 		}
 	}
 	for _, source := range c.DataSources {
-		t.Row("data source "+terminal.Sanitize(source.ID), terminal.Sanitize(source.Type), terminal.Sanitize(source.Source), terminal.Sanitize(source.Overrides))
+		t.Row("data source "+terminal.Line(source.ID), terminal.Line(source.Type), terminal.Line(source.Source), terminal.Line(source.Overrides))
 	}
 	return t.Flush()
 }
@@ -192,7 +192,7 @@ func environmentDetails(s *cli.Session, w io.Writer, e view.Environment, why exp
 	cli.Newline(w)
 	t := cli.NewTable(w, "NODE", "SERVES", "DIGEST", "AVAILABLE", "NOTE")
 	for _, served := range e.ServedBy {
-		t.Row(served.NodeID, cli.Number(served.ActivationIndex), view.Short(served.Digest), cli.YesNo(served.Available), terminal.Sanitize(served.Message))
+		t.Row(served.NodeID, cli.Number(served.ActivationIndex), view.Short(served.Digest), cli.YesNo(served.Available), terminal.Line(served.Message))
 	}
 	return t.Flush()
 }
@@ -214,7 +214,7 @@ func newEnvironmentHistoryCommand(s *cli.Session) *cobra.Command {
 				t := cli.NewTable(w, "INDEX", "KIND", "DEPLOYMENT", "COMMIT", "DIGEST", "AT", "ACTOR", "REASON")
 				for _, a := range list.Activations {
 					t.Row(cli.Number(a.Index), a.Kind, a.DeploymentID, view.Short(a.Commit), view.Short(a.Digest), cli.UTC(a.At),
-						terminal.Sanitize(a.Actor), s.Clip(a.Reason, 60))
+						terminal.Line(a.Actor), s.Clip(a.Reason, 60))
 				}
 				return t.Flush()
 			})

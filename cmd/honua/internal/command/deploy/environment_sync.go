@@ -147,7 +147,7 @@ func reportSyncFailure(s *cli.Session, end syncEnd, shown syncView) error {
 			return err
 		}
 	}
-	fmt.Fprintf(s.Err, "Error: %s\n", terminal.Sanitize(end.message))
+	fmt.Fprintf(s.Err, "Error: %s\n", terminal.Line(end.message))
 	if d := end.environment.GetCurrentDeployment(); d.GetCommit() == end.environment.GetLatestCommit() {
 		for _, problem := range d.GetProblems() {
 			if !strings.Contains(end.message, problem) {
@@ -166,7 +166,7 @@ func reportSyncFailure(s *cli.Session, end syncEnd, shown syncView) error {
 
 func printSync(s *cli.Session, shown syncView) error {
 	return s.Print(shown, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, terminal.Sanitize(shown.Message))
+		_, err := fmt.Fprintln(w, terminal.Line(shown.Message))
 		return err
 	})
 }

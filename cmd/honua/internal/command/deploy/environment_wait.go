@@ -89,7 +89,7 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 	if unserved, ok := errors.AsType[*client.CommitError](err); ok {
 		reasons = ""
 		for _, reason := range unserved.Reasons {
-			reasons += "; " + terminal.Sanitize(reason.GetMessage())
+			reasons += "; " + terminal.Line(reason.GetMessage())
 		}
 	}
 	if err := cli.WaitError(ctx, s, err, state+reasons); err != nil {
@@ -119,7 +119,7 @@ func commitFailure(e *pb.Environment, err error) error {
 		concerned = slices.ContainsFunc(failed.Reasons, func(r *pb.CommitReason) bool { return r.GetDeploymentId() == d.ID })
 	}
 	if concerned && d.Stopped {
-		return errors.New(d.ID + " " + terminal.Sanitize(d.Ending()))
+		return errors.New(d.ID + " " + terminal.Line(d.Ending()))
 	}
 	return err
 }
@@ -132,7 +132,7 @@ func waitingFor(e *pb.Environment) string {
 		case d.State == "AwaitingApproval":
 			fmt.Fprintf(&text, "; %s awaits approval", d.ID)
 		case d.WaitingFor != "":
-			fmt.Fprintf(&text, "; %s %s", d.ID, terminal.Sanitize(d.WaitingFor))
+			fmt.Fprintf(&text, "; %s %s", d.ID, terminal.Line(d.WaitingFor))
 		}
 	}
 	return text.String()

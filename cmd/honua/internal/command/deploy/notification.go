@@ -51,8 +51,8 @@ func notificationTable(s *cli.Session, w io.Writer, list []view.Notification) er
 	const narrow = 6
 	t := cli.NewTable(w, s.Columns(narrow, "NAME", "TYPE", "WAITING", "SET ASIDE", "LAST DELIVERED", "PROBLEM", "DELIVERED", "REFUSED", "SKIPPED", "DROPPED", "EVENTS")...)
 	for _, n := range list {
-		t.Row(s.Columns(narrow, terminal.Sanitize(n.Name), n.Type, cli.Number(n.Waiting), cli.Number(uint64(len(n.SetAside))), cli.UTC(n.LastDeliveredAt), s.Clip(n.Problem, 80),
-			cli.Number(n.Delivered), cli.Number(n.Refused), cli.Number(n.Skipped), cli.Number(n.Dropped), terminal.Sanitize(strings.Join(n.Events, ",")))...)
+		t.Row(s.Columns(narrow, terminal.Line(n.Name), n.Type, cli.Number(n.Waiting), cli.Number(uint64(len(n.SetAside))), cli.UTC(n.LastDeliveredAt), s.Clip(n.Problem, 80),
+			cli.Number(n.Delivered), cli.Number(n.Refused), cli.Number(n.Skipped), cli.Number(n.Dropped), terminal.Line(strings.Join(n.Events, ",")))...)
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -60,7 +60,7 @@ func notificationTable(s *cli.Session, w io.Writer, list []view.Notification) er
 	for _, n := range list {
 		for _, e := range n.SetAside {
 			event := strings.Join(strings.Fields(e.Event+" "+e.Environment+" "+e.DeploymentID), " ")
-			fmt.Fprintf(w, "%s refused %s: %s\n", terminal.Sanitize(n.Name), terminal.Sanitize(event), terminal.Sanitize(e.Problem))
+			fmt.Fprintf(w, "%s refused %s: %s\n", terminal.Line(n.Name), terminal.Line(event), terminal.Line(e.Problem))
 		}
 	}
 	return nil
@@ -99,7 +99,7 @@ only looks up the repository on the Git host, and sets no status.`,
 				return err
 			}
 			return s.Print(notificationTested{args[0], answer.GetNodeId()}, func(w io.Writer) error {
-				_, err := fmt.Fprintf(w, "%s took a test message from node %s\n", terminal.Sanitize(args[0]), terminal.Sanitize(answer.GetNodeId()))
+				_, err := fmt.Fprintf(w, "%s took a test message from node %s\n", terminal.Line(args[0]), terminal.Line(answer.GetNodeId()))
 				return err
 			})
 		},
@@ -149,7 +149,7 @@ func newDeliveryCommand(s *cli.Session, use, short, done string, ask changeOfDel
 			}
 			shown := notificationChanged{Name: args[0], Events: events, AppliedIndex: index}
 			return s.Print(shown, func(w io.Writer) error {
-				_, err := fmt.Fprintf(w, "%s: %d events are %s\n", terminal.Sanitize(shown.Name), shown.Events, done)
+				_, err := fmt.Fprintf(w, "%s: %d events are %s\n", terminal.Line(shown.Name), shown.Events, done)
 				return err
 			})
 		},

@@ -71,7 +71,7 @@ func reasonsOf(d *pb.Deployment) string {
 	if d.GetWaitingFor() == "" {
 		return ""
 	}
-	return "; " + terminal.Sanitize(d.GetWaitingFor())
+	return "; " + terminal.Line(d.GetWaitingFor())
 }
 
 // latestDeployment returns the waiting deployment with the files of the newest commit, or else the current one.

@@ -200,7 +200,7 @@ func printAwaitingRollback(w io.Writer, op *view.Operation) {
 	if op.Deadline != nil {
 		fmt.Fprintf(w, ", and expires %s", cli.UTC(op.Deadline))
 	}
-	fmt.Fprintf(w, "\n    - requested by %s: %s\n", terminal.Sanitize(op.Actor), cli.Clip(op.Reason, 100))
+	fmt.Fprintf(w, "\n    - requested by %s: %s\n", terminal.Line(op.Actor), cli.Clip(op.Reason, 100))
 	fmt.Fprintf(w, "    honua deployment approve %[1]s · honua deployment cancel %[1]s --reason WHY\n", op.DeploymentID)
 }
 
@@ -251,7 +251,7 @@ func decisionNotes(w io.Writer, d view.Deployment) {
 	}
 	if d.Gate != nil {
 		for _, warning := range d.Gate.Warnings {
-			fmt.Fprintf(w, "    %s\n", terminal.Sanitize(warning))
+			fmt.Fprintf(w, "    %s\n", terminal.Line(warning))
 		}
 	}
 }
@@ -273,7 +273,7 @@ func scheduled(w io.Writer, d view.Deployment) {
 func unidentified(d view.Deployment) []string {
 	var lines []string
 	for _, c := range d.Contributions {
-		line := fmt.Sprintf("nobody here is known as %s, who contributed: add the e-mail address to GitOps.Identities, or this person can approve their own change", terminal.Sanitize(c.Person()))
+		line := fmt.Sprintf("nobody here is known as %s, who contributed: add the e-mail address to GitOps.Identities, or this person can approve their own change", terminal.Line(c.Person()))
 		if c.Unidentified && !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
