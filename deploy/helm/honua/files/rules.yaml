@@ -256,7 +256,8 @@ groups:
       severity: critical
   - alert: HonuaOutOfSync
     annotations:
-      description: 'No deployment is pending: the newest commit failed, or is on hold'
+      description: 'No deployment is pending: the newest commit failed, or is set
+        aside'
       remedy: honua status names the reason; commit a correction
       summary: Environment {{ $labels.environment }} does not serve the head of its
         branch
