@@ -67,7 +67,9 @@ func (r *reviewRig) push(commit string, layers ...string) (id string) {
 		env := r.store.State().Environment(name)
 		c := r.watcher.Find(r.store.State(), env, commit, r.read).Candidate
 		r.upload(c)
-		id = r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(env.Sequence, r.in.Now)}}).DeploymentID
+		command := c.command(env.Sequence, r.in.Now)
+		command.Risks = riskDigests(c.plan)
+		id = r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: command}}).DeploymentID
 		poll.Findings = append(poll.Findings, &pb.PollFinding{Environment: name, Commit: commit, Digest: c.Digest})
 	}
 	r.apply(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: poll}})
@@ -274,6 +276,50 @@ func TestAncestryIsCheckedOnlyAtARecordedHead(t *testing.T) {
 		in := Inputs{heads: map[string]string{"main": test.polled}, Candidates: map[string]*Candidate{"prod": test.found}}
 		if got := in.headRecorded(&fsm.Environment{Name: "prod", Branch: "main", LatestCommit: test.recorded}); got != test.want {
 			t.Errorf("%+v: %t", test, got)
+		}
+	}
+}
+
+// A review depends on the head's files in its own environment, and not on the head's id.
+func TestCommitWritesNoReviewOfUntouchedEnvironments(t *testing.T) {
+	r := newReviewRig(t, nil)
+	settings := &pb.SettingsValue{}
+	for i := range 300 {
+		policy := &pb.PolicyValue{RequiresApproval: true, MinimumApprovers: 1}
+		settings.Environments = append(settings.Environments, &pb.EnvironmentValue{Name: fmt.Sprint("team", i), Branch: "main", Policy: policy})
+	}
+	r.apply(&pb.Payload{Command: &pb.Payload_SetSettings{SetSettings: &pb.SetSettings{Settings: settings}}})
+	digests := map[string]string{}
+	push := func(commit string, touched []*pb.EnvironmentValue, layers ...string) {
+		r.branch = append(r.branch, commit)
+		r.layers[commit] = layers
+		r.in.heads["main"] = commit
+		for _, e := range touched {
+			env := r.store.State().Environment(e.GetName())
+			c := r.watcher.Find(r.store.State(), env, commit, r.read).Candidate
+			r.upload(c)
+			r.apply(&pb.Payload{Command: &pb.Payload_CreateDeployment{CreateDeployment: c.command(env.Sequence, r.in.Now)}})
+			digests[env.Name] = c.Digest
+		}
+		poll := &pb.ObservePoll{Branch: "main", Head: commit}
+		for _, e := range settings.GetEnvironments() {
+			poll.Findings = append(poll.Findings, &pb.PollFinding{Environment: e.GetName(), Commit: commit, Digest: digests[e.GetName()]})
+		}
+		r.apply(&pb.Payload{Command: &pb.Payload_ObservePoll{ObservePoll: poll}})
+	}
+	push("c1", settings.GetEnvironments(), "roads")
+	r.deploy()
+
+	push("c2", settings.GetEnvironments()[:1], "roads", "wells")
+	for _, p := range r.decide().Proposals {
+		if stored := p.Payload.GetStoreReviews(); stored != nil && stored.GetEnvironment() != "team0" {
+			t.Errorf("the leader stores %v", stored)
+		}
+	}
+	for _, e := range settings.GetEnvironments() {
+		waiting := r.store.State().Environment(e.GetName()).Waiting
+		if len(waiting) != 1 || len(r.deployment(waiting[0]).Review.Reasons) != 1 {
+			t.Fatalf("%s has the waiting deployments %q, want one with one reason", e.GetName(), waiting)
 		}
 	}
 }

@@ -178,7 +178,7 @@ func deployHead(t *testing.T, c *harness.Cluster, head string) {
 	})
 	d := c.AwaitSettled(development).GetCurrentDeployment()
 	if d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL {
-		c.CLI("deployment", "approve", d.GetId(), "--approver", "tester").Expect(t, 0)
+		c.Accept(d.GetId(), "--approver", "tester").Expect(t, 0)
 	}
 	if d.GetCommit() == head {
 		c.AwaitServed(development, head)

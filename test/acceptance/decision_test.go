@@ -69,7 +69,8 @@ func TestProductionWaitsForApproval(t *testing.T) {
 	}
 
 	second := awaitState(t, c, production, c.Repo.AddLayer(production, "lakes"), "AwaitingApproval")
-	c.CLI("deployment", "approve", second.ID, "--approver", "grace").Expect(t, 0)
+	expectOutput(t, c.CLI("deployment", "approve", second.ID, "--approver", "grace"), 1, "not the rivers (--accept held:")
+	c.Accept(second.ID, "--approver", "grace").Expect(t, 0)
 	c.AwaitServed(production, second.Commit)
 	awaitState(t, c, production, second.Commit, "Completed")
 	c.CLI("deployment", "rollback", "-e", production).Expect(t, 1)
@@ -83,7 +84,7 @@ func TestProductionWaitsForApproval(t *testing.T) {
 	if !slices.Contains(after.ApprovalReasons, "held") {
 		t.Errorf("approval is asked for because of %q", after.ApprovalReasons)
 	}
-	c.CLI("deployment", "approve", after.ID, "--approver", "grace").Expect(t, 0)
+	c.Accept(after.ID, "--approver", "grace").Expect(t, 0)
 	c.AwaitServed(production, after.Commit)
 	c.AwaitSettled(production)
 	c.CheckJournals(production)

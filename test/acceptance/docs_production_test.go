@@ -119,8 +119,20 @@ func (g *guarded) rejected() {
 func (g *guarded) completed() deployment {
 	g.t.Helper()
 	g.waiting()
-	g.CLI("deployment", "approve", g.acted.ID).Expect(g.t, 0)
+	g.Accept(g.acted.ID).Expect(g.t, 0)
 	return awaitState(g.t, g.Cluster, production, g.acted.Commit, "Completed")
+}
+
+// endHolds deploys a fix for what an earlier page has refused.
+func (g *guarded) endHolds() {
+	g.t.Helper()
+	e, err := g.Environment(production)
+	if err != nil {
+		g.t.Fatal(err)
+	}
+	if len(e.GetLayerHolds()) > 0 {
+		g.completed()
+	}
 }
 
 func (g *guarded) shell() *pages.Shell {
@@ -132,6 +144,9 @@ func (g *guarded) run(shell *pages.Shell, command string) (string, error) {
 	g.t.Helper()
 	g.arrange(command)
 	shell.Env = append(slices.Clip(g.env), "HONUA_TOKEN="+g.tokens[role(command)], "ID="+g.acted.ID, "COMMIT="+g.acted.Commit)
+	if strings.Contains(command, "$KEY") {
+		shell.Env = append(shell.Env, "KEY="+strings.Join(g.ExplicitKeys(g.acted.ID), " "))
+	}
 	if command == "honua deployment watch" {
 		return "", g.watch(shell, command)
 	}
@@ -163,7 +178,12 @@ func (g *guarded) watch(shell *pages.Shell, command string) error {
 func TestProductionCommandsOfTheDocs(t *testing.T) {
 	t.Parallel()
 	g := startGuarded(t)
+	var page string
 	for _, block := range pages.Marked(t, production) {
+		if block.Page != page {
+			page = block.Page
+			g.endHolds()
+		}
 		shell := g.shell()
 		for _, command := range block.Commands() {
 			if need := missing(command); need != "" {

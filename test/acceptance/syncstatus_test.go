@@ -76,7 +76,7 @@ func TestSyncStatus(t *testing.T) {
 	first := c.Repo.Commits()[0]
 	approve := func(commit string) {
 		t.Helper()
-		c.CLI("deployment", "approve", awaitState(t, c, production, commit, "AwaitingApproval").ID, "--approver", "grace").Expect(t, 0)
+		c.Accept(awaitState(t, c, production, commit, "AwaitingApproval").ID, "--approver", "grace").Expect(t, 0)
 	}
 	approve(first)
 	awaitSync(t, c, production, "Synced", first, first)

@@ -82,7 +82,7 @@ func TestRollbackHoldsAgainstOtherCommitsAndARestore(t *testing.T) {
 
 	c.Repo.AddLayer(teamEnvironment, "unrelated")
 	expectOutput(t, c.CLI("environment", "sync", teamEnvironment), 0, "approv")
-	expectOutput(t, c.CLI("deployment", "plan", teamEnvironment), 0, "cities: is on hold, because ")
+	expectOutput(t, c.CLI("deployment", "plan", teamEnvironment), 0, "cities would get content that was refused")
 	c.serves(good)
 
 	c.CLI("environment", "pause", teamEnvironment, "--reason", "incident").Expect(t, 0)

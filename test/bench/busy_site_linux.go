@@ -150,7 +150,7 @@ func (s *busySite) deploy(commit string) {
 	const approvalPending = 2
 	result := s.CLI("environment", "sync", busyEnvironment, "--exit-code")
 	if result.Code == approvalPending {
-		result = s.CLI("deployment", "approve", "-e", busyEnvironment, "--commit", commit, "--approver", "bench")
+		result = s.Accept(s.AwaitSettled(busyEnvironment).GetCurrentDeployment().GetId(), "--commit", commit, "--approver", "bench")
 	}
 	result.Expect(s.t, 0)
 }

@@ -72,7 +72,7 @@ func (r *round) approve(ctx context.Context) error {
 					RequestID: client.NewRequestID(time.Now()), Called: time.Since(r.begun),
 				}
 				_, err := r.cluster.Client().Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{
-					RequestId: call.RequestID, Id: d.GetId(), Approver: who,
+					RequestId: call.RequestID, Id: d.GetId(), Approver: who, AcceptedKeys: clients.ReasonKeys(d),
 				})
 				// A refusal only means that the deployment has moved on. The next check shows it.
 				call.Returned = time.Since(r.begun)

@@ -51,10 +51,12 @@ func TestI39SequencesOfTheLedger(t *testing.T) {
 		"plain north rollback-development north retry-development":                        "v5",
 		"plain north rollback-development undo south":                                     "v4",
 		// A feed is reverted, and then gets new data.
-		"plain pause-production feed title unfeed pause-production":      "v3+title5",
-		"timed feed title unfeed feed wait":                              "v3+title5+feed7",
-		"plain pause-production feed feed title feed pause-production":   "v3+title6+feed7",
-		"plain pause-production feed title unfeed pause-production feed": "v3+title5+feed7",
+		"plain pause-production feed title unfeed pause-production":                    "v3+title5",
+		"timed feed title unfeed feed wait":                                            "v3+title5+feed7",
+		"plain pause-production feed feed title feed pause-production":                 "v3+title6+feed7",
+		"plain pause-production feed title unfeed pause-production feed":               "v3+title5+feed7",
+		"plain pause-production feed title unfeed revert pause-production":             "v3",
+		"plain pause-production feed title unfeed pause-staging feed pause-production": "v3+title5",
 		// A job approves.
 		"plain pause-production north stop-production title pause-production job-production":   "v3",
 		"two pause-production north stop-production title pause-production ann-production":     "v3",

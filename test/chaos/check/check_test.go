@@ -79,7 +79,8 @@ func TestDeploymentModel(t *testing.T) {
 		{"nobody approved", []history.Call{at(1, 2, approvedBy(1, 2)), at(3, 4, approvedBy(1, 2, "alice"))}, false},
 		{"an approval is lost", []history.Call{at(1, 2, approvedBy(1, 2)), at(3, 4, approve("alice")), at(5, 6, approvedBy(1, 2))}, false},
 		{"asked again", []history.Call{at(1, 2, approve("alice")), at(3, 4, approvedBy(1, 3, "alice")), at(5, 6, approvedBy(2, 5))}, true},
-		{"asked again and kept", []history.Call{at(1, 2, approve("alice")), at(3, 4, approvedBy(1, 3, "alice")), at(5, 6, approvedBy(2, 5, "alice"))}, false},
+		{"counts again", []history.Call{at(1, 2, approve("alice")), at(3, 4, approvedBy(2, 5)), at(5, 6, approvedBy(2, 6, "alice"))}, true},
+		{"asked again and never given", []history.Call{at(1, 2, approve("alice")), at(3, 4, approvedBy(2, 5, "bob"))}, false},
 		{"asked again and approved", []history.Call{
 			at(1, 2, approvedBy(1, 2)), at(3, 8, approve("alice")), at(9, 10, approvedBy(2, 5, "alice")),
 		}, true},
@@ -90,7 +91,7 @@ func TestDeploymentModel(t *testing.T) {
 			at(1, 2, approvedBy(1, 2)), at(3, 4, approve("alice")), at(5, 6, approvedBy(50, 100, "alice")),
 		}, true},
 		{"an approval of a late round is lost", []history.Call{
-			at(1, 2, approve("alice")), at(3, 4, approve("bob")), at(5, 6, approvedBy(4, 8, "alice")), at(7, 8, approvedBy(9, 18)),
+			at(1, 2, approvedBy(4, 8)), at(3, 4, approve("bob")), at(5, 6, approvedBy(4, 8)), at(7, 8, approvedBy(9, 18)),
 		}, false},
 		{"approved and never read", []history.Call{at(1, 2, approve("alice"))}, true},
 		{"a stale read", []history.Call{at(1, 2, approvedBy(1, 3)), at(3, 4, approvedBy(1, 2))}, false},

@@ -41,11 +41,12 @@ func environmentModel() porcupine.Model {
 }
 
 // deploymentState is what clients can know of a deployment that needs approvals: how often it asked for them, how
-// long its history is at least, and who has approved since it last asked. Only clients approve. The deployment asks
-// again, and moves on, by itself.
+// long its history is at least, and whose approvals count. Only clients approve. The deployment asks again, and moves on, by
+// itself. An approval lapses only when it asks again, and may count again at any time after that.
 type deploymentState struct {
 	rounds, steps int
-	approvals     string
+	// approvals count now, and given are all so far.
+	approvals, given string
 }
 
 func approvers(names []string) string {
@@ -77,28 +78,34 @@ func deploymentModel(operations []porcupine.Operation) porcupine.Model {
 func stepDeployment(s deploymentState, c history.Call, lastRound int) []any {
 	switch c.Kind {
 	case history.Approve:
-		next := []any{deploymentState{s.rounds, s.steps, approvers(append(split(s.approvals), c.Actor))}}
+		given := approvers(append(split(s.given), c.Actor))
+		next := []any{deploymentState{s.rounds, s.steps, approvers(append(split(s.approvals), c.Actor)), given}}
 		for more := 1; s.rounds+more <= lastRound; more++ {
-			next = append(next, deploymentState{s.rounds + more, s.steps + more, c.Actor})
+			next = append(next, deploymentState{s.rounds + more, s.steps + more, c.Actor, given})
 		}
 		return next
 	case history.Reject:
-		next := []any{deploymentState{s.rounds, s.steps + 1, s.approvals}}
+		next := []any{deploymentState{s.rounds, s.steps + 1, s.approvals, s.given}}
 		for more := 1; s.rounds+more <= lastRound; more++ {
-			next = append(next, deploymentState{s.rounds + more, s.steps + more + 1, ""})
+			next = append(next, deploymentState{s.rounds + more, s.steps + more + 1, "", s.given})
 		}
 		return next
 	}
-	seen := deploymentState{c.Seen.Rounds, c.Seen.Steps, approvers(c.Seen.Approvals)}
+	seen := deploymentState{c.Seen.Rounds, c.Seen.Steps, approvers(c.Seen.Approvals), s.given}
 	switch {
 	case seen.rounds < s.rounds || seen.steps < s.steps:
 		return nil
-	case seen.rounds == s.rounds && seen.approvals != s.approvals:
+	case !includes(s.given, seen.approvals):
 		return nil
-	case seen.rounds > s.rounds && seen.approvals != "":
+	case seen.rounds == s.rounds && !includes(seen.approvals, s.approvals):
 		return nil
 	}
 	return []any{seen}
+}
+
+// includes reports whether a list of approvers has everybody in another.
+func includes(all, some string) bool {
+	return !slices.ContainsFunc(split(some), func(name string) bool { return !slices.Contains(split(all), name) })
 }
 
 func split(list string) []string {

@@ -36,10 +36,19 @@ func (w *worker) approve(ctx context.Context) error {
 	w.change(ctx, call, func(ctx context.Context) (uint64, error) {
 		answer, err := w.all.Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{
 			RequestId: call.RequestID, Id: d.GetId(), Approver: w.name, ExpectedCommit: d.GetCommit(), ExpectedDigest: d.GetDigest(),
+			AcceptedKeys: ReasonKeys(d),
 		})
 		return answer.GetAppliedIndex(), err
 	})
 	return nil
+}
+
+// ReasonKeys returns the keys with which an approver accepts all reasons of a deployment.
+func ReasonKeys(d *pb.Deployment) (keys []string) {
+	for _, reason := range d.GetReview() {
+		keys = append(keys, reason.GetKey())
+	}
+	return keys
 }
 
 func (w *worker) reject(ctx context.Context) error {

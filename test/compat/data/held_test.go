@@ -83,7 +83,15 @@ func TestHeldOfTheReleasedBuildContinues(t *testing.T) {
 	next := c.Repo.Commit("Lengthen the pages")
 	c.CLI("environment", "sync", "qa")
 	c.CLI("environment", "sync", "production").Expect(t, 0)
-	c.CLI("deployment", "approve", "-e", "production", "--commit", next, "--approver", "reviewer", "--async").Expect(t, 0)
+	refused := c.CLI("deployment", "approve", "-e", "production", "--commit", next, "--approver", "reviewer", "--async").Expect(t, 1)
+	if !strings.Contains(refused.Err, "roads would get content that was refused in qa") {
+		t.Errorf("the approval is refused with %s", refused.Err)
+	}
+	deployments, err := c.Deployments("production")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Accept(deployments[0].GetId(), "--commit", next, "--approver", "reviewer", "--async").Expect(t, 0)
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		e, err := c.Environment("production")
 		isStopped := func(d *pb.Deployment) bool {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/test/compat/data"
 	"github.com/honua-io/honua-gitops/test/lib/harness"
 )
@@ -38,11 +39,15 @@ func awaitUpgraded(t *testing.T, c *harness.Cluster) (state *fsm.State) {
 	harness.Eventually(t, harness.DeployWithin, func() error {
 		state = c.ReplicatedState()
 		for env := range state.Environments() {
-			if state.HasEarlierRefusals(env) && env.ComparedHead != state.HeadKey(env) {
+			if env.AdoptsRefusals {
+				return fmt.Errorf("the refusals of %s are not adopted yet", env.Name)
+			}
+			if !state.FormatEnabled(format.Reviews) && state.HasEarlierRefusals(env) && env.ComparedHead != state.HeadKey(env) {
 				return fmt.Errorf("the head of %s is not compared yet", env.Name)
 			}
 			for _, id := range env.Waiting {
-				if state.PlanStale(state.Deployment(id)) {
+				d := state.Deployment(id)
+				if state.PlanStale(d) || state.Unreviewed(d) {
 					return fmt.Errorf("%s is not planned again yet", id)
 				}
 			}
@@ -67,10 +72,7 @@ func TestUpgradeStartsNoDeploymentAndForgetsNoRollback(t *testing.T) {
 			for before := range recorded.Environments() {
 				env := state.Environment(before.Name)
 				wantNothingStarted(t, recorded, state, env)
-				var held []string
-				for _, h := range env.LayerHolds {
-					held = append(held, h.Change.Name)
-				}
+				held := heldLayers(state, env)
 				for _, layer := range rolledBackLayers(name)[env.Name] {
 					if !slices.Contains(held, layer) {
 						t.Errorf("%s has forgotten the rollback of %s: it holds %q", env.Name, layer, held)
@@ -79,6 +81,18 @@ func TestUpgradeStartsNoDeploymentAndForgetsNoRollback(t *testing.T) {
 			}
 		})
 	}
+}
+
+// heldLayers returns the layers that the stored refusals of an environment put on hold.
+func heldLayers(state *fsm.State, env *fsm.Environment) (layers []string) {
+	for refused := range state.RefusedVersions(env.Name) {
+		for _, item := range refused.Items {
+			if item.Kind == fsm.ItemHold {
+				layers = append(layers, item.Layer)
+			}
+		}
+	}
+	return layers
 }
 
 func wantNothingStarted(t *testing.T, recorded, state *fsm.State, env *fsm.Environment) {

@@ -36,6 +36,34 @@ func (c *Cluster) CLI(args ...string) Result {
 	return CLI(c.t, c.Addresses(), args...)
 }
 
+// ExplicitKeys returns the keys of a deployment's explicit reasons, as the command line shows them.
+func (c *Cluster) ExplicitKeys(id string) (keys []string) {
+	c.t.Helper()
+	var shown struct {
+		Review []struct {
+			Key      string
+			Explicit bool
+		}
+	}
+	c.CLI("deployment", "show", id, "-o", "json").Expect(c.t, 0).Decode(c.t, &shown)
+	for _, reason := range shown.Review {
+		if reason.Explicit {
+			keys = append(keys, reason.Key)
+		}
+	}
+	return keys
+}
+
+// Accept approves a deployment as a person does who has read its explicit reasons, and accepts them.
+func (c *Cluster) Accept(id string, flags ...string) Result {
+	c.t.Helper()
+	args := append([]string{"deployment", "approve", id}, flags...)
+	for _, key := range c.ExplicitKeys(id) {
+		args = append(args, "--accept", key)
+	}
+	return c.CLI(args...)
+}
+
 // CLIOf runs the command line of another build against all nodes of a cluster that needs no credentials.
 func (c *Cluster) CLIOf(program string, args ...string) Result {
 	c.t.Helper()
