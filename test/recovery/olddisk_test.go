@@ -123,7 +123,8 @@ func TestLostRollbackIsReported(t *testing.T) {
 		return nil
 	})
 	c.AwaitServed(environment, wrong)
-	if records := audited(t, c, "environment.decision_lost"); len(records) != 1 || records[0].Detail != "reported by "+witness.ID {
+	// The reverted disk may have let the others use a term of the witness again, whose own log has then diverged.
+	if records := audited(t, away, "environment.decision_lost"); len(records) != 1 || records[0].Detail != "reported by "+witness.ID {
 		t.Errorf("the audit log has %+v", records)
 	}
 	c.CLI("environment", "resume", environment).Expect(t, 0)

@@ -92,8 +92,13 @@ type auditRecord struct {
 	Action, Detail string
 }
 
+// commandLine is a cluster, or one of its nodes.
+type commandLine interface {
+	CLI(args ...string) harness.Result
+}
+
 // audited returns the audit records of an action, the oldest first.
-func audited(t *testing.T, c *harness.Cluster, action string) []auditRecord {
+func audited(t *testing.T, c commandLine, action string) []auditRecord {
 	t.Helper()
 	var list struct{ Records []auditRecord }
 	c.CLI("audit", "list", "-o", "json", "--limit", "0").Expect(t, 0).Decode(t, &list)
