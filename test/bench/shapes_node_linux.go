@@ -125,10 +125,19 @@ func (r *shapeRun) awaitDeployment(ctx context.Context, state pb.DeploymentState
 
 // approve returns once the node serves the deployment.
 func (r *shapeRun) approve(ctx context.Context, id string) error {
-	if _, err := r.node.Client().Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{Id: id, Approver: "bench"}); err != nil {
+	deployments := r.node.Client().Deployments()
+	shown, err := deployments.GetDeployment(ctx, &pb.GetDeploymentRequest{Id: id})
+	if err != nil {
 		return err
 	}
-	_, err := r.awaitDeployment(ctx, pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED)
+	request := &pb.ApproveDeploymentRequest{Id: id, Approver: "bench"}
+	for _, reason := range shown.GetDeployment().GetReview() { // the previous round has rolled the layer back
+		request.AcceptedKeys = append(request.AcceptedKeys, reason.GetKey())
+	}
+	if _, err := deployments.ApproveDeployment(ctx, request); err != nil {
+		return err
+	}
+	_, err = r.awaitDeployment(ctx, pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED)
 	return err
 }
 

@@ -28,8 +28,7 @@ func TestPagesAfterARollback(t *testing.T) {
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + id)
 	p.shows("not tried in staging: cities")
 	c.CLI("deployment", "rollback", "-e", "production", "--reason", "faulty").Expect(t, 0)
-	p.shows("Asked again")
-	p.shows("is on hold, because")
+	p.shows("faults would get content that was refused")
 	p.await("the layer in the plan", "document.querySelector('.changes')?.innerText.includes('faults')")
 
 	p.open(address(c.Nodes[0]) + "/ui/environments/production")
@@ -46,7 +45,8 @@ func TestPagesAfterARollback(t *testing.T) {
 	p.open(address(c.Nodes[0]) + "/ui/deployments/" + id)
 	p.fill("Your name", "grace")
 	p.press("Approve")
-	p.press("Approve anyway") // bringing back a rolled-back layer is a high risk
+	p.shows("You also accept that")
+	p.press("Approve anyway")
 	p.shows("This is what production serves.")
 }
 

@@ -45,7 +45,7 @@ func TestEvidenceComesFirst(t *testing.T) {
 		t.Error("an approver is offered both Reject and Cancel")
 	}
 	p.press("Reject")
-	p.shows("Nothing changes in production. These files are not deployed again")
+	p.shows("Nothing changes in production. The layers that this changes are put on hold")
 
 	failed := commitHydrants(c, hydrants(0, "0"))
 	var id string

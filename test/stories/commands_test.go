@@ -66,7 +66,9 @@ func TestDecisionsAtTheCommandLine(t *testing.T) {
 	says(t, deployment("show"), 0, title.GetId(), "AwaitingApproval", "High", "wells: the layer is removed", "is on hold, because")
 	says(t, s.CLI("environment", "sync", production), 0, "awaits approval")
 	says(t, s.CLI("deployment", "approve", title.GetId(), "--approver", "ana", "--plan", title.GetPlanId()), 1, "look again")
-	says(t, deployment("approve", "--approver", "ana", "--commit", title.GetCommit()[:7]), 0, "Pending")
+	approve := []string{"--approver", "ana", "--commit", title.GetCommit()[:7]}
+	says(t, deployment("approve", approve...), 1, "a person has to accept")
+	says(t, deployment("approve", append(approve, "--accept", s.ExplicitKeys(title.GetId())[0])...), 0, "Pending")
 
 	newer := s.pushed(titled("roads", "Paths"))
 	says(t, deployment("show"), 1, "several", title.GetId(), newer.GetId())
@@ -87,7 +89,7 @@ func TestNarrowingKeepsAnApproval(t *testing.T) {
 		layers["roads"].Title = "Streets"
 	})
 	s.approve()
-	says(t, s.CLI("deployment", "approve", addition.GetId(), "--override", "--reason", "urgent"), 0, "Completed")
+	says(t, s.Accept(addition.GetId(), "--override", "--reason", "urgent"), 0, "Completed")
 	s.settle()
 	shown := s.plan(&pb.PlanDeploymentRequest{Id: revert.GetId()})
 	if d := shown.GetDeployment(); d.GetState() != pending || len(d.GetApprovals()) != 1 || !promised(shown.GetPlan())["parks: removed"] {

@@ -218,9 +218,13 @@ func (s *story) approve() {
 func (s *story) approveOne(d *pb.Deployment) {
 	for _, who := range s.approvers {
 		shown := s.plan(&pb.PlanDeploymentRequest{Id: d.GetId()})
+		var keys []string
+		for _, reason := range shown.GetDeployment().GetReview() {
+			keys = append(keys, reason.GetKey())
+		}
 		if shown.GetDeployment().GetState() == awaiting && s.change(func(ctx context.Context, id string) error {
 			_, err := s.Client().Deployments().ApproveDeployment(ctx, &pb.ApproveDeploymentRequest{
-				RequestId: id, Id: d.GetId(), Approver: who, ExpectedPlanId: shown.GetDeployment().GetPlanId(),
+				RequestId: id, Id: d.GetId(), Approver: who, ExpectedPlanId: shown.GetDeployment().GetPlanId(), AcceptedKeys: keys,
 			})
 			return err
 		}) {

@@ -124,7 +124,7 @@ func (s *tileStory) deploy(layers [3]tileLayer) {
 		}
 		d := e.GetCurrentDeployment()
 		if d.GetState() == pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL {
-			s.cluster.CLI("deployment", "approve", d.GetId()).Expect(s.t, 0)
+			s.cluster.Accept(d.GetId()).Expect(s.t, 0)
 		}
 		if d.GetCommit() != commit || d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_COMPLETED {
 			return fmt.Errorf("%s is %v: %s", d.GetId(), d.GetState(), d.GetErrorMessage())

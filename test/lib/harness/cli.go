@@ -54,14 +54,20 @@ func (c *Cluster) ExplicitKeys(id string) (keys []string) {
 	return keys
 }
 
-// Accept approves a deployment as a person does who has read its explicit reasons, and accepts them.
-func (c *Cluster) Accept(id string, flags ...string) Result {
+// Accepting returns the arguments that name a deployment and accept its explicit reasons, followed by some flags.
+func (c *Cluster) Accepting(id string, flags ...string) []string {
 	c.t.Helper()
-	args := append([]string{"deployment", "approve", id}, flags...)
+	args := []string{id}
 	for _, key := range c.ExplicitKeys(id) {
 		args = append(args, "--accept", key)
 	}
-	return c.CLI(args...)
+	return append(args, flags...)
+}
+
+// Accept approves a deployment as a person does who has read its explicit reasons, and accepts them.
+func (c *Cluster) Accept(id string, flags ...string) Result {
+	c.t.Helper()
+	return c.CLI(append([]string{"deployment", "approve"}, c.Accepting(id, flags...)...)...)
 }
 
 // CLIOf runs the command line of another build against all nodes of a cluster that needs no credentials.

@@ -20,9 +20,9 @@ import (
 
 // withoutCluster are the commands, or groups of commands, that need no cluster. login only asks a node for its issuer.
 var withoutCluster = []string{
-	"cluster add-node", "cluster init", "cluster recover", "cluster rejoin", "cluster snapshot inspect", "completion", "config",
-	"context", "dev", "diff", "health", "help", "init", "layer", "login", "logout", "node", "plan", "schema", "server", "tls", "validate",
-	"version",
+	"cluster add-node", "cluster init", "cluster recover", "cluster rejoin", "cluster snapshot inspect", "cluster snapshot list",
+	"completion", "config", "context", "dev", "diff", "health", "help", "init", "layer", "login", "logout", "node", "plan",
+	"schema", "server", "tls", "validate", "version",
 }
 
 // overSSH are the commands that need installed machines, which this test's cluster lacks.
@@ -170,9 +170,9 @@ func (r *tour) deployments() {
 	paused := r.id("deployment show", "-e", production)
 	r.ok("deployment cancel", paused, "--reason", "test")
 	r.ok("deployment retry", paused)
-	r.ok("deployment approve", paused, "--approver", "ann", "--async") // its layer is on hold
+	r.ok("deployment approve", r.Accepting(paused, "--approver", "ann", "--async")...) // its layer is on hold
 	r.ok("deployment unapprove", paused, "--approver", "ann")
-	r.ok("deployment approve", paused, "--approver", "bob", "--async")
+	r.ok("deployment approve", r.Accepting(paused, "--approver", "bob", "--async")...)
 	r.ok("environment resume", production)
 	r.ok("deployment watch", paused)
 
@@ -185,6 +185,7 @@ func (r *tour) deployments() {
 	r.ok("environment sync", production)
 	r.ok("deployment plan", "-e", production)
 	r.ok("deployment reject", r.id("deployment show", "-e", production), "--reason", "test", "--approver", "ann")
+	r.ok("environment end-hold", production, "places", "--reason", "test", "--approver", "ann")
 	r.commit("fifth")
 	r.ok("environment sync", production)
 	r.ok("deployment approve", r.id("deployment show", "-e", production), "--approver", "bob")

@@ -167,7 +167,8 @@ func TestDeploymentsAndRollbacksUseOnlyCapturesThatServeThem(t *testing.T) {
 	m.Define("places", "gis:places", "properties: [{name: missing, type: string}]")
 	broken := m.Repo.Commit("Name a column that does not exist")
 	m.Honua(0, "is on hold", "environment", "sync", production)
-	m.Honua(1, `found no column "missing"`, "deployment", "approve", "-e", production, "--commit", broken, "--approver", "ann")
+	held := m.Accepting(m.AwaitSettled(production).GetCurrentDeployment().GetId(), "--commit", broken, "--approver", "ann")
+	m.Honua(1, `found no column "missing"`, append([]string{"deployment", "approve"}, held...)...)
 	m.AwaitEqualStates()
 	m.CheckJournals(production)
 }

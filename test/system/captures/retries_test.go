@@ -132,11 +132,12 @@ func (m *retries) repeatDeployments() {
 	m.twice("deployment cancel", id, "--reason", "not today")
 	_, id = m.propose(70)
 	m.Honua(0, "", "environment", "pause", production, "--reason", "so that the approved deployment waits")
-	m.Honua(0, "", "deployment", "approve", id, "--async")
+	m.Accept(id, "--async").Expect(m.T, 0)
 	m.twice("deployment unapprove", id)
 	m.Honua(0, "", "environment", "resume", production)
-	m.twice("deployment approve", id)
+	m.twice("deployment approve", m.Accepting(id)...)
 	m.twice("deployment rollback", "-e", production, "--reason", "wrong")
+	m.twice("environment end-hold", production, "places", "--reason", "a false alarm")
 }
 
 func (m *retries) repeatAdministration() {

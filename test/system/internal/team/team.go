@@ -134,7 +134,8 @@ func (m *Team) DeployApproved(environment, message string) {
 	m.T.Helper()
 	commit := m.Repo.Commit(message)
 	m.Honua(0, "", "environment", "sync", environment)
-	m.Honua(0, "", "deployment", "approve", "-e", environment, "--commit", commit, "--approver", "ann", "--async")
+	id := m.AwaitSettled(environment).GetCurrentDeployment().GetId()
+	m.Accept(id, "--commit", commit, "--approver", "ann", "--async").Expect(m.T, 0)
 	m.AwaitDeployed(commit)
 }
 
