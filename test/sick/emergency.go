@@ -4,6 +4,7 @@ package sick
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -108,10 +109,19 @@ func (s *Site) injectDuringStaging(v version) {
 	}
 }
 
-// approveHead approves the deployment of the last commit.
+// approveHead approves the deployment of the last commit, whose layer the rollback has put on hold.
 func (s *Site) approveHead() error {
 	commits := s.Repo.Commits()
-	if r := s.run(s.Sound, "deployment", "approve", "-e", environment, "--commit", commits[len(commits)-1], "--async"); r.Code != 0 {
+	approve := []string{"deployment", "approve", "-e", environment, "--commit", commits[len(commits)-1], "--async"}
+	shown := s.run(s.Sound, "deployment", "show", "-e", environment, "-o", "json")
+	var waiting struct{ Review []struct{ Key string } }
+	if err := json.Unmarshal([]byte(shown.Out), &waiting); err != nil {
+		return fmt.Errorf("no deployment is shown: %w\n%s", err, shown.Err)
+	}
+	for _, reason := range waiting.Review {
+		approve = append(approve, "--accept", reason.Key)
+	}
+	if r := s.run(s.Sound, approve...); r.Code != 0 {
 		return fmt.Errorf("the approval exited with %d:\n%s%s", r.Code, r.Out, r.Err)
 	}
 	return nil
