@@ -119,12 +119,21 @@ func TestReleaseBot(t *testing.T) {
 		t.Error("a release that failed its check is reported as a success")
 	}
 
+	// The rollback has put the layer on hold, which only a person may accept or end (I39).
 	unchecked := c.Repo.SetTitle("production", "Unchecked")
+	held := bot("release", "production", unchecked)
+	held.awaitOutput(t, "is not approved, because cities is on hold")
+	if held.exitCode(t) != 1 {
+		t.Error("a release that is on hold is reported as a success")
+	}
+	endHold := func() { c.CLI("environment", "end-hold", "production", "cities", "--reason", "fixed").Expect(t, 0) }
+	endHold()
 	check := filepath.Join(t.TempDir(), "check")
 	bot("release", "production", unchecked, check).awaitOutput(t, "nothing was approved")
 	must(t, os.WriteFile(check, []byte("#!/no/such/interpreter\n"), 0o700))
 	bot("release", "production", unchecked, check).awaitOutput(t, "rolled back to "+target)
 
+	endHold()
 	bad := c.Repo.SetTitle("production", "Wrong")
 	bot("release", "production", bad).awaitOutput(t, "serving")
 	incident := c.AwaitServed("production", bad).GetActiveDeploymentId()

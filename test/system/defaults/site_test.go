@@ -132,10 +132,11 @@ func (s *site) sql(statement string) {
 
 func (s *site) commit() { s.run("git add -A && git commit -q --allow-empty -m Publish") }
 
-// deploy takes the head to an environment, and approves it if the policy asks for that.
+// deploy takes the head to an environment, and approves it with all its reasons if it has any.
 func (s *site) deploy(environment string) {
 	s.t.Helper()
-	s.run(fmt.Sprintf(`honua environment sync %[1]s --exit-code || honua deployment approve -e %[1]s --commit "$(git rev-parse HEAD)"`, environment))
+	s.run(fmt.Sprintf(`honua environment sync %[1]s --exit-code || honua deployment approve -e %[1]s --commit "$(git rev-parse HEAD)" \
+		$(honua deployment show -e %[1]s -o json | jq -r '.review[] | "--accept=" + .key')`, environment))
 }
 
 // publish commits the working tree, and deploys it to production.
