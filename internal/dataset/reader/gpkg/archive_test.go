@@ -69,3 +69,14 @@ func TestArchivesThatAreRefused(t *testing.T) {
 		readertest.Read(t, Read, reader.Input{File: pack(t, members), Dialect: dialects.Newest}).Says("error: " + says)
 	}
 }
+
+func TestEncryptedArchiveIsRefused(t *testing.T) {
+	const encrypted = 1 // bit 0 of the general purpose flags
+	var out bytes.Buffer
+	archive := zip.NewWriter(&out)
+	_, err := archive.CreateRaw(&zip.FileHeader{Name: "a.gpkg", Flags: encrypted})
+	if err := errors.Join(err, archive.Close()); err != nil {
+		t.Fatal(err)
+	}
+	readertest.Read(t, Read, reader.Input{File: readertest.File("a.zip", out.Bytes()), Dialect: dialects.Newest}).Says("error: has a password")
+}
