@@ -76,7 +76,7 @@ func (f *faultyStore) Remove(ctx context.Context, name string) error {
 	return f.do(func() error { return f.Store.Remove(ctx, name) })
 }
 
-// job is one run of a schedule or of a nightly command. Its result is known to the model without a look at any name.
+// job is one run of a schedule or of a nightly command. The model predicts its result without reading file names.
 type job struct {
 	cluster          string
 	manual, complete bool

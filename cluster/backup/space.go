@@ -47,7 +47,7 @@ func (s *Saver) evict(ctx context.Context, budget int64, backups []Backup) (int6
 	return budget, backups, nil
 }
 
-// makeRoom is evict for the next bytes of a backup, whose compressed size is not known in advance.
+// makeRoom deletes old backups until the next bytes fit. A backup's compressed size is not known in advance.
 func (s *Saver) makeRoom(ctx context.Context, bytes, budget int64, backups []Backup) (int64, []Backup, error) {
 	budget, backups, err := s.evict(ctx, budget-bytes, backups)
 	if spare, _ := s.spare(); err == nil && spare < bytes { // measured each time, because others write to the disk too

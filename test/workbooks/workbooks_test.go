@@ -20,7 +20,7 @@ import (
 	"github.com/honua-io/honua-gitops/test/lib/workbook"
 )
 
-// Both forms of a workbook have to give what LibreOffice shows for the transitional one. It reads no times from a strict one.
+// LibreOffice cannot read times from a strict workbook, so its values for the transitional form are expected of both forms.
 func TestValuesAreThoseThatLibreOfficeShows(t *testing.T) {
 	seed.Run(t, 10, func(t *testing.T, random *rand.Rand) {
 		g := generator{Rand: random, from1904: random.IntN(4) == 0}

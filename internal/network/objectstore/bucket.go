@@ -102,7 +102,7 @@ func (b *Bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 }
 
 // Put creates or replaces an object, unless write fails. It uploads the content in parts while write produces it, and the
-// store checks the MD5 of each. If write fails by itself, its error is returned unchanged.
+// store checks the MD5 of each. If write fails before the upload does, its error is returned unchanged.
 func (b *Bucket) Put(ctx context.Context, name string, write func(io.Writer) error) error {
 	content, to := io.Pipe()
 	var writer sync.WaitGroup

@@ -111,7 +111,7 @@ func (h *header) hasGroups() bool {
 	return slices.ContainsFunc(h.merged, func(m heading) bool { return m.isWide() && m.Bottom < h.line })
 }
 
-// join completes the lower row of a header with the upper one. If that is a header by itself, the lower row names only
+// join completes the lower row of a header with the upper one. If that already names the coordinates, the lower row names only
 // the columns of its groups; below any other heading it has a unit.
 func (h *header) join(upper header) {
 	h.widen(len(upper.names))
