@@ -109,6 +109,10 @@ const (
 	CodeReasonNotAccepted Code = "reason_not_accepted"
 	// CodeNotOnHold means that the layer is not on hold.
 	CodeNotOnHold Code = "not_on_hold"
+	// CodeNotWithheld means that no rollback or restore has withheld anything of the layer, or in the environment.
+	CodeNotWithheld Code = "not_withheld"
+	// CodeNotServed means that a test names a deployment that was not served, or only before a restore.
+	CodeNotServed Code = "not_served"
 	// CodeActive means that the version or the capture is served already.
 	CodeActive Code = "active"
 	// CodeInFlight means that the version is waiting or being deployed already.

@@ -173,6 +173,10 @@ func commandOf(payload *pb.Payload) command {
 		return requested(m.Unapprove, (*change).unapprove).since(format.Unapprovals)
 	case *pb.Payload_EndHold:
 		return requested(m.EndHold, (*change).endHold).since(format.Reviews)
+	case *pb.Payload_ReportTest:
+		return requested(m.ReportTest, (*change).reportTest).since(format.GateTests)
+	case *pb.Payload_Republish:
+		return requested(m.Republish, (*change).republish).since(format.GoingBack).awaitedByNodes()
 	case *pb.Payload_Cancel:
 		return requested(m.Cancel, (*change).cancel)
 	case *pb.Payload_Retry:

@@ -76,7 +76,24 @@ func (c *change) forgetRequests(limit int) {
 		if r == nil || (c.requests.len() <= limit && r.At >= c.now()-requestLifetime) {
 			return
 		}
+		if r.IssuedAt >= c.now() && c.meta.Format >= format.ClusterHorizon {
+			return // its caller's clock is fast, and the horizon would pass the cluster's time
+		}
 		c.requests.drop(r.ID)
 		c.meta.RequestHorizon = max(c.meta.RequestHorizon, r.IssuedAt)
+	}
+}
+
+// keepRequests remembers across a restore the requests that the horizon does not refuse, because their callers' clocks are fast.
+func (c *change) keepRequests(before *State) {
+	if before.meta.Format < format.ClusterHorizon {
+		return
+	}
+	for r := range tablesOf(before).requests.all("") {
+		if r.IssuedAt > c.meta.RequestHorizon {
+			kept := *r
+			kept.Ordinal = c.ordinal() // one of the backup may have its ordinal
+			c.requests.put(&kept)
+		}
 	}
 }

@@ -56,6 +56,7 @@ func (c *change) activate(command *pb.Activate) (Result, error) {
 	if op.Kind != Rollback {
 		env.AfterRollback = false
 		env.Upgraded = false
+		env.EarlierAccess = false
 	}
 	c.followPolicy(env)
 	c.retain(env)

@@ -68,14 +68,13 @@ func (r *trialReader) evidence(env *Environment, d *Deployment) *Evidence {
 			e.Rejected = appendBounded(e.Rejected, next.Name)
 			continue
 		}
-		p, tried := t.periodWith(next, brings, orDefault(served, d.Created), gate.HealthyFor)
+		p, tried := t.periodFor(d, next, brings)
 		replaced := p.Until > 0 && p.Healthy < gate.HealthyFor
 		if tried {
 			e.Tried = appendBounded(e.Tried, next.Name)
 			e.Since = max(e.Since, p.Since)
-		} else { // what the other environment had at the same commit stands in for it
+		} else {
 			e.Untried = appendBounded(e.Untried, next.Name)
-			p = t.periodAt(served)
 			replaced = next.isLayer() && p.Until > 0 && min(p.Healthy, p.Until-served) < gate.HealthyFor
 		}
 		r.used[periodKey{t.Name, p.Since}] = true
@@ -147,6 +146,16 @@ func (r *trialReader) counterpart(next Component) *Trial {
 		return t
 	}
 	return own
+}
+
+// periodFor returns the period on which a change of a deployment relies. If the change itself was not tried, what the other
+// environment had at the same commit stands in for it.
+func (t *Trial) periodFor(d *Deployment, next Component, brings []string) (p period, tried bool) {
+	served := d.UpstreamStatus.Served
+	if p, found := t.periodWith(next, brings, orDefault(served, d.Created), d.Gate().HealthyFor); found {
+		return p, true
+	}
+	return t.periodAt(served), false
 }
 
 // periodWith returns a period that had all that a change brings: one that lasted long enough, or else the newest. A period

@@ -1,6 +1,10 @@
 package fsm
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/honua-io/honua-gitops/fsm/format"
+)
 
 const (
 	// maxPeriods and maxRejected bound the lists of a trial.
@@ -91,11 +95,16 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 	at := a.trialTime()
 	undone := c.undoneSince(a)
 	outages := env.outagesByComponent()
+	index := uint64(0)
+	if c.meta.Format >= format.GateTests {
+		index = a.Index
+	}
 	for previous, next := range ChangedComponents(served, m.Components) {
 		t := c.editTrial(env.Name, next.Name)
 		if n := len(t.Periods); n > 0 {
 			last := &t.Periods[n-1]
 			last.Until = at
+			last.To = index
 			last.ReplacedBy = a.DeploymentID
 			if since := env.healthyDespite(outages[next.Name], at); since > 0 {
 				last.Healthy = max(0, at-max(since, last.Since))
@@ -109,7 +118,7 @@ func (c *change) beginPeriods(env *Environment, a *Activation, m *Manifest) {
 				t.reject(t.component(p).Brings(next))
 			}
 		}
-		t.Periods = append(t.Periods, period{Definition: next.Definition, Data: next.Data, Since: at})
+		t.Periods = append(t.Periods, period{Definition: next.Definition, Data: next.Data, Since: at, From: index})
 		c.trials.put(t)
 	}
 }

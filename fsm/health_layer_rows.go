@@ -15,8 +15,6 @@ const (
 	FindingLayerEmpty = "layer_empty"
 	// FindingCheckFailed is a check that fails or cannot be evaluated.
 	FindingCheckFailed = "check_failed"
-	// FindingRowSecurityRemoved is a table that had row-level security and has lost it.
-	FindingRowSecurityRemoved = "row_security_removed"
 	// FindingStale is a freshness check that fails.
 	FindingStale = "stale"
 )
@@ -34,7 +32,7 @@ type LayerRows struct {
 	HadFeatures bool
 	Columns     []string
 	Findings    []RowFinding
-	// HadRowSecurity belongs to the baseline. From format 7 on.
+	// HadRowSecurity was a part of the baseline from format 7 to 13, and is only stored.
 	HadRowSecurity bool
 	// Key is the primary key that was detected for a layer without idColumn. Nodes keep to it while the layer reads KeyTable,
 	// whatever happens to the baseline. From format 7 on.
@@ -46,6 +44,9 @@ type LayerRows struct {
 	// FixedColumns are what the layer publishes of each live table while it has no list of properties (I40). They outlive the
 	// layer, because a rollback may bring it back. From format 13 on.
 	FixedColumns []TableColumns
+	// SecuredTables had row-level security while the layer read them (I40). They are sorted, and outlive the layer too. From
+	// format 14 on.
+	SecuredTables []string
 }
 
 // TableColumns are the columns that a table had when a layer first read it.
@@ -62,6 +63,11 @@ var tableColumnsCodec = codec[TableColumns]{
 // HasColumnsOf reports whether the columns of a table are recorded.
 func (r *LayerRows) HasColumnsOf(table string) bool {
 	return slices.ContainsFunc(r.FixedColumns, func(t TableColumns) bool { return t.Table == table })
+}
+
+// hasShape reports whether the record has anything that outlasts its baseline.
+func (r *LayerRows) hasShape() bool {
+	return r.Key != "" || len(r.FixedColumns) > 0 || len(r.SecuredTables) > 0
 }
 
 // fixColumns records the columns of the tables that have none yet. The first record is final.
@@ -86,6 +92,7 @@ var layerRowsCodec = codec[LayerRows]{
 	textField(43, func(r *LayerRows) *string { return &r.DataVersion }),
 	numberField(44, func(r *LayerRows) *int64 { return &r.DataChangedAt }),
 	listField(45, tableColumnsCodec, func(r *LayerRows) *[]TableColumns { return &r.FixedColumns }),
+	textsField(46, func(r *LayerRows) *[]string { return &r.SecuredTables }),
 }
 
 // RowFinding is something that is wrong with the live rows of a layer.
@@ -150,6 +157,10 @@ func (c *change) observeRows(command *pb.ObserveRows) (Result, error) {
 		if known := c.layerRows.get(key); known != nil {
 			before = known.Findings
 			next.FixedColumns = known.FixedColumns
+			next.SecuredTables = known.SecuredTables
+		}
+		if c.meta.Format >= format.SecuredTables {
+			next.SecuredTables = union(next.SecuredTables, value.GetSecuredTables())
 		}
 		if c.meta.Format >= format.FixedColumns {
 			for _, t := range value.GetFixedColumns() {
@@ -158,7 +169,7 @@ func (c *change) observeRows(command *pb.ObserveRows) (Result, error) {
 		}
 		raised.addMissing(next.Layer, next.Findings, before)
 		cleared.addMissing(next.Layer, before, next.Findings)
-		if next.Definition == "" && next.Key == "" && len(next.FixedColumns) == 0 {
+		if next.Definition == "" && !next.hasShape() {
 			c.layerRows.drop(key)
 		} else {
 			c.layerRows.put(next)
@@ -197,9 +208,10 @@ func (c *change) announceFindings(env *Environment, kind EventKind, action strin
 func (c *change) resetBaselines(before *State) {
 	for saved := range tablesOf(c.base).layerRows.all("") {
 		c.layerRows.drop(join(saved.Environment, saved.Layer))
-		if saved.Key != "" || len(saved.FixedColumns) > 0 {
+		if saved.hasShape() {
 			c.layerRows.put(&LayerRows{
 				Environment: saved.Environment, Layer: saved.Layer, Key: saved.Key, KeyTable: saved.KeyTable, FixedColumns: saved.FixedColumns,
+				SecuredTables: saved.SecuredTables,
 			})
 		}
 	}
@@ -211,10 +223,12 @@ func (c *change) resetBaselines(before *State) {
 			next.KeyTable = saved.KeyTable
 		}
 		next.FixedColumns = known.FixedColumns
+		next.SecuredTables = known.SecuredTables
 		if saved != nil {
 			next.fixColumns(saved.FixedColumns...)
+			next.SecuredTables = union(next.SecuredTables, saved.SecuredTables)
 		}
-		hasVersion := len(next.Findings) > 0 || next.Key != "" || len(next.FixedColumns) > 0
+		hasVersion := len(next.Findings) > 0 || next.hasShape()
 		if hasVersion && c.environments.get(known.Environment) != nil {
 			c.layerRows.put(next)
 		}

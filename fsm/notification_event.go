@@ -40,12 +40,14 @@ const (
 	EventDataCleared
 	// EventCaptured is a capture that was published without a person. Only targets that list it get it.
 	EventCaptured
+	// EventTestFailed is a failed test of a deployment. Its Reason is the test's name.
+	EventTestFailed
 )
 
 var eventNames = [...]string{
 	"", "approval", "reminder", "expired", "approved", "rejected", "completed", "failed", "rolled-back",
 	"degraded", "recovered", "paused", "resumed", "superseded", "dropped",
-	"node-lost", "node-back", "git-unreachable", "git-back", "data-alert", "data-cleared", "captured",
+	"node-lost", "node-back", "git-unreachable", "git-back", "data-alert", "data-cleared", "captured", "test-failed",
 }
 
 // String returns the spelling of the settings.
@@ -58,6 +60,8 @@ func (k EventKind) selectedBy() EventKind {
 		return EventDegraded
 	case EventDataCleared:
 		return EventRecovered
+	case EventTestFailed:
+		return EventFailed
 	default:
 		return k
 	}
@@ -115,6 +119,8 @@ type Event struct {
 	CaptureID string
 	// Review has the sentences of the reasons for an approval, one in each line, from format 14 on.
 	Review string
+	// URL links to the log of a failed test, from format 14 on.
+	URL string
 }
 
 const (

@@ -36,8 +36,22 @@ func (c *change) pause(command *pb.PauseCommand) (Result, error) {
 }
 
 // StartPausedReason is the reason of the pause with which a new cluster begins if its settings say so. Unlike the pause of a
-// person, it ends with a restore.
+// person, a restore replaces it.
 const StartPausedReason = "the cluster was created with GitOps.StartPaused, and waits for a restore"
+
+// RestoreActor is the actor of the pause that follows a restore. Nobody owns that pause, so any resume of all environments ends it.
+const RestoreActor = "system:restore"
+
+// pauseRestored pauses all environments after a restore. The head may have commits that people refused after the backup.
+func (c *change) pauseRestored(before *State, reason string) {
+	if before.meta.Format < format.GoingBack {
+		return
+	}
+	isReplaced := func(p ownPause) bool { return p.Reason == StartPausedReason || p.Actor == RestoreActor }
+	pause := ownPause{Reason: shorten("a backup was restored: " + trimSpace(reason)), Actor: RestoreActor, Since: c.now()}
+	c.emitPause("", before.meta.Freeze, pause)
+	c.meta.Freeze = longestPause(append(slices.DeleteFunc(c.meta.Freeze.list(), isReplaced), pause))
+}
 
 // pauseExpiredReason is the reason in the event of a pause that expired.
 const pauseExpiredReason = "the time of the pause is over"

@@ -105,7 +105,7 @@ func (c *change) isOwn(p ownPause) bool      { return c.isCaller(p.Actor) }
 func (c *change) hasExpired(p ownPause) bool { return p.Until != 0 && p.Until <= c.now() }
 
 func (p ownPause) hasNoOwner() bool {
-	return p.Reason == StartPausedReason || p.Actor == LostDecisionActor
+	return p.Reason == StartPausedReason || p.Actor == LostDecisionActor || p.Actor == RestoreActor
 }
 
 func (p ownPause) outlasts(other ownPause) bool {

@@ -5,27 +5,36 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/fsm/format"
+	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// Nobody decides an automatic rollback, and a new cluster cannot know what was hidden after its backup. In both cases an
-// older version returns, and may show data that a later one hides. Its affected layers then stay private, until a deployment
-// decides, or the head shows those data again (I40). Only the leader can compare versions, so commands carry the layers.
+// With a rollback or a restore an older version returns, and may show data that readers could not see before. Those are
+// withheld until a deployment decides, the head shows them again, or a person publishes them (I40). Only the leader can
+// compare versions, so commands carry what is withheld.
 
 // AllLayers is the only entry of Environment.HiddenLayers if there are too many layers for a command.
 const AllLayers = "*"
 
-// carryHiddenLayers updates the hidden layers for an activation. added are those of an automatic rollback.
-func (c *change) carryHiddenLayers(env *Environment, op *Operation, added []string) {
-	if c.meta.Format < format.HiddenLayers {
-		return
+// ColumnSeparator separates a layer from its column in an entry of Environment.HiddenLayers.
+const ColumnSeparator = "\t"
+
+// carryHiddenLayers updates the hidden layers for an activation. withheld are those of a rollback.
+func (c *change) carryHiddenLayers(env *Environment, op *Operation, withheld []string) {
+	switch {
+	case c.meta.Format < format.HiddenLayers:
+	case op.Kind == Deploy:
+		env.withholdNothing()
+	case c.meta.Format < format.GoingBack:
+		env.HiddenLayers = union(env.HiddenLayers, withheld)
+	default:
+		env.HiddenLayers = union(withheld)
 	}
-	if op.Kind != Deploy {
-		env.HiddenLayers = union(env.HiddenLayers, added)
-		return
-	}
-	env.HiddenLayers = nil
-	env.AwaitsHead = false
-	env.PrivateUntilResume = false
+}
+
+func (e *Environment) withholdNothing() {
+	e.HiddenLayers = nil
+	e.AwaitsHead = false
+	e.PrivateUntilResume = false
 }
 
 // setHiddenLayers records which layers stay private for a valid head.
@@ -38,9 +47,9 @@ func (c *change) setHiddenLayers(env *Environment, hidden []string) {
 	env.PrivateUntilResume = false
 }
 
-// hideRestored keeps the hidden layers of the cluster after a restore. An environment that served nothing before is private
-// as a whole, until the cluster knows what its head hides.
-func (c *change) hideRestored(before *State) {
+// hideRestored records what a restore withholds. An environment that served nothing before is private as a whole, until the
+// cluster knows what its head hides.
+func (c *change) hideRestored(before *State, command *pb.RestoreBackup) {
 	if before.meta.Format < format.HiddenLayers {
 		return
 	}
@@ -49,16 +58,66 @@ func (c *change) hideRestored(before *State) {
 			continue
 		}
 		env := *restored
-		if present := before.Environment(env.Name); present != nil && present.Active != nil {
-			env.HiddenLayers = union(env.HiddenLayers, present.HiddenLayers)
-			env.AwaitsHead = present.AwaitsHead
-			env.PrivateUntilResume = present.PrivateUntilResume
-		} else {
+		present := before.Environment(env.Name)
+		goesBack := before.meta.Format >= format.GoingBack
+		switch {
+		case goesBack && command.GetRepublish():
+			env.withholdNothing()
+			c.audit("environment.republish", env.Name, env.Name, command.GetReason(), "with the restore")
+		case present == nil || present.Active == nil:
 			env.AwaitsHead = true
 			env.PrivateUntilResume = true
+		default:
+			env.HiddenLayers = union(env.HiddenLayers, present.HiddenLayers)
+			if goesBack {
+				env.HiddenLayers = withheldBy(command, present)
+			}
+			env.AwaitsHead = present.AwaitsHead
+			env.PrivateUntilResume = present.PrivateUntilResume
 		}
 		c.environments.put(&env)
 	}
+}
+
+// withheldBy returns what a restore withholds in an environment. That is everything, unless the backup was compared with the
+// version that is active now.
+func withheldBy(command *pb.RestoreBackup, present *Environment) []string {
+	for _, withheld := range command.GetWithheld() {
+		if withheld.GetEnvironment() == present.Name && withheld.GetActivation() == present.Active.Index {
+			return union(withheld.GetEntries())
+		}
+	}
+	return []string{AllLayers}
+}
+
+// republish publishes what is withheld of some layers, or of all.
+func (c *change) republish(command *pb.RepublishCommand) (Result, error) {
+	env, err := c.environment(command.GetEnvironment())
+	if err != nil {
+		return Result{}, err
+	}
+	reason := trimSpace(command.GetReason())
+	if reason == "" {
+		return Result{}, refuse(ClassInvalid, CodeNoReason, "publishing what was withheld needs a reason")
+	}
+	if len(env.HiddenLayers) == 0 {
+		return Result{}, refuse(ClassPrecondition, CodeNotWithheld, "environment %q withholds nothing", env.Name)
+	}
+	var remaining []string
+	if len(command.GetLayers()) > 0 {
+		remaining = slices.Clone(env.HiddenLayers)
+	}
+	for _, layer := range command.GetLayers() {
+		isOfLayer := func(entry string) bool { return entry == layer || strings.HasPrefix(entry, layer+ColumnSeparator) }
+		if !slices.ContainsFunc(env.HiddenLayers, isOfLayer) {
+			return Result{}, refuse(ClassPrecondition, CodeNotWithheld, "nothing of %q is withheld in %q: honua environment show %[2]s", layer, env.Name)
+		}
+		remaining = slices.DeleteFunc(remaining, isOfLayer)
+	}
+	c.audit("environment.republish", env.Name, env.Name, reason, shorten(strings.Join(command.GetLayers(), ", ")))
+	env.HiddenLayers = union(remaining)
+	c.decide(env)
+	return result(env, ""), nil
 }
 
 // publishRestored ends the privacy of a restored environment without a head, because somebody resumes it.

@@ -43,6 +43,7 @@ var eventCodec = codec[Event]{
 	textField(30, func(e *Event) *string { return &e.Layers }),
 	textField(31, func(e *Event) *string { return &e.CaptureID }),
 	textField(40, func(e *Event) *string { return &e.Review }),
+	textField(41, func(e *Event) *string { return &e.URL }),
 }
 
 var deliveryCodec = codec[Delivery]{

@@ -83,8 +83,9 @@ type Environment struct {
 
 	// The remaining fields exist from format 13 on.
 
-	// HiddenLayers are the lower-case ids of the layers that stay private, because a later version than the active one hides
-	// their data (I40). They are sorted, or just AllLayers.
+	// HiddenLayers say what is withheld, because readers could not see it before a rollback or a restore (I40). An entry is the
+	// lower-case id of a layer that stays private or, from format 14 on, that id, ColumnSeparator, and a column that is left out.
+	// They are sorted, or just AllLayers.
 	HiddenLayers []string
 	// AwaitsHead means that a backup was restored into a new cluster, which has not yet seen what the head hides.
 	// PrivateUntilResume makes every layer private meanwhile, unless somebody resumes the environment.
@@ -103,6 +104,9 @@ type Environment struct {
 	ReadCommit, ReadDigest string
 	// AdoptsRefusals means that the refusals from before format 14 are not yet stored as RefusedVersions.
 	AdoptsRefusals bool
+	// EarlierAccess means that the environment has had no deployment in format 14, and so keeps the default access of
+	// earlier releases (I40).
+	EarlierAccess bool
 }
 
 var environmentCodec = codec[Environment]{
@@ -160,6 +164,7 @@ var environmentCodec = codec[Environment]{
 	textField(64, func(e *Environment) *string { return &e.ReadCommit }),
 	textField(65, func(e *Environment) *string { return &e.ReadDigest }),
 	flagField(66, func(e *Environment) *bool { return &e.AdoptsRefusals }),
+	flagField(67, func(e *Environment) *bool { return &e.EarlierAccess }),
 }
 
 // rolledBackLayers has the digests of layers that the rollback of one deployment took from readers, and that were not served since.

@@ -63,6 +63,8 @@ type period struct {
 	Healthy int64
 	// ReplacedBy is the deployment that ended it.
 	ReplacedBy string
+	// From and To are the activations that began and ended it, from format 14 on. To is 0 as long as it lasts.
+	From, To uint64
 }
 
 var periodCodec = codec[period]{
@@ -72,6 +74,8 @@ var periodCodec = codec[period]{
 	numberField(4, func(p *period) *int64 { return &p.Until }),
 	numberField(5, func(p *period) *int64 { return &p.Healthy }),
 	textField(6, func(p *period) *string { return &p.ReplacedBy }),
+	numberField(7, func(p *period) *uint64 { return &p.From }),
+	numberField(8, func(p *period) *uint64 { return &p.To }),
 }
 
 // Evidence is the status, in the environment at a gate, of the components that a deployment changes. The lists have at

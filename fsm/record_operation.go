@@ -30,6 +30,8 @@ type Operation struct {
 	// Layers narrow the refusal of a rollback. Ends is what a deployment ends by completing. Both exist from format 14 on.
 	Layers []string
 	Ends   []RefusalEnd
+	// Republish means that a rollback withholds nothing. It exists from format 14 on.
+	Republish bool
 }
 
 var operationCodec = codec[Operation]{
@@ -53,6 +55,7 @@ var operationCodec = codec[Operation]{
 	listField(18, progressCodec, func(o *Operation) *[]Progress { return &o.Progress }),
 	textsField(19, func(o *Operation) *[]string { return &o.Layers }),
 	listField(20, refusalEndCodec, func(o *Operation) *[]RefusalEnd { return &o.Ends }),
+	flagField(21, func(o *Operation) *bool { return &o.Republish }),
 }
 
 // Answer is the response of a participant.

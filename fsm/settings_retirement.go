@@ -78,6 +78,7 @@ func (c *change) purge(env *Environment) {
 	for _, r := range slices.Collect(c.layerRows.all(prefix)) {
 		c.layerRows.drop(join(env.Name, r.Layer))
 	}
+	c.dropTestResults(prefix)
 	c.layerTimes.drop(env.Name)
 	c.commitGraphs.drop(env.Name)
 	*env = Environment{

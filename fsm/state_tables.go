@@ -35,6 +35,7 @@ type tables struct {
 	erasures       table[Erasure]
 	commitGraphs   table[CommitGraph]
 	refusals       table[RefusedVersion]
+	testResults    table[TestResult]
 }
 
 // The indexes of deployments, and the one of requests, in the order in which they are declared.
@@ -168,6 +169,10 @@ var declarations = []declaration{
 	declare(func(t *tables) *table[RefusedVersion] { return &t.refusals }, schema[RefusedVersion]{
 		id: 80, kind: pb.SnapshotKind_SNAPSHOT_KIND_REFUSAL, codec: refusedVersionCodec,
 		key: (*RefusedVersion).key,
+	}),
+	declare(func(t *tables) *table[TestResult] { return &t.testResults }, schema[TestResult]{
+		id: 81, kind: pb.SnapshotKind_SNAPSHOT_KIND_TEST_RESULT, codec: testResultCodec,
+		key: func(r *TestResult) string { return join(r.Environment, number(r.Number)) },
 	}),
 }
 

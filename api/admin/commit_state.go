@@ -59,6 +59,15 @@ type commitCase struct {
 	onBranch bool
 }
 
+func newCommitCase(state *fsm.State, env *fsm.Environment, id string) commitCase {
+	c := commitCase{state: state, env: env, id: id, graph: state.CommitGraph(env.Name), known: map[string]fsm.Commit{}}
+	for _, commit := range slices.Concat(c.graph.Branch, c.graph.Detached) {
+		c.known[commit.ID] = commit
+	}
+	c.onBranch = slices.ContainsFunc(c.graph.Branch, func(commit fsm.Commit) bool { return commit.ID == id })
+	return c
+}
+
 // commitRule is one rule of judgeCommit. If `reasons` returns at least one reason, the rule applies and the commit is
 // reported as `state`.
 type commitRule struct {
@@ -74,14 +83,11 @@ func judgeCommit(state *fsm.State, env *fsm.Environment, visible *pb.Environment
 		failed  = pb.CommitState_COMMIT_STATE_FAILED
 		unknown = pb.CommitState_COMMIT_STATE_UNKNOWN
 	)
-	c := commitCase{state: state, env: env, visible: visible, id: id, graph: state.CommitGraph(env.Name), known: map[string]fsm.Commit{}}
+	c := newCommitCase(state, env, id)
+	c.visible = visible
 	if id == "" {
 		return unknown, c.unseen()
 	}
-	for _, commit := range slices.Concat(c.graph.Branch, c.graph.Detached) {
-		c.known[commit.ID] = commit
-	}
-	c.onBranch = slices.ContainsFunc(c.graph.Branch, func(commit fsm.Commit) bool { return commit.ID == id })
 
 	rules := []commitRule{
 		{failed, commitCase.reverted},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/change/plans"
+	"github.com/honua-io/honua-gitops/internal/dataset"
 	"github.com/honua-io/honua-gitops/internal/health/peerreport"
 	"github.com/honua-io/honua-gitops/internal/model"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
@@ -68,6 +69,10 @@ type Config struct {
 	Login *pb.GetLoginConfigResponse
 	// ConsoleURL is the URL of this node's console, or "" if it is off.
 	ConsoleURL string
+	// Indexes has the columns of data files, for rollbacks and restores. Without it, they are unknown.
+	Indexes *dataset.Cache
+	// ReaderURL is where readers reach this node or its proxy, without /ogc.
+	ReaderURL string
 	// Notifier sends test messages. If it is nil, they cannot be sent.
 	Notifier Notifier
 	// Previews shows deployments before they are active. Nil: there are no previews.

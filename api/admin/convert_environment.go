@@ -51,6 +51,8 @@ func environmentMessage(state *fsm.State, e *fsm.Environment, versions *planning
 		})
 	}
 	m.LayerHolds = layerHoldMessages(state, e, versions)
+	m.Withheld = withheldMessages(planning.WithheldIn(e))
+	m.TestResults = newestTestResults(state, e.Name)
 	for _, id := range e.Waiting {
 		if d := state.Deployment(id); d != nil {
 			m.Waiting = append(m.Waiting, deploymentMessage(state, d))

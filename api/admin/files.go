@@ -110,7 +110,7 @@ func planAgainst(response *pb.PlanDeploymentResponse, state *fsm.State, d, other
 	}
 	if response.GetRollback() {
 		keepPolicy(&request, state, d)
-		keepRestrictions(&request, state, d)
+		keepRestrictions(&request, state, d, response.GetWithheld())
 		keepChangeLimits(&request, state)
 		keepCaptures(&request, state, d)
 	}

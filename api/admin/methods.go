@@ -43,6 +43,7 @@ var methods = map[string]access{
 	pb.DeploymentService_UnapproveDeployment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Unapprove{}}),
 	pb.DeploymentService_RejectDeployment_FullMethodName:    accessFor(&pb.Payload{Command: &pb.Payload_Reject{}}),
 	pb.DeploymentService_RollbackDeployment_FullMethodName:  accessFor(&pb.Payload{Command: &pb.Payload_Rollback{}}),
+	pb.DeploymentService_ReportTest_FullMethodName:          accessFor(&pb.Payload{Command: &pb.Payload_ReportTest{}}),
 	pb.DeploymentService_OpenDataSource_FullMethodName:      accessFor(&pb.Payload{Command: &pb.Payload_RecordAction{RecordAction: &pb.RecordActionCommand{Action: fsm.OpenSource}}}),
 
 	pb.EnvironmentService_ListEnvironments_FullMethodName:  {least: Viewer},
@@ -55,6 +56,8 @@ var methods = map[string]access{
 	pb.EnvironmentService_ResumeEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Resume{}}),
 	pb.EnvironmentService_EndHold_FullMethodName:           accessFor(&pb.Payload{Command: &pb.Payload_EndHold{}}),
 	pb.EnvironmentService_ImportEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_ImportHistory{}}),
+
+	pb.EnvironmentService_RepublishEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_Republish{}}),
 
 	pb.RetirementService_RemoveEnvironment_FullMethodName: accessFor(&pb.Payload{Command: &pb.Payload_RemoveEnvironment{}}),
 

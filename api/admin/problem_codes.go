@@ -28,6 +28,8 @@ const (
 	codeUnknownRollback fsm.Code = "unknown_rollback"
 	// codeLayerUnchanged means that a refusal names a layer which the refused version does not change.
 	codeLayerUnchanged fsm.Code = "layer_unchanged"
+	// codeUnknownTest means that no gate expects the test.
+	codeUnknownTest fsm.Code = "unknown_test"
 	// codeUpgradeUnfinished means that the request needs a format that is not enabled yet.
 	codeUpgradeUnfinished fsm.Code = "upgrade_unfinished"
 	// codeNoPreview means that this node cannot create the preview.

@@ -25,6 +25,11 @@ func (s *clusters) addRestoredAccess(ctx context.Context, response *pb.RestoreSn
 		for _, id := range keptPrivate(state, e) {
 			response.KeptPrivate = append(response.KeptPrivate, e.Name+"/"+id)
 		}
+		for _, w := range planning.WithheldIn(e) {
+			for _, column := range w.Columns {
+				response.WithheldColumns = append(response.WithheldColumns, e.Name+"/"+w.Layer+"/"+column)
+			}
+		}
 		if !e.PrivateUntilResume {
 			continue
 		}

@@ -84,7 +84,8 @@ func (s *clusters) restoreWithData(ctx context.Context, h *pb.RestoreSnapshotHea
 	if err := s.uploadBackup(ctx, command.GetUploadId(), &pb.RestoreSnapshotHeader{Digest: command.GetDigest(), Size: uint64(snapshot.Len())}, &snapshot); err != nil {
 		return err
 	}
-	command.Captures, err = restoredCaptures(s.Store.State(), saved) // last, because each publication outdates it
+	command.Withheld = s.restoreWithheld(ctx, saved)
+	command.Captures, err = restoredCaptures(s.Store.State(), saved) // last, because each activation or publication outdates them
 	if err != nil {
 		return err
 	}

@@ -6,11 +6,14 @@ import (
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
-// defaultFindings says what the defaults of format 13 have changed for an environment that an earlier release deployed. It
+// defaultFindings says what the defaults of formats 13 and 14 change for an environment that an earlier release deployed. It
 // does so until the environment's first deployment in that format.
 func (c *core) defaultFindings(state *fsm.State, e *fsm.Environment) (findings []health.Finding) {
+	if c.Access.WillClose(c.Versions, state, e) {
+		findings = append(findings, health.AccessWillChange.With(e.Name))
+	}
 	if e.Active == nil || !e.Upgraded {
-		return nil
+		return findings
 	}
 	if c.Access.Private(state, e.Name) && c.leavesAccessOpen(state, e) {
 		findings = append(findings, health.NewDefaultAccess.With(e.Name))

@@ -47,10 +47,13 @@ func hideGateReason(m *pb.Deployment, state *fsm.State, hidden func(string) bool
 	if !hidden(other) {
 		return
 	}
+	for _, test := range m.GetGate().GetTests() {
+		test.Results = nil
+	}
 	message := "waits for " + other + "; people with a role there see why"
 	shareable := false
-	if d := state.Deployment(m.GetId()); d != nil && d.State.Waiting() && !state.GateStatus(d, state.Now()).Open {
-		if w := gateOf(state, d); w.shareable {
+	if d := state.Deployment(m.GetId()); d != nil && d.State.Waiting() {
+		if w, closed := gateWait(state, d); closed && w.shareable {
 			message = w.message
 			shareable = true
 		}

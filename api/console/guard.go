@@ -1,11 +1,9 @@
 package console
 
 import (
-	"net"
 	"net/http"
 	"net/netip"
 	"strconv"
-	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/network/origin"
 )
@@ -14,34 +12,16 @@ import (
 // must be configured, because the owner of any other name could make it resolve to this node and let a web page send
 // requests here.
 func (h *Handler) addressed(host string) bool {
-	name := hostName(host)
-	return isLoopback(host) || isAddress(name) || h.hosts[name]
+	name := origin.HostName(host)
+	return origin.IsLoopback(host) || isAddress(name) || h.hosts[name]
 }
 
 // refusesProxy reports whether a request is refused because it came through a proxy.
 func (h *Handler) refusesProxy(r *http.Request) bool { return h.config.LocalOnly && origin.Proxied(r) }
 
-// isLoopback reports whether a Host header is a loopback address or localhost.
-func isLoopback(host string) bool {
-	name := hostName(host)
-	if name == "localhost" || strings.HasSuffix(name, ".localhost") {
-		return true
-	}
-	address, _ := netip.ParseAddr(name) // the zero value is no loopback address
-	return address.IsLoopback()
-}
-
 func isAddress(name string) bool {
 	_, err := netip.ParseAddr(name)
 	return err == nil
-}
-
-// hostName returns a Host header without its port, in lower case.
-func hostName(host string) string {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	return strings.ToLower(strings.TrimSuffix(strings.Trim(host, "[]"), "."))
 }
 
 // quoted returns a text from a client in quotes, cut to a short length.

@@ -98,7 +98,7 @@ func (h *Handler) isOurs(r *http.Request) bool { return h.addressed(r.Host) || o
 // otherwise to the landing page of the layers.
 func (h *Handler) Home(w http.ResponseWriter, r *http.Request) {
 	where := "/ogc"
-	local := isLoopback(origin.Of(r).Host) && !h.refusesProxy(r)
+	local := origin.IsLoopback(origin.Of(r).Host) && !h.refusesProxy(r)
 	hasToken := h.isOurs(r) && h.token(r) != ""
 	if local || hasToken {
 		where = "/ui/"

@@ -42,17 +42,21 @@ type privacy struct {
 	services []string
 	// outdated has the layers of which a later version shows less. Nobody may read them on this node.
 	outdated map[*registry.Layer]bool
+	// whole means that the environment is private as a whole, so that every request needs credentials.
+	whole bool
 }
 
 func newPrivacy(c *registry.Catalog, restrictions []string) privacy {
 	p := privacy{restrictions: restrictions, private: map[*registry.Layer]string{}, outdated: map[*registry.Layer]bool{}}
 	kept := c.Model().KeptPrivate(restrictions)
 	sorted := slices.Sorted(slices.Values(restrictions))
+	withheld := model.WithheldIn(restrictions)
+	p.whole = c.Model().IsPrivateUnder(restrictions)
 	for _, layer := range c.Layers() {
 		if _, found := slices.BinarySearch(sorted, model.Withheld(layer.Definition().ID)); found {
 			p.outdated[layer] = true
 		}
-		if d := layer.Definition(); d.Private {
+		if d := layer.Definition(); d.Private || withheld.Violates(d) {
 			p.private[layer] = d.Service
 		} else if service, found := kept[d.ID]; found {
 			p.private[layer] = service
@@ -101,8 +105,8 @@ func (x *exchange) authorize() bool {
 	layer, exists := x.documents.catalog.Layer(x.at.collection)
 	service, private := x.documents.private[layer]
 	public := exists && !private
-	if len(x.documents.private) > 0 || v.login {
-		if !x.authenticate(v.login || (named && !public), public) {
+	if len(x.documents.private) > 0 || v.login || x.documents.whole {
+		if !x.authenticate(v.login || x.documents.whole || (named && !public), public) {
 			return false
 		}
 	}

@@ -75,7 +75,7 @@ func (h *Handler) documentCacheOf(c *registry.Catalog, restrictions []string) *d
 		e.privacy = newPrivacy(c, restrictions)
 	}
 	e.languages = newLanguages(c, e.private)
-	if len(e.private) > 0 {
+	if len(e.private) > 0 || e.whole {
 		e.cors.allowAuthorization()
 	}
 	if e.cors.varies() {

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/review"
 )
 
 // environmentState is an environment in the state of one scrape.
@@ -61,6 +62,9 @@ func newDeploymentCollector(node Node, now func() time.Time) prometheus.Collecto
 		gauge("honua_gitops_oldest_pending_approval_age_seconds",
 			"Longest time that a deployment has been awaiting approval; 0 if none is.",
 			func(e environmentState) float64 { return e.oldestApprovalAge(now()) }),
+		family("honua_gitops_gate_test_deployments",
+			"Deployments at the gate for which a test is waiting, has passed, has failed or is missing; absent if none waits.",
+			gateTests, "test", "state"),
 		gauge("honua_gitops_holds", "Versions that are set aside.",
 			func(e environmentState) int { return len(slices.Collect(e.state.Holds(e.Name))) }),
 		gauge("honua_gitops_paused", "1 while the environment is paused, or all of them are.",
@@ -110,9 +114,26 @@ func (e environmentState) oldestApprovalAge(now time.Time) (seconds float64) {
 	return seconds
 }
 
+// gateTests counts the waiting deployments by the state of each test. One that a person lets pass is stuck no longer.
+func gateTests(e environmentState, s series) {
+	counts := map[[2]string]int{}
+	for _, id := range e.Waiting {
+		d := e.state.Deployment(id)
+		for _, test := range review.Tests(e.state, d) {
+			isAccepted := d.State == fsm.Pending && (test.State == review.TestFailed || test.State == review.TestMissing)
+			if !isAccepted {
+				counts[[2]string{test.Name, string(test.State)}]++
+			}
+		}
+	}
+	for labels, count := range counts {
+		s.gauge(float64(count), labels[0], labels[1])
+	}
+}
+
 func rowFindings(e environmentState, s series) {
 	counts := map[string]int{
-		fsm.FindingLayerEmpty: 0, fsm.FindingCheckFailed: 0, fsm.FindingRowSecurityRemoved: 0, fsm.FindingStale: 0,
+		fsm.FindingLayerEmpty: 0, fsm.FindingCheckFailed: 0, fsm.FindingStale: 0,
 	}
 	for rows := range e.state.WatchedLayers(e.Name) {
 		for _, f := range rows.Findings {

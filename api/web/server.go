@@ -45,6 +45,9 @@ type Config struct {
 	SeparateConsole bool
 	// Origin says at which addresses clients reach the node, and ConsoleOrigin the same for ServeConsole.
 	Origin, ConsoleOrigin origin.Config
+	// LoopbackOnly refuses every request whose Host is no loopback address. A node without authentication needs it, because the
+	// owner of any other name could make it resolve to this computer, and let a web page read the responses.
+	LoopbackOnly bool
 	// TLS has the certificates for encrypted connections. If it is nil, connections are not encrypted.
 	TLS *tls.Config
 	// SeparateMetrics means that only ServeMetrics answers /metrics.
@@ -130,6 +133,9 @@ func New(cfg Config) (*Server, error) {
 }
 
 func (c Config) server(handler http.Handler) *http.Server {
+	if c.LoopbackOnly {
+		handler = origin.LoopbackOnly(handler)
+	}
 	return &http.Server{
 		Handler:           handler,
 		ReadHeaderTimeout: headerTimeout,

@@ -80,6 +80,16 @@ groups:
           description: "In environment {{ $labels.environment }} since {{ $value | humanizeDuration }}"
           remedy: "honua deployment plan -e {{ $labels.environment }}; then approve or reject it"
 
+      - alert: HonuaGateStuck
+        expr: max by (job, environment, test) (honua_gitops_gate_test_deployments{state=~"failed|missing"}) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The test {{ $labels.test }} stops deployments to {{ $labels.environment }}"
+          description: "It has failed, or has not reported in time"
+          remedy: "honua status names the layers; repair the CI job or the change, or approve the deployment"
+
   - name: honua-cluster
     rules:
       - alert: HonuaNodeDown

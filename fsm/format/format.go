@@ -165,6 +165,11 @@ const (
 
 // Format 14, since 0.14.0.
 const (
-	Reviews    = 14 // the leader concludes from recorded facts why a deployment needs approval (I5, I21, I39)
-	BackupRole = 14 // a token can have the role backup
+	Reviews             = 14 // the leader concludes from recorded facts why a deployment needs approval (I5, I21, I39)
+	BackupRole          = 14 // a token can have the role backup
+	GateTests           = 14 // the state records the results of tests, for which gates wait
+	GoingBack           = 14 // every rollback and restore withholds what readers could not see before it, and a restore pauses (I40)
+	PrivateEnvironments = 14 // only production is public by default (I40)
+	SecuredTables       = 14 // the state records which tables had row-level security (I40)
+	ClusterHorizon      = 14 // no caller's clock makes the cluster refuse the requests of others (I14, I38)
 )

@@ -125,7 +125,7 @@ func forRollback(versions *planning.Versions, state *fsm.State, env *fsm.Environ
 	}
 	c.Tables = tablesOf(next.Model, kept)
 	if len(c.Tables) > 0 { // restrictions are expensive, and most versions need none for this
-		c.Tables = tablesOf(next.Model.Restricted(versions.RestrictionsAfterRollback(state, env, target.Digest)), kept)
+		c.Tables = tablesOf(next.Model.Restricted(append(versions.RestrictionsAfterRollback(state, env, target.Digest), planning.HiddenRestrictions(env)...)), kept)
 	}
 	if err := c.loadActive(versions); err != nil {
 		return c, err

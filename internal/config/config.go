@@ -3,9 +3,7 @@ package config
 import (
 	"fmt"
 	"io"
-	"maps"
 	"os"
-	"slices"
 	"strings"
 	"time"
 )
@@ -37,6 +35,8 @@ type Config struct {
 type Registry struct {
 	// DataDirectory is the absolute path of the folder for GeoJSON and GeoPackage files.
 	DataDirectory string
+	// SecretDirectories have the files that new data sources may reference. Empty means the defaults of InSecretDirectory.
+	SecretDirectories []string
 	// ProbeInterval is the time between two checks of the services against their data sources.
 	ProbeInterval time.Duration
 	// DataCheckInterval is the time between two looks at the rows of database layers; 0 means never.
@@ -125,13 +125,6 @@ func (c *Config) warn() {
 	if hook := c.GitOps.Webhook; hook.Provider != "" && hook.Secret == "" {
 		c.Warnings = append(c.Warnings, c.problem("GitOps.Webhook.Provider", "has no effect without GitOps.Webhook.Secret: webhooks are off"))
 	}
-	c.warnVerifications()
-	environments := c.GitOps.EnvironmentList()
-	for _, name := range slices.Sorted(maps.Keys(c.GitOps.DeploymentPolicies)) {
-		if !slices.ContainsFunc(environments, func(e Environment) bool { return strings.EqualFold(e.Name, name) }) {
-			c.Warnings = append(c.Warnings, c.problem("GitOps.DeploymentPolicies."+name, "no such environment is configured; it has no effect"))
-		}
-	}
 }
 
 func mentions(problems Problems, key string) bool {
@@ -164,6 +157,8 @@ func (c *Config) describe(t *table) {
 	t.section("Registry", func(r *table) {
 		one(r, "DataDirectory", plain(), &c.Registry.DataDirectory, derived("<Cluster.DataDirectory>/data"),
 			"Folder of GeoJSON, GeoPackage and SQLite files. Data sources cannot read other folders.")
+		list(r, "SecretDirectories", plain(), &c.Registry.SecretDirectories,
+			"Folders whose files a new or changed data source may reference. Default: "+strings.Join(defaultSecretDirectories(), ", ")+".")
 		one(r, "ProbeInterval", span(), &c.Registry.ProbeInterval, defaultsTo("00:00:10"),
 			"How often layers are compared with their data sources.")
 		one(r, "DataCheckInterval", spanOrNever(), &c.Registry.DataCheckInterval, defaultsTo("00:05:00"),

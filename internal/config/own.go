@@ -44,6 +44,37 @@ func (c *Config) Own() *Own {
 	return o
 }
 
+// OwnOf returns the files and variables that some values of settings reference.
+func OwnOf(texts ...string) *Own {
+	o := &Own{}
+	for _, text := range texts {
+		o.refersTo(text)
+	}
+	return o
+}
+
+// defaultSecretDirectories are where the manual, Compose and the Helm chart put the passwords of databases.
+func defaultSecretDirectories() []string {
+	return []string{"/etc/honua/files", "/run/honua-secrets", "/run/secrets", "/var/run/honua/secrets"}
+}
+
+// InSecretDirectory reports whether a file is in one of Registry.SecretDirectories, also after its links are resolved.
+func (c *Config) InSecretDirectory(path string) bool {
+	folders := c.Registry.SecretDirectories
+	if len(folders) == 0 {
+		folders = defaultSecretDirectories()
+		if c.file != "" { // a node may be installed below another root
+			folders = append(folders, filepath.Join(filepath.Dir(c.file), "files"))
+		}
+	}
+	return slices.ContainsFunc(folders, func(folder string) bool {
+		if _, err := os.Lstat(path); err != nil { // reading it says what is wrong
+			return below(absolute(path), absolute(folder))
+		}
+		return below(resolved(path), resolved(folder))
+	})
+}
+
 // addAWSCredentials adds the variables and files from which the keys of Backup.S3 come if the settings have none.
 func (o *Own) addAWSCredentials() {
 	o.variables = append(o.variables, "AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY", "AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY", "AWS_SESSION_TOKEN",

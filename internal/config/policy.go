@@ -93,6 +93,12 @@ func (p *DeploymentPolicy) describe(t *table) {
 		if len(feeds) > 0 {
 			gate.set("feeds", feeds)
 		}
+		var tests []string
+		list(t, "Tests", plain(), &tests, "Tests that each changed layer has to pass in that environment.")
+		if len(tests) > 0 {
+			gate.set("tests", tests)
+		}
+		rule(t, "TestTimeout", span(), &gate, "A deployment needs approval once a test has not reported for this time. Default: 2 hours.")
 		if gate != nil {
 			p.set(policyAfter, gate)
 		}

@@ -22,7 +22,7 @@ func (c *Config) check() Problems {
 }
 
 func (c *Config) checkShared() Problems {
-	return slices.Concat(c.checkRepository(), c.checkEnvironments(), c.checkTags(), c.checkPolicies(),
+	return slices.Concat(c.checkRepository(), c.checkEnvironments(), c.checkEnvironmentNames(), c.checkTags(), c.checkPolicies(),
 		c.checkVerification(), c.checkNotifications())
 }
 

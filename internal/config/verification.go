@@ -78,12 +78,21 @@ func (c *Config) checkVerification() (problems Problems) {
 	return nil
 }
 
-// warnVerifications warns about rules for environments that do not exist.
-func (c *Config) warnVerifications() {
-	environments := c.GitOps.EnvironmentList()
-	for _, name := range slices.Sorted(maps.Keys(c.GitOps.Verifications)) {
-		if !slices.ContainsFunc(environments, func(e Environment) bool { return strings.EqualFold(e.Name, name) }) {
-			c.Warnings = append(c.Warnings, c.problem("GitOps.Verifications."+name, "no such environment is configured; it has no effect"))
+// checkEnvironmentNames refuses signature rules and policies for environments that do not exist. With a misspelt name, the
+// real environment would lack them (I40).
+func (c *Config) checkEnvironmentNames() (problems Problems) {
+	var known []string
+	for _, e := range c.GitOps.EnvironmentList() {
+		known = append(known, e.Name)
+	}
+	check := func(section string, names []string) {
+		for _, name := range names {
+			if !containsFold(known, name) {
+				problems = append(problems, c.problem(section+"."+name, "no such environment is configured; the environments are %s", strings.Join(known, ", ")))
+			}
 		}
 	}
+	check("GitOps.Verifications", slices.Sorted(maps.Keys(c.GitOps.Verifications)))
+	check("GitOps.DeploymentPolicies", slices.Sorted(maps.Keys(c.GitOps.DeploymentPolicies)))
+	return problems
 }

@@ -146,6 +146,15 @@ func (c *Cache) Open(ctx context.Context, spec Spec) (*index.Index, error) {
 	return c.OpenFrom(ctx, spec, c.locate)
 }
 
+// OpenImported returns the index of files that were imported before, or nil. It never waits for an import. The caller closes it.
+func (c *Cache) OpenImported(spec Spec) *index.Index {
+	if x := c.retainOpen(spec.Key()); x != nil || c.config.Directory == "" {
+		return x
+	}
+	x, _ := index.Open(c.path(spec.Key())) // Open reports a damaged index, and replaces it
+	return x
+}
+
 // OpenFrom is Open for files that are elsewhere. It calls locate only if it has to read them.
 func (c *Cache) OpenFrom(ctx context.Context, spec Spec, locate func(model.DataFile) (string, error)) (*index.Index, error) {
 	return c.open(ctx, request{spec: spec, locate: locate})

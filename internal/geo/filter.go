@@ -10,7 +10,7 @@ import (
 // UnlistedInFilter returns the names in a layer's own filter that its list of properties lacks. A source lets the filter
 // use these columns, and never shows them. There are none if the layer shows every column.
 func UnlistedInFilter(layer *model.Layer) []string {
-	if layer.Filter == "" || (len(layer.Properties) == 0 && layer.FixedColumns == nil) {
+	if layer.Filter == "" || layer.ShowsAllColumns() {
 		return nil
 	}
 	names := slices.Compact(slices.Sorted(slices.Values(cql.PropertyNames(layer.Filter))))

@@ -53,9 +53,9 @@ func (m *Model) Exposures(others ...*Model) []Problem {
 	return slices.Compact(found)
 }
 
-// isPrivatePreview reports whether the model is of a preview that is private as a whole beside other environments.
+// isPrivatePreview reports whether the model is of another environment than production, and private as a whole.
 func (m *Model) isPrivatePreview() bool {
-	return envname.IsPreview(m.Environment) && (m.Settings.Ogc.Private || !m.Settings.HasAccess())
+	return !envname.IsProduction(m.Environment) && (m.Settings.Ogc.Private || !m.Settings.HasAccess())
 }
 
 // WithSharedAccess returns the model of another environment as it becomes with the commit of next, as far as the layers

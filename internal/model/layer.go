@@ -50,6 +50,12 @@ type Layer struct {
 	// FixedColumns limits a live layer without Properties to the columns that its table had at first, unless it is nil. No
 	// file states it: the registry sets it in the definition that it passes to a source.
 	FixedColumns []string `json:",omitempty"`
+	// Withheld are the columns that a rollback or a restore leaves out. No file states it; see WithheldColumns.
+	Withheld []string `json:",omitempty"`
+	// RowSecurity is RowSecurityNone if the layer is served although its table has lost its row-level security, or empty.
+	RowSecurity string `json:",omitempty"`
+	// Secured means that the table had row-level security. Like FixedColumns, the registry sets it.
+	Secured bool `json:",omitempty"`
 	// ExplicitTimes means that times without a zone are served without one, and that the parameter datetime does not choose
 	// among several date columns. OnlyMulti means that single geometries are served as multi geometries of one part. The
 	// parser sets them where they can matter, from the dialects of the same names on. They are in no digest, so that a gate
@@ -65,6 +71,9 @@ type Layer struct {
 	// instead would change the stored digests of its version.
 	ImpliedLimits bool `json:"-" digest:"-"`
 }
+
+// RowSecurityNone is the only value of the key rowSecurity.
+const RowSecurityNone = "none"
 
 // Property is a column that features show. Type is one of PropertyTypes.
 type Property struct {

@@ -181,6 +181,12 @@ func (m *Model) KeptPrivate(restrictions []string) map[string]string {
 	return kept
 }
 
+// IsPrivateUnder reports whether the model is private as a whole, by its own settings or by some restrictions.
+func (m *Model) IsPrivateUnder(restrictions []string) bool {
+	byDefault := !m.Settings.HasAccess() && slices.Contains(restrictions, PrivateByDefault)
+	return m.Settings.Ogc.Private || byDefault || slices.Contains(restrictions, PrivateEnvironment)
+}
+
 // violations returns the public layers that show restricted rows or columns, each with the restriction's service, and
 // reports whether such a restriction cannot be read.
 func (m *Model) violations(restrictions []string) (layers map[string]string, unreadable bool) {

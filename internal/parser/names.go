@@ -66,6 +66,9 @@ func namesOf(dialect model.Dialect) names {
 	if dialect >= dialects.SheetGrids {
 		n.dataSource = append(n.dataSource, "range")
 	}
+	if dialect >= dialects.RowSecurityKey {
+		n.layer = append(n.layer, "rowSecurity")
+	}
 	if dialect >= dialects.ZoomRange {
 		n.layer = append(n.layer, "minZoom", "maxZoom")
 	}

@@ -54,6 +54,9 @@ func (p *parser) layer(v value, of *serviceParts) (l model.Layer, hidden bool) {
 		case "filter":
 			member.mustAccessDialect("filter")
 			readFilter(&l, member)
+		case "rowSecurity":
+			member.needDialect(dialects.RowSecurityKey, "rowSecurity")
+			l.RowSecurity = p.word(member, "value", []string{model.RowSecurityNone})
 		case "checks":
 			checks = member
 		case ChangeLimitsKey:

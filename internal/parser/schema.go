@@ -47,7 +47,7 @@ func MetadataSchema() Schema {
 		"properties": listOf(property), "fields": listOf(property), "bbox": listOf(typed("number")), "enabled": typed("boolean"),
 		"storage": typed("object"), "extent": typed("object"), "query": typed("object"), "sqlView": typed("object"), "license": license,
 		"access": suggested(accessValues()), "checks": listOf(checkSchema()), model.ExpectedChangesKey: expectedChangesSchema(),
-		"minZoom": zoom, "maxZoom": zoom, ChangeLimitsKey: changeLimitsSchema(),
+		"rowSecurity": suggested([]string{model.RowSecurityNone}), "minZoom": zoom, "maxZoom": zoom, ChangeLimitsKey: changeLimitsSchema(),
 		"time": object(timeKeys(), nil), "crs": listOf(Schema{"type": []string{"integer", "string"}}),
 	}, "id")
 	layer = withInfo(layer, "title", "description", "keywords", "properties")

@@ -101,14 +101,15 @@ func (d Deployment) Ending() string {
 
 // Gate says what the environment at a gate has made of the changes of a deployment.
 type Gate struct {
-	Environment string   `json:"environment"`
-	Tried       []string `json:"tried"`
-	Untried     []string `json:"untried"`
-	Replaced    []string `json:"replaced"`
-	Rejected    []string `json:"rejected"`
-	ReplacedBy  []string `json:"replacedBy"`
-	WaitingFor  string   `json:"waitingFor"`
-	Warnings    []string `json:"warnings"`
+	Environment string     `json:"environment"`
+	Tried       []string   `json:"tried"`
+	Untried     []string   `json:"untried"`
+	Replaced    []string   `json:"replaced"`
+	Rejected    []string   `json:"rejected"`
+	ReplacedBy  []string   `json:"replacedBy"`
+	WaitingFor  string     `json:"waitingFor"`
+	Warnings    []string   `json:"warnings"`
+	Tests       []GateTest `json:"tests,omitempty"`
 }
 
 func newGate(g *pb.GateStatus) *Gate {
@@ -118,6 +119,7 @@ func newGate(g *pb.GateStatus) *Gate {
 	return &Gate{
 		Environment: g.GetEnvironment(), Tried: texts(g.GetTried()), Untried: texts(g.GetUntried()), Replaced: texts(g.GetReplaced()),
 		Rejected: texts(g.GetRejected()), ReplacedBy: texts(g.GetReplacedBy()), WaitingFor: g.GetWaitingFor(), Warnings: texts(g.GetWarnings()),
+		Tests: newGateTests(g.GetTests()),
 	}
 }
 

@@ -36,6 +36,9 @@ type Environment struct {
 	ServedBy                   []Served    `json:"servedBy"`
 	// Waiting are the deployments that have not begun, the oldest first.
 	Waiting []Deployment `json:"waiting"`
+	// Withheld is what a rollback or a restore does not serve. TestResults has the newest result of each test.
+	Withheld    []WithheldLayer `json:"withheld,omitempty"`
+	TestResults []TestResult    `json:"testResults,omitempty"`
 	// KeptPrivate are the layers that stay private although the active version calls them public.
 	KeptPrivate []string         `json:"keptPrivate,omitempty"`
 	Planning    *Planning        `json:"planning,omitempty"`
@@ -177,6 +180,7 @@ func NewEnvironment(e *pb.Environment) Environment {
 		Reconciliations: e.GetReconciliations(), ReconciliationFailures: e.GetReconciliationFailures(),
 		ServedBy: each(e.GetServedBy(), newServed), Waiting: each(e.GetWaiting(), NewDeployment),
 		Policy: newEffectivePolicy(e.GetPolicy()), Pauses: newPauses(e.GetPause()),
+		Withheld: each(e.GetWithheld(), newWithheldLayer), TestResults: each(e.GetTestResults(), NewTestResult),
 		PrivateByDefault: e.GetPrivateByDefault(), PrivateUntilResume: e.GetPrivateUntilResume(),
 	}
 	if e.GetCurrentDeployment() != nil {
@@ -288,4 +292,14 @@ func newLayerHold(h *pb.LayerHold) LayerHold {
 		Layer: h.GetLayer(), Reason: h.GetReason(), DeploymentID: h.GetDeploymentId(), Actor: h.GetActor(), Message: h.GetMessage(),
 		Since: moment(h.GetSince()), Dormant: h.GetDormant(), EndedBy: h.GetEndedBy(), Refusal: attention.Refusal(h),
 	}
+}
+
+// WithheldLayer is a layer that stays private or, if it has Columns, is served without them.
+type WithheldLayer struct {
+	Layer   string   `json:"layer"`
+	Columns []string `json:"columns"`
+}
+
+func newWithheldLayer(m *pb.WithheldLayer) WithheldLayer {
+	return WithheldLayer{Layer: m.GetLayer(), Columns: texts(m.GetColumns())}
 }

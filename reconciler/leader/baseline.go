@@ -52,7 +52,8 @@ func (w *BranchWatcher) baseline(state *fsm.State, env *fsm.Environment) (*basel
 	b.refuses = state.RefusesData
 	b.compare = w.Compare
 	b.fallback = planning.FallbackPolicy(state, env.Name)
-	b.privateByDefault = planning.AccessDefaults{}.Private(state, env.Name)
+	b.privateByDefault = w.Access.PrivateNext(state, env.Name)
+	b.openBefore = !w.Access.Private(state, env.Name)
 	b.dialect = dialect
 	b.signs = planning.SignRulesOf(state, env.Name)
 	b.signs.ServedCapture = func(layerID string) *model.Model { return capture.ServedModel(w.versions, state, env.Name, layerID) }

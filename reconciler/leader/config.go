@@ -75,6 +75,8 @@ type Config struct {
 	Logger *slog.Logger
 	// Data takes the data files of commits.
 	Data DataStore
+	// Access decides which environments are private by default.
+	Access planning.AccessDefaults
 	// Comparer compares the data files of commits; nil compares them in this process.
 	Comparer *compare.Comparer
 	// Tracer makes the spans of what is done for a commit; nil makes none.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/honua-io/honua-gitops/fsm"
 	"github.com/honua-io/honua-gitops/fsm/versioncodec"
+	"github.com/honua-io/honua-gitops/internal/change/planning"
 	"github.com/honua-io/honua-gitops/internal/platform/clock"
 	"github.com/honua-io/honua-gitops/internal/platform/scheduler"
 	"github.com/honua-io/honua-gitops/reconciler/captures"
@@ -159,6 +160,7 @@ func (l *controlLoop) reconcile(ctx context.Context) time.Duration {
 		State: state, Format: fsm.FormatVersion, Now: now.UnixMilli(), Uptime: now.Sub(l.begun),
 		Voters: l.Group.Voters(), Members: members, Silence: l.Group.Silence,
 		OldReadings: !state.FormatEnabled(fsm.FormatVersion) && len(l.dialectChecks.unconfirmed(state)) > 0,
+		Access:      l.Access, FileColumns: planning.ImportedColumns(l.Comparer.Indexes),
 	})
 	l.publishTime(ctx, actions, now.Sub(l.begun))
 	if l.captures != nil {

@@ -182,7 +182,8 @@ func decideActivation(in Inputs, env *fsm.Environment, op *fsm.Operation, d *Dec
 		}
 		m := &pb.Activate{Environment: env.Name, ExpectedSequence: env.Sequence, Operation: op.ID, Voters: in.Voters, Captures: uses}
 		m.Lifted, m.Restrictions = changedRestrictions(in.versions, in.State, env, op)
-		addRollbackVerdicts(m, in.versions, in.State, env, op)
+		addPolicyComparison(m, in.State, env, op)
+		addWithheld(m, in, env, op)
 		m.ChangeLimits = changeLimitsOf(in, env, op)
 		addUndoneLayers(m, in.versions, in.State, env, op)
 		addLayers(m, in.versions, in.State, env, op)

@@ -25,7 +25,7 @@ func decideComparison(in Inputs, env *fsm.Environment, d *Decisions) {
 	head, _ := in.versions.Stored(in.State, env.Name, env.LatestDigest)
 	m.Invalid = err != nil || head.Model == nil // then no layer is published
 	if !m.GetInvalid() {
-		m.HiddenLayers = stillHidden(in.State, env, active.Model, head.Model)
+		m.HiddenLayers = stillHidden(in, env, active.Model, head.Model)
 	}
 	d.propose("env/"+env.Name, &pb.Payload{Command: &pb.Payload_CompareHead{CompareHead: m}})
 }

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/health/participation"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
@@ -43,10 +44,20 @@ func decideFormat(in Inputs, d *Decisions) {
 		d.wakeAt(due)
 		return
 	}
-	if in.OldReadings {
+	if in.OldReadings || closesEnvironment(in) {
 		return // the upgrade would change what readers get, so an operator has to finish it
 	}
 	if in.ClockTrusted || started == 0 {
 		d.propose("format", &pb.Payload{Command: &pb.Payload_RaiseFormat{RaiseFormat: &pb.RaiseFormat{Format: common}}})
 	}
+}
+
+// closesEnvironment reports whether the next deployment after the upgrade would make a public environment private (I40).
+func closesEnvironment(in Inputs) bool {
+	for env := range in.State.Environments() {
+		if !in.State.FormatEnabled(format.PrivateEnvironments) && in.Access.WillClose(in.versions, in.State, env) {
+			return true
+		}
+	}
+	return false
 }

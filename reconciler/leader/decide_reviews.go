@@ -2,8 +2,10 @@ package leader
 
 import (
 	"cmp"
+	"math"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/review"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -44,15 +46,16 @@ func decideGates(in Inputs, d *Decisions) {
 			d.Reviews = append(d.Reviews, Review{Branch: env.Branch, kind: reviewManifest, environment: env.Name, object: digest})
 		}
 	}
-	due := in.State.Now() + gateHeartbeat
-	timed := false
+	due := int64(math.MaxInt64)
 	seen := map[string]bool{}
 	for env, gate := range in.State.Gates() {
 		other := in.State.Environment(gate.Environment)
 		if other == nil || other.Retired {
 			continue
 		}
-		timed = timed || gate.HealthyFor > 0
+		if gate.HealthyFor > 0 {
+			due = min(due, in.State.Now()+gateHeartbeat)
+		}
 		if !seen[other.Name] {
 			seen[other.Name] = true
 			for _, digest := range other.Kept {
@@ -63,13 +66,17 @@ func decideGates(in Inputs, d *Decisions) {
 		for _, id := range env.Waiting {
 			waiting := in.State.Deployment(id)
 			manifest(env, waiting.Digest)
-			if p := in.State.GateStatus(waiting, in.Now); p.Asks || (p.Replaced && p.Opens > in.Now) {
+			p := in.State.GateStatus(waiting, in.Now)
+			if gate.HealthyFor > 0 && (p.Asks || (p.Replaced && p.Opens > in.Now)) {
 				due = min(due, p.Opens)
+			}
+			for _, test := range review.Awaited(review.Tests(in.State, waiting)) {
+				due = min(due, cmp.Or(test.Timeout, due)) // a review reads the replicated clock
 			}
 		}
 	}
 	switch {
-	case !timed:
+	case due == math.MaxInt64:
 	case in.ClockTrusted && in.Now >= due:
 		d.propose("gates", &pb.Payload{Command: &pb.Payload_ObserveGates{ObserveGates: &pb.ObserveGates{DueMs: due}}})
 	default:

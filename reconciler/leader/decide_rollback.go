@@ -14,14 +14,10 @@ import (
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
-// addRollbackVerdicts adds to the activation of a rollback what the state machine cannot work out itself.
-func addRollbackVerdicts(m *pb.Activate, versions *planning.Versions, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
+// addPolicyComparison adds to the activation of a manual rollback what becomes of the policy (I24).
+func addPolicyComparison(m *pb.Activate, state *fsm.State, env *fsm.Environment, op *fsm.Operation) {
 	target := state.Deployment(op.TargetID)
-	if op.Kind != fsm.Rollback || target == nil {
-		return
-	}
-	if op.Automatic {
-		addHiddenLayers(m, versions, state, env, op)
+	if op.Kind != fsm.Rollback || target == nil || op.Automatic {
 		return
 	}
 	after := planning.PolicyAfterRollback(state, target)

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/review"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 )
 
@@ -77,8 +78,8 @@ func expire(env *fsm.Environment, id string, d *Decisions) {
 	}}})
 }
 
-// mayBegin checks the rules of the state machine, and the window of the policy. Only the leader checks the window,
-// because that needs a calendar and a clock that is right.
+// mayBegin checks the rules of the state machine, the tests at the gate, and the window of the policy. Only the leader checks
+// the window, because that needs a calendar and a clock that is right.
 func mayBegin(in Inputs, waiting *fsm.Deployment, d *Decisions) bool {
 	if refusal := in.State.MayBeginAt(waiting, in.Now); refusal != nil {
 		// Once its time has passed, only a short outage of the other environment keeps a gate closed. Its end wakes the
@@ -91,6 +92,9 @@ func mayBegin(in Inputs, waiting *fsm.Deployment, d *Decisions) bool {
 	if waiting.Overridden {
 		return true
 	}
+	if awaitsTests(in.State, waiting) {
+		return false
+	}
 	timed := waiting.Gate() != nil
 	for _, p := range waiting.Policies() {
 		if open, next := in.windows.evaluate(p, in.Now); !open {
@@ -100,6 +104,11 @@ func mayBegin(in Inputs, waiting *fsm.Deployment, d *Decisions) bool {
 		timed = timed || in.windows.limited(p)
 	}
 	return in.ClockTrusted || !timed
+}
+
+// awaitsTests reports whether a deployment waits for a result. If a test has failed or is missing, its review asks a person.
+func awaitsTests(state *fsm.State, waiting *fsm.Deployment) bool {
+	return len(review.Awaited(review.Tests(state, waiting))) > 0
 }
 
 // begins returns the time at which the approved deployment that waits will begin, or 0 if that is not known or if there

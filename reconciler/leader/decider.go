@@ -68,6 +68,10 @@ type Observation struct {
 	Silence func(id string) time.Duration
 	// OldReadings means that the newest dialect may read an active version differently than it is served.
 	OldReadings bool
+	// Access decides which environments are private by default.
+	Access planning.AccessDefaults
+	// FileColumns looks up what this node has imported, and never waits. Without it, the columns of files are unknown.
+	FileColumns planning.FileColumns
 }
 
 // Action is one thing for the leader to do: exactly one of its pointers is set.
@@ -180,7 +184,8 @@ func (p *Decider) inputs(s Observation) Inputs {
 		p.peers[id] = peer
 	}
 	return Inputs{
-		State: s.State, OldReadings: s.OldReadings, Format: s.Format, Now: s.Now, Voters: s.Voters, Members: s.Members, Peers: p.peers,
+		State: s.State, OldReadings: s.OldReadings, Access: s.Access, FileColumns: s.FileColumns,
+		Format: s.Format, Now: s.Now, Voters: s.Voters, Members: s.Members, Peers: p.peers,
 		Polls: p.polls, Candidates: p.candidates, Answers: p.responses, inProgress: p.inflight, windows: p.windows, heads: p.heads,
 		sightings: p.sightings, pinned: p.pinned, recorded: p.recorded, rowChecks: p.rowChecks, versions: p.versions,
 		polled: p.polled, uptime: s.Uptime, requests: p.requests,

@@ -44,7 +44,7 @@ func compareHead(in Inputs, env *fsm.Environment) *pb.CompareHead {
 		return m
 	}
 	m.Invalid = false
-	m.HiddenLayers = stillHidden(in.State, env, active.Model, head.Model)
+	m.HiddenLayers = stillHidden(in, env, active.Model, head.Model)
 	m.Changes = planning.FitChanges(planning.LayerChanges(active, head))
 	m.EarlierRefusals = refusals
 	if proto.Size(m) > maxActivationBytes && len(refusals) > 0 {

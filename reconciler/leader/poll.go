@@ -70,6 +70,7 @@ type poller struct {
 
 func (l *controlLoop) newPoller(ctx context.Context, settings *fsm.Settings, branch string) *poller {
 	watcher := NewBranchWatcher(settings, branch, l.Data.Blobs())
+	watcher.Access = l.Access
 	p := &poller{controlLoop: l, watcher: watcher, stopped: ctx.Done(), kicked: make(chan struct{}, 1), results: make(chan func())}
 	p.auditSeen = l.Store.State().Meta().AuditSequence
 	p.watcher.versions = l.Versions

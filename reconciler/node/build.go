@@ -101,13 +101,19 @@ func (n *Node) fail(err error) {
 	}
 }
 
+// servedData is what decides, besides its version, which data a catalog serves.
+type servedData struct {
+	captures capture.Binding
+	withheld model.WithheldColumns
+}
+
 // build creates a catalog without contacting the data sources, because an unreachable source must not keep a node from
 // serving when it starts or catches up.
-func (n *Node) build(ctx context.Context, environment, digest, deployment string, model *model.Model, captures capture.Binding) (*registry.Catalog, error) {
+func (n *Node) build(ctx context.Context, environment, digest, deployment string, model *model.Model, data servedData) (*registry.Catalog, error) {
 	ctx = scheduler.WithRequester(ctx, scheduler.Requester{Environment: environment, Priority: scheduler.Active})
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: environment, Digest: digest, ActivationLabel: deployment,
-		Model: model, Bound: captures.Apply(model), Checks: registry.Structural,
+		Model: model, Bound: data.captures.Apply(model), Withheld: data.withheld, Checks: registry.Structural,
 	})
 	if built == nil {
 		return nil, problemError(problems)

@@ -94,11 +94,11 @@ func (n *Node) operationBinding(state *fsm.State, env *fsm.Environment) (capture
 	return choice.Binding(), err
 }
 
-// rebind returns a catalog that differs from another one only in its captures.
-func (n *Node) rebind(ctx context.Context, earlier *registry.Catalog, captures capture.Binding) (*registry.Catalog, error) {
+// rebind returns a catalog that differs from another one only in its captures or its withheld columns.
+func (n *Node) rebind(ctx context.Context, earlier *registry.Catalog, data servedData) (*registry.Catalog, error) {
 	built, problems := n.config.Registry.Build(ctx, registry.BuildInput{
 		Environment: earlier.Environment(), Digest: earlier.Digest(), ActivationLabel: earlier.ActivationLabel(),
-		Model: earlier.Model(), Bound: captures.Apply(earlier.Model()), Predecessor: earlier,
+		Model: earlier.Model(), Bound: data.captures.Apply(earlier.Model()), Withheld: data.withheld, Predecessor: earlier,
 	})
 	if built == nil {
 		return nil, problemError(problems)
@@ -130,7 +130,7 @@ func (n *Node) swapCaptures(ctx context.Context, environment string, loaded func
 	if maps.Equal(next, known.captures) {
 		return nil
 	}
-	built, err := n.rebind(ctx, current, next)
+	built, err := n.rebind(ctx, current, servedData{next, current.Withheld()})
 	if err != nil {
 		return err
 	}

@@ -202,7 +202,7 @@ func (n *Node) rebuild(ctx context.Context, s Serving, model *model.Model, finge
 		return false, nil
 	}
 	n.config.Versions.Forget(s.Environment)
-	built, err := n.build(ctx, s.Environment, s.Digest, s.DeploymentID, model, known.captures)
+	built, err := n.build(ctx, s.Environment, s.Digest, s.DeploymentID, model, n.dataOf(s.Environment, s.Digest, known.captures))
 	if err != nil {
 		return false, err
 	}

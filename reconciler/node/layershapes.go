@@ -57,14 +57,14 @@ func (n *Node) followLayerShapes(ctx context.Context, state *fsm.State) {
 func recordedShapes(state *fsm.State, environment string) map[string]registry.FixedShape {
 	shapes := map[string]registry.FixedShape{}
 	for rows := range state.WatchedLayers(environment) {
-		shape := registry.FixedShape{Table: rows.KeyTable, Column: rows.Key}
+		shape := registry.FixedShape{Table: rows.KeyTable, Column: rows.Key, Secured: rows.SecuredTables}
 		if len(rows.FixedColumns) > 0 {
 			shape.Columns = map[string][]string{}
 		}
 		for _, t := range rows.FixedColumns {
 			shape.Columns[t.Table] = t.Columns
 		}
-		if shape.Column != "" || shape.Columns != nil {
+		if shape.Column != "" || shape.Columns != nil || len(shape.Secured) > 0 {
 			shapes[rows.Layer] = shape
 		}
 	}

@@ -78,6 +78,9 @@ func compose(console string, events []*fsm.Event) message {
 		m.add("Approved by", e.Reason)
 	case fsm.EventSuperseded:
 		m.add("Superseded by", e.Reason)
+	case fsm.EventTestFailed:
+		m.add("Test", e.Reason)
+		m.add("Log", e.URL)
 	default:
 		m.add("Reason", e.Reason)
 	}
@@ -173,6 +176,8 @@ func title(e *fsm.Event) string {
 		return "Resumed: " + environmentTitle(e)
 	case fsm.EventSuperseded:
 		return "Superseded: " + environmentTitle(e)
+	case fsm.EventTestFailed:
+		return "Test " + e.Reason + " failed: " + environmentTitle(e)
 	default:
 		return fmt.Sprintf("%d messages were dropped", e.Count)
 	}
@@ -243,6 +248,8 @@ func why(e *fsm.Event) string {
 		return "Deployments continue."
 	case fsm.EventSuperseded:
 		return "A newer commit took its place before it began."
+	case fsm.EventTestFailed:
+		return "Nothing is rolled back. Changes that have not passed this test need approval at the gates that expect it."
 	default:
 		return "Too many waited for this target while it could not be reached. The audit has all that happened."
 	}
@@ -272,7 +279,7 @@ func command(e *fsm.Event) string {
 			return "honua environment resume --all"
 		}
 		return "honua environment resume " + e.Environment
-	case fsm.EventResumed:
+	case fsm.EventResumed, fsm.EventTestFailed:
 		return "honua status"
 	default:
 		return "honua audit list"

@@ -19,9 +19,6 @@ import (
 // empty address.
 // Gitea and Forgejo, /api/swagger of each server: as GitHub, below /api/v1.
 
-// statusText is the greatest number of characters in a description that all hosts accept.
-const statusText = 140
-
 // commitStatus is a status as each host shows it.
 type commitStatus struct {
 	Context, State, Description, URL string
@@ -37,8 +34,6 @@ type statusHost struct {
 	// parse reads the answer of list, and body writes a status.
 	parse func(answer []byte) ([]hostStatus, error)
 	body  func(commitStatus, pipeline) any
-	// basic means that the host refuses characters outside the Basic Multilingual Plane, such as emoji.
-	basic bool
 }
 
 // The states of a deployment, as far as a commit's status can show them.
@@ -66,10 +61,8 @@ func statusHosts() map[string]statusHost {
 		body: func(s commitStatus, _ pipeline) any {
 			return map[string]string{"state": s.State, "context": s.Context, "description": s.Description, "target_url": s.URL}
 		},
-		basic: true, // it answers with 422, "description doesn't accept 4-byte Unicode"
 	}
 	gitea := github
-	gitea.basic = false
 	gitea.list = func(r, c, _ string) string { return "/repos/" + r + "/commits/" + c + "/status?limit=50" }
 	gitea.token = func(t string) (string, string) { return "Authorization", "token " + t }
 	gitlab := statusHost{
@@ -144,25 +137,25 @@ func statusFor(context string, list []hostStatus) *commitStatus {
 	return nil
 }
 
-// statusOf says what an event means for its commit.
+// statusOf says what an event means for its commit. The texts are fixed, because strangers can read them (I40).
 func statusOf(e *fsm.Event) (state, description string) {
 	switch e.Kind {
 	case fsm.EventApproval:
 		return statusWaits, "Waits for approval"
 	case fsm.EventApproved:
-		return statusGoesOn, "Approved by " + e.Actor
+		return statusGoesOn, "Approved"
 	case fsm.EventCompleted:
 		return statusDone, "Deployed to " + e.Environment
 	case fsm.EventSuperseded:
 		return statusReplaced, "Not deployed: a newer commit took its place"
 	case fsm.EventRolledBack:
-		return statusFailed, "Rolled back: " + e.Reason
+		return statusFailed, "Rolled back"
 	case fsm.EventRejected:
-		return statusFailed, "Rejected by " + e.Actor
+		return statusFailed, "Rejected"
 	case fsm.EventExpired:
 		return statusFailed, "Nobody approved it in time"
 	default:
-		return statusFailed, e.Reason
+		return statusFailed, "Failed or cancelled"
 	}
 }
 
@@ -175,16 +168,8 @@ func (s *sender) setStatus(ctx context.Context, state *fsm.State, to *fsm.Notifi
 		return err
 	}
 	outcome, description := statusOf(e)
-	if host.basic {
-		description = strings.Map(func(r rune) rune {
-			if r > 0xffff {
-				return -1
-			}
-			return r
-		}, description)
-	}
 	want := commitStatus{
-		Context: "honua/" + e.Environment, State: host.states[outcome], Description: clip(line(description), statusText), URL: m.link,
+		Context: "honua/" + e.Environment, State: host.states[outcome], Description: description, URL: m.link,
 	}
 	answer, err := s.call(ctx, request{method: http.MethodGet, address: base + host.list(path, e.Commit, want.Context), header: header})
 	if err != nil {

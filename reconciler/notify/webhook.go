@@ -44,6 +44,8 @@ type webhookData struct {
 	RequiredApprovers uint32     `json:"requiredApprovers"`
 	Until             *time.Time `json:"until"`
 	RollbackTo        string     `json:"rollbackTo"`
+	// TestURL links to the log of a failed test, whose name is in Reason.
+	TestURL string `json:"testUrl,omitempty"`
 	// AskedAgain says why earlier approvals do not count any more.
 	AskedAgain string `json:"askedAgain,omitempty"`
 	// Earlier is an approved deployment that begins by itself before this one.
@@ -85,6 +87,7 @@ func (s *sender) postWebhook(ctx context.Context, to *fsm.Notification, m *messa
 		}
 		data.Until = known(e.Until)
 		data.AskedAgain = e.AskedAgain
+		data.TestURL = e.URL
 		data.NodeID = e.NodeID
 		data.Layers = strings.Fields(e.Layers)
 		if e.EarlierID != "" {

@@ -26,7 +26,6 @@ type observation struct {
 	definition   string
 	at           time.Time
 	hasFeatures  bool
-	rowSecurity  bool
 	failedChecks []fsm.RowFinding
 }
 
@@ -38,7 +37,7 @@ func read(parent context.Context, layer *registry.Layer, digest string, why purp
 	if err != nil {
 		return nil, err
 	}
-	seen := &observation{definition: digest, at: now, rowSecurity: rows.RowSecurity}
+	seen := &observation{definition: digest, at: now}
 	seen.hasFeatures, err = rows.HasFeatures(ctx)
 	if err != nil {
 		return nil, err
@@ -81,7 +80,6 @@ func isTransient(err error) bool {
 func (o *observation) baseline(record fsm.LayerRows) fsm.LayerRows {
 	record.Definition = o.definition
 	record.HadFeatures = o.hasFeatures
-	record.HadRowSecurity = o.rowSecurity
 	record.Findings = slices.DeleteFunc(slices.Clone(record.Findings), func(f fsm.RowFinding) bool {
 		return f.Code != fsm.FindingCheckFailed && f.Code != fsm.FindingStale
 	})
@@ -99,12 +97,6 @@ func (o *observation) findings(record fsm.LayerRows) []fsm.RowFinding {
 			Code: fsm.FindingLayerEmpty, Message: fmt.Sprintf("layer %s had features and has none", record.Layer),
 		})
 	}
-	if record.HadRowSecurity && !o.rowSecurity {
-		found = append(found, fsm.RowFinding{
-			Code:    fsm.FindingRowSecurityRemoved,
-			Message: fmt.Sprintf("the table of layer %s had row-level security and has lost it, so all its rows are served", record.Layer),
-		})
-	}
 	found = append(found, o.failedChecks...)
 	return found[:min(len(found), maxFindings)]
 }
@@ -114,6 +106,5 @@ func (o *observation) confirm(record fsm.LayerRows, previous []fsm.RowFinding) f
 	known := slices.Concat(record.Findings, previous)
 	record.Findings = slices.DeleteFunc(o.findings(record), func(f fsm.RowFinding) bool { return !slices.ContainsFunc(known, f.Same) })
 	record.HadFeatures = record.HadFeatures || o.hasFeatures
-	record.HadRowSecurity = record.HadRowSecurity || o.rowSecurity
 	return record
 }

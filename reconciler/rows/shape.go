@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
 	"github.com/honua-io/honua-gitops/internal/capture"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/serving/registry"
@@ -57,7 +58,7 @@ func withColumns(ctx context.Context, layer *registry.Layer, record fsm.LayerRow
 	if !layer.DetectsColumns() {
 		return record
 	}
-	table := registry.ColumnsKey(layer.Definition())
+	table := layer.TableKey()
 	if record.HasColumnsOf(table) {
 		return record
 	}
@@ -68,6 +69,22 @@ func withColumns(ctx context.Context, layer *registry.Layer, record fsm.LayerRow
 	}
 	if columns := layer.FixedColumns(); columns != nil {
 		record.FixedColumns = append(slices.Clip(record.FixedColumns), fsm.TableColumns{Table: table, Columns: columns})
+	}
+	return record
+}
+
+// withSecurity returns a record that has the layer's table among its secured ones, if that has row-level security (I40).
+func withSecurity(ctx context.Context, state *fsm.State, layer *registry.Layer, record fsm.LayerRows) fsm.LayerRows {
+	if !layer.Remote() || !state.FormatEnabled(format.SecuredTables) || slices.Contains(record.SecuredTables, layer.TableKey()) {
+		return record
+	}
+	if _, known := layer.Secured(); !known && !layer.Failing() {
+		ctx, cancel := context.WithTimeout(ctx, keyTimeout)
+		defer cancel()
+		_, _ = layer.Rows(ctx) // looks the table up, if it can be read
+	}
+	if secured, _ := layer.Secured(); secured {
+		record.SecuredTables = append(slices.Clip(record.SecuredTables), layer.TableKey())
 	}
 	return record
 }

@@ -136,7 +136,7 @@ func (w *Watcher) visit(ctx context.Context, term uint64, name string, scheduled
 	layers := w.follow(current)
 	var changed []fsm.LayerRows
 	for known := range state.WatchedLayers(name) {
-		remains := fsm.LayerRows{Layer: known.Layer, FixedColumns: known.FixedColumns}
+		remains := fsm.LayerRows{Layer: known.Layer, FixedColumns: known.FixedColumns, SecuredTables: known.SecuredTables}
 		if _, served := current.Layer(known.Layer); !served && !sameRecord(*known, remains) {
 			changed = append(changed, remains)
 		}
@@ -144,12 +144,13 @@ func (w *Watcher) visit(ctx context.Context, term uint64, name string, scheduled
 	for _, layer := range current.Layers() {
 		id := layer.Definition().ID
 		stored := recordOf(state, name, id)
-		next := fsm.LayerRows{Layer: id, Key: stored.Key, KeyTable: stored.KeyTable, FixedColumns: stored.FixedColumns}
+		next := fsm.LayerRows{Layer: id, Key: stored.Key, KeyTable: stored.KeyTable, FixedColumns: stored.FixedColumns, SecuredTables: stored.SecuredTables}
 		if layers[id] != nil {
 			next = w.update(ctx, layer, layers[id], stored, scheduled)
 		}
 		next = withKey(ctx, state, name, layer, next)
 		next = withColumns(ctx, layer, next)
+		next = withSecurity(ctx, state, layer, next)
 		if !sameRecord(stored, next) {
 			changed = append(changed, next)
 		}
@@ -317,7 +318,7 @@ func (w *Watcher) propose(ctx context.Context, term uint64, header *pb.ObserveRo
 func valueOf(record fsm.LayerRows) *pb.LayerRowsValue {
 	value := &pb.LayerRowsValue{
 		Layer: record.Layer, Definition: record.Definition, HadFeatures: record.HadFeatures,
-		HadRowSecurity: record.HadRowSecurity, Key: record.Key, KeyTable: record.KeyTable,
+		SecuredTables: record.SecuredTables, Key: record.Key, KeyTable: record.KeyTable,
 		DataVersion: record.DataVersion, DataChangedAtMs: record.DataChangedAt,
 	}
 	for _, t := range record.FixedColumns {
@@ -331,7 +332,8 @@ func valueOf(record fsm.LayerRows) *pb.LayerRowsValue {
 
 // sameRecord ignores the baseline's columns, which change only together with the definition.
 func sameRecord(a, b fsm.LayerRows) bool {
-	sameBaseline := a.Definition == b.Definition && a.HadFeatures == b.HadFeatures && a.HadRowSecurity == b.HadRowSecurity
+	sameBaseline := a.Definition == b.Definition && a.HadFeatures == b.HadFeatures
+	sameSecurity := len(a.SecuredTables) == len(b.SecuredTables)
 	sameShape := a.Key == b.Key && a.KeyTable == b.KeyTable && len(a.FixedColumns) == len(b.FixedColumns) // tables are only added
-	return sameBaseline && sameShape && a.DataVersion == b.DataVersion && slices.Equal(a.Findings, b.Findings)
+	return sameBaseline && sameShape && sameSecurity && a.DataVersion == b.DataVersion && slices.Equal(a.Findings, b.Findings)
 }

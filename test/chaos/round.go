@@ -192,6 +192,9 @@ func (r *round) policy(e history.Environment) harness.Section {
 		p["MinimumApprovers"] = e.Approvers
 		p["ForbidAuthorApproval"] = true
 	}
+	if e.Name == history.GatedEnvironment {
+		p["After"] = harness.Section{"Environment": history.TestedEnvironment, "Tests": []string{history.TestName}, "TestTimeout": "00:00:03"}
+	}
 	return p
 }
 

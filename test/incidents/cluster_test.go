@@ -48,6 +48,8 @@ type setup struct {
 	audited bool
 	// twoApprovers need two people for each approval in production, and timed gates last for trialTime.
 	twoApprovers, timed bool
+	// tested has a test at the gate of production.
+	tested bool
 	// earlier has not finished the upgrade from format 13.
 	earlier bool
 }
@@ -85,6 +87,13 @@ func (s setup) environment(name string) *pb.EnvironmentValue {
 	if s.timed && name == production {
 		p.After.HealthyFor = trialTime
 	}
+	if s.tested && name == production {
+		p.After.Tests = smoke
+		p.After.TestTimeout = testTimeout
+	}
+	if s.tested && name != production {
+		p.RequiresApproval = false
+	}
 	if s.twoApprovers && name == production {
 		p.MinimumApprovers = 2
 	}
@@ -105,6 +114,7 @@ type incident struct {
 	repository
 	team   team
 	ledger ledger
+	ci     ci
 	state  *fsm.State
 	now    int64
 	api    *statusNode
@@ -143,6 +153,10 @@ func newIncident(t *testing.T, s setup, api *statusNode) *incident {
 		i.take("approve")
 		if s.chained {
 			i.takeAsTeam("approve-staging")
+		}
+		if s.tested {
+			i.takeAudited("start")
+			i.takeAudited("pass")
 		}
 		if s.timed {
 			i.wait(trialTime)

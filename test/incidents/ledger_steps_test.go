@@ -38,6 +38,9 @@ func ledgerSteps() map[string]func(*incident) bool {
 func (i *incident) takeAudited(word string) {
 	i.settle()
 	do, known := ledgerSteps()[word]
+	if !known {
+		do, known = testSteps()[word]
+	}
 	expect(known, "there is no step %q", word)
 	if !do(i) {
 		return
@@ -69,7 +72,16 @@ func (i *incident) showLedger(previous *fsm.State) {
 	for e, environment := range chain {
 		before := previous.Environment(environment)
 		after := i.state.Environment(environment)
-		if before != nil && before.LastActivation != after.LastActivation && after.Active.Kind == fsm.Deploy {
+		if before == nil || before.LastActivation == after.LastActivation {
+			continue
+		}
+		if environment == staging {
+			i.ci.served = append(slices.Clip(i.ci.served), i.servedIn(staging))
+		}
+		if after.Active.Kind == fsm.Deploy && environment == production && i.rules.tested {
+			i.judgeTests(after.Active.DeploymentID, i.scene(previous).served[e], i.servedIn(production))
+		}
+		if after.Active.Kind == fsm.Deploy {
 			i.ledger.seesDeployed(placed{e, i.servedIn(environment)}, i.scene(previous), i.approversIn(e))
 		}
 	}
@@ -291,6 +303,7 @@ func (i *incident) endHoldsIn(e int) bool {
 func (i *incident) restoreForLedger() bool {
 	i.restoreBackup()
 	i.ledger.seesRestore(i.backup.ledger)
+	i.ci = ci{served: []version{i.servedIn(staging)}}
 	return true
 }
 

@@ -375,6 +375,7 @@ func (i *incident) restoreBackup() {
 	i.decide(&pb.Payload{Command: &pb.Payload_StoreBackup{StoreBackup: upload}})
 	command := &pb.RestoreBackup{UploadId: "backup", Digest: digest, Reason: "lost"}
 	i.decide(&pb.Payload{Command: &pb.Payload_RestoreBackup{RestoreBackup: command}})
+	i.decideAs("whoever restores", &pb.Payload{Command: &pb.Payload_Resume{Resume: &pb.ResumeCommand{All: true}}})
 }
 
 // deleteTag deletes the tag of the served release, and checks that `environment wait` does not succeed for the previous

@@ -101,6 +101,7 @@ func (cs *choices) environment(s *fsm.State, env *fsm.Environment) {
 			cs.add(20, rollback(env.Name, ""))
 		}
 	}
+	cs.reports(s, env)
 	cs.add(0.3, pause(env.Name, 10_000, w))
 	if env.Pause != nil {
 		cs.add(3, resume(env.Name))

@@ -94,6 +94,10 @@ func NewLibrary() (*Library, error) {
 		if i%4 == 2 {
 			gated.After.Feeds = "roads"
 		}
+		if i%8 == 5 || i == 2 {
+			gated.After.Tests = gateTest
+			gated.After.TestTimeout = gateTestTimeout
+		}
 		value, err = gated.Value()
 		if err != nil {
 			return nil, err

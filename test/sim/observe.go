@@ -56,6 +56,7 @@ func (b *book) observe(index uint64, entry *logEntry, prev, next *fsm.State, res
 	}
 	t.votes()
 	t.tried()
+	t.notePass()
 	for _, name := range environmentNames {
 		if was := prev.Environment(name); was != nil {
 			t.noteLayers(was, next.Environment(name))

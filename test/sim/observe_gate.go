@@ -118,6 +118,7 @@ func (t *transition) begins(env *fsm.Environment, op *fsm.Operation) {
 	p := fsm.PolicyInForce(t.prev, env.Name)
 	if p.After != nil {
 		t.passes(env, d, p.After)
+		t.passesTests(env, d)
 	}
 	if !gated(p, env, d) {
 		return

@@ -34,6 +34,8 @@ func (l *Library) changedLayers(from, to string) (changed []layerVersion) {
 type layerLog struct {
 	activations []trial
 	rejected    map[layerVersion]bool
+	// passed have had a pass since the last restore.
+	passed map[layerVersion]bool
 	// observed is the end of the last minute without an entry.
 	observed int64
 }

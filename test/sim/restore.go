@@ -124,6 +124,7 @@ func (t *transition) restored() {
 		t.broken("I16", "the audit does not show the cut of a restore")
 	}
 	b.memory = saved.book.clone()
+	b.layers.passed = nil
 	b.restored = true
 	for _, name := range environmentNames {
 		t.completedByRestore(name, saved)

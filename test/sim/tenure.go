@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/internal/change/review"
 	pb "github.com/honua-io/honua-gitops/proto/honua/gitops/v1"
 	"github.com/honua-io/honua-gitops/reconciler/leader"
 )
@@ -220,6 +221,9 @@ func (t *tenure) deadline() int64 {
 			take(state.Deployment(id).ApprovalExpires())
 			take(state.Deployment(id).ReminderDue())
 			take(state.GateStatus(state.Deployment(id), now).Opens)
+			for _, test := range review.Awaited(review.Tests(state, state.Deployment(id))) {
+				take(test.Timeout)
+			}
 		}
 	}
 	for _, gate := range state.Gates() {

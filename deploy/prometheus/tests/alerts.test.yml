@@ -858,6 +858,29 @@ tests:
         eval_time: 20m
         exp_alerts: []
 
+  - name: HonuaGateStuck fires once a test has been missing or failed for half an hour
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_gate_test_deployments{job="honua",instance="node1:5000",environment="production",test="smoke",state="missing"}', values: '1x19 stale'}
+      - {series: 'honua_gitops_gate_test_deployments{job="honua",instance="node1:5000",environment="production",test="smoke",state="failed"}', values: '_x20 2x40'}
+    alert_rule_test:
+      - {alertname: HonuaGateStuck, eval_time: 25m, exp_alerts: []}
+      - alertname: HonuaGateStuck
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: 'warning', job: 'honua', environment: 'production', test: 'smoke'}
+            exp_annotations:
+              summary: 'The test smoke stops deployments to production'
+              description: 'It has failed, or has not reported in time'
+              remedy: 'honua status names the layers; repair the CI job or the change, or approve the deployment'
+
+  - name: HonuaGateStuck does not fire on a busy branch, where a test is always running
+    interval: 1m
+    input_series:
+      - {series: 'honua_gitops_gate_test_deployments{job="honua",instance="node1:5000",environment="production",test="smoke",state="waiting"}', values: '2x120'}
+    alert_rule_test:
+      - {alertname: HonuaGateStuck, eval_time: 2h, exp_alerts: []}
+
   - name: HonuaBackupOverdue fires
     interval: 1m
     input_series:

@@ -63,7 +63,10 @@ func estimateHiddenRows(old, next *view) revelation {
 }
 
 // hiddenRowsSign returns the sign hidden-rows-appear, or nothing.
-func hiddenRowsSign(ctx context.Context, old, next *view, r revelation) []pairing.Evidence {
+func hiddenRowsSign(ctx context.Context, old, next *view, r revelation, added int) []pairing.Evidence {
+	if sign := skippedRowsSign(old, next, added); sign != nil {
+		return sign
+	}
 	if next.layer.Filter == "" { // removing a filter is a change of the configuration, with a risk of its own
 		return nil
 	}
@@ -90,6 +93,18 @@ func hiddenRowsSign(ctx context.Context, old, next *view, r revelation) []pairin
 		return nil
 	}
 	return []pairing.Evidence{sign}
+}
+
+// skippedRowsSign returns the sign hidden-rows-appear for the rows that a sheet hid, or nothing. An index lacks those rows, so
+// they cannot be paired: as many count as revealed as the sheet hides fewer, up to the number of features that are new.
+func skippedRowsSign(old, next *view, added int) []pairing.Evidence {
+	stillHidden := next.index.SkippedRows()
+	revealed := min(old.index.SkippedRows()-stillHidden, added)
+	if revealed < minHiddenRows || revealed <= stillHidden {
+		return nil
+	}
+	message := fmt.Sprintf("the sheet hid %s rows, and now hides %s", quantity.Number(old.index.SkippedRows()), quantity.Number(stillHidden))
+	return []pairing.Evidence{{Code: model.SignHiddenRowsAppear, Message: message}}
 }
 
 // excludingColumns returns the text columns that the layer's filter tests with <>, NOT IN or NOT LIKE. Such a test lets every

@@ -24,7 +24,7 @@ const captureDropPercent = 5
 func findSigns(ctx context.Context, old, next *view, result *pairing.Result) ([]pairing.Evidence, error) {
 	if result == nil {
 		// A layer may expect that it is not compared. That must not switch off the guard of its filter.
-		hidden := hiddenRowsSign(ctx, old, next, estimateHiddenRows(old, next))
+		hidden := hiddenRowsSign(ctx, old, next, estimateHiddenRows(old, next), next.count()-old.count())
 		return slices.Concat(countDropped(old, next), hidden, newDefects(old, next, nil)), nil
 	}
 	found := slices.Concat(newDefects(old, next, result), result.Assess(ctx), countDropped(old, next))
@@ -43,7 +43,7 @@ func findSigns(ctx context.Context, old, next *view, result *pairing.Result) ([]
 		return nil, err
 	}
 	result.Change.Revealed = hidden.revealed
-	return slices.Concat(hiddenRowsSign(ctx, old, next, hidden), found), nil
+	return slices.Concat(hiddenRowsSign(ctx, old, next, hidden, result.Change.Added), found), nil
 }
 
 // countDropped returns the sign count-dropped, or nothing.

@@ -1,16 +1,17 @@
 package planning
 
 import (
-	"iter"
 	"slices"
 
 	"github.com/honua-io/honua-gitops/fsm"
+	"github.com/honua-io/honua-gitops/fsm/format"
+	"github.com/honua-io/honua-gitops/internal/change/plans"
 	"github.com/honua-io/honua-gitops/internal/model"
 	"github.com/honua-io/honua-gitops/internal/syntax/envname"
 )
 
 // AccessDefaults decide which environments are private unless their version sets Ogc.Access (I40). The zero value is the
-// rule of a cluster: a preview is private beside other environments, because it serves commits that those may reject.
+// rule of a cluster: only production is public, because any other environment may serve commits that production rejects.
 type AccessDefaults struct {
 	// OpenPreviews is for `honua dev`, which only this machine can reach.
 	OpenPreviews bool
@@ -18,39 +19,49 @@ type AccessDefaults struct {
 	Enforced bool
 }
 
-// PrivateAmong reports whether an environment is private by default in a cluster with the given environments.
-func (d AccessDefaults) PrivateAmong(environment string, environments iter.Seq[string]) bool {
-	if d.Enforced {
-		return true
+// PrivateByName reports whether a deployment in format 14 leaves an environment private by default.
+func (d AccessDefaults) PrivateByName(environment string) bool {
+	return d.Enforced || (!d.OpenPreviews && !envname.IsProduction(environment))
+}
+
+// Private reports whether an environment is private by default now.
+func (d AccessDefaults) Private(state *fsm.State, environment string) bool {
+	env := state.Environment(environment)
+	isEarlier := !state.FormatEnabled(format.PrivateEnvironments) || (env != nil && env.EarlierAccess)
+	if !isEarlier || d.Enforced {
+		return d.PrivateByName(environment)
 	}
-	if d.OpenPreviews || !envname.IsPreview(environment) {
+	// Format 13 opens all but staging and development, and those too while they are alone.
+	return !d.OpenPreviews && envname.IsPreview(environment) && hasNeighbours(state, environment)
+}
+
+// PrivateNext reports whether an environment is private by default after its next deployment.
+func (d AccessDefaults) PrivateNext(state *fsm.State, environment string) bool {
+	if !state.FormatEnabled(format.PrivateEnvironments) {
+		return d.Private(state, environment)
+	}
+	return d.PrivateByName(environment)
+}
+
+// WillClose reports whether an environment is public now, and its first deployment in format 14 makes it private. versions may
+// be nil.
+func (d AccessDefaults) WillClose(versions *Versions, state *fsm.State, env *fsm.Environment) bool {
+	if env.Active == nil || d.Private(state, env.Name) || !d.PrivateByName(env.Name) {
 		return false
 	}
-	for name := range environments {
-		if name != environment {
+	active, _ := versions.Stored(state, env.Name, env.Active.Digest)
+	return active.Model == nil || !active.Model.Settings.HasAccess()
+}
+
+// hasNeighbours reports whether a cluster has other environments. From format 14 on, retired ones count, so that no change of the
+// settings opens an environment.
+func hasNeighbours(state *fsm.State, environment string) bool {
+	for other := range state.Environments() {
+		if other.Name != environment && (!other.Retired || state.FormatEnabled(format.PrivateEnvironments)) {
 			return true
 		}
 	}
 	return false
-}
-
-// Private reports whether an environment is private by default.
-func (d AccessDefaults) Private(state *fsm.State, environment string) bool {
-	return d.PrivateAmong(environment, environmentNames(state.Settings()))
-}
-
-// environmentNames yields the names of the configured environments. settings may be nil.
-func environmentNames(settings *fsm.Settings) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		if settings == nil {
-			return
-		}
-		for _, e := range settings.Environments {
-			if !yield(e.Name) {
-				return
-			}
-		}
-	}
 }
 
 // Restrictions returns all restrictions under which nodes serve an environment. Plans use only the stored ones: the others
@@ -89,33 +100,36 @@ func KeptRestrictions(state *fsm.State, environment string) []string {
 	return append(slices.Clip(state.Restrictions(environment)), HiddenRestrictions(state.Environment(environment))...)
 }
 
-// HiddenRestrictions returns the restrictions that keep the hidden layers of an environment private. env may be nil.
-func HiddenRestrictions(env *fsm.Environment) (restrictions []string) {
-	if env == nil {
-		return nil
-	}
-	for _, id := range env.HiddenLayers {
-		if id == fsm.AllLayers {
-			return []string{model.PrivateEnvironment}
-		}
-		restrictions = append(restrictions, model.PrivateLayer(id))
-	}
-	return restrictions
-}
+// HiddenRestrictions returns the restrictions for what an environment withholds. env may be nil.
+func HiddenRestrictions(env *fsm.Environment) []string { return WithheldRestrictions(WithheldIn(env)) }
 
-// withAccessDefault makes the side that leaves Ogc.Access to a private default private, if the other side sets it. The plan
-// then says who gains or loses access (I19). While neither sets it, the plan rates the layers as production would.
+// withAccessDefault makes the side that the default keeps private so, if the other side is not. The plan then says who gains or
+// loses access (I19). While the default covers both, the plan rates the layers as production would.
 func (r Request) withAccessDefault() Request {
 	before := r.Before.Model
 	after := r.After.Model
-	if !r.PrivateByDefault || before == nil || after == nil || before.Settings.HasAccess() == after.Settings.HasAccess() {
+	if !r.PrivateByDefault || before == nil || after == nil {
 		return r
 	}
-	for _, m := range []**model.Model{&r.Before.Model, &r.After.Model} {
-		if !(*m).Settings.HasAccess() {
-			*m = (*m).MapLayers(func(l *model.Layer) { l.Private = true })
-			(*m).Settings.Ogc.Private = true
-		}
+	closed := func(m *model.Model) *model.Model {
+		m = m.MapLayers(func(l *model.Layer) { l.Private = true })
+		m.Settings.Ogc.Private = true
+		return m
+	}
+	wasClosed := !before.Settings.HasAccess() && !r.OpenBefore
+	isClosed := !after.Settings.HasAccess()
+	switch {
+	case wasClosed && !isClosed:
+		r.Before.Model = closed(before)
+	case isClosed && !wasClosed:
+		r.After.Model = closed(after)
 	}
 	return r
+}
+
+// nameReaders corrects what a plan says about new layers, if the default keeps the environment private.
+func (r Request) nameReaders(plan *plans.Plan) {
+	if r.PrivateByDefault && r.After.Model != nil && !r.After.Model.Settings.HasAccess() {
+		plan.NameReaders("the role reader@" + r.Environment)
+	}
 }

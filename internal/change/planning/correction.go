@@ -38,7 +38,7 @@ func (c *Versions) Correction(state *fsm.State, d *fsm.Deployment, head string) 
 			versions = append(versions, version)
 		}
 		difference := CompareWithHead(versions[0], versions[1], versions[2], feeds)
-		withheld := plans.Withheld(versions[0].Model.Restricted(restrictions), versions[1].Model, versions[2].Model)
+		withheld := plans.WithdrawnGains(versions[0].Model.Restricted(restrictions), versions[1].Model, versions[2].Model)
 		return difference.correction(withheld), bytesPerDigest * (len(difference.Reverted) + 1), nil
 	})
 }

@@ -62,6 +62,8 @@ type Request struct {
 	Held []plans.Reason
 	// PrivateByDefault means that the environment is private unless its version sets Ogc.Access.
 	PrivateByDefault bool
+	// OpenBefore means that this default does not apply to Before, which an earlier release has deployed.
+	OpenBefore bool
 
 	// capturing means that the plan is for a capture, and not for a commit.
 	capturing bool
@@ -103,6 +105,7 @@ func Make(r Request) (plans.Plan, []model.Problem) {
 	r.announceCorrections(&plan, changes)
 	plan, errs := r.complete(plan, changes)
 	addHighRisks(&plan, r.Held)
+	r.nameReaders(&plan)
 	return plan, append(errs, parser.IntroducedErrors(r.Before.Model, r.After.Model)...)
 }
 

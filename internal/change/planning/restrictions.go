@@ -38,9 +38,10 @@ func (c *Versions) RollbackRestrictionChanges(state *fsm.State, env *fsm.Environ
 	return replaced, append(added, defaultRestrictions(state, env.Name, active.Model, target.Model)...)
 }
 
-// RestrictionsAfterRollback returns the restrictions under which a version is served after a rollback, apart from its own.
+// RestrictionsAfterRollback returns the restrictions under which a version is served after a rollback, apart from its own and
+// from what the rollback withholds.
 func (c *Versions) RestrictionsAfterRollback(state *fsm.State, env *fsm.Environment, digest string) []string {
 	replaced, added := c.RollbackRestrictionChanges(state, env, digest)
 	kept := slices.DeleteFunc(slices.Clone(state.Restrictions(env.Name)), func(entry string) bool { return replaced[entry] })
-	return slices.Concat(kept, added, HiddenRestrictions(env))
+	return slices.Concat(kept, added)
 }

@@ -90,6 +90,17 @@ func (d *differ) addedLayer(p DataPair, exposure []fieldChange) {
 	}
 }
 
+const newPublicLayer = "a new layer is public"
+
+// NameReaders says who can read the new public layers, in an environment that is private as a whole. Their risk stays.
+func (p *Plan) NameReaders(readers string) {
+	for i := range p.Reasons {
+		if p.Reasons[i].Message == newPublicLayer {
+			p.Reasons[i].Message = "a new layer is readable with " + readers
+		}
+	}
+}
+
 // judgeAddedLayer rates what a new layer publishes. captured returns the captured layers of the earlier model.
 func (d *differ) judgeAddedLayer(p DataPair, captured func() []DataPair) {
 	if !d.ratesNewLayers {
@@ -97,7 +108,7 @@ func (d *differ) judgeAddedLayer(p DataPair, captured func() []DataPair) {
 	}
 	s := layerSubject(p.After)
 	if !p.After.Private {
-		d.judge(s, changeAddedPublic, "a new layer is public")
+		d.judge(s, changeAddedPublic, newPublicLayer)
 	}
 	if at := slices.IndexFunc(captured(), p.bypasses); at >= 0 {
 		d.judge(s, changeAddedLive, "it serves the captured table of layer "+captured()[at].Before.ID+
@@ -171,6 +182,7 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	fields.addIf("srid", old.SRID != next.SRID)
 	fields.values("idColumn", old.IDColumn, next.IDColumn) // readers get its values, also if properties does not list it
 	fields = append(fields, filterChanges(old, next)...)
+	fields.rowSecurity(old, next)
 	fields = append(fields, columns...)
 	fields.addIf("bbox", !slices.Equal(old.BBox, next.BBox))
 	fields.zoomRange(old, next)
@@ -179,6 +191,23 @@ func (p DataPair) layerFields(columns []fieldChange) []fieldChange {
 	fields.layerInfo(old, next)
 	fields.extras(model.UnknownProperties(old), model.UnknownProperties(next))
 	return fields.withoutSuperseded()
+}
+
+// The changes of the key rowSecurity.
+const (
+	changeRowSecurityWaived   = "row security waived"
+	changeRowSecurityRequired = "row security required"
+)
+
+func (l *fieldList) rowSecurity(old, next *model.Layer) {
+	change := fieldChange{field: "rowSecurity", rule: changeRowSecurityRequired, before: old.RowSecurity, after: next.RowSecurity}
+	if next.RowSecurity == model.RowSecurityNone {
+		change.rule = changeRowSecurityWaived
+		change.detail = "readers get all rows if the table has no row-level security"
+	}
+	if old.RowSecurity != next.RowSecurity {
+		*l = append(*l, change)
+	}
 }
 
 func (l *fieldList) terms(old, next model.Terms) {

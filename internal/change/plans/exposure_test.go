@@ -312,7 +312,7 @@ func TestNarrowing(t *testing.T) {
 }
 
 // I21: a waiting version is corrected if the newest one withholds something that it would newly give.
-func TestWithheld(t *testing.T) {
+func TestWithdrawnGains(t *testing.T) {
 	for _, test := range []struct{ active, waiting, newest, want string }{
 		{"", "x h=1", "x@staff h=1", "x (features with every column, for the public)"},
 		{"", "x h=1", "", "x (features with every column, for the public)"},
@@ -325,7 +325,7 @@ func TestWithheld(t *testing.T) {
 		{"x t/*=t/a=1", "x t/*=t/a=1,t/b=2", "x t/*=t/c=3", ""},
 		{"x t/*=t/a=1", "x t/*=t/a=1,t/b=2; p@staff t/b=2", "x t/*=t/a=1; p@staff u=2", "x (features with every column, for the public)"},
 	} {
-		if got := strings.Join(Withheld(modeltest.FromText(test.active), modeltest.FromText(test.waiting), modeltest.FromText(test.newest)), "; "); got != test.want {
+		if got := strings.Join(WithdrawnGains(modeltest.FromText(test.active), modeltest.FromText(test.waiting), modeltest.FromText(test.newest)), "; "); got != test.want {
 			t.Errorf("%+v: %q", test, got)
 		}
 	}

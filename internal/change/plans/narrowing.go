@@ -61,9 +61,9 @@ func (p DataPair) onlyHides() bool {
 	return !slices.ContainsFunc(p.layerFields(nil), func(c fieldChange) bool { return rules[ruleKey{KindLayer, c.rule}].Risk > model.RiskLow })
 }
 
-// Withheld lists the access that the waiting version would newly grant, but that the newest version does not.
+// WithdrawnGains lists the access that the waiting version would newly grant, but that the newest version does not.
 // The list has one entry per layer and contains no filter text. active may be nil.
-func Withheld(active, waiting, newest *model.Model) (list []string) {
+func WithdrawnGains(active, waiting, newest *model.Model) (list []string) {
 	for _, gain := range newExposureDiff(active, waiting, nil).change.GainsWithheldBy(newest.Grants()) {
 		list = append(list, fmt.Sprintf("%s (%s, for %s)", gain.Layer, columnsText(gain.Gained), audienceText(gain.Grant)))
 	}

@@ -114,6 +114,8 @@ func Rules() []Rule {
 		{KindLayer, changeFilterWider, model.RiskHigh, false, ""},
 		{KindLayer, changeFilterHidden, model.RiskHigh, false, ""},
 		{KindLayer, changeFilterSpacing, model.RiskLow, false, ""},
+		{KindLayer, changeRowSecurityWaived, model.RiskHigh, false, ""},
+		{KindLayer, changeRowSecurityRequired, model.RiskLow, false, ""},
 		{KindLayer, "properties", model.RiskMedium, false, ""},
 		{KindLayer, changePropertyRemoved, model.RiskHigh, true, "a property is removed"},
 		{KindLayer, changePropertyType, model.RiskHigh, true, "a property's type changes"},

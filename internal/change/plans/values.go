@@ -125,7 +125,7 @@ func (x modelIndex) fieldsOf(item Item) map[string]string {
 		maps.Copy(fields, map[string]string{
 			"id": l.ID, "service": l.Service, "title": l.Title, "description": l.Description, "datasource": l.DataSource, "table": l.Table,
 			"geometryColumn": l.GeometryColumn, "geometryType": l.GeometryType, "srid": strconv.Itoa(l.SRID), "idColumn": l.IDColumn,
-			"filter": l.Filter, "bbox": strings.Trim(fmt.Sprint(l.BBox), "[]"),
+			"filter": l.Filter, "rowSecurity": l.RowSecurity, "bbox": strings.Trim(fmt.Sprint(l.BBox), "[]"),
 			"license": l.Terms.License.String(), "attribution": l.Terms.Attribution,
 		})
 	case KindService:

@@ -23,6 +23,9 @@ type Gate struct {
 	// Feeds are the layers that change more often than the gate lasts, sorted and with spaces between them: one text, because
 	// gates can be compared. The other environment may replace them at any time.
 	Feeds string
+	// Tests are the tests that each changed layer has to pass there, in the form of Feeds. TestTimeout is 0 for the default.
+	Tests       string
+	TestTimeout time.Duration
 }
 
 // RemovedFeatures says from which loss of features on a change has at least a risk.
@@ -79,18 +82,27 @@ func defaultRemovedFeatures() RemovedFeatures {
 
 func gate(f field) (Gate, bool) {
 	var environment *string
-	var healthyFor *time.Duration
+	var healthyFor, testTimeout *time.Duration
 	var feeds []string
+	var tests string
 	before := len(f.reader.problems)
 	f.mapping(map[string]func(field){
 		"environment": into(&environment, environmentName),
 		"healthyFor":  into(&healthyFor, approvalTimeout),
 		"feeds":       func(f field) { feeds = layerIDs(f) },
+		"tests":       func(f field) { tests = testList(f) },
+		"testTimeout": into(&testTimeout, approvalTimeout),
 	}, "environment")
+	if testTimeout != nil && tests == "" && len(f.reader.problems) == before {
+		f.fail(model.CodeInvalid, "has a testTimeout, but no tests")
+	}
 	if len(f.reader.problems) > before || environment == nil {
 		return Gate{}, false
 	}
-	g := Gate{Environment: *environment, Feeds: strings.Join(feeds, " ")}
+	g := Gate{Environment: *environment, Feeds: strings.Join(feeds, " "), Tests: tests}
+	if testTimeout != nil {
+		g.TestTimeout = *testTimeout
+	}
 	if healthyFor != nil {
 		g.HealthyFor = *healthyFor
 	}
@@ -141,6 +153,12 @@ func canonicalGate(g Gate) any {
 	}
 	if g.HealthyFor > 0 {
 		fields["healthyFor"] = duration.Format(g.HealthyFor)
+	}
+	if g.Tests != "" {
+		fields["tests"] = g.TestNames()
+	}
+	if g.TestTimeout > 0 {
+		fields["testTimeout"] = duration.Format(g.TestTimeout)
 	}
 	return fields
 }

@@ -92,6 +92,10 @@ func stricterGate(current, target Gate) Gate {
 	if current.Environment == "" || current.Environment == target.Environment {
 		g.Environment = target.Environment
 		g.HealthyFor = max(current.HealthyFor, target.HealthyFor)
+		g.Tests = joinTests(slices.Concat(current.TestNames(), target.TestNames()))
+		if target.Tests != "" {
+			g.TestTimeout = target.TestTimeout
+		}
 	}
 	g.Feeds = commonFeeds(current.Feeds, target.Feeds)
 	return g

@@ -83,7 +83,8 @@ func (w Window) encloses(other Blackout) bool {
 // weakensGate counts new feeds even on a new gate, because feeds are also exempt from some signs of a broken export.
 func weakensGate(current, next Gate) bool {
 	otherSource := current.Environment != "" && next.Environment != current.Environment
-	return otherSource || addsFeeds(current.Feeds, next.Feeds) || next.HealthyFor < current.HealthyFor
+	dropsTest := !subset(current.TestNames(), next.TestNames())
+	return otherSource || dropsTest || addsFeeds(current.Feeds, next.Feeds) || next.HealthyFor < current.HealthyFor
 }
 
 func subset[T comparable](part, whole []T) bool {

@@ -26,7 +26,7 @@ func (r Reader) Review(d *fsm.Deployment) *fsm.Review { return Review(r.facts(d)
 
 func (r Reader) facts(d *fsm.Deployment) Facts {
 	env := r.state.Environment(d.Environment)
-	facts := Facts{Refusals: r.refusalsOf(env, false), Correction: r.correction(env, d)}
+	facts := Facts{Refusals: r.refusalsOf(env, false), Correction: r.correction(env, d), Tests: Tests(r.state, d)}
 	for upstream := range r.state.Chain(d) {
 		facts.Refusals = append(facts.Refusals, r.refusalsOf(upstream, true)...)
 	}

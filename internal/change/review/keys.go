@@ -16,7 +16,11 @@ const (
 	correctedPrefix = "corrected:"
 	revertedPrefix  = "reverted:"
 	replacedPrefix  = "replaced:"
+	untestedPrefix  = "untested:"
 )
+
+// failedSuffix ends the key of a test that has failed.
+const failedSuffix = ":failed"
 
 // These are the prefixes of the keys in a review's context.
 const (

@@ -145,3 +145,27 @@ func isServed(served []planning.Change, item fsm.RefusedItem) bool {
 	}
 	return slices.Contains(served[i].Content, item.Digest)
 }
+
+// RefusedLayers returns the layers that are on hold, or that have refused content in a version. fsm.AllLayers among them
+// stands for all.
+func (r Reader) RefusedLayers(env *fsm.Environment, digest string) map[string]bool {
+	layers := map[string]bool{}
+	refusals := r.RefusedVersions(env)
+	if len(refusals) == 0 {
+		return layers
+	}
+	content := map[string]bool{}
+	for _, refused := range refusals {
+		dormant := r.dormant(env, refused)
+		for _, item := range refused.Items {
+			content[item.Digest] = content[item.Digest] || item.Kind == fsm.ItemContent
+			layers[item.Layer] = layers[item.Layer] || (item.Kind == fsm.ItemHold && !dormant[item.Layer])
+		}
+	}
+	all, err := r.versions.Changes(r.state, env.Name, "", digest)
+	layers[fsm.AllLayers] = layers[fsm.AllLayers] || err != nil
+	for _, layer := range all {
+		layers[layer.Name] = layers[layer.Name] || slices.ContainsFunc(layer.Content, func(digest string) bool { return content[digest] })
+	}
+	return layers
+}

@@ -1,6 +1,6 @@
 // Package review decides why a waiting deployment needs approval (I5, I21, I39).
 //
-// The replicated state records facts: approvals, refusals, the policy, the plan, the head and the gate's evidence. [Review]
+// The replicated state records facts: approvals, refusals, the policy, the plan, the head, the gate's evidence and test results. [Review]
 // draws the conclusions, and the leader stores them whenever they change. The state machine knows only that each key of the
 // review needs enough approvals. So no event has to remember which deployments it affects, and a release can change a rule
 // without a new format.
@@ -26,6 +26,8 @@ type Facts struct {
 	ChangesUnknown bool
 	// Correction is what the head does to the deployment's changes.
 	Correction planning.Correction
+	// Tests are those that its gate expects.
+	Tests []Test
 }
 
 // rule adds the reasons of one kind to a review.
@@ -39,6 +41,7 @@ var rules = []rule{
 	corrected,
 	replacedAtGate, // after corrected, which says more
 	held,
+	untested,
 	newReading,
 	upgraded, // last, because it applies only if nothing else stops the deployment
 }

@@ -64,10 +64,11 @@ type metadata struct {
 	TextIDs  bool
 	Systems  []int // the EPSG codes of the files; 0 stands for a system without a known one
 	// SystemName names the first of the Systems that has no code.
-	SystemName string `json:",omitempty"`
-	Detected   map[string]string
-	Hidden     []string `json:",omitempty"` // see reader.Schema
-	CodePage   string   `json:",omitempty"` // see reader.Schema
+	SystemName  string `json:",omitempty"`
+	Detected    map[string]string
+	Hidden      []string `json:",omitempty"` // see reader.Schema
+	SkippedRows int      `json:",omitempty"` // see reader.Schema
+	CodePage    string   `json:",omitempty"` // see reader.Schema
 	// GeometryDialect is as in Options.
 	GeometryDialect model.Dialect `json:",omitempty"`
 

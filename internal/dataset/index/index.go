@@ -296,6 +296,9 @@ func (x *Index) Detected() map[string]string { return maps.Clone(x.meta.Detected
 // HiddenColumns returns the columns that a workbook hides from people who open it.
 func (x *Index) HiddenColumns() []string { return x.meta.Hidden }
 
+// SkippedRows returns the number of hidden rows of a sheet that the index lacks.
+func (x *Index) SkippedRows() int { return x.meta.SkippedRows }
+
 // CodePage returns the encoding that a Shapefile is read in, or "" for UTF-8.
 func (x *Index) CodePage() string { return x.meta.CodePage }
 

@@ -33,8 +33,9 @@ func (x *Index) view(layer *model.Layer, q geo.Query) (view, error) {
 	columns := q.Columns
 	v := view{data: x, ids: x.LayerIDs(layer), sparse: len(layer.Properties) == 0, skipsGeometry: q.SkipGeometry}
 	properties := layer.Properties
-	if v.sparse && columns != nil {
-		properties = x.Columns()
+	showsAll := layer.ShowsAllColumns() && columns == nil
+	if v.sparse && !showsAll {
+		properties = layer.Shown(x.Columns())
 	}
 	names := make([]string, 0, len(properties))
 	for _, p := range properties {
@@ -42,7 +43,7 @@ func (x *Index) view(layer *model.Layer, q geo.Query) (view, error) {
 			names = append(names, p.Name)
 		}
 	}
-	v.whole = (v.sparse && columns == nil) || (len(names) > 0 && x.meta.Summary.hasExactly(names))
+	v.whole = showsAll || (len(names) > 0 && x.meta.Summary.hasExactly(names))
 	if v.whole {
 		names = nil
 	}

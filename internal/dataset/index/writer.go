@@ -121,6 +121,7 @@ func (w *Writer) Begin(schema reader.Schema) error {
 		w.meta.Traits = *schema.Traits
 	}
 	w.meta.Hidden = slices.Compact(slices.Sorted(slices.Values(append(w.meta.Hidden, schema.Hidden...))))
+	w.meta.SkippedRows += schema.SkippedRows
 	w.meta.CodePage = cmp.Or(w.meta.CodePage, schema.CodePage)
 	if w.files <= 1 {
 		w.meta.Detected = maps.Clone(schema.Detected)

@@ -167,6 +167,8 @@ type Schema struct {
 	Detected map[string]string
 	// Hidden names the Columns that the file hides from people who open it.
 	Hidden []string
+	// SkippedRows counts the rows that the file hides, and that model.HiddenRowsSkip leaves out.
+	SkippedRows int
 	// CodePage is the encoding of the file's text, if it is no form of Unicode.
 	CodePage string
 	// GDALArguments are Source.Arguments for the file.

@@ -3,6 +3,7 @@ package attention
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"google.golang.org/protobuf/proto"
@@ -43,8 +44,8 @@ type environmentRule func(Environment) []health.Finding
 func environmentRules() []environmentRule {
 	return []environmentRule{
 		failedRollback, undoneRollback, privateUntilResume, weakerPolicy, retainedPolicy, dataProblems, pollError, poorHealth, rowFindings, failedCaptures,
-		pendingErasures, laggingTables, keptPrivate, unlistedChanges, paused, failedDeployment,
-		upgradeChanges, closedGates, setAside, stoppedCommit, heldLayers, notices, planning,
+		pendingErasures, laggingTables, keptPrivate, withheld, unlistedChanges, paused, failedDeployment,
+		upgradeChanges, closedGates, gateTests, setAside, stoppedCommit, heldLayers, notices, planning,
 	}
 }
 
@@ -160,10 +161,38 @@ func poorHealth(e Environment) []health.Finding {
 }
 
 func keptPrivate(e Environment) []health.Finding {
-	if len(e.GetKeptPrivate()) == 0 {
+	others := slices.DeleteFunc(slices.Clone(e.GetKeptPrivate()), func(id string) bool {
+		return slices.ContainsFunc(e.GetWithheld(), func(w *pb.WithheldLayer) bool {
+			return len(w.GetColumns()) == 0 && (strings.EqualFold(w.GetLayer(), id) || w.GetLayer() == fsm.AllLayers)
+		})
+	})
+	if len(others) == 0 {
 		return nil
 	}
-	return []health.Finding{health.KeptPrivate.With(strings.Join(e.GetKeptPrivate(), ", "))}
+	return []health.Finding{health.KeptPrivate.With(strings.Join(others, ", "))}
+}
+
+func withheld(e Environment) []health.Finding {
+	if len(e.GetWithheld()) == 0 {
+		return nil
+	}
+	return []health.Finding{health.Withheld.With(DescribeWithheld(e.GetWithheld()), e.GetName())}
+}
+
+// DescribeWithheld lists layers that stay private, and columns that are left out.
+func DescribeWithheld(layers []*pb.WithheldLayer) string {
+	parts := make([]string, len(layers))
+	for i, w := range layers {
+		switch {
+		case w.GetLayer() == fsm.AllLayers:
+			parts[i] = "all layers"
+		case len(w.GetColumns()) == 0:
+			parts[i] = "the layer " + w.GetLayer()
+		default:
+			parts[i] = fmt.Sprintf("%s of %s", strings.Join(w.GetColumns(), ", "), w.GetLayer())
+		}
+	}
+	return strings.Join(parts, "; ")
 }
 
 func unlistedChanges(e Environment) []health.Finding {
@@ -238,6 +267,25 @@ func closedGates(e Environment) []health.Finding {
 				condition = health.ChangeReplaced
 			}
 			f := condition.With(d.GetId(), d.GetWaitingFor())
+			f.DeploymentID = d.GetId()
+			findings = append(findings, f)
+		}
+	}
+	return findings
+}
+
+// gateTests reports each test that has failed or is missing once, for the newest deployment that it stops.
+func gateTests(e Environment) (findings []health.Finding) {
+	conditions := map[string]health.Condition{"failed": health.TestFailed, "missing": health.TestMissing}
+	reported := map[string]bool{}
+	for _, d := range slices.Backward(e.GetWaiting()) {
+		for _, test := range d.GetGate().GetTests() {
+			condition, isStuck := conditions[test.GetState()]
+			if !isStuck || reported[test.GetName()] || d.GetState() != pb.DeploymentState_DEPLOYMENT_STATE_AWAITING_APPROVAL {
+				continue
+			}
+			reported[test.GetName()] = true
+			f := condition.With(d.GetId(), test.GetMessage())
 			f.DeploymentID = d.GetId()
 			findings = append(findings, f)
 		}

@@ -11,7 +11,7 @@ import (
 func rowFindings(e Environment) []health.Finding {
 	const listed = 5
 	var findings []health.Finding
-	for _, condition := range []health.Condition{health.RowSecurityRemoved, health.LayerEmpty, health.CheckFailed, health.Stale} {
+	for _, condition := range []health.Condition{health.LayerEmpty, health.CheckFailed, health.Stale} {
 		var messages []string
 		for _, f := range e.GetRowFindings() {
 			if f.GetCode() == condition.Code {

@@ -124,5 +124,7 @@ const (
 	AxisNames         = 14 // more names of coordinates, such as Xlongitude and coordonneesXY
 	StatedCRS         = 14 // a Shapefile or a GeoPackage that names no CRS needs srid
 	NormalizedNames   = 14 // the names of columns and tables are compared in NFC
+	RowSecurityKey    = 14 // the key rowSecurity
+	NamedSheets       = 14 // a layer names its sheet if a hidden one has coordinates too
 	ZippedPackages    = 14 // a GeoPackage can be in a ZIP archive
 )

@@ -53,6 +53,7 @@ var readOnly = map[string]bool{
 	pb.DeploymentService_RetryDeployment_FullMethodName:     false,
 	pb.DeploymentService_RollbackDeployment_FullMethodName:  false,
 	pb.RetirementService_RemoveEnvironment_FullMethodName:   false,
+	pb.DeploymentService_ReportTest_FullMethodName:          false,
 	pb.DeploymentService_OpenDataSource_FullMethodName:      false,
 
 	pb.EnvironmentService_ListEnvironments_FullMethodName:  true,
@@ -65,6 +66,8 @@ var readOnly = map[string]bool{
 	pb.EnvironmentService_ImportEnvironment_FullMethodName: false,
 	pb.EnvironmentService_CheckDrift_FullMethodName:        true,
 	pb.EnvironmentService_WatchEnvironments_FullMethodName: true,
+
+	pb.EnvironmentService_RepublishEnvironment_FullMethodName: false,
 
 	pb.LeadershipService_ReportTermEnd_FullMethodName:   false,
 	pb.FailoverService_ConfirmLeaderLoss_FullMethodName: false,

@@ -22,6 +22,7 @@ type mapping struct {
 	properties []property
 	unlisted   []*column               // only the layer's own filter reads them
 	formats    []int16                 // binary, for the columns of a row and one more
+	guard      string                  // precedes the table in FROM; see requireRowSecurity
 	factKey    string                  // names table and geometry column
 	systems    atomic.Pointer[systems] // of the rows, if the column does not declare one
 	// wraps is how many world widths geometries can be away from the map.
@@ -60,6 +61,9 @@ func (t *table) newMapping(layer *model.Layer) (*mapping, error) {
 	p := &mapping{table: t, id: t.column(t.idColumn(layer)), geometry: t.column(layer.GeometryColumn), srid: layer.SRID}
 	if p.id == nil || p.geometry == nil || !p.geometry.hasType("geometry", "geography") || t.postgis == "" {
 		return nil, changed(layer, "its id or geometry column is gone")
+	}
+	if err := p.requireRowSecurity(layer); err != nil {
+		return nil, err
 	}
 	p.pole = poleOf(p.srid)
 	p.idForm = p.id.idForm()

@@ -172,7 +172,7 @@ func (p *mapping) addColumns(s *statement, q geo.Query) {
 // width returns the number of columns that a feature needs.
 func (s *statement) width() int { return len(s.properties) + 2 }
 
-func (p *mapping) addFrom(s *statement) { s.add(" FROM ", p.table.quoted, " AS t") }
+func (p *mapping) addFrom(s *statement) { s.add(" FROM ", p.guard, p.table.quoted, " AS t") }
 
 // shape returns SQL for a row's geometry in the type that PostGIS's functions expect. In a geography, a line between two points
 // takes the shortest way, which can cross the antimeridian. After a cast to geometry, the same line would go around the whole

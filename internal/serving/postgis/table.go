@@ -28,6 +28,7 @@ type table struct {
 	inherited    bool     // other tables inherit from it, and neither its indexes nor its constraints cover their rows
 	usable       bool     // the user has USAGE on the schema of PostGIS
 	rowSecurity  bool     // row-level security applies to the user
+	wasSecured   bool     // it applied at some time when this source looked
 	hasPolicy    bool     // a policy lets the user see rows
 	encoding     serverEncoding
 	loaded       time.Time

@@ -14,6 +14,7 @@ type tables struct {
 	schemas []string // where to find tables that are named without a schema; empty: the server's search path
 	mu      sync.Mutex
 	byName  map[string]*table
+	secured map[string]bool        // by table: it has had row-level security
 	stats   map[string]columnStats // by table and geometry column
 	wide    map[string]wide        // by table
 	systems map[string]systems     // by table, geometry column and the layer's system
@@ -24,7 +25,7 @@ type tables struct {
 func newTables(refresh time.Duration) tables {
 	return tables{
 		refresh: refresh, byName: make(map[string]*table), stats: make(map[string]columnStats), wide: make(map[string]wide), systems: make(map[string]systems),
-		rested: make(map[string]rest), heavy: make(map[string]time.Time),
+		rested: make(map[string]rest), heavy: make(map[string]time.Time), secured: make(map[string]bool),
 	}
 }
 
@@ -92,6 +93,8 @@ func (ts *tables) load(ctx context.Context, q rowQuerier, name string) (*table, 
 		delete(ts.byName, name)
 		return nil, nil
 	}
+	t.wasSecured = t.rowSecurity || ts.secured[name]
+	ts.secured[name] = t.wasSecured
 	ts.byName[name] = t
 	return t, nil
 }

@@ -136,6 +136,9 @@ func (b *binding) tryOpen(ctx context.Context) (*opened, error) {
 	if b.driver == nil {
 		return nil, fmt.Errorf("data source %q: %w %q", b.spec.ID, errUnknownType, b.spec.Type)
 	}
+	if err := b.registry.checkSecretFiles(b.spec.ConnectionString); err != nil {
+		return nil, err
+	}
 	expanded, err := b.registry.expander.expand(b.spec.ConnectionString)
 	if err != nil {
 		return nil, fmt.Errorf("data source %q: %w", b.spec.ID, err)

@@ -37,8 +37,10 @@ type BuildInput struct {
 	RollbackFrom *model.Model
 	// Bound is Model with captures in place of its captured tables. It is nil if the layers read what Model says.
 	Bound *model.Model
-	// Predecessor is a catalog of the same version with other captures, or nil. Nothing is checked then.
+	// Predecessor is a catalog of the same version with other captures or withheld columns, or nil. Nothing is checked then.
 	Predecessor *Catalog
+	// Withheld are the columns that the layers leave out. It may be nil.
+	Withheld model.WithheldColumns
 }
 
 // Build makes a catalog. It returns all problems at once; the catalog is nil if and only if one of them is an Error.
@@ -47,7 +49,11 @@ type BuildInput struct {
 func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []model.Problem) {
 	c := &Catalog{
 		environment: in.Environment, digest: in.Digest, label: in.ActivationLabel, checks: in.Checks, model: in.Model,
-		bound: cmp.Or(in.Bound, in.Model), drained: make(chan struct{}), retire: r.retire,
+		bound: cmp.Or(in.Bound, in.Model), drained: make(chan struct{}), retire: r.retire, withheld: in.Withheld,
+	}
+	r.trustSources(in.Active)
+	if in.RollbackFrom != nil {
+		r.trustSources(in.Model)
 	}
 	c.byID = make(map[string]*Layer, 2*c.bound.LayerCount()) // plain and qualified ids
 	c.users.Store(1)
@@ -64,13 +70,14 @@ func (r *Registry) Build(ctx context.Context, in BuildInput) (*Catalog, []model.
 	r.adopt(c)
 	if in.Predecessor != nil && !model.HasErrors(problems) {
 		c.continueFrom(in.Predecessor)
+		c.inheritShapes(ctx, in.Predecessor)
 		return c, problems
 	}
 	var unchanged map[*Layer]*Layer
 	if ok {
 		unchanged = c.unchangedFrom(current)
 	}
-	c.inheritShapes(current)
+	c.inheritShapes(ctx, current)
 	isDeployment := in.Checks == Strict && in.RollbackFrom == nil
 	if isDeployment {
 		active := in.Active
@@ -117,6 +124,7 @@ func (c *Catalog) addLayers(bindings *binder) []model.Problem {
 				}))
 				continue
 			}
+			layer.definition = c.withheld.Apply(layer.definition) // after binding, so that its files need no other import
 			c.layers = append(c.layers, layer)
 			c.byID[service.ID+"::"+layer.definition.ID] = layer
 		}

@@ -10,6 +10,7 @@ import (
 // Catalog is the services that one version defines. It is immutable, and identified by the digest of the
 // version.
 type Catalog struct {
+	withheld    model.WithheldColumns
 	environment string
 	digest      string
 	label       string
@@ -82,3 +83,6 @@ func (c *Catalog) Release() {
 // Drained returns a channel that is closed when the last user has released the catalog and its sources are
 // released.
 func (c *Catalog) Drained() <-chan struct{} { return c.drained }
+
+// Withheld returns the columns that the catalog was built to leave out. Do not change them.
+func (c *Catalog) Withheld() model.WithheldColumns { return c.withheld }

@@ -20,6 +20,8 @@ type Config struct {
 	// Private reports whether a placeholder, NAME or file:PATH, names a secret of the node itself, such as its keys.
 	// Connection strings must not use those. Nil means that nothing is private.
 	Private func(reference string) bool
+	// MayRead reports whether a new connection string may reference a file. Nil means that it may reference any.
+	MayRead func(path string) bool
 	// Stored reports whether the folder in which drivers look for files has a file of the repository under this hash.
 	// Connection strings must not name it, because it may be private or belong to another environment. It may be nil.
 	Stored func(sha256 string) bool

@@ -30,6 +30,8 @@ type Layer struct {
 	withShape atomic.Pointer[model.Layer]
 	followed  atomic.Pointer[map[string]map[string]FixedShape]
 	reshaping sync.Mutex
+	// securityKnown means that the table was looked up, so that the shape says whether it has row-level security.
+	securityKnown atomic.Bool
 	// revision caches Revision.
 	revision atomic.Pointer[string]
 	// edition caches Edition.

@@ -132,6 +132,7 @@ func (l *Layer) Rows(ctx context.Context) (*Rows, error) {
 	if err != nil {
 		return nil, l.binding.fail(open, err)
 	}
+	l.noteSecurity(table)
 	return &Rows{Table: table, layer: l, open: open, profiler: profiler}, nil
 }
 

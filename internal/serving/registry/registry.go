@@ -10,12 +10,14 @@ import (
 
 // Registry holds the catalog that each environment serves.
 type Registry struct {
-	config   Config
-	expander expander
-	pool     *pool
-	tiles    *tileCache
-	probes   runningProbes
-	shapes   atomic.Pointer[map[string]map[string]FixedShape]
+	// activated has the connection strings with references that the cluster has activated.
+	activated sync.Map
+	config    Config
+	expander  expander
+	pool      *pool
+	tiles     *tileCache
+	probes    runningProbes
+	shapes    atomic.Pointer[map[string]map[string]FixedShape]
 
 	// current points to a map that is never changed: each swap replaces it, so that readers need no lock.
 	current atomic.Pointer[map[string]*Catalog]
@@ -60,6 +62,9 @@ func (r *Registry) Current(environment string) (current *Catalog, release func()
 // over the caller's hold on next, and releases the replaced catalog. If next is nil, the environment serves
 // nothing. If next is the current catalog, nothing changes.
 func (r *Registry) Swap(environment string, next *Catalog) (previous string) {
+	if next != nil {
+		r.trustSources(next.model)
+	}
 	r.mu.Lock()
 	old := (*r.current.Load())[environment]
 	if old != nil {

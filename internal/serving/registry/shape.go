@@ -7,9 +7,10 @@ import (
 	"strings"
 
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/fileformat"
 )
 
-// If a live layer followed the shape of its table, a migration could publish any column: as the id if the layer has no
+// If a live layer followed the shape of its table or file, a migration could publish any column: as the id if the layer has no
 // idColumn, and as a property if it has no list of them (I40). So the key and the columns are detected once, and stay until
 // the layer gets another table or states them. The cluster's record wins over what this node has detected.
 
@@ -18,15 +19,13 @@ type FixedShape struct {
 	// Column is the id column in Table, which is spelled as in the layer. Both are empty if no key is recorded.
 	Table  string `json:"table"`
 	Column string `json:"column"`
-	// Columns has the published columns of each table, by its ColumnsKey.
+	// Columns has the published columns of each table, by its TableKey. Secured are the tables that had row-level security.
 	Columns map[string][]string `json:"columns,omitempty"`
+	Secured []string            `json:"secured,omitempty"`
 }
 
-// ColumnsKey identifies a layer's table among its recorded columns, however the layer spells it.
-func ColumnsKey(layer *model.Layer) string {
-	name := model.TableNames(layer.Table)[0]
-	return model.Fold(cmp.Or(name.Schema, "public") + "." + name.Table)
-}
+// TableKey identifies the layer's table or file in a FixedShape.
+func (l *Layer) TableKey() string { return l.binding.spec.TableKey(l.definition) }
 
 // SetFixedShapes replaces the recorded shapes, by environment and layer. The caller must not change the maps afterwards.
 func (r *Registry) SetFixedShapes(shapes map[string]map[string]FixedShape) { r.shapes.Store(&shapes) }
@@ -34,15 +33,28 @@ func (r *Registry) SetFixedShapes(shapes map[string]map[string]FixedShape) { r.s
 // detectsKey reports whether the layer's ids come from a primary key that can change without a commit.
 func (l *Layer) detectsKey() bool { return l.Remote() && l.definition.IDColumn == "" }
 
-// DetectsColumns reports whether the layer's properties come from a table that can gain columns without a commit.
-func (l *Layer) DetectsColumns() bool { return l.Remote() && len(l.definition.Properties) == 0 }
+// DetectsColumns reports whether the layer's properties come from a table or a file that can gain columns without a commit.
+func (l *Layer) DetectsColumns() bool {
+	return l.binding.spec.ConnectionString != "" && len(l.definition.Properties) == 0
+}
 
 // FixedColumns returns the columns that the layer keeps. It is nil unless DetectsColumns, and until the table was read.
 func (l *Layer) FixedColumns() []string { return l.shaped().FixedColumns }
 
+// Secured reports whether the layer's table has had row-level security. known is false until the table was looked up.
+func (l *Layer) Secured() (secured, known bool) { return l.shaped().Secured, l.securityKnown.Load() }
+
+// noteSecurity remembers for good that the table has row-level security.
+func (l *Layer) noteSecurity(table Table) {
+	if table.RowSecurity && !l.shaped().Secured {
+		l.reshape(func(shape *model.Layer) { shape.Secured = true })
+	}
+	l.securityKnown.Store(true)
+}
+
 // shaped returns the definition to pass to the source: with the fixed key and columns, once there are any.
 func (l *Layer) shaped() *model.Layer {
-	if !l.detectsKey() && !l.DetectsColumns() {
+	if !l.Remote() && !l.DetectsColumns() {
 		return l.definition
 	}
 	if shapes := l.binding.registry.shapes.Load(); shapes != nil && l.followed.Load() != shapes {
@@ -58,9 +70,10 @@ func (l *Layer) follow(recorded FixedShape) {
 		if recorded.Table == l.definition.Table {
 			shape.IDColumn = cmp.Or(recorded.Column, shape.IDColumn)
 		}
-		if columns, found := recorded.Columns[ColumnsKey(l.definition)]; found {
+		if columns, found := recorded.Columns[l.TableKey()]; found {
 			shape.FixedColumns = append([]string{}, columns...)
 		}
+		shape.Secured = shape.Secured || slices.Contains(recorded.Secured, l.TableKey())
 	})
 }
 
@@ -89,7 +102,7 @@ func (l *Layer) reshape(change func(*model.Layer)) {
 		next.FixedColumns = nil
 	}
 	sameColumns := (next.FixedColumns == nil) == (current.FixedColumns == nil) && slices.Equal(next.FixedColumns, current.FixedColumns)
-	if next.IDColumn != current.IDColumn || !sameColumns {
+	if next.IDColumn != current.IDColumn || !sameColumns || next.Secured != current.Secured {
 		l.withShape.Store(&next)
 	}
 }
@@ -110,32 +123,74 @@ func (l *Layer) openShaped(ctx context.Context) (*opened, error) {
 	shape := l.shaped()
 	lacksKey := l.detectsKey() && shape.IDColumn == ""
 	lacksColumns := l.DetectsColumns() && shape.FixedColumns == nil
-	profiler, ok := open.entry.source.(Profiler)
-	if !ok || (!lacksKey && !lacksColumns) {
+	if !lacksKey && !lacksColumns {
 		return open, nil
 	}
-	table, err := profiler.Table(ctx, shape)
-	if err != nil {
+	if err := l.detectShape(ctx, open.entry.source, shape); err != nil {
 		return nil, l.binding.fail(open, err)
 	}
-	l.fix(table.Key.Name, append([]string{}, model.PropertyNames(table.Columns)...))
 	return open, nil
 }
 
+// detectShape fixes the key and the columns as the source has them now.
+func (l *Layer) detectShape(ctx context.Context, source Source, shape *model.Layer) error {
+	switch source := source.(type) {
+	case Profiler:
+		table, err := source.Table(ctx, shape)
+		if err != nil {
+			return err
+		}
+		l.fix(table.Key.Name, append([]string{}, model.PropertyNames(table.Columns)...))
+	case Describer:
+		description, err := source.Describe(ctx, shape)
+		if err != nil {
+			return err
+		}
+		if len(description.Filterable) > 0 { // a file without features has no columns yet
+			l.fix("", model.PropertyNames(description.Filterable))
+		}
+	}
+	return nil
+}
+
 // inheritShapes takes over the shapes of the layers that read the same table in the catalog that is served, which may be nil.
-func (c *Catalog) inheritShapes(served *Catalog) {
+func (c *Catalog) inheritShapes(ctx context.Context, served *Catalog) {
 	if served == nil {
 		return
 	}
 	for _, layer := range c.layers {
 		earlier := served.byID[layer.definition.ID]
-		if earlier == nil || !layer.Remote() || ColumnsKey(earlier.definition) != ColumnsKey(layer.definition) {
+		isLive := layer.binding.spec.ConnectionString != ""
+		if earlier == nil || !isLive || !earlier.readsTableOf(layer) {
 			continue
 		}
 		key := ""
 		if earlier.detectsKey() && earlier.definition.Table == layer.definition.Table {
 			key = earlier.shaped().IDColumn
 		}
-		layer.fix(key, earlier.FixedColumns())
+		columns := earlier.FixedColumns()
+		if earlier.isCaptured() && layer.DetectsColumns() && len(earlier.definition.Properties) == 0 {
+			columns = earlier.capturedColumns(ctx)
+		}
+		layer.fix(key, columns)
+		if earlier.shaped().Secured {
+			layer.noteSecurity(Table{RowSecurity: true})
+		}
 	}
+}
+
+func (l *Layer) isCaptured() bool { return l.binding.spec.Type == fileformat.Capture }
+
+// readsTableOf reports whether a layer reads the table or file of a live one, or captures of it.
+func (l *Layer) readsTableOf(live *Layer) bool {
+	return (l.isCaptured() || !l.Committed()) && l.TableKey() == live.TableKey()
+}
+
+// capturedColumns returns the columns of the capture that is served. If that cannot be read, no column is known to be published.
+func (l *Layer) capturedColumns(ctx context.Context) []string {
+	description, err := l.Describe(ctx)
+	if err != nil {
+		return []string{}
+	}
+	return append([]string{}, model.PropertyNames(description.Filterable)...)
 }

@@ -41,6 +41,9 @@ func (r *Registry) checkProtections(m, active *model.Model) (problems []model.Pr
 			continue
 		}
 		text := source.ConnectionString
+		if r.checkSecretFiles(text) != nil { // opening the source reports it
+			continue
+		}
 		if expanded, err := r.expander.Expand(text); err == nil { // else opening the source reports it
 			text = expanded
 		}

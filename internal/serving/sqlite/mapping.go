@@ -43,12 +43,10 @@ func (t *table) mappingFor(layer *model.Layer) (*mapping, error) {
 	}
 	if len(layer.Properties) == 0 {
 		for i := range t.columns {
-			if c := &t.columns[i]; c.shows != "" && c.name != t.geometry {
+			if c := &t.columns[i]; c.shows != "" && c.name != t.geometry && layer.ShowsColumn(c.name) {
 				p.read(c, model.Property{Name: c.name, Type: c.shows}, layer)
 			}
 		}
-		p.shown = p.properties
-		return p, nil
 	}
 	for _, declared := range layer.Properties {
 		c := t.column(declared.Name)

@@ -57,7 +57,7 @@ func Run(e *Evidence) *Verdict {
 	v.count(e)
 	for _, check := range []func(*Verdict, *Evidence){
 		acknowledged, journals, digests, approvals, targets, records, goodCommits, deployedOnce, rewrites, held, logs, hashes, audits, sessions, dataFiles, ends, rates,
-		rollbacks, heldLoads, publishedOnce, captureApprovals, copies, members,
+		rollbacks, heldLoads, publishedOnce, captureApprovals, copies, members, gateTests,
 	} {
 		check(v, e)
 	}

@@ -10,12 +10,12 @@ var primary = map[history.Kind]string{
 	history.Approve: "deployment.approve", history.Reject: "deployment.reject", history.Rollback: "environment.rollback",
 	history.Pause: "environment.pause", history.Resume: "environment.resume",
 	history.TakeCapture: "capture.take", history.ApproveCapture: "capture.approve", history.RejectCapture: "capture.reject",
-	history.RollbackCapture: "capture.rollback",
+	history.RollbackCapture: "capture.rollback", history.PassTest: "deployment.test_passed", history.FailTest: "deployment.test_failed",
 }
 
 // always are the kinds of changes that always change something when they succeed.
 var always = map[history.Kind]bool{
-	history.Reject: true, history.Rollback: true, history.Pause: true,
+	history.Reject: true, history.Rollback: true, history.Pause: true, history.PassTest: true, history.FailTest: true,
 	history.TakeCapture: true, history.RejectCapture: true, history.RollbackCapture: true,
 }
 

@@ -67,6 +67,8 @@ func Run(ctx context.Context, c Config) error {
 		{"judy", 4 * time.Second, 12 * time.Second, (*worker).rollbackCapture},
 		{"visitor", 50 * time.Millisecond, 150 * time.Millisecond, (*worker).readRows},
 		{"mirror", 50 * time.Millisecond, 150 * time.Millisecond, (*worker).copyTable},
+		{"ci", 100 * time.Millisecond, time.Second, (*worker).test},
+		{"ci", 100 * time.Millisecond, 3 * time.Second, (*worker).test},
 	}
 	known := &known{}
 	var all sync.WaitGroup

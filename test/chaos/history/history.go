@@ -36,6 +36,8 @@ const (
 	Rollback Kind = "rollback"
 	Pause    Kind = "pause"
 	Resume   Kind = "resume"
+	PassTest Kind = "pass test"
+	FailTest Kind = "fail test"
 	// ReadEnvironment and ReadDeployment are linearizable reads.
 	ReadEnvironment Kind = "read environment"
 	ReadDeployment  Kind = "read deployment"
@@ -46,6 +48,13 @@ const (
 	RollbackCapture Kind = "roll back capture"
 	// ReadRows is a request for the captured layer, whose answer differs from the node's previous one.
 	ReadRows Kind = "read rows"
+)
+
+// In every round, one environment waits for a test of another.
+const (
+	GatedEnvironment  = "production"
+	TestedEnvironment = "staging"
+	TestName          = "smoke"
 )
 
 // Every round captures one table.

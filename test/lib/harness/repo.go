@@ -53,7 +53,7 @@ func NewRepo(t testing.TB, dir string, environments ...string) *Repo {
 		r.layers[environment] = []Layer{{ID: "cities", Title: "World Cities", Source: "files"}}
 		r.WriteMetadata(environment)
 		r.WriteSources(environment, "cities.geojson")
-		if len(environments) > 1 && envname.IsPreview(environment) {
+		if !envname.IsProduction(environment) {
 			r.Write("environments/"+environment+"/appsettings.json", `{"Ogc": {"Access": "public"}}`)
 		}
 	}

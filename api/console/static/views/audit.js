@@ -6,7 +6,7 @@ import { by, number } from '../text.js';
 import { pager } from './deployments.js';
 
 // Why an approval is needed, by the code of the record.
-const reasons = { requires_approval: 'the policy', force_push: 'a rewritten branch', after_rollback: 'the rollback before', after_replaced: 'a change that was replaced at the gate', held: 'a layer on hold', corrected: 'a correction in a newer commit', new_reading: 'a new reading of unchanged files' };
+const reasons = { requires_approval: 'the policy', force_push: 'a rewritten branch', after_rollback: 'the rollback before', after_replaced: 'a change that was replaced at the gate', held: 'a layer on hold', untested: 'a failed or missing test', corrected: 'a correction in a newer commit', new_reading: 'a new reading of unchanged files' };
 const needed = (detail) => (detail || '').replace(/^approval is needed: .*/, (text) => text.replace(/\w+_\w+/g, (code) => reasons[code] || code));
 
 // told returns the reason and the details of a record. Digests and commits are shortened, because their beginning is

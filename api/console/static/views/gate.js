@@ -3,8 +3,9 @@
 
 import { h } from '../dom.js';
 import { live } from '../live.js';
+import { testList } from './tests.js';
 
-/** @typedef {{environment: string, waitingFor?: string, tried?: string[], replacedBy?: string[], warnings?: string[]}} Gate */
+/** @typedef {{environment: string, waitingFor?: string, tried?: string[], replacedBy?: string[], warnings?: string[], tests?: import('./tests.js').Test[]}} Gate */
 /** @typedef {{id: string, environment: string, planId?: string, planStale?: boolean, askedAgain?: string, review?: {message: string}[], waitingFor?: string, gate?: Gate}} Deployment */
 
 /**
@@ -24,7 +25,7 @@ function listed(d) {
  */
 export function planKey(d) {
   const now = d && listed(d);
-  return [now?.planId, now?.planStale, now?.gate?.warnings].join();
+  return [now?.planId, now?.planStale, now?.gate?.warnings, now?.gate?.tests?.map(({ state }) => state)].join();
 }
 
 /**
@@ -41,5 +42,6 @@ export function beforeApproval(d) {
       gate.waitingFor && !d.waitingFor && `It also ${gate.waitingFor}. `,
       gate.tried && `Served in ${gate.environment}: ${gate.tried.join(', ')}. `,
       gate.replacedBy && ['See what replaced it there:', gate.replacedBy.map(link)]),
+    testList(gate?.tests),
   ];
 }

@@ -5,10 +5,11 @@ import { h } from '../dom.js';
 import { live } from '../live.js';
 import { badge, commit, title, when } from '../parts.js';
 import { durationText } from '../text.js';
+import { newestResults, testList } from './tests.js';
 
 /** @typedef {{id: string, commit: string, waitingCode?: string, gate?: GateStatus}} Deployment */
-/** @typedef {{environment: string, waitingFor?: string, waitingCode?: string, trialSeconds?: string, trialEndsAt?: string, replaced?: string[]}} GateStatus */
-/** @typedef {{environment: string, healthyFor?: string}} Gate */
+/** @typedef {{environment: string, waitingFor?: string, waitingCode?: string, trialSeconds?: string, trialEndsAt?: string, replaced?: string[], tests?: import('./tests.js').Test[]}} GateStatus */
+/** @typedef {{environment: string, healthyFor?: string, tests?: any[]}} Gate */
 /**
  * @typedef {object} Environment
  * @property {string} name
@@ -135,11 +136,13 @@ function repository(branch) {
 function gateStep(environment, gate) {
   const arrived = (environment.waiting ?? []).filter((d) => d.gate);
   const trial = gate.healthyFor ? `, healthy for ${durationText(gate.healthyFor)}` : '';
+  const tests = (gate.tests ?? []).map((test) => test.name ?? test); // the gate of a first deployment has statuses, and a policy names
   return h('article.step.gate', { 'data-key': 'gate' },
     h('header', h('h2', `Gate of ${environment.name}`)),
     arrived.map((d) => d.gate && gateState(d, d.gate)),
     !arrived.length && h('p.soft', 'No change is waiting.'),
-    h('small', `After ${gate.environment}${trial}`));
+    !arrived.length && newestResults(tests, live.environments.get(gate.environment)?.testResults),
+    h('small', `After ${gate.environment}${trial}${tests.length ? `, tested with ${tests.join(', ')}` : ''}`));
 }
 
 /**
@@ -147,17 +150,19 @@ function gateStep(environment, gate) {
  * @param {Deployment} d
  * @param {GateStatus} gate
  */
-function gateState(d, { waitingFor, waitingCode, trialSeconds, trialEndsAt, replaced }) {
+function gateState(d, { waitingFor, waitingCode, trialSeconds, trialEndsAt, replaced, tests }) {
   const corrected = Boolean(replaced?.length && trialEndsAt); // by a newer commit, so nobody has to act
   const closed = waitingCode === 'gate_closed' && !corrected;
   const secondsLeft = trialEndsAt ? (new Date(trialEndsAt).getTime() - Date.now()) / 1000 : Infinity;
   const inTrial = !closed && secondsLeft > 0 && Boolean(trialEndsAt);
-  const [label, tone] = !waitingFor ? ['Passed', 'good'] : closed ? ['Closed', 'warn'] : inTrial ? ['In trial', 'busy'] : ['Waiting', 'wait'];
+  const untested = tests?.some(({ state }) => state === 'failed' || state === 'missing');
+  const [label, tone] = untested && !closed ? ['Untested', 'warn'] : !waitingFor ? ['Passed', 'good'] : closed ? ['Closed', 'warn'] : inTrial ? ['In trial', 'busy'] : ['Waiting', 'wait'];
   const done = waitingFor ? Math.min(1, Math.max(0, 1 - secondsLeft / Number(trialSeconds ?? 1))) : 1;
   const explainedAbove = d.waitingCode === 'gate_closed'; // in the list above the pipeline
   return h('div.gate-state', { 'data-key': d.id, class: `tone-${tone}` },
     h('p', commit(d.commit), badge(label, tone)),
     h('span', title(d)),
     h('progress', { value: done.toFixed(3), 'aria-label': `Trial of ${d.commit.slice(0, 7)}` }),
+    testList(tests),
     inTrial ? h('small', 'The trial ends ', when(trialEndsAt), '.') : waitingFor && !explainedAbove && h('small', `It ${waitingFor}.`));
 }

@@ -23,8 +23,9 @@ const topics = {
       : 'Removing features does not raise the risk.'),
   },
   Timing: {
-    after: ({ environment, healthyFor, feeds }) => [
+    after: ({ environment, healthyFor, feeds, tests, testTimeout }) => [
       `A change waits until ${environment} has served it${healthyFor ? ` and stayed healthy for ${durationText(healthyFor)}` : ''}.`,
+      tests && `It has to pass ${tests.join(', ')} there, and needs approval after a failure, or ${durationText(testTimeout ?? '02:00:00')} without a result.`,
       feeds && `These feeds pass even if they change again meanwhile: ${feeds.join(', ')}.`,
     ].filter(Boolean).join(' '),
     allowedDays: (days, p) => `Deployments start only on ${days.join(', ')} (${p.timeZone}).`,

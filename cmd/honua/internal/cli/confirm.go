@@ -22,5 +22,12 @@ func (s *Session) Confirm(question string) error {
 	return ErrNotConfirmed
 }
 
+// Ask asks a question, and returns the answer. That is empty if the input has ended.
+func (s *Session) Ask(question string) string {
+	fmt.Fprintf(s.Err, "%s ", question)
+	line, _ := bufio.NewReader(io.LimitReader(s.In, 1024)).ReadString('\n')
+	return strings.TrimSpace(line)
+}
+
 // ErrNotConfirmed means that the operator did not answer yes.
 var ErrNotConfirmed = errors.New("not done: it was not confirmed")

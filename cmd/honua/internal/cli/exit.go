@@ -77,6 +77,9 @@ func ExitCode(err error) int {
 			return refusalCode(failure.GRPCStatus().Code())
 		}
 	}
+	if exit, ok := errors.AsType[ProgramExit](err); ok {
+		return int(exit)
+	}
 	for _, row := range exitRows() {
 		if errors.Is(err, row.err) {
 			return row.code
@@ -123,6 +126,9 @@ func (e *incompleteError) Unwrap() error { return e.cause }
 // Report prints an error on stderr, and what to do about it.
 func (s *Session) Report(err error) {
 	if err == nil || errors.Is(err, ErrPending) || errors.Is(err, ErrReported) {
+		return
+	}
+	if _, isBare := err.(ProgramExit); isBare { //nolint:errorlint // the program has said why, whereas a wrapper has more to say
 		return
 	}
 	message := client.Message(err)

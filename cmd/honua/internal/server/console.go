@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"net/url"
@@ -131,6 +132,11 @@ func (srv *Server) layersURL() string {
 		return srv.httpURL(srv.addresses().HTTP)
 	}
 	return srv.config.API.PublicURL
+}
+
+// readerURL returns where readers reach the layers, without /ogc.
+func (srv *Server) readerURL() string {
+	return strings.TrimSuffix(cmp.Or(srv.config.API.PublicURL, srv.httpURL(srv.addresses().HTTP)), "/")
 }
 
 // httpURL returns the URL of one of this node's HTTP listeners.

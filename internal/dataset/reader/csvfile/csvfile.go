@@ -180,6 +180,9 @@ func (t *table) begin(ctx context.Context) ([]*column, error) {
 			schema.Hidden = append(schema.Hidden, c.name)
 		}
 	}
+	if t.sheet != nil {
+		schema.SkippedRows = t.sheet.SkippedRows
+	}
 	return properties, t.out.Begin(schema)
 }
 

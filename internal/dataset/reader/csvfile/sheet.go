@@ -73,6 +73,8 @@ type Sheet struct {
 	Rows func() Rows
 	// HiddenColumns says by position which columns are hidden. It may be shorter than a row.
 	HiddenColumns []bool
+	// SkippedRows counts the hidden rows that Rows leaves out.
+	SkippedRows int
 	// Merged has the merged cells, sorted by their top. Only the first cell of each has a value.
 	Merged []cellrange.Range
 	// Totals has the totals rows that the workbook declares.

@@ -19,6 +19,7 @@ import (
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/cell"
 	"github.com/honua-io/honua-gitops/internal/dataset/reader/csvfile"
 	"github.com/honua-io/honua-gitops/internal/model"
+	"github.com/honua-io/honua-gitops/internal/model/dialects"
 	"github.com/honua-io/honua-gitops/internal/syntax/cellrange"
 )
 
@@ -36,6 +37,9 @@ func (b *Books) Read(ctx context.Context, in reader.Input, out reader.Sink) erro
 		return err
 	}
 	table := s.table()
+	if s.skipsHiddenRows {
+		table.SkippedRows = s.hiddenRows
+	}
 	if in.ForReview { // a review compares all of a file
 		table.HiddenColumns = nil
 	}
@@ -113,13 +117,30 @@ func (w *openBook) chooseSheet(ctx context.Context, in reader.Input, warn func(r
 	case len(located) == 0:
 		return nil, reader.NoGeometryError("it is empty")
 	}
-	if len(hidden) > 0 {
-		warn(reader.Warning{Code: "hidden_sheets", Message: "hidden sheets are left out: " + namesOf(hidden)})
+	if err := checkHiddenSheets(ctx, in, located[0], hidden); err != nil {
+		return nil, err
 	}
 	if len(others) > 0 {
 		warn(reader.Warning{Code: "other_sheets", Message: "sheets without coordinates are left out: " + namesOf(others)})
 	}
 	return located[0], nil
+}
+
+// checkHiddenSheets requires the name of the visible sheet if a hidden one could take its place, which would publish it.
+func checkHiddenSheets(ctx context.Context, in reader.Input, visible *sheet, hidden []*sheet) error {
+	if in.Dialect < dialects.NamedSheets || in.ForReview {
+		return nil
+	}
+	for _, s := range hidden {
+		if err := s.survey(ctx, in.Range); err != nil {
+			return err
+		}
+		if s.width > 0 && csvfile.NamesGeometry(in, s.table()) {
+			err := fmt.Errorf("the hidden sheet %.100q has coordinates too; set table (--table) to %.100q", s.name, visible.name)
+			return reader.Ask(err, reader.Trial{"table": visible.name})
+		}
+	}
+	return nil
 }
 
 func namesOf(sheets []*sheet) string {

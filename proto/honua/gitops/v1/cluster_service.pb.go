@@ -1818,8 +1818,10 @@ type RestoreSnapshotHeader struct {
 	Actor  string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Restore none of the snapshot's captures, and read the tables again.
 	WithoutCaptures bool `protobuf:"varint,7,opt,name=without_captures,json=withoutCaptures,proto3" json:"without_captures,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Also publish the layers, rows and columns that readers cannot see now. By default they are withheld.
+	Republish     bool `protobuf:"varint,8,opt,name=republish,proto3" json:"republish,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreSnapshotHeader) Reset() {
@@ -1901,6 +1903,13 @@ func (x *RestoreSnapshotHeader) GetWithoutCaptures() bool {
 	return false
 }
 
+func (x *RestoreSnapshotHeader) GetRepublish() bool {
+	if x != nil {
+		return x.Republish
+	}
+	return false
+}
+
 type RestoreSnapshotResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	AppliedIndex uint64                 `protobuf:"varint,1,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
@@ -1926,6 +1935,8 @@ type RestoreSnapshotResponse struct {
 	BackupRepositoryUrl string `protobuf:"bytes,11,opt,name=backup_repository_url,json=backupRepositoryUrl,proto3" json:"backup_repository_url,omitempty"`
 	// The layers that stay private although the backup calls them public, as environment/layer.
 	KeptPrivate []string `protobuf:"bytes,12,rep,name=kept_private,json=keptPrivate,proto3" json:"kept_private,omitempty"`
+	// The columns that are left out, because readers could not see them before the restore, as environment/layer/column.
+	WithheldColumns []string `protobuf:"bytes,13,rep,name=withheld_columns,json=withheldColumns,proto3" json:"withheld_columns,omitempty"`
 	// One line for each captured table, with the age of the capture that is served.
 	Captures      []string `protobuf:"bytes,30,rep,name=captures,proto3" json:"captures,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2042,6 +2053,13 @@ func (x *RestoreSnapshotResponse) GetBackupRepositoryUrl() string {
 func (x *RestoreSnapshotResponse) GetKeptPrivate() []string {
 	if x != nil {
 		return x.KeptPrivate
+	}
+	return nil
+}
+
+func (x *RestoreSnapshotResponse) GetWithheldColumns() []string {
+	if x != nil {
+		return x.WithheldColumns
 	}
 	return nil
 }
@@ -2192,7 +2210,7 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x04data\x18\x01 \x01(\fR\x04data\"l\n" +
 	"\x16RestoreSnapshotRequest\x12>\n" +
 	"\x06header\x18\x01 \x01(\v2&.honua.gitops.v1.RestoreSnapshotHeaderR\x06header\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xd1\x01\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xef\x01\n" +
 	"\x15RestoreSnapshotHeader\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x16\n" +
@@ -2201,7 +2219,8 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x05force\x18\x04 \x01(\bR\x05force\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x06 \x01(\tR\x05actor\x12)\n" +
-	"\x10without_captures\x18\a \x01(\bR\x0fwithoutCaptures\"\xb3\x04\n" +
+	"\x10without_captures\x18\a \x01(\bR\x0fwithoutCaptures\x12\x1c\n" +
+	"\trepublish\x18\b \x01(\bR\trepublish\"\xde\x04\n" +
 	"\x17RestoreSnapshotResponse\x12#\n" +
 	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\"\n" +
@@ -2215,7 +2234,8 @@ const file_honua_gitops_v1_cluster_service_proto_rawDesc = "" +
 	"\x0erepository_url\x18\n" +
 	" \x01(\tR\rrepositoryUrl\x122\n" +
 	"\x15backup_repository_url\x18\v \x01(\tR\x13backupRepositoryUrl\x12!\n" +
-	"\fkept_private\x18\f \x03(\tR\vkeptPrivate\x12\x1a\n" +
+	"\fkept_private\x18\f \x03(\tR\vkeptPrivate\x12)\n" +
+	"\x10withheld_columns\x18\r \x03(\tR\x0fwithheldColumns\x12\x1a\n" +
 	"\bcaptures\x18\x1e \x03(\tR\bcaptures*\x9b\x01\n" +
 	"\x12GossipKeyOperation\x12$\n" +
 	" GOSSIP_KEY_OPERATION_UNSPECIFIED\x10\x00\x12 \n" +

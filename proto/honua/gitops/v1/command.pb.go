@@ -498,6 +498,8 @@ type Payload struct {
 	//	*Payload_StoreRefusal
 	//	*Payload_FinishAdoption
 	//	*Payload_EndHold
+	//	*Payload_ReportTest
+	//	*Payload_Republish
 	Command       isPayload_Command `protobuf_oneof:"command"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1215,6 +1217,24 @@ func (x *Payload) GetEndHold() *EndHoldCommand {
 	return nil
 }
 
+func (x *Payload) GetReportTest() *ReportTestCommand {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_ReportTest); ok {
+			return x.ReportTest
+		}
+	}
+	return nil
+}
+
+func (x *Payload) GetRepublish() *RepublishCommand {
+	if x != nil {
+		if x, ok := x.Command.(*Payload_Republish); ok {
+			return x.Republish
+		}
+	}
+	return nil
+}
+
 type isPayload_Command interface {
 	isPayload_Command()
 }
@@ -1519,6 +1539,14 @@ type Payload_EndHold struct {
 	EndHold *EndHoldCommand `protobuf:"bytes,153,opt,name=end_hold,json=endHold,proto3,oneof"`
 }
 
+type Payload_ReportTest struct {
+	ReportTest *ReportTestCommand `protobuf:"bytes,154,opt,name=report_test,json=reportTest,proto3,oneof"`
+}
+
+type Payload_Republish struct {
+	Republish *RepublishCommand `protobuf:"bytes,155,opt,name=republish,proto3,oneof"`
+}
+
 func (*Payload_ObservePoll) isPayload_Command() {}
 
 func (*Payload_UploadChunk) isPayload_Command() {}
@@ -1668,6 +1696,10 @@ func (*Payload_StoreRefusal) isPayload_Command() {}
 func (*Payload_FinishAdoption) isPayload_Command() {}
 
 func (*Payload_EndHold) isPayload_Command() {}
+
+func (*Payload_ReportTest) isPayload_Command() {}
+
+func (*Payload_Republish) isPayload_Command() {}
 
 // AddSessionKey is a new random key for the sessions of browsers.
 type AddSessionKey struct {
@@ -6540,7 +6572,9 @@ type RollbackCommand struct {
 	// From format 6 on: the rollback is refused unless this deployment is active.
 	ExpectedActiveId string `protobuf:"bytes,4,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
 	// From format 14 on: the layers to which the refusal is narrowed.
-	Layers        []string `protobuf:"bytes,5,rep,name=layers,proto3" json:"layers,omitempty"`
+	Layers []string `protobuf:"bytes,5,rep,name=layers,proto3" json:"layers,omitempty"`
+	// From format 14 on: the target is served whole, also with the data that readers cannot see now.
+	Republish     bool `protobuf:"varint,6,opt,name=republish,proto3" json:"republish,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6610,6 +6644,137 @@ func (x *RollbackCommand) GetLayers() []string {
 	return nil
 }
 
+func (x *RollbackCommand) GetRepublish() bool {
+	if x != nil {
+		return x.Republish
+	}
+	return false
+}
+
+// RepublishCommand publishes what a rollback or a restore has withheld. It exists from format 14 on.
+type RepublishCommand struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// Ids in lower case. Empty: all layers.
+	Layers        []string `protobuf:"bytes,2,rep,name=layers,proto3" json:"layers,omitempty"`
+	Reason        string   `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepublishCommand) Reset() {
+	*x = RepublishCommand{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepublishCommand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepublishCommand) ProtoMessage() {}
+
+func (x *RepublishCommand) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepublishCommand.ProtoReflect.Descriptor instead.
+func (*RepublishCommand) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *RepublishCommand) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *RepublishCommand) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *RepublishCommand) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+// WithheldValue is what a restore withholds in one environment; see fsm.Environment.HiddenLayers.
+type WithheldValue struct {
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Environment string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The activation with which the backup was compared.
+	Activation    uint64   `protobuf:"varint,2,opt,name=activation,proto3" json:"activation,omitempty"`
+	Entries       []string `protobuf:"bytes,3,rep,name=entries,proto3" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithheldValue) Reset() {
+	*x = WithheldValue{}
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithheldValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithheldValue) ProtoMessage() {}
+
+func (x *WithheldValue) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithheldValue.ProtoReflect.Descriptor instead.
+func (*WithheldValue) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *WithheldValue) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *WithheldValue) GetActivation() uint64 {
+	if x != nil {
+		return x.Activation
+	}
+	return 0
+}
+
+func (x *WithheldValue) GetEntries() []string {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
 type PauseCommand struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
@@ -6622,7 +6787,7 @@ type PauseCommand struct {
 
 func (x *PauseCommand) Reset() {
 	*x = PauseCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6634,7 +6799,7 @@ func (x *PauseCommand) String() string {
 func (*PauseCommand) ProtoMessage() {}
 
 func (x *PauseCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6647,7 +6812,7 @@ func (x *PauseCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseCommand.ProtoReflect.Descriptor instead.
 func (*PauseCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *PauseCommand) GetEnvironment() string {
@@ -6691,7 +6856,7 @@ type ResumeCommand struct {
 
 func (x *ResumeCommand) Reset() {
 	*x = ResumeCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6703,7 +6868,7 @@ func (x *ResumeCommand) String() string {
 func (*ResumeCommand) ProtoMessage() {}
 
 func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6716,7 +6881,7 @@ func (x *ResumeCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeCommand.ProtoReflect.Descriptor instead.
 func (*ResumeCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ResumeCommand) GetEnvironment() string {
@@ -6763,7 +6928,7 @@ type StoreBackup struct {
 
 func (x *StoreBackup) Reset() {
 	*x = StoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6775,7 +6940,7 @@ func (x *StoreBackup) String() string {
 func (*StoreBackup) ProtoMessage() {}
 
 func (x *StoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6788,7 +6953,7 @@ func (x *StoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoreBackup.ProtoReflect.Descriptor instead.
 func (*StoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StoreBackup) GetUploadId() string {
@@ -6843,13 +7008,17 @@ type RestoreBackup struct {
 	Restrictions []*RestrictionsValue `protobuf:"bytes,6,rep,name=restrictions,proto3" json:"restrictions,omitempty"`
 	// From format 9 on: the uploaded state has no files of captures, so every captured table is read again.
 	WithoutCaptures bool `protobuf:"varint,31,opt,name=without_captures,json=withoutCaptures,proto3" json:"without_captures,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// From format 14 on: one for each environment that serves a version. Without it, every layer there stays private.
+	Withheld []*WithheldValue `protobuf:"bytes,32,rep,name=withheld,proto3" json:"withheld,omitempty"`
+	// From format 14 on: nothing is withheld.
+	Republish     bool `protobuf:"varint,33,opt,name=republish,proto3" json:"republish,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreBackup) Reset() {
 	*x = RestoreBackup{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6861,7 +7030,7 @@ func (x *RestoreBackup) String() string {
 func (*RestoreBackup) ProtoMessage() {}
 
 func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6874,7 +7043,7 @@ func (x *RestoreBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackup.ProtoReflect.Descriptor instead.
 func (*RestoreBackup) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RestoreBackup) GetUploadId() string {
@@ -6933,6 +7102,20 @@ func (x *RestoreBackup) GetWithoutCaptures() bool {
 	return false
 }
 
+func (x *RestoreBackup) GetWithheld() []*WithheldValue {
+	if x != nil {
+		return x.Withheld
+	}
+	return nil
+}
+
+func (x *RestoreBackup) GetRepublish() bool {
+	if x != nil {
+		return x.Republish
+	}
+	return false
+}
+
 // RestrictionsValue has restrictions for one environment.
 type RestrictionsValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -6944,7 +7127,7 @@ type RestrictionsValue struct {
 
 func (x *RestrictionsValue) Reset() {
 	*x = RestrictionsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6956,7 +7139,7 @@ func (x *RestrictionsValue) String() string {
 func (*RestrictionsValue) ProtoMessage() {}
 
 func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6969,7 +7152,7 @@ func (x *RestrictionsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsValue.ProtoReflect.Descriptor instead.
 func (*RestrictionsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RestrictionsValue) GetEnvironment() string {
@@ -6996,7 +7179,7 @@ type RaiseFormat struct {
 
 func (x *RaiseFormat) Reset() {
 	*x = RaiseFormat{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7008,7 +7191,7 @@ func (x *RaiseFormat) String() string {
 func (*RaiseFormat) ProtoMessage() {}
 
 func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7021,7 +7204,7 @@ func (x *RaiseFormat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseFormat.ProtoReflect.Descriptor instead.
 func (*RaiseFormat) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *RaiseFormat) GetFormat() uint32 {
@@ -7049,7 +7232,7 @@ type ImportHistory struct {
 
 func (x *ImportHistory) Reset() {
 	*x = ImportHistory{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7061,7 +7244,7 @@ func (x *ImportHistory) String() string {
 func (*ImportHistory) ProtoMessage() {}
 
 func (x *ImportHistory) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7074,7 +7257,7 @@ func (x *ImportHistory) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportHistory.ProtoReflect.Descriptor instead.
 func (*ImportHistory) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ImportHistory) GetEnvironment() string {
@@ -7132,7 +7315,7 @@ type ImportedDeployment struct {
 
 func (x *ImportedDeployment) Reset() {
 	*x = ImportedDeployment{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7144,7 +7327,7 @@ func (x *ImportedDeployment) String() string {
 func (*ImportedDeployment) ProtoMessage() {}
 
 func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7157,7 +7340,7 @@ func (x *ImportedDeployment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportedDeployment.ProtoReflect.Descriptor instead.
 func (*ImportedDeployment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ImportedDeployment) GetId() string {
@@ -7241,7 +7424,7 @@ type RecordDenials struct {
 
 func (x *RecordDenials) Reset() {
 	*x = RecordDenials{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7253,7 +7436,7 @@ func (x *RecordDenials) String() string {
 func (*RecordDenials) ProtoMessage() {}
 
 func (x *RecordDenials) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7266,7 +7449,7 @@ func (x *RecordDenials) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDenials.ProtoReflect.Descriptor instead.
 func (*RecordDenials) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RecordDenials) GetNodeId() string {
@@ -7297,7 +7480,7 @@ type DenialValue struct {
 
 func (x *DenialValue) Reset() {
 	*x = DenialValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7309,7 +7492,7 @@ func (x *DenialValue) String() string {
 func (*DenialValue) ProtoMessage() {}
 
 func (x *DenialValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7322,7 +7505,7 @@ func (x *DenialValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialValue.ProtoReflect.Descriptor instead.
 func (*DenialValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *DenialValue) GetIdentity() string {
@@ -7382,7 +7565,7 @@ type RecordFault struct {
 
 func (x *RecordFault) Reset() {
 	*x = RecordFault{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7394,7 +7577,7 @@ func (x *RecordFault) String() string {
 func (*RecordFault) ProtoMessage() {}
 
 func (x *RecordFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7407,7 +7590,7 @@ func (x *RecordFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordFault.ProtoReflect.Descriptor instead.
 func (*RecordFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *RecordFault) GetEnvironment() string {
@@ -7449,7 +7632,7 @@ type GrantValue struct {
 
 func (x *GrantValue) Reset() {
 	*x = GrantValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7461,7 +7644,7 @@ func (x *GrantValue) String() string {
 func (*GrantValue) ProtoMessage() {}
 
 func (x *GrantValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7474,7 +7657,7 @@ func (x *GrantValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantValue.ProtoReflect.Descriptor instead.
 func (*GrantValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *GrantValue) GetEnvironment() string {
@@ -7513,7 +7696,7 @@ type CreateTokenCommand struct {
 
 func (x *CreateTokenCommand) Reset() {
 	*x = CreateTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7525,7 +7708,7 @@ func (x *CreateTokenCommand) String() string {
 func (*CreateTokenCommand) ProtoMessage() {}
 
 func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7538,7 +7721,7 @@ func (x *CreateTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTokenCommand.ProtoReflect.Descriptor instead.
 func (*CreateTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CreateTokenCommand) GetHash() []byte {
@@ -7600,7 +7783,7 @@ type RevokeTokenCommand struct {
 
 func (x *RevokeTokenCommand) Reset() {
 	*x = RevokeTokenCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7612,7 +7795,7 @@ func (x *RevokeTokenCommand) String() string {
 func (*RevokeTokenCommand) ProtoMessage() {}
 
 func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7625,7 +7808,7 @@ func (x *RevokeTokenCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenCommand.ProtoReflect.Descriptor instead.
 func (*RevokeTokenCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *RevokeTokenCommand) GetTokenId() string {
@@ -7656,7 +7839,7 @@ type RecordActionCommand struct {
 
 func (x *RecordActionCommand) Reset() {
 	*x = RecordActionCommand{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7668,7 +7851,7 @@ func (x *RecordActionCommand) String() string {
 func (*RecordActionCommand) ProtoMessage() {}
 
 func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7681,7 +7864,7 @@ func (x *RecordActionCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordActionCommand.ProtoReflect.Descriptor instead.
 func (*RecordActionCommand) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *RecordActionCommand) GetAction() string {
@@ -7730,7 +7913,7 @@ type RecordDelivery struct {
 
 func (x *RecordDelivery) Reset() {
 	*x = RecordDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7742,7 +7925,7 @@ func (x *RecordDelivery) String() string {
 func (*RecordDelivery) ProtoMessage() {}
 
 func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7755,7 +7938,7 @@ func (x *RecordDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordDelivery.ProtoReflect.Descriptor instead.
 func (*RecordDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RecordDelivery) GetTarget() string {
@@ -7811,7 +7994,7 @@ type ReportHealth struct {
 
 func (x *ReportHealth) Reset() {
 	*x = ReportHealth{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7823,7 +8006,7 @@ func (x *ReportHealth) String() string {
 func (*ReportHealth) ProtoMessage() {}
 
 func (x *ReportHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7836,7 +8019,7 @@ func (x *ReportHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportHealth.ProtoReflect.Descriptor instead.
 func (*ReportHealth) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ReportHealth) GetEnvironment() string {
@@ -7855,7 +8038,7 @@ type ObserveOutages struct {
 
 func (x *ObserveOutages) Reset() {
 	*x = ObserveOutages{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7867,7 +8050,7 @@ func (x *ObserveOutages) String() string {
 func (*ObserveOutages) ProtoMessage() {}
 
 func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7880,7 +8063,7 @@ func (x *ObserveOutages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveOutages.ProtoReflect.Descriptor instead.
 func (*ObserveOutages) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
 }
 
 // RemindApproval puts on record that an approval is about to expire.
@@ -7893,7 +8076,7 @@ type RemindApproval struct {
 
 func (x *RemindApproval) Reset() {
 	*x = RemindApproval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7905,7 +8088,7 @@ func (x *RemindApproval) String() string {
 func (*RemindApproval) ProtoMessage() {}
 
 func (x *RemindApproval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7918,7 +8101,7 @@ func (x *RemindApproval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemindApproval.ProtoReflect.Descriptor instead.
 func (*RemindApproval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RemindApproval) GetDeploymentId() string {
@@ -7941,7 +8124,7 @@ type ChangeDelivery struct {
 
 func (x *ChangeDelivery) Reset() {
 	*x = ChangeDelivery{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7953,7 +8136,7 @@ func (x *ChangeDelivery) String() string {
 func (*ChangeDelivery) ProtoMessage() {}
 
 func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7966,7 +8149,7 @@ func (x *ChangeDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeDelivery.ProtoReflect.Descriptor instead.
 func (*ChangeDelivery) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ChangeDelivery) GetTarget() string {
@@ -8001,7 +8184,7 @@ type CorrectTime struct {
 
 func (x *CorrectTime) Reset() {
 	*x = CorrectTime{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8013,7 +8196,7 @@ func (x *CorrectTime) String() string {
 func (*CorrectTime) ProtoMessage() {}
 
 func (x *CorrectTime) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8026,7 +8209,7 @@ func (x *CorrectTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CorrectTime.ProtoReflect.Descriptor instead.
 func (*CorrectTime) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CorrectTime) GetTimeMs() int64 {
@@ -8056,7 +8239,7 @@ type CommandResult struct {
 
 func (x *CommandResult) Reset() {
 	*x = CommandResult{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8068,7 +8251,7 @@ func (x *CommandResult) String() string {
 func (*CommandResult) ProtoMessage() {}
 
 func (x *CommandResult) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8081,7 +8264,7 @@ func (x *CommandResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommandResult.ProtoReflect.Descriptor instead.
 func (*CommandResult) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{82}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *CommandResult) GetIndex() uint64 {
@@ -8165,7 +8348,7 @@ type ReserveData struct {
 
 func (x *ReserveData) Reset() {
 	*x = ReserveData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8177,7 +8360,7 @@ func (x *ReserveData) String() string {
 func (*ReserveData) ProtoMessage() {}
 
 func (x *ReserveData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8190,7 +8373,7 @@ func (x *ReserveData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveData.ProtoReflect.Descriptor instead.
 func (*ReserveData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{83}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ReserveData) GetEnvironment() string {
@@ -8247,7 +8430,7 @@ type DataReference struct {
 
 func (x *DataReference) Reset() {
 	*x = DataReference{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8259,7 +8442,7 @@ func (x *DataReference) String() string {
 func (*DataReference) ProtoMessage() {}
 
 func (x *DataReference) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8272,7 +8455,7 @@ func (x *DataReference) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReference.ProtoReflect.Descriptor instead.
 func (*DataReference) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{84}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *DataReference) GetSha256() string {
@@ -8313,7 +8496,7 @@ type RecordData struct {
 
 func (x *RecordData) Reset() {
 	*x = RecordData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8325,7 +8508,7 @@ func (x *RecordData) String() string {
 func (*RecordData) ProtoMessage() {}
 
 func (x *RecordData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8338,7 +8521,7 @@ func (x *RecordData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordData.ProtoReflect.Descriptor instead.
 func (*RecordData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{85}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RecordData) GetNodeId() string {
@@ -8397,7 +8580,7 @@ type ReportLostActivation struct {
 
 func (x *ReportLostActivation) Reset() {
 	*x = ReportLostActivation{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8409,7 +8592,7 @@ func (x *ReportLostActivation) String() string {
 func (*ReportLostActivation) ProtoMessage() {}
 
 func (x *ReportLostActivation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8422,7 +8605,7 @@ func (x *ReportLostActivation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportLostActivation.ProtoReflect.Descriptor instead.
 func (*ReportLostActivation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{86}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ReportLostActivation) GetNodeId() string {
@@ -8471,7 +8654,7 @@ type DetachData struct {
 
 func (x *DetachData) Reset() {
 	*x = DetachData{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8483,7 +8666,7 @@ func (x *DetachData) String() string {
 func (*DetachData) ProtoMessage() {}
 
 func (x *DetachData) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8496,7 +8679,7 @@ func (x *DetachData) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DetachData.ProtoReflect.Descriptor instead.
 func (*DetachData) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{87}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *DetachData) GetSha256() []string {
@@ -8532,7 +8715,7 @@ type RecordProgress struct {
 
 func (x *RecordProgress) Reset() {
 	*x = RecordProgress{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8544,7 +8727,7 @@ func (x *RecordProgress) String() string {
 func (*RecordProgress) ProtoMessage() {}
 
 func (x *RecordProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8557,7 +8740,7 @@ func (x *RecordProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordProgress.ProtoReflect.Descriptor instead.
 func (*RecordProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{88}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RecordProgress) GetNodeId() string {
@@ -8624,7 +8807,7 @@ type ServingFaultValue struct {
 
 func (x *ServingFaultValue) Reset() {
 	*x = ServingFaultValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8636,7 +8819,7 @@ func (x *ServingFaultValue) String() string {
 func (*ServingFaultValue) ProtoMessage() {}
 
 func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[89]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8649,7 +8832,7 @@ func (x *ServingFaultValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultValue.ProtoReflect.Descriptor instead.
 func (*ServingFaultValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{89}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ServingFaultValue) GetKind() string {
@@ -8700,7 +8883,7 @@ type ObserveRows struct {
 
 func (x *ObserveRows) Reset() {
 	*x = ObserveRows{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8712,7 +8895,7 @@ func (x *ObserveRows) String() string {
 func (*ObserveRows) ProtoMessage() {}
 
 func (x *ObserveRows) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[90]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8725,7 +8908,7 @@ func (x *ObserveRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObserveRows.ProtoReflect.Descriptor instead.
 func (*ObserveRows) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{90}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ObserveRows) GetEnvironment() string {
@@ -8767,14 +8950,16 @@ type LayerRowsValue struct {
 	DataVersion     string `protobuf:"bytes,43,opt,name=data_version,json=dataVersion,proto3" json:"data_version,omitempty"`
 	DataChangedAtMs int64  `protobuf:"varint,44,opt,name=data_changed_at_ms,json=dataChangedAtMs,proto3" json:"data_changed_at_ms,omitempty"`
 	// From format 13 on: the columns that the layer publishes without a list of properties, for each table that it has read.
-	FixedColumns  []*TableColumnsValue `protobuf:"bytes,45,rep,name=fixed_columns,json=fixedColumns,proto3" json:"fixed_columns,omitempty"`
+	FixedColumns []*TableColumnsValue `protobuf:"bytes,45,rep,name=fixed_columns,json=fixedColumns,proto3" json:"fixed_columns,omitempty"`
+	// From format 14 on: the tables that had row-level security while the layer read them.
+	SecuredTables []string `protobuf:"bytes,46,rep,name=secured_tables,json=securedTables,proto3" json:"secured_tables,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LayerRowsValue) Reset() {
 	*x = LayerRowsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8786,7 +8971,7 @@ func (x *LayerRowsValue) String() string {
 func (*LayerRowsValue) ProtoMessage() {}
 
 func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[91]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8799,7 +8984,7 @@ func (x *LayerRowsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsValue.ProtoReflect.Descriptor instead.
 func (*LayerRowsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{91}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *LayerRowsValue) GetLayer() string {
@@ -8879,6 +9064,13 @@ func (x *LayerRowsValue) GetFixedColumns() []*TableColumnsValue {
 	return nil
 }
 
+func (x *LayerRowsValue) GetSecuredTables() []string {
+	if x != nil {
+		return x.SecuredTables
+	}
+	return nil
+}
+
 // TableColumnsValue has the columns that a table had when a layer first read it.
 type TableColumnsValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8890,7 +9082,7 @@ type TableColumnsValue struct {
 
 func (x *TableColumnsValue) Reset() {
 	*x = TableColumnsValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8902,7 +9094,7 @@ func (x *TableColumnsValue) String() string {
 func (*TableColumnsValue) ProtoMessage() {}
 
 func (x *TableColumnsValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[92]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8915,7 +9107,7 @@ func (x *TableColumnsValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableColumnsValue.ProtoReflect.Descriptor instead.
 func (*TableColumnsValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{92}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *TableColumnsValue) GetTable() string {
@@ -8944,7 +9136,7 @@ type RowFindingValue struct {
 
 func (x *RowFindingValue) Reset() {
 	*x = RowFindingValue{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8956,7 +9148,7 @@ func (x *RowFindingValue) String() string {
 func (*RowFindingValue) ProtoMessage() {}
 
 func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[93]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8969,7 +9161,7 @@ func (x *RowFindingValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingValue.ProtoReflect.Descriptor instead.
 func (*RowFindingValue) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{93}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *RowFindingValue) GetCode() string {
@@ -9003,7 +9195,7 @@ type RecordRemoval struct {
 
 func (x *RecordRemoval) Reset() {
 	*x = RecordRemoval{}
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[94]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9015,7 +9207,7 @@ func (x *RecordRemoval) String() string {
 func (*RecordRemoval) ProtoMessage() {}
 
 func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_command_proto_msgTypes[94]
+	mi := &file_honua_gitops_v1_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9028,7 +9220,7 @@ func (x *RecordRemoval) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRemoval.ProtoReflect.Descriptor instead.
 func (*RecordRemoval) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{94}
+	return file_honua_gitops_v1_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RecordRemoval) GetNodeId() string {
@@ -9063,7 +9255,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x0eauthentication\x18\x02 \x01(\tR\x0eauthentication\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x19\n" +
 	"\btoken_id\x18\x04 \x01(\tR\atokenId\x12\x16\n" +
-	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xa3*\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\"\xaf+\n" +
 	"\aPayload\x12A\n" +
 	"\fobserve_poll\x18\x01 \x01(\v2\x1c.honua.gitops.v1.ObservePollH\x00R\vobservePoll\x12A\n" +
 	"\fupload_chunk\x18\x02 \x01(\v2\x1c.honua.gitops.v1.UploadChunkH\x00R\vuploadChunk\x12P\n" +
@@ -9147,7 +9339,10 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\rstore_reviews\x18\x96\x01 \x01(\v2\x1d.honua.gitops.v1.StoreReviewsH\x00R\fstoreReviews\x12E\n" +
 	"\rstore_refusal\x18\x97\x01 \x01(\v2\x1d.honua.gitops.v1.StoreRefusalH\x00R\fstoreRefusal\x12K\n" +
 	"\x0ffinish_adoption\x18\x98\x01 \x01(\v2\x1f.honua.gitops.v1.FinishAdoptionH\x00R\x0efinishAdoption\x12=\n" +
-	"\bend_hold\x18\x99\x01 \x01(\v2\x1f.honua.gitops.v1.EndHoldCommandH\x00R\aendHoldB\t\n" +
+	"\bend_hold\x18\x99\x01 \x01(\v2\x1f.honua.gitops.v1.EndHoldCommandH\x00R\aendHold\x12F\n" +
+	"\vreport_test\x18\x9a\x01 \x01(\v2\".honua.gitops.v1.ReportTestCommandH\x00R\n" +
+	"reportTest\x12B\n" +
+	"\trepublish\x18\x9b\x01 \x01(\v2!.honua.gitops.v1.RepublishCommandH\x00R\trepublishB\t\n" +
 	"\acommand\"!\n" +
 	"\rAddSessionKey\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\">\n" +
@@ -9580,13 +9775,24 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x1a\n" +
 	"\boverride\x18\x02 \x01(\bR\boverride\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12#\n" +
-	"\raccepted_keys\x18\x04 \x03(\tR\facceptedKeys\"\xbb\x01\n" +
+	"\raccepted_keys\x18\x04 \x03(\tR\facceptedKeys\"\xd9\x01\n" +
 	"\x0fRollbackCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12(\n" +
 	"\x10to_deployment_id\x18\x02 \x01(\tR\x0etoDeploymentId\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12,\n" +
 	"\x12expected_active_id\x18\x04 \x01(\tR\x10expectedActiveId\x12\x16\n" +
-	"\x06layers\x18\x05 \x03(\tR\x06layers\"u\n" +
+	"\x06layers\x18\x05 \x03(\tR\x06layers\x12\x1c\n" +
+	"\trepublish\x18\x06 \x01(\bR\trepublish\"d\n" +
+	"\x10RepublishCommand\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06layers\x18\x02 \x03(\tR\x06layers\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"k\n" +
+	"\rWithheldValue\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1e\n" +
+	"\n" +
+	"activation\x18\x02 \x01(\x04R\n" +
+	"activation\x12\x18\n" +
+	"\aentries\x18\x03 \x03(\tR\aentries\"u\n" +
 	"\fPauseCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x10\n" +
 	"\x03all\x18\x02 \x01(\bR\x03all\x12\x16\n" +
@@ -9602,7 +9808,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x1a\n" +
 	"\bsequence\x18\x03 \x01(\rR\bsequence\x12\x14\n" +
 	"\x05total\x18\x04 \x01(\rR\x05total\x12\x12\n" +
-	"\x04data\x18\x05 \x01(\fR\x04data\"\xb6\x02\n" +
+	"\x04data\x18\x05 \x01(\fR\x04data\"\x90\x03\n" +
 	"\rRestoreBackup\x12\x1b\n" +
 	"\tupload_id\x18\x01 \x01(\tR\buploadId\x12\x16\n" +
 	"\x06digest\x18\x02 \x01(\tR\x06digest\x12\x14\n" +
@@ -9611,7 +9817,9 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\bcaptures\x18\x1e \x03(\v2\x1b.honua.gitops.v1.CaptureUseR\bcaptures\x12\x16\n" +
 	"\x06voters\x18\x05 \x03(\tR\x06voters\x12F\n" +
 	"\frestrictions\x18\x06 \x03(\v2\".honua.gitops.v1.RestrictionsValueR\frestrictions\x12)\n" +
-	"\x10without_captures\x18\x1f \x01(\bR\x0fwithoutCaptures\"O\n" +
+	"\x10without_captures\x18\x1f \x01(\bR\x0fwithoutCaptures\x12:\n" +
+	"\bwithheld\x18  \x03(\v2\x1e.honua.gitops.v1.WithheldValueR\bwithheld\x12\x1c\n" +
+	"\trepublish\x18! \x01(\bR\trepublish\"O\n" +
 	"\x11RestrictionsValue\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x18\n" +
 	"\aentries\x18\x02 \x03(\tR\aentries\"%\n" +
@@ -9745,7 +9953,7 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\vObserveRows\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x127\n" +
-	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\xb3\x03\n" +
+	"\x06layers\x18\x03 \x03(\v2\x1f.honua.gitops.v1.LayerRowsValueR\x06layers\"\xda\x03\n" +
 	"\x0eLayerRowsValue\x12\x14\n" +
 	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x1e\n" +
 	"\n" +
@@ -9759,7 +9967,8 @@ const file_honua_gitops_v1_command_proto_rawDesc = "" +
 	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\x12!\n" +
 	"\fdata_version\x18+ \x01(\tR\vdataVersion\x12+\n" +
 	"\x12data_changed_at_ms\x18, \x01(\x03R\x0fdataChangedAtMs\x12G\n" +
-	"\rfixed_columns\x18- \x03(\v2\".honua.gitops.v1.TableColumnsValueR\ffixedColumns\"C\n" +
+	"\rfixed_columns\x18- \x03(\v2\".honua.gitops.v1.TableColumnsValueR\ffixedColumns\x12%\n" +
+	"\x0esecured_tables\x18. \x03(\tR\rsecuredTables\"C\n" +
 	"\x11TableColumnsValue\x12\x14\n" +
 	"\x05table\x18\x01 \x01(\tR\x05table\x12\x18\n" +
 	"\acolumns\x18\x02 \x03(\tR\acolumns\"Y\n" +
@@ -9802,7 +10011,7 @@ func file_honua_gitops_v1_command_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_command_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
+var file_honua_gitops_v1_command_proto_msgTypes = make([]protoimpl.MessageInfo, 99)
 var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(RiskValue)(0),                 // 0: honua.gitops.v1.RiskValue
 	(RoleValue)(0),                 // 1: honua.gitops.v1.RoleValue
@@ -9868,60 +10077,63 @@ var file_honua_gitops_v1_command_proto_goTypes = []any{
 	(*CancelCommand)(nil),          // 61: honua.gitops.v1.CancelCommand
 	(*RetryCommand)(nil),           // 62: honua.gitops.v1.RetryCommand
 	(*RollbackCommand)(nil),        // 63: honua.gitops.v1.RollbackCommand
-	(*PauseCommand)(nil),           // 64: honua.gitops.v1.PauseCommand
-	(*ResumeCommand)(nil),          // 65: honua.gitops.v1.ResumeCommand
-	(*StoreBackup)(nil),            // 66: honua.gitops.v1.StoreBackup
-	(*RestoreBackup)(nil),          // 67: honua.gitops.v1.RestoreBackup
-	(*RestrictionsValue)(nil),      // 68: honua.gitops.v1.RestrictionsValue
-	(*RaiseFormat)(nil),            // 69: honua.gitops.v1.RaiseFormat
-	(*ImportHistory)(nil),          // 70: honua.gitops.v1.ImportHistory
-	(*ImportedDeployment)(nil),     // 71: honua.gitops.v1.ImportedDeployment
-	(*RecordDenials)(nil),          // 72: honua.gitops.v1.RecordDenials
-	(*DenialValue)(nil),            // 73: honua.gitops.v1.DenialValue
-	(*RecordFault)(nil),            // 74: honua.gitops.v1.RecordFault
-	(*GrantValue)(nil),             // 75: honua.gitops.v1.GrantValue
-	(*CreateTokenCommand)(nil),     // 76: honua.gitops.v1.CreateTokenCommand
-	(*RevokeTokenCommand)(nil),     // 77: honua.gitops.v1.RevokeTokenCommand
-	(*RecordActionCommand)(nil),    // 78: honua.gitops.v1.RecordActionCommand
-	(*RecordDelivery)(nil),         // 79: honua.gitops.v1.RecordDelivery
-	(*ReportHealth)(nil),           // 80: honua.gitops.v1.ReportHealth
-	(*ObserveOutages)(nil),         // 81: honua.gitops.v1.ObserveOutages
-	(*RemindApproval)(nil),         // 82: honua.gitops.v1.RemindApproval
-	(*ChangeDelivery)(nil),         // 83: honua.gitops.v1.ChangeDelivery
-	(*CorrectTime)(nil),            // 84: honua.gitops.v1.CorrectTime
-	(*CommandResult)(nil),          // 85: honua.gitops.v1.CommandResult
-	(*ReserveData)(nil),            // 86: honua.gitops.v1.ReserveData
-	(*DataReference)(nil),          // 87: honua.gitops.v1.DataReference
-	(*RecordData)(nil),             // 88: honua.gitops.v1.RecordData
-	(*ReportLostActivation)(nil),   // 89: honua.gitops.v1.ReportLostActivation
-	(*DetachData)(nil),             // 90: honua.gitops.v1.DetachData
-	(*RecordProgress)(nil),         // 91: honua.gitops.v1.RecordProgress
-	(*ServingFaultValue)(nil),      // 92: honua.gitops.v1.ServingFaultValue
-	(*ObserveRows)(nil),            // 93: honua.gitops.v1.ObserveRows
-	(*LayerRowsValue)(nil),         // 94: honua.gitops.v1.LayerRowsValue
-	(*TableColumnsValue)(nil),      // 95: honua.gitops.v1.TableColumnsValue
-	(*RowFindingValue)(nil),        // 96: honua.gitops.v1.RowFindingValue
-	(*RecordRemoval)(nil),          // 97: honua.gitops.v1.RecordRemoval
-	nil,                            // 98: honua.gitops.v1.SettingsValue.IdentitiesEntry
-	nil,                            // 99: honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	(*CreateCapture)(nil),          // 100: honua.gitops.v1.CreateCapture
-	(*RecordRead)(nil),             // 101: honua.gitops.v1.RecordRead
-	(*RecompareCapture)(nil),       // 102: honua.gitops.v1.RecompareCapture
-	(*PublishCapture)(nil),         // 103: honua.gitops.v1.PublishCapture
-	(*RecordCaptureImports)(nil),   // 104: honua.gitops.v1.RecordCaptureImports
-	(*RequestCapture)(nil),         // 105: honua.gitops.v1.RequestCapture
-	(*ApproveCaptureCommand)(nil),  // 106: honua.gitops.v1.ApproveCaptureCommand
-	(*RejectCaptureCommand)(nil),   // 107: honua.gitops.v1.RejectCaptureCommand
-	(*RollbackCaptureCommand)(nil), // 108: honua.gitops.v1.RollbackCaptureCommand
-	(*EraseCapturesCommand)(nil),   // 109: honua.gitops.v1.EraseCapturesCommand
-	(*IdentifyTable)(nil),          // 110: honua.gitops.v1.IdentifyTable
-	(*StoreReviews)(nil),           // 111: honua.gitops.v1.StoreReviews
-	(*StoreRefusal)(nil),           // 112: honua.gitops.v1.StoreRefusal
-	(*FinishAdoption)(nil),         // 113: honua.gitops.v1.FinishAdoption
-	(*EndHoldCommand)(nil),         // 114: honua.gitops.v1.EndHoldCommand
-	(*ReviewValue)(nil),            // 115: honua.gitops.v1.ReviewValue
-	(*RefusalEndValue)(nil),        // 116: honua.gitops.v1.RefusalEndValue
-	(*CaptureUse)(nil),             // 117: honua.gitops.v1.CaptureUse
+	(*RepublishCommand)(nil),       // 64: honua.gitops.v1.RepublishCommand
+	(*WithheldValue)(nil),          // 65: honua.gitops.v1.WithheldValue
+	(*PauseCommand)(nil),           // 66: honua.gitops.v1.PauseCommand
+	(*ResumeCommand)(nil),          // 67: honua.gitops.v1.ResumeCommand
+	(*StoreBackup)(nil),            // 68: honua.gitops.v1.StoreBackup
+	(*RestoreBackup)(nil),          // 69: honua.gitops.v1.RestoreBackup
+	(*RestrictionsValue)(nil),      // 70: honua.gitops.v1.RestrictionsValue
+	(*RaiseFormat)(nil),            // 71: honua.gitops.v1.RaiseFormat
+	(*ImportHistory)(nil),          // 72: honua.gitops.v1.ImportHistory
+	(*ImportedDeployment)(nil),     // 73: honua.gitops.v1.ImportedDeployment
+	(*RecordDenials)(nil),          // 74: honua.gitops.v1.RecordDenials
+	(*DenialValue)(nil),            // 75: honua.gitops.v1.DenialValue
+	(*RecordFault)(nil),            // 76: honua.gitops.v1.RecordFault
+	(*GrantValue)(nil),             // 77: honua.gitops.v1.GrantValue
+	(*CreateTokenCommand)(nil),     // 78: honua.gitops.v1.CreateTokenCommand
+	(*RevokeTokenCommand)(nil),     // 79: honua.gitops.v1.RevokeTokenCommand
+	(*RecordActionCommand)(nil),    // 80: honua.gitops.v1.RecordActionCommand
+	(*RecordDelivery)(nil),         // 81: honua.gitops.v1.RecordDelivery
+	(*ReportHealth)(nil),           // 82: honua.gitops.v1.ReportHealth
+	(*ObserveOutages)(nil),         // 83: honua.gitops.v1.ObserveOutages
+	(*RemindApproval)(nil),         // 84: honua.gitops.v1.RemindApproval
+	(*ChangeDelivery)(nil),         // 85: honua.gitops.v1.ChangeDelivery
+	(*CorrectTime)(nil),            // 86: honua.gitops.v1.CorrectTime
+	(*CommandResult)(nil),          // 87: honua.gitops.v1.CommandResult
+	(*ReserveData)(nil),            // 88: honua.gitops.v1.ReserveData
+	(*DataReference)(nil),          // 89: honua.gitops.v1.DataReference
+	(*RecordData)(nil),             // 90: honua.gitops.v1.RecordData
+	(*ReportLostActivation)(nil),   // 91: honua.gitops.v1.ReportLostActivation
+	(*DetachData)(nil),             // 92: honua.gitops.v1.DetachData
+	(*RecordProgress)(nil),         // 93: honua.gitops.v1.RecordProgress
+	(*ServingFaultValue)(nil),      // 94: honua.gitops.v1.ServingFaultValue
+	(*ObserveRows)(nil),            // 95: honua.gitops.v1.ObserveRows
+	(*LayerRowsValue)(nil),         // 96: honua.gitops.v1.LayerRowsValue
+	(*TableColumnsValue)(nil),      // 97: honua.gitops.v1.TableColumnsValue
+	(*RowFindingValue)(nil),        // 98: honua.gitops.v1.RowFindingValue
+	(*RecordRemoval)(nil),          // 99: honua.gitops.v1.RecordRemoval
+	nil,                            // 100: honua.gitops.v1.SettingsValue.IdentitiesEntry
+	nil,                            // 101: honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	(*CreateCapture)(nil),          // 102: honua.gitops.v1.CreateCapture
+	(*RecordRead)(nil),             // 103: honua.gitops.v1.RecordRead
+	(*RecompareCapture)(nil),       // 104: honua.gitops.v1.RecompareCapture
+	(*PublishCapture)(nil),         // 105: honua.gitops.v1.PublishCapture
+	(*RecordCaptureImports)(nil),   // 106: honua.gitops.v1.RecordCaptureImports
+	(*RequestCapture)(nil),         // 107: honua.gitops.v1.RequestCapture
+	(*ApproveCaptureCommand)(nil),  // 108: honua.gitops.v1.ApproveCaptureCommand
+	(*RejectCaptureCommand)(nil),   // 109: honua.gitops.v1.RejectCaptureCommand
+	(*RollbackCaptureCommand)(nil), // 110: honua.gitops.v1.RollbackCaptureCommand
+	(*EraseCapturesCommand)(nil),   // 111: honua.gitops.v1.EraseCapturesCommand
+	(*IdentifyTable)(nil),          // 112: honua.gitops.v1.IdentifyTable
+	(*StoreReviews)(nil),           // 113: honua.gitops.v1.StoreReviews
+	(*StoreRefusal)(nil),           // 114: honua.gitops.v1.StoreRefusal
+	(*FinishAdoption)(nil),         // 115: honua.gitops.v1.FinishAdoption
+	(*EndHoldCommand)(nil),         // 116: honua.gitops.v1.EndHoldCommand
+	(*ReportTestCommand)(nil),      // 117: honua.gitops.v1.ReportTestCommand
+	(*ReviewValue)(nil),            // 118: honua.gitops.v1.ReviewValue
+	(*RefusalEndValue)(nil),        // 119: honua.gitops.v1.RefusalEndValue
+	(*CaptureUse)(nil),             // 120: honua.gitops.v1.CaptureUse
 }
 var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	4,   // 0: honua.gitops.v1.Envelope.caller:type_name -> honua.gitops.v1.Caller
@@ -9943,125 +10155,128 @@ var file_honua_gitops_v1_command_proto_depIdxs = []int32{
 	61,  // 16: honua.gitops.v1.Payload.cancel:type_name -> honua.gitops.v1.CancelCommand
 	62,  // 17: honua.gitops.v1.Payload.retry:type_name -> honua.gitops.v1.RetryCommand
 	63,  // 18: honua.gitops.v1.Payload.rollback:type_name -> honua.gitops.v1.RollbackCommand
-	64,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
-	65,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
+	66,  // 19: honua.gitops.v1.Payload.pause:type_name -> honua.gitops.v1.PauseCommand
+	67,  // 20: honua.gitops.v1.Payload.resume:type_name -> honua.gitops.v1.ResumeCommand
 	8,   // 21: honua.gitops.v1.Payload.init_cluster:type_name -> honua.gitops.v1.InitCluster
 	52,  // 22: honua.gitops.v1.Payload.expire_pause:type_name -> honua.gitops.v1.ExpirePause
-	72,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
-	74,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
-	76,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
-	77,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
-	78,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
-	70,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
-	66,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
-	67,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
-	69,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
-	79,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
-	80,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
-	82,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
-	83,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
-	84,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
+	74,  // 23: honua.gitops.v1.Payload.record_denials:type_name -> honua.gitops.v1.RecordDenials
+	76,  // 24: honua.gitops.v1.Payload.record_fault:type_name -> honua.gitops.v1.RecordFault
+	78,  // 25: honua.gitops.v1.Payload.create_token:type_name -> honua.gitops.v1.CreateTokenCommand
+	79,  // 26: honua.gitops.v1.Payload.revoke_token:type_name -> honua.gitops.v1.RevokeTokenCommand
+	80,  // 27: honua.gitops.v1.Payload.record_action:type_name -> honua.gitops.v1.RecordActionCommand
+	72,  // 28: honua.gitops.v1.Payload.import_history:type_name -> honua.gitops.v1.ImportHistory
+	68,  // 29: honua.gitops.v1.Payload.store_backup:type_name -> honua.gitops.v1.StoreBackup
+	69,  // 30: honua.gitops.v1.Payload.restore_backup:type_name -> honua.gitops.v1.RestoreBackup
+	71,  // 31: honua.gitops.v1.Payload.raise_format:type_name -> honua.gitops.v1.RaiseFormat
+	81,  // 32: honua.gitops.v1.Payload.record_delivery:type_name -> honua.gitops.v1.RecordDelivery
+	82,  // 33: honua.gitops.v1.Payload.report_health:type_name -> honua.gitops.v1.ReportHealth
+	84,  // 34: honua.gitops.v1.Payload.remind_approval:type_name -> honua.gitops.v1.RemindApproval
+	85,  // 35: honua.gitops.v1.Payload.change_delivery:type_name -> honua.gitops.v1.ChangeDelivery
+	86,  // 36: honua.gitops.v1.Payload.correct_time:type_name -> honua.gitops.v1.CorrectTime
 	6,   // 37: honua.gitops.v1.Payload.add_session_key:type_name -> honua.gitops.v1.AddSessionKey
 	7,   // 38: honua.gitops.v1.Payload.end_session:type_name -> honua.gitops.v1.EndSessionCommand
 	23,  // 39: honua.gitops.v1.Payload.store_data:type_name -> honua.gitops.v1.StoreData
 	24,  // 40: honua.gitops.v1.Payload.remove_data:type_name -> honua.gitops.v1.RemoveData
-	86,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
-	88,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
-	90,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
-	91,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
+	88,  // 41: honua.gitops.v1.Payload.reserve_data:type_name -> honua.gitops.v1.ReserveData
+	90,  // 42: honua.gitops.v1.Payload.record_data:type_name -> honua.gitops.v1.RecordData
+	92,  // 43: honua.gitops.v1.Payload.detach_data:type_name -> honua.gitops.v1.DetachData
+	93,  // 44: honua.gitops.v1.Payload.record_progress:type_name -> honua.gitops.v1.RecordProgress
 	31,  // 45: honua.gitops.v1.Payload.replan_deployment:type_name -> honua.gitops.v1.ReplanDeployment
 	33,  // 46: honua.gitops.v1.Payload.store_manifest:type_name -> honua.gitops.v1.StoreManifest
 	35,  // 47: honua.gitops.v1.Payload.observe_ancestry:type_name -> honua.gitops.v1.ObserveAncestry
 	37,  // 48: honua.gitops.v1.Payload.observe_gates:type_name -> honua.gitops.v1.ObserveGates
 	36,  // 49: honua.gitops.v1.Payload.observe_head:type_name -> honua.gitops.v1.ObserveHead
 	20,  // 50: honua.gitops.v1.Payload.record_planning:type_name -> honua.gitops.v1.RecordPlanning
-	81,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
-	100, // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
-	101, // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
-	102, // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
-	103, // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
-	104, // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
-	105, // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
-	106, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
-	107, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
-	108, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
-	109, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
-	110, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
-	93,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
-	97,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
+	83,  // 51: honua.gitops.v1.Payload.observe_outages:type_name -> honua.gitops.v1.ObserveOutages
+	102, // 52: honua.gitops.v1.Payload.create_capture:type_name -> honua.gitops.v1.CreateCapture
+	103, // 53: honua.gitops.v1.Payload.record_read:type_name -> honua.gitops.v1.RecordRead
+	104, // 54: honua.gitops.v1.Payload.recompare_capture:type_name -> honua.gitops.v1.RecompareCapture
+	105, // 55: honua.gitops.v1.Payload.publish_capture:type_name -> honua.gitops.v1.PublishCapture
+	106, // 56: honua.gitops.v1.Payload.record_capture_imports:type_name -> honua.gitops.v1.RecordCaptureImports
+	107, // 57: honua.gitops.v1.Payload.request_capture:type_name -> honua.gitops.v1.RequestCapture
+	108, // 58: honua.gitops.v1.Payload.approve_capture:type_name -> honua.gitops.v1.ApproveCaptureCommand
+	109, // 59: honua.gitops.v1.Payload.reject_capture:type_name -> honua.gitops.v1.RejectCaptureCommand
+	110, // 60: honua.gitops.v1.Payload.rollback_capture:type_name -> honua.gitops.v1.RollbackCaptureCommand
+	111, // 61: honua.gitops.v1.Payload.erase_captures:type_name -> honua.gitops.v1.EraseCapturesCommand
+	112, // 62: honua.gitops.v1.Payload.identify_table:type_name -> honua.gitops.v1.IdentifyTable
+	95,  // 63: honua.gitops.v1.Payload.observe_rows:type_name -> honua.gitops.v1.ObserveRows
+	99,  // 64: honua.gitops.v1.Payload.record_removal:type_name -> honua.gitops.v1.RecordRemoval
 	45,  // 65: honua.gitops.v1.Payload.record_settings_file:type_name -> honua.gitops.v1.RecordSettingsFile
 	46,  // 66: honua.gitops.v1.Payload.follow_settings_files:type_name -> honua.gitops.v1.FollowSettingsFiles
 	47,  // 67: honua.gitops.v1.Payload.remove_environment:type_name -> honua.gitops.v1.RemoveEnvironment
 	17,  // 68: honua.gitops.v1.Payload.record_commits:type_name -> honua.gitops.v1.RecordCommits
 	44,  // 69: honua.gitops.v1.Payload.compare_head:type_name -> honua.gitops.v1.CompareHead
 	60,  // 70: honua.gitops.v1.Payload.unapprove:type_name -> honua.gitops.v1.UnapproveCommand
-	89,  // 71: honua.gitops.v1.Payload.report_lost_activation:type_name -> honua.gitops.v1.ReportLostActivation
-	111, // 72: honua.gitops.v1.Payload.store_reviews:type_name -> honua.gitops.v1.StoreReviews
-	112, // 73: honua.gitops.v1.Payload.store_refusal:type_name -> honua.gitops.v1.StoreRefusal
-	113, // 74: honua.gitops.v1.Payload.finish_adoption:type_name -> honua.gitops.v1.FinishAdoption
-	114, // 75: honua.gitops.v1.Payload.end_hold:type_name -> honua.gitops.v1.EndHoldCommand
-	13,  // 76: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
-	0,   // 77: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
-	10,  // 78: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
-	9,   // 79: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
-	12,  // 80: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
-	11,  // 81: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
-	98,  // 82: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
-	14,  // 83: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
-	13,  // 84: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
-	22,  // 85: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
-	18,  // 86: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
-	19,  // 87: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
-	21,  // 88: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
-	26,  // 89: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
-	0,   // 90: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	9,   // 91: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
-	38,  // 92: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
-	28,  // 93: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	29,  // 94: honua.gitops.v1.CreateDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	115, // 95: honua.gitops.v1.CreateDeployment.review:type_name -> honua.gitops.v1.ReviewValue
-	115, // 96: honua.gitops.v1.CreateDeployment.other_reviews:type_name -> honua.gitops.v1.ReviewValue
-	29,  // 97: honua.gitops.v1.EarlierRefusalValue.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	0,   // 98: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
-	32,  // 99: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
-	28,  // 100: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
-	29,  // 101: honua.gitops.v1.ReplanDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	115, // 102: honua.gitops.v1.ReplanDeployment.review:type_name -> honua.gitops.v1.ReviewValue
-	26,  // 103: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
-	34,  // 104: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
-	39,  // 105: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
-	115, // 106: honua.gitops.v1.BeginStaging.review:type_name -> honua.gitops.v1.ReviewValue
-	116, // 107: honua.gitops.v1.BeginStaging.ends:type_name -> honua.gitops.v1.RefusalEndValue
-	41,  // 108: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
-	49,  // 109: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
-	117, // 110: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
-	48,  // 111: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
-	29,  // 112: honua.gitops.v1.Activate.undone:type_name -> honua.gitops.v1.LayerChangeValue
-	29,  // 113: honua.gitops.v1.CompareHead.changes:type_name -> honua.gitops.v1.LayerChangeValue
-	28,  // 114: honua.gitops.v1.CompareHead.corrections:type_name -> honua.gitops.v1.CorrectionValue
-	30,  // 115: honua.gitops.v1.CompareHead.earlier_refusals:type_name -> honua.gitops.v1.EarlierRefusalValue
-	99,  // 116: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
-	13,  // 117: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
-	9,   // 118: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
-	41,  // 119: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
-	92,  // 120: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
-	53,  // 121: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
-	117, // 122: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
-	68,  // 123: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
-	71,  // 124: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
-	73,  // 125: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
-	1,   // 126: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
-	75,  // 127: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
-	2,   // 128: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
-	87,  // 129: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
-	94,  // 130: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
-	96,  // 131: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
-	95,  // 132: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
-	133, // [133:133] is the sub-list for method output_type
-	133, // [133:133] is the sub-list for method input_type
-	133, // [133:133] is the sub-list for extension type_name
-	133, // [133:133] is the sub-list for extension extendee
-	0,   // [0:133] is the sub-list for field type_name
+	91,  // 71: honua.gitops.v1.Payload.report_lost_activation:type_name -> honua.gitops.v1.ReportLostActivation
+	113, // 72: honua.gitops.v1.Payload.store_reviews:type_name -> honua.gitops.v1.StoreReviews
+	114, // 73: honua.gitops.v1.Payload.store_refusal:type_name -> honua.gitops.v1.StoreRefusal
+	115, // 74: honua.gitops.v1.Payload.finish_adoption:type_name -> honua.gitops.v1.FinishAdoption
+	116, // 75: honua.gitops.v1.Payload.end_hold:type_name -> honua.gitops.v1.EndHoldCommand
+	117, // 76: honua.gitops.v1.Payload.report_test:type_name -> honua.gitops.v1.ReportTestCommand
+	64,  // 77: honua.gitops.v1.Payload.republish:type_name -> honua.gitops.v1.RepublishCommand
+	13,  // 78: honua.gitops.v1.InitCluster.settings:type_name -> honua.gitops.v1.SettingsValue
+	0,   // 79: honua.gitops.v1.PolicyValue.minimum_risk:type_name -> honua.gitops.v1.RiskValue
+	10,  // 80: honua.gitops.v1.PolicyValue.after:type_name -> honua.gitops.v1.GateValue
+	9,   // 81: honua.gitops.v1.EnvironmentValue.policy:type_name -> honua.gitops.v1.PolicyValue
+	12,  // 82: honua.gitops.v1.EnvironmentValue.verification:type_name -> honua.gitops.v1.VerificationValue
+	11,  // 83: honua.gitops.v1.SettingsValue.environments:type_name -> honua.gitops.v1.EnvironmentValue
+	100, // 84: honua.gitops.v1.SettingsValue.identities:type_name -> honua.gitops.v1.SettingsValue.IdentitiesEntry
+	14,  // 85: honua.gitops.v1.SettingsValue.notifications:type_name -> honua.gitops.v1.NotificationValue
+	13,  // 86: honua.gitops.v1.SetSettings.settings:type_name -> honua.gitops.v1.SettingsValue
+	22,  // 87: honua.gitops.v1.ObservePoll.findings:type_name -> honua.gitops.v1.PollFinding
+	18,  // 88: honua.gitops.v1.RecordCommits.graphs:type_name -> honua.gitops.v1.CommitGraphValue
+	19,  // 89: honua.gitops.v1.CommitGraphValue.commits:type_name -> honua.gitops.v1.CommitValue
+	21,  // 90: honua.gitops.v1.RecordPlanning.environments:type_name -> honua.gitops.v1.PlanningValue
+	26,  // 91: honua.gitops.v1.CreateDeployment.contributors:type_name -> honua.gitops.v1.ContributorValue
+	0,   // 92: honua.gitops.v1.CreateDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	9,   // 93: honua.gitops.v1.CreateDeployment.next_policy:type_name -> honua.gitops.v1.PolicyValue
+	38,  // 94: honua.gitops.v1.CreateDeployment.signature:type_name -> honua.gitops.v1.SignatureValue
+	28,  // 95: honua.gitops.v1.CreateDeployment.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	29,  // 96: honua.gitops.v1.CreateDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	118, // 97: honua.gitops.v1.CreateDeployment.review:type_name -> honua.gitops.v1.ReviewValue
+	118, // 98: honua.gitops.v1.CreateDeployment.other_reviews:type_name -> honua.gitops.v1.ReviewValue
+	29,  // 99: honua.gitops.v1.EarlierRefusalValue.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	0,   // 100: honua.gitops.v1.ReplanDeployment.risk:type_name -> honua.gitops.v1.RiskValue
+	32,  // 101: honua.gitops.v1.ReplanDeployment.lineage:type_name -> honua.gitops.v1.LineageValue
+	28,  // 102: honua.gitops.v1.ReplanDeployment.correction:type_name -> honua.gitops.v1.CorrectionValue
+	29,  // 103: honua.gitops.v1.ReplanDeployment.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	118, // 104: honua.gitops.v1.ReplanDeployment.review:type_name -> honua.gitops.v1.ReviewValue
+	26,  // 105: honua.gitops.v1.LineageValue.contributors:type_name -> honua.gitops.v1.ContributorValue
+	34,  // 106: honua.gitops.v1.StoreManifest.components:type_name -> honua.gitops.v1.ComponentValue
+	39,  // 107: honua.gitops.v1.BeginStaging.participants:type_name -> honua.gitops.v1.ParticipantValue
+	118, // 108: honua.gitops.v1.BeginStaging.review:type_name -> honua.gitops.v1.ReviewValue
+	119, // 109: honua.gitops.v1.BeginStaging.ends:type_name -> honua.gitops.v1.RefusalEndValue
+	41,  // 110: honua.gitops.v1.RecordStaging.answers:type_name -> honua.gitops.v1.AnswerValue
+	49,  // 111: honua.gitops.v1.Activate.layers:type_name -> honua.gitops.v1.LayerValue
+	120, // 112: honua.gitops.v1.Activate.captures:type_name -> honua.gitops.v1.CaptureUse
+	48,  // 113: honua.gitops.v1.Activate.policy_comparison:type_name -> honua.gitops.v1.PolicyComparison
+	29,  // 114: honua.gitops.v1.Activate.undone:type_name -> honua.gitops.v1.LayerChangeValue
+	29,  // 115: honua.gitops.v1.CompareHead.changes:type_name -> honua.gitops.v1.LayerChangeValue
+	28,  // 116: honua.gitops.v1.CompareHead.corrections:type_name -> honua.gitops.v1.CorrectionValue
+	30,  // 117: honua.gitops.v1.CompareHead.earlier_refusals:type_name -> honua.gitops.v1.EarlierRefusalValue
+	101, // 118: honua.gitops.v1.RecordSettingsFile.changes:type_name -> honua.gitops.v1.RecordSettingsFile.ChangesEntry
+	13,  // 119: honua.gitops.v1.FollowSettingsFiles.settings:type_name -> honua.gitops.v1.SettingsValue
+	9,   // 120: honua.gitops.v1.PolicyComparison.stricter:type_name -> honua.gitops.v1.PolicyValue
+	41,  // 121: honua.gitops.v1.FinishDeployment.answers:type_name -> honua.gitops.v1.AnswerValue
+	94,  // 122: honua.gitops.v1.ServedValue.faults:type_name -> honua.gitops.v1.ServingFaultValue
+	53,  // 123: honua.gitops.v1.ObserveNode.serves:type_name -> honua.gitops.v1.ServedValue
+	120, // 124: honua.gitops.v1.RestoreBackup.captures:type_name -> honua.gitops.v1.CaptureUse
+	70,  // 125: honua.gitops.v1.RestoreBackup.restrictions:type_name -> honua.gitops.v1.RestrictionsValue
+	65,  // 126: honua.gitops.v1.RestoreBackup.withheld:type_name -> honua.gitops.v1.WithheldValue
+	73,  // 127: honua.gitops.v1.ImportHistory.deployments:type_name -> honua.gitops.v1.ImportedDeployment
+	75,  // 128: honua.gitops.v1.RecordDenials.denials:type_name -> honua.gitops.v1.DenialValue
+	1,   // 129: honua.gitops.v1.GrantValue.role:type_name -> honua.gitops.v1.RoleValue
+	77,  // 130: honua.gitops.v1.CreateTokenCommand.grants:type_name -> honua.gitops.v1.GrantValue
+	2,   // 131: honua.gitops.v1.RecordDelivery.step:type_name -> honua.gitops.v1.DeliveryStep
+	89,  // 132: honua.gitops.v1.ReserveData.files:type_name -> honua.gitops.v1.DataReference
+	96,  // 133: honua.gitops.v1.ObserveRows.layers:type_name -> honua.gitops.v1.LayerRowsValue
+	98,  // 134: honua.gitops.v1.LayerRowsValue.findings:type_name -> honua.gitops.v1.RowFindingValue
+	97,  // 135: honua.gitops.v1.LayerRowsValue.fixed_columns:type_name -> honua.gitops.v1.TableColumnsValue
+	136, // [136:136] is the sub-list for method output_type
+	136, // [136:136] is the sub-list for method input_type
+	136, // [136:136] is the sub-list for extension type_name
+	136, // [136:136] is the sub-list for extension extendee
+	0,   // [0:136] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_command_proto_init() }
@@ -10147,6 +10362,8 @@ func file_honua_gitops_v1_command_proto_init() {
 		(*Payload_StoreRefusal)(nil),
 		(*Payload_FinishAdoption)(nil),
 		(*Payload_EndHold)(nil),
+		(*Payload_ReportTest)(nil),
+		(*Payload_Republish)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -10154,7 +10371,7 @@ func file_honua_gitops_v1_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_command_proto_rawDesc), len(file_honua_gitops_v1_command_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   97,
+			NumMessages:   99,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

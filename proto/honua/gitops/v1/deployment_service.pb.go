@@ -580,7 +580,9 @@ type PlanDeploymentResponse struct {
 	// For a rollback: the newest commit, if that failed before it went live. The rollback undoes an earlier one.
 	NeverLiveCommit string `protobuf:"bytes,40,opt,name=never_live_commit,json=neverLiveCommit,proto3" json:"never_live_commit,omitempty"`
 	// For a rollback: the other versions that were served since its target, the newest first.
-	PassedOver    []*PassedVersion `protobuf:"bytes,41,rep,name=passed_over,json=passedOver,proto3" json:"passed_over,omitempty"`
+	PassedOver []*PassedVersion `protobuf:"bytes,41,rep,name=passed_over,json=passedOver,proto3" json:"passed_over,omitempty"`
+	// For a rollback: what it withholds from readers, unless the request has republish.
+	Withheld      []*WithheldLayer `protobuf:"bytes,42,rep,name=withheld,proto3" json:"withheld,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -681,6 +683,13 @@ func (x *PlanDeploymentResponse) GetNeverLiveCommit() string {
 func (x *PlanDeploymentResponse) GetPassedOver() []*PassedVersion {
 	if x != nil {
 		return x.PassedOver
+	}
+	return nil
+}
+
+func (x *PlanDeploymentResponse) GetWithheld() []*WithheldLayer {
+	if x != nil {
+		return x.Withheld
 	}
 	return nil
 }
@@ -1706,7 +1715,10 @@ type RollbackDeploymentRequest struct {
 	// nothing. Empty: whichever is active.
 	ExpectedActiveId string `protobuf:"bytes,6,opt,name=expected_active_id,json=expectedActiveId,proto3" json:"expected_active_id,omitempty"`
 	// Narrows the refusal to these layers, which must differ from what is served afterwards. Empty: all layers that differ.
-	Layers        []string `protobuf:"bytes,7,rep,name=layers,proto3" json:"layers,omitempty"`
+	Layers []string `protobuf:"bytes,7,rep,name=layers,proto3" json:"layers,omitempty"`
+	// Also publish the layers, rows and columns that readers cannot see now. By default they are withheld; see
+	// PlanDeploymentResponse.withheld.
+	Republish     bool `protobuf:"varint,8,opt,name=republish,proto3" json:"republish,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1790,6 +1802,13 @@ func (x *RollbackDeploymentRequest) GetLayers() []string {
 	return nil
 }
 
+func (x *RollbackDeploymentRequest) GetRepublish() bool {
+	if x != nil {
+		return x.Republish
+	}
+	return false
+}
+
 type RollbackDeploymentResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The deployment that is rolled away from.
@@ -1860,6 +1879,225 @@ func (x *RollbackDeploymentResponse) GetOperationId() uint64 {
 	return 0
 }
 
+// ReportTestRequest names a test, what it ran against, and its result.
+type ReportTestRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Makes the call idempotent. Empty: the server generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment that was tested.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The test's name. If no gate expects it, the call fails with FAILED_PRECONDITION and the reason UNKNOWN_TEST.
+	Test string `protobuf:"bytes,3,opt,name=test,proto3" json:"test,omitempty"`
+	// The deployment that was served when the test began. Required unless validate_only is set.
+	DeploymentId string `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// The activation of that deployment. 0 means its latest one.
+	ActivationIndex uint64 `protobuf:"varint,5,opt,name=activation_index,json=activationIndex,proto3" json:"activation_index,omitempty"`
+	// False means that the test failed.
+	Passed bool `protobuf:"varint,6,opt,name=passed,proto3" json:"passed,omitempty"`
+	// An HTTP or HTTPS link to the test's log, of at most 500 bytes. It may be empty.
+	Url string `protobuf:"bytes,7,opt,name=url,proto3" json:"url,omitempty"`
+	// Who reports, for callers without credentials.
+	Actor string `protobuf:"bytes,8,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Record nothing. Check the role and the name, and say what is to be tested.
+	ValidateOnly bool `protobuf:"varint,9,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// With validate_only: the id of the commit that is to be tested, or at least its first four digits. It may be empty.
+	Commit        string `protobuf:"bytes,10,opt,name=commit,proto3" json:"commit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportTestRequest) Reset() {
+	*x = ReportTestRequest{}
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportTestRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportTestRequest) ProtoMessage() {}
+
+func (x *ReportTestRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportTestRequest.ProtoReflect.Descriptor instead.
+func (*ReportTestRequest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ReportTestRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *ReportTestRequest) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *ReportTestRequest) GetTest() string {
+	if x != nil {
+		return x.Test
+	}
+	return ""
+}
+
+func (x *ReportTestRequest) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *ReportTestRequest) GetActivationIndex() uint64 {
+	if x != nil {
+		return x.ActivationIndex
+	}
+	return 0
+}
+
+func (x *ReportTestRequest) GetPassed() bool {
+	if x != nil {
+		return x.Passed
+	}
+	return false
+}
+
+func (x *ReportTestRequest) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *ReportTestRequest) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *ReportTestRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *ReportTestRequest) GetCommit() string {
+	if x != nil {
+		return x.Commit
+	}
+	return ""
+}
+
+// ReportTestResponse has the recorded result or, for validate_only, what is to be tested.
+type ReportTestResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The recorded result. Absent for validate_only.
+	Result *TestResult `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
+	// The index of the state that the response shows.
+	AppliedIndex uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	// For validate_only: what the environment serves now. Absent if it serves nothing.
+	Active *Activation `protobuf:"bytes,3,opt,name=active,proto3" json:"active,omitempty"`
+	// For validate_only: the activation that began to serve the commit. Absent if the environment does not serve the commit, or
+	// if that activation is no longer retained.
+	First *Activation `protobuf:"bytes,4,opt,name=first,proto3" json:"first,omitempty"`
+	// For validate_only: the commit changes nothing in the environment, and no gate needs a new result because of it.
+	NotNeeded bool `protobuf:"varint,5,opt,name=not_needed,json=notNeeded,proto3" json:"not_needed,omitempty"`
+	// For validate_only: the environment's OGC API, such as https://maps.example.org/environments/staging/ogc.
+	OgcUrl        string `protobuf:"bytes,6,opt,name=ogc_url,json=ogcUrl,proto3" json:"ogc_url,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportTestResponse) Reset() {
+	*x = ReportTestResponse{}
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportTestResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportTestResponse) ProtoMessage() {}
+
+func (x *ReportTestResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportTestResponse.ProtoReflect.Descriptor instead.
+func (*ReportTestResponse) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *ReportTestResponse) GetResult() *TestResult {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *ReportTestResponse) GetAppliedIndex() uint64 {
+	if x != nil {
+		return x.AppliedIndex
+	}
+	return 0
+}
+
+func (x *ReportTestResponse) GetActive() *Activation {
+	if x != nil {
+		return x.Active
+	}
+	return nil
+}
+
+func (x *ReportTestResponse) GetFirst() *Activation {
+	if x != nil {
+		return x.First
+	}
+	return nil
+}
+
+func (x *ReportTestResponse) GetNotNeeded() bool {
+	if x != nil {
+		return x.NotNeeded
+	}
+	return false
+}
+
+func (x *ReportTestResponse) GetOgcUrl() string {
+	if x != nil {
+		return x.OgcUrl
+	}
+	return ""
+}
+
 type OpenDataSourceRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	RequestId string                 `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
@@ -1874,7 +2112,7 @@ type OpenDataSourceRequest struct {
 
 func (x *OpenDataSourceRequest) Reset() {
 	*x = OpenDataSourceRequest{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1886,7 +2124,7 @@ func (x *OpenDataSourceRequest) String() string {
 func (*OpenDataSourceRequest) ProtoMessage() {}
 
 func (x *OpenDataSourceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1899,7 +2137,7 @@ func (x *OpenDataSourceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDataSourceRequest.ProtoReflect.Descriptor instead.
 func (*OpenDataSourceRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *OpenDataSourceRequest) GetRequestId() string {
@@ -1939,7 +2177,7 @@ type OpenDataSourceResponse struct {
 
 func (x *OpenDataSourceResponse) Reset() {
 	*x = OpenDataSourceResponse{}
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1951,7 +2189,7 @@ func (x *OpenDataSourceResponse) String() string {
 func (*OpenDataSourceResponse) ProtoMessage() {}
 
 func (x *OpenDataSourceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_deployment_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1964,7 +2202,7 @@ func (x *OpenDataSourceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenDataSourceResponse.ProtoReflect.Descriptor instead.
 func (*OpenDataSourceResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_deployment_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *OpenDataSourceResponse) GetAppliedIndex() uint64 {
@@ -2026,7 +2264,7 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\aagainst\x18\x05 \x01(\tR\aagainst\x12)\n" +
 	"\x10configuration_of\x18\x06 \x01(\tR\x0fconfigurationOf\x12\x1a\n" +
 	"\brollback\x18\a \x01(\bR\brollback\x12,\n" +
-	"\x12expected_active_id\x18\b \x01(\tR\x10expectedActiveId\"\x8f\x04\n" +
+	"\x12expected_active_id\x18\b \x01(\tR\x10expectedActiveId\"\xcb\x04\n" +
 	"\x16PlanDeploymentResponse\x12)\n" +
 	"\x04plan\x18\x01 \x01(\v2\x15.honua.gitops.v1.PlanR\x04plan\x12;\n" +
 	"\n" +
@@ -2040,7 +2278,8 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\brollback\x18\b \x01(\bR\brollback\x12*\n" +
 	"\x11never_live_commit\x18( \x01(\tR\x0fneverLiveCommit\x12?\n" +
 	"\vpassed_over\x18) \x03(\v2\x1e.honua.gitops.v1.PassedVersionR\n" +
-	"passedOver\"b\n" +
+	"passedOver\x12:\n" +
+	"\bwithheld\x18* \x03(\v2\x1e.honua.gitops.v1.WithheldLayerR\bwithheld\"b\n" +
 	"\rPassedVersion\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x18\n" +
@@ -2132,7 +2371,7 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12#\n" +
-	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\xe5\x01\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x83\x02\n" +
 	"\x19RollbackDeploymentRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
@@ -2141,14 +2380,36 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x05 \x01(\tR\x05actor\x12,\n" +
 	"\x12expected_active_id\x18\x06 \x01(\tR\x10expectedActiveId\x12\x16\n" +
-	"\x06layers\x18\a \x03(\tR\x06layers\"\xbe\x01\n" +
+	"\x06layers\x18\a \x03(\tR\x06layers\x12\x1c\n" +
+	"\trepublish\x18\b \x01(\bR\trepublish\"\xbe\x01\n" +
 	"\x1aRollbackDeploymentResponse\x12;\n" +
 	"\n" +
 	"deployment\x18\x01 \x01(\v2\x1b.honua.gitops.v1.DeploymentR\n" +
 	"deployment\x12\x1b\n" +
 	"\ttarget_id\x18\x02 \x01(\tR\btargetId\x12#\n" +
 	"\rapplied_index\x18\x03 \x01(\x04R\fappliedIndex\x12!\n" +
-	"\foperation_id\x18\x04 \x01(\x04R\voperationId\"}\n" +
+	"\foperation_id\x18\x04 \x01(\x04R\voperationId\"\xb5\x02\n" +
+	"\x11ReportTestRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
+	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x12\n" +
+	"\x04test\x18\x03 \x01(\tR\x04test\x12#\n" +
+	"\rdeployment_id\x18\x04 \x01(\tR\fdeploymentId\x12)\n" +
+	"\x10activation_index\x18\x05 \x01(\x04R\x0factivationIndex\x12\x16\n" +
+	"\x06passed\x18\x06 \x01(\bR\x06passed\x12\x10\n" +
+	"\x03url\x18\a \x01(\tR\x03url\x12\x14\n" +
+	"\x05actor\x18\b \x01(\tR\x05actor\x12#\n" +
+	"\rvalidate_only\x18\t \x01(\bR\fvalidateOnly\x12\x16\n" +
+	"\x06commit\x18\n" +
+	" \x01(\tR\x06commit\"\x8e\x02\n" +
+	"\x12ReportTestResponse\x123\n" +
+	"\x06result\x18\x01 \x01(\v2\x1b.honua.gitops.v1.TestResultR\x06result\x12#\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x123\n" +
+	"\x06active\x18\x03 \x01(\v2\x1b.honua.gitops.v1.ActivationR\x06active\x121\n" +
+	"\x05first\x18\x04 \x01(\v2\x1b.honua.gitops.v1.ActivationR\x05first\x12\x1d\n" +
+	"\n" +
+	"not_needed\x18\x05 \x01(\bR\tnotNeeded\x12\x17\n" +
+	"\aogc_url\x18\x06 \x01(\tR\x06ogcUrl\"}\n" +
 	"\x15OpenDataSourceRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12\x0e\n" +
@@ -2157,7 +2418,7 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"dataSource\x12\x14\n" +
 	"\x05actor\x18\x04 \x01(\tR\x05actor\"=\n" +
 	"\x16OpenDataSourceResponse\x12#\n" +
-	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex2\x8f\t\n" +
+	"\rapplied_index\x18\x01 \x01(\x04R\fappliedIndex2\xe6\t\n" +
 	"\x11DeploymentService\x12d\n" +
 	"\x0fListDeployments\x12'.honua.gitops.v1.ListDeploymentsRequest\x1a(.honua.gitops.v1.ListDeploymentsResponse\x12^\n" +
 	"\rGetDeployment\x12%.honua.gitops.v1.GetDeploymentRequest\x1a&.honua.gitops.v1.GetDeploymentResponse\x12i\n" +
@@ -2168,7 +2429,9 @@ const file_honua_gitops_v1_deployment_service_proto_rawDesc = "" +
 	"\x13UnapproveDeployment\x12+.honua.gitops.v1.UnapproveDeploymentRequest\x1a,.honua.gitops.v1.UnapproveDeploymentResponse\x12g\n" +
 	"\x10CancelDeployment\x12(.honua.gitops.v1.CancelDeploymentRequest\x1a).honua.gitops.v1.CancelDeploymentResponse\x12d\n" +
 	"\x0fRetryDeployment\x12'.honua.gitops.v1.RetryDeploymentRequest\x1a(.honua.gitops.v1.RetryDeploymentResponse\x12m\n" +
-	"\x12RollbackDeployment\x12*.honua.gitops.v1.RollbackDeploymentRequest\x1a+.honua.gitops.v1.RollbackDeploymentResponse\x12a\n" +
+	"\x12RollbackDeployment\x12*.honua.gitops.v1.RollbackDeploymentRequest\x1a+.honua.gitops.v1.RollbackDeploymentResponse\x12U\n" +
+	"\n" +
+	"ReportTest\x12\".honua.gitops.v1.ReportTestRequest\x1a#.honua.gitops.v1.ReportTestResponse\x12a\n" +
 	"\x0eOpenDataSource\x12&.honua.gitops.v1.OpenDataSourceRequest\x1a'.honua.gitops.v1.OpenDataSourceResponseBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
 var (
@@ -2183,7 +2446,7 @@ func file_honua_gitops_v1_deployment_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_deployment_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_deployment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
+var file_honua_gitops_v1_deployment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_honua_gitops_v1_deployment_service_proto_goTypes = []any{
 	(*ListDeploymentsRequest)(nil),      // 0: honua.gitops.v1.ListDeploymentsRequest
 	(*ListDeploymentsResponse)(nil),     // 1: honua.gitops.v1.ListDeploymentsResponse
@@ -2209,66 +2472,76 @@ var file_honua_gitops_v1_deployment_service_proto_goTypes = []any{
 	(*RetryDeploymentResponse)(nil),     // 21: honua.gitops.v1.RetryDeploymentResponse
 	(*RollbackDeploymentRequest)(nil),   // 22: honua.gitops.v1.RollbackDeploymentRequest
 	(*RollbackDeploymentResponse)(nil),  // 23: honua.gitops.v1.RollbackDeploymentResponse
-	(*OpenDataSourceRequest)(nil),       // 24: honua.gitops.v1.OpenDataSourceRequest
-	(*OpenDataSourceResponse)(nil),      // 25: honua.gitops.v1.OpenDataSourceResponse
-	(Consistency)(0),                    // 26: honua.gitops.v1.Consistency
-	(DeploymentState)(0),                // 27: honua.gitops.v1.DeploymentState
-	(*Deployment)(nil),                  // 28: honua.gitops.v1.Deployment
-	(*AuditRecord)(nil),                 // 29: honua.gitops.v1.AuditRecord
-	(*DataTransfer)(nil),                // 30: honua.gitops.v1.DataTransfer
-	(*Plan)(nil),                        // 31: honua.gitops.v1.Plan
-	(*Activation)(nil),                  // 32: honua.gitops.v1.Activation
+	(*ReportTestRequest)(nil),           // 24: honua.gitops.v1.ReportTestRequest
+	(*ReportTestResponse)(nil),          // 25: honua.gitops.v1.ReportTestResponse
+	(*OpenDataSourceRequest)(nil),       // 26: honua.gitops.v1.OpenDataSourceRequest
+	(*OpenDataSourceResponse)(nil),      // 27: honua.gitops.v1.OpenDataSourceResponse
+	(Consistency)(0),                    // 28: honua.gitops.v1.Consistency
+	(DeploymentState)(0),                // 29: honua.gitops.v1.DeploymentState
+	(*Deployment)(nil),                  // 30: honua.gitops.v1.Deployment
+	(*AuditRecord)(nil),                 // 31: honua.gitops.v1.AuditRecord
+	(*DataTransfer)(nil),                // 32: honua.gitops.v1.DataTransfer
+	(*Plan)(nil),                        // 33: honua.gitops.v1.Plan
+	(*Activation)(nil),                  // 34: honua.gitops.v1.Activation
+	(*WithheldLayer)(nil),               // 35: honua.gitops.v1.WithheldLayer
+	(*TestResult)(nil),                  // 36: honua.gitops.v1.TestResult
 }
 var file_honua_gitops_v1_deployment_service_proto_depIdxs = []int32{
-	26, // 0: honua.gitops.v1.ListDeploymentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	27, // 1: honua.gitops.v1.ListDeploymentsRequest.states:type_name -> honua.gitops.v1.DeploymentState
-	28, // 2: honua.gitops.v1.ListDeploymentsResponse.deployments:type_name -> honua.gitops.v1.Deployment
-	26, // 3: honua.gitops.v1.GetDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	28, // 4: honua.gitops.v1.GetDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	28, // 5: honua.gitops.v1.WatchDeploymentsResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	29, // 6: honua.gitops.v1.WatchDeploymentsResponse.event:type_name -> honua.gitops.v1.AuditRecord
-	30, // 7: honua.gitops.v1.WatchDeploymentsResponse.transfer:type_name -> honua.gitops.v1.DataTransfer
-	26, // 8: honua.gitops.v1.PlanDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	31, // 9: honua.gitops.v1.PlanDeploymentResponse.plan:type_name -> honua.gitops.v1.Plan
-	28, // 10: honua.gitops.v1.PlanDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	28, // 0: honua.gitops.v1.ListDeploymentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	29, // 1: honua.gitops.v1.ListDeploymentsRequest.states:type_name -> honua.gitops.v1.DeploymentState
+	30, // 2: honua.gitops.v1.ListDeploymentsResponse.deployments:type_name -> honua.gitops.v1.Deployment
+	28, // 3: honua.gitops.v1.GetDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	30, // 4: honua.gitops.v1.GetDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	30, // 5: honua.gitops.v1.WatchDeploymentsResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	31, // 6: honua.gitops.v1.WatchDeploymentsResponse.event:type_name -> honua.gitops.v1.AuditRecord
+	32, // 7: honua.gitops.v1.WatchDeploymentsResponse.transfer:type_name -> honua.gitops.v1.DataTransfer
+	28, // 8: honua.gitops.v1.PlanDeploymentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	33, // 9: honua.gitops.v1.PlanDeploymentResponse.plan:type_name -> honua.gitops.v1.Plan
+	30, // 10: honua.gitops.v1.PlanDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
 	11, // 11: honua.gitops.v1.PlanDeploymentResponse.files:type_name -> honua.gitops.v1.FileDifference
-	32, // 12: honua.gitops.v1.PlanDeploymentResponse.replaces:type_name -> honua.gitops.v1.Activation
+	34, // 12: honua.gitops.v1.PlanDeploymentResponse.replaces:type_name -> honua.gitops.v1.Activation
 	9,  // 13: honua.gitops.v1.PlanDeploymentResponse.values:type_name -> honua.gitops.v1.ChangedValue
 	10, // 14: honua.gitops.v1.PlanDeploymentResponse.commits:type_name -> honua.gitops.v1.PlannedCommit
 	8,  // 15: honua.gitops.v1.PlanDeploymentResponse.passed_over:type_name -> honua.gitops.v1.PassedVersion
-	28, // 16: honua.gitops.v1.ApproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	28, // 17: honua.gitops.v1.RejectDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	28, // 18: honua.gitops.v1.UnapproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	28, // 19: honua.gitops.v1.CancelDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	28, // 20: honua.gitops.v1.RetryDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	28, // 21: honua.gitops.v1.RollbackDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
-	0,  // 22: honua.gitops.v1.DeploymentService.ListDeployments:input_type -> honua.gitops.v1.ListDeploymentsRequest
-	2,  // 23: honua.gitops.v1.DeploymentService.GetDeployment:input_type -> honua.gitops.v1.GetDeploymentRequest
-	4,  // 24: honua.gitops.v1.DeploymentService.WatchDeployments:input_type -> honua.gitops.v1.WatchDeploymentsRequest
-	6,  // 25: honua.gitops.v1.DeploymentService.PlanDeployment:input_type -> honua.gitops.v1.PlanDeploymentRequest
-	12, // 26: honua.gitops.v1.DeploymentService.ApproveDeployment:input_type -> honua.gitops.v1.ApproveDeploymentRequest
-	14, // 27: honua.gitops.v1.DeploymentService.RejectDeployment:input_type -> honua.gitops.v1.RejectDeploymentRequest
-	16, // 28: honua.gitops.v1.DeploymentService.UnapproveDeployment:input_type -> honua.gitops.v1.UnapproveDeploymentRequest
-	18, // 29: honua.gitops.v1.DeploymentService.CancelDeployment:input_type -> honua.gitops.v1.CancelDeploymentRequest
-	20, // 30: honua.gitops.v1.DeploymentService.RetryDeployment:input_type -> honua.gitops.v1.RetryDeploymentRequest
-	22, // 31: honua.gitops.v1.DeploymentService.RollbackDeployment:input_type -> honua.gitops.v1.RollbackDeploymentRequest
-	24, // 32: honua.gitops.v1.DeploymentService.OpenDataSource:input_type -> honua.gitops.v1.OpenDataSourceRequest
-	1,  // 33: honua.gitops.v1.DeploymentService.ListDeployments:output_type -> honua.gitops.v1.ListDeploymentsResponse
-	3,  // 34: honua.gitops.v1.DeploymentService.GetDeployment:output_type -> honua.gitops.v1.GetDeploymentResponse
-	5,  // 35: honua.gitops.v1.DeploymentService.WatchDeployments:output_type -> honua.gitops.v1.WatchDeploymentsResponse
-	7,  // 36: honua.gitops.v1.DeploymentService.PlanDeployment:output_type -> honua.gitops.v1.PlanDeploymentResponse
-	13, // 37: honua.gitops.v1.DeploymentService.ApproveDeployment:output_type -> honua.gitops.v1.ApproveDeploymentResponse
-	15, // 38: honua.gitops.v1.DeploymentService.RejectDeployment:output_type -> honua.gitops.v1.RejectDeploymentResponse
-	17, // 39: honua.gitops.v1.DeploymentService.UnapproveDeployment:output_type -> honua.gitops.v1.UnapproveDeploymentResponse
-	19, // 40: honua.gitops.v1.DeploymentService.CancelDeployment:output_type -> honua.gitops.v1.CancelDeploymentResponse
-	21, // 41: honua.gitops.v1.DeploymentService.RetryDeployment:output_type -> honua.gitops.v1.RetryDeploymentResponse
-	23, // 42: honua.gitops.v1.DeploymentService.RollbackDeployment:output_type -> honua.gitops.v1.RollbackDeploymentResponse
-	25, // 43: honua.gitops.v1.DeploymentService.OpenDataSource:output_type -> honua.gitops.v1.OpenDataSourceResponse
-	33, // [33:44] is the sub-list for method output_type
-	22, // [22:33] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	35, // 16: honua.gitops.v1.PlanDeploymentResponse.withheld:type_name -> honua.gitops.v1.WithheldLayer
+	30, // 17: honua.gitops.v1.ApproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	30, // 18: honua.gitops.v1.RejectDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	30, // 19: honua.gitops.v1.UnapproveDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	30, // 20: honua.gitops.v1.CancelDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	30, // 21: honua.gitops.v1.RetryDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	30, // 22: honua.gitops.v1.RollbackDeploymentResponse.deployment:type_name -> honua.gitops.v1.Deployment
+	36, // 23: honua.gitops.v1.ReportTestResponse.result:type_name -> honua.gitops.v1.TestResult
+	34, // 24: honua.gitops.v1.ReportTestResponse.active:type_name -> honua.gitops.v1.Activation
+	34, // 25: honua.gitops.v1.ReportTestResponse.first:type_name -> honua.gitops.v1.Activation
+	0,  // 26: honua.gitops.v1.DeploymentService.ListDeployments:input_type -> honua.gitops.v1.ListDeploymentsRequest
+	2,  // 27: honua.gitops.v1.DeploymentService.GetDeployment:input_type -> honua.gitops.v1.GetDeploymentRequest
+	4,  // 28: honua.gitops.v1.DeploymentService.WatchDeployments:input_type -> honua.gitops.v1.WatchDeploymentsRequest
+	6,  // 29: honua.gitops.v1.DeploymentService.PlanDeployment:input_type -> honua.gitops.v1.PlanDeploymentRequest
+	12, // 30: honua.gitops.v1.DeploymentService.ApproveDeployment:input_type -> honua.gitops.v1.ApproveDeploymentRequest
+	14, // 31: honua.gitops.v1.DeploymentService.RejectDeployment:input_type -> honua.gitops.v1.RejectDeploymentRequest
+	16, // 32: honua.gitops.v1.DeploymentService.UnapproveDeployment:input_type -> honua.gitops.v1.UnapproveDeploymentRequest
+	18, // 33: honua.gitops.v1.DeploymentService.CancelDeployment:input_type -> honua.gitops.v1.CancelDeploymentRequest
+	20, // 34: honua.gitops.v1.DeploymentService.RetryDeployment:input_type -> honua.gitops.v1.RetryDeploymentRequest
+	22, // 35: honua.gitops.v1.DeploymentService.RollbackDeployment:input_type -> honua.gitops.v1.RollbackDeploymentRequest
+	24, // 36: honua.gitops.v1.DeploymentService.ReportTest:input_type -> honua.gitops.v1.ReportTestRequest
+	26, // 37: honua.gitops.v1.DeploymentService.OpenDataSource:input_type -> honua.gitops.v1.OpenDataSourceRequest
+	1,  // 38: honua.gitops.v1.DeploymentService.ListDeployments:output_type -> honua.gitops.v1.ListDeploymentsResponse
+	3,  // 39: honua.gitops.v1.DeploymentService.GetDeployment:output_type -> honua.gitops.v1.GetDeploymentResponse
+	5,  // 40: honua.gitops.v1.DeploymentService.WatchDeployments:output_type -> honua.gitops.v1.WatchDeploymentsResponse
+	7,  // 41: honua.gitops.v1.DeploymentService.PlanDeployment:output_type -> honua.gitops.v1.PlanDeploymentResponse
+	13, // 42: honua.gitops.v1.DeploymentService.ApproveDeployment:output_type -> honua.gitops.v1.ApproveDeploymentResponse
+	15, // 43: honua.gitops.v1.DeploymentService.RejectDeployment:output_type -> honua.gitops.v1.RejectDeploymentResponse
+	17, // 44: honua.gitops.v1.DeploymentService.UnapproveDeployment:output_type -> honua.gitops.v1.UnapproveDeploymentResponse
+	19, // 45: honua.gitops.v1.DeploymentService.CancelDeployment:output_type -> honua.gitops.v1.CancelDeploymentResponse
+	21, // 46: honua.gitops.v1.DeploymentService.RetryDeployment:output_type -> honua.gitops.v1.RetryDeploymentResponse
+	23, // 47: honua.gitops.v1.DeploymentService.RollbackDeployment:output_type -> honua.gitops.v1.RollbackDeploymentResponse
+	25, // 48: honua.gitops.v1.DeploymentService.ReportTest:output_type -> honua.gitops.v1.ReportTestResponse
+	27, // 49: honua.gitops.v1.DeploymentService.OpenDataSource:output_type -> honua.gitops.v1.OpenDataSourceResponse
+	38, // [38:50] is the sub-list for method output_type
+	26, // [26:38] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_deployment_service_proto_init() }
@@ -2283,7 +2556,7 @@ func file_honua_gitops_v1_deployment_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_deployment_service_proto_rawDesc), len(file_honua_gitops_v1_deployment_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   26,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

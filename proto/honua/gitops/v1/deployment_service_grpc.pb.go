@@ -29,6 +29,7 @@ const (
 	DeploymentService_CancelDeployment_FullMethodName    = "/honua.gitops.v1.DeploymentService/CancelDeployment"
 	DeploymentService_RetryDeployment_FullMethodName     = "/honua.gitops.v1.DeploymentService/RetryDeployment"
 	DeploymentService_RollbackDeployment_FullMethodName  = "/honua.gitops.v1.DeploymentService/RollbackDeployment"
+	DeploymentService_ReportTest_FullMethodName          = "/honua.gitops.v1.DeploymentService/ReportTest"
 	DeploymentService_OpenDataSource_FullMethodName      = "/honua.gitops.v1.DeploymentService/OpenDataSource"
 )
 
@@ -59,6 +60,9 @@ type DeploymentServiceClient interface {
 	RetryDeployment(ctx context.Context, in *RetryDeploymentRequest, opts ...grpc.CallOption) (*RetryDeploymentResponse, error)
 	// RollbackDeployment activates an earlier completed version of an environment again.
 	RollbackDeployment(ctx context.Context, in *RollbackDeploymentRequest, opts ...grpc.CallOption) (*RollbackDeploymentResponse, error)
+	// ReportTest records the result of a test that a gate expects. It counts for the layers that have stayed unchanged since
+	// the tested deployment was activated. The cluster runs no test itself.
+	ReportTest(ctx context.Context, in *ReportTestRequest, opts ...grpc.CallOption) (*ReportTestResponse, error)
 	// OpenDataSource lets the previews of a deployment that waits open a data source which nothing uses yet. Its password
 	// then goes to the server that the commit names. Needs somebody who may approve the deployment.
 	OpenDataSource(ctx context.Context, in *OpenDataSourceRequest, opts ...grpc.CallOption) (*OpenDataSourceResponse, error)
@@ -181,6 +185,16 @@ func (c *deploymentServiceClient) RollbackDeployment(ctx context.Context, in *Ro
 	return out, nil
 }
 
+func (c *deploymentServiceClient) ReportTest(ctx context.Context, in *ReportTestRequest, opts ...grpc.CallOption) (*ReportTestResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportTestResponse)
+	err := c.cc.Invoke(ctx, DeploymentService_ReportTest_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *deploymentServiceClient) OpenDataSource(ctx context.Context, in *OpenDataSourceRequest, opts ...grpc.CallOption) (*OpenDataSourceResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(OpenDataSourceResponse)
@@ -218,6 +232,9 @@ type DeploymentServiceServer interface {
 	RetryDeployment(context.Context, *RetryDeploymentRequest) (*RetryDeploymentResponse, error)
 	// RollbackDeployment activates an earlier completed version of an environment again.
 	RollbackDeployment(context.Context, *RollbackDeploymentRequest) (*RollbackDeploymentResponse, error)
+	// ReportTest records the result of a test that a gate expects. It counts for the layers that have stayed unchanged since
+	// the tested deployment was activated. The cluster runs no test itself.
+	ReportTest(context.Context, *ReportTestRequest) (*ReportTestResponse, error)
 	// OpenDataSource lets the previews of a deployment that waits open a data source which nothing uses yet. Its password
 	// then goes to the server that the commit names. Needs somebody who may approve the deployment.
 	OpenDataSource(context.Context, *OpenDataSourceRequest) (*OpenDataSourceResponse, error)
@@ -260,6 +277,9 @@ func (UnimplementedDeploymentServiceServer) RetryDeployment(context.Context, *Re
 }
 func (UnimplementedDeploymentServiceServer) RollbackDeployment(context.Context, *RollbackDeploymentRequest) (*RollbackDeploymentResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RollbackDeployment not implemented")
+}
+func (UnimplementedDeploymentServiceServer) ReportTest(context.Context, *ReportTestRequest) (*ReportTestResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportTest not implemented")
 }
 func (UnimplementedDeploymentServiceServer) OpenDataSource(context.Context, *OpenDataSourceRequest) (*OpenDataSourceResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method OpenDataSource not implemented")
@@ -458,6 +478,24 @@ func _DeploymentService_RollbackDeployment_Handler(srv interface{}, ctx context.
 	return interceptor(ctx, in, info, handler)
 }
 
+func _DeploymentService_ReportTest_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportTestRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DeploymentServiceServer).ReportTest(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: DeploymentService_ReportTest_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DeploymentServiceServer).ReportTest(ctx, req.(*ReportTestRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _DeploymentService_OpenDataSource_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(OpenDataSourceRequest)
 	if err := dec(in); err != nil {
@@ -518,6 +556,10 @@ var DeploymentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RollbackDeployment",
 			Handler:    _DeploymentService_RollbackDeployment_Handler,
+		},
+		{
+			MethodName: "ReportTest",
+			Handler:    _DeploymentService_ReportTest_Handler,
 		},
 		{
 			MethodName: "OpenDataSource",

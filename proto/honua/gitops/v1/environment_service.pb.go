@@ -1295,6 +1295,143 @@ func (x *ResumeEnvironmentResponse) GetFreeze() *Pause {
 	return nil
 }
 
+// RepublishEnvironmentRequest names what is to be published.
+type RepublishEnvironmentRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Makes the call idempotent. Empty: the server generates one.
+	RequestId string `protobuf:"bytes,1,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// The environment that withholds data.
+	Environment string `protobuf:"bytes,2,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The layers, as in Environment.withheld. Empty: all of them.
+	Layers []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
+	// Why they are published, for the audit log. Required.
+	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Who decides, for callers without credentials.
+	Approver      string `protobuf:"bytes,5,opt,name=approver,proto3" json:"approver,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepublishEnvironmentRequest) Reset() {
+	*x = RepublishEnvironmentRequest{}
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepublishEnvironmentRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepublishEnvironmentRequest) ProtoMessage() {}
+
+func (x *RepublishEnvironmentRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepublishEnvironmentRequest.ProtoReflect.Descriptor instead.
+func (*RepublishEnvironmentRequest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *RepublishEnvironmentRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *RepublishEnvironmentRequest) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *RepublishEnvironmentRequest) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *RepublishEnvironmentRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *RepublishEnvironmentRequest) GetApprover() string {
+	if x != nil {
+		return x.Approver
+	}
+	return ""
+}
+
+// RepublishEnvironmentResponse is the environment after the change.
+type RepublishEnvironmentResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The environment afterwards. Its field withheld has the layers that the request did not name.
+	Environment *Environment `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	// The index of the state that the response shows.
+	AppliedIndex  uint64 `protobuf:"varint,2,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RepublishEnvironmentResponse) Reset() {
+	*x = RepublishEnvironmentResponse{}
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RepublishEnvironmentResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RepublishEnvironmentResponse) ProtoMessage() {}
+
+func (x *RepublishEnvironmentResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RepublishEnvironmentResponse.ProtoReflect.Descriptor instead.
+func (*RepublishEnvironmentResponse) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *RepublishEnvironmentResponse) GetEnvironment() *Environment {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
+}
+
+func (x *RepublishEnvironmentResponse) GetAppliedIndex() uint64 {
+	if x != nil {
+		return x.AppliedIndex
+	}
+	return 0
+}
+
 type EndHoldRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Makes the call idempotent. Empty: the server generates one.
@@ -1313,7 +1450,7 @@ type EndHoldRequest struct {
 
 func (x *EndHoldRequest) Reset() {
 	*x = EndHoldRequest{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1325,7 +1462,7 @@ func (x *EndHoldRequest) String() string {
 func (*EndHoldRequest) ProtoMessage() {}
 
 func (x *EndHoldRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1338,7 +1475,7 @@ func (x *EndHoldRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndHoldRequest.ProtoReflect.Descriptor instead.
 func (*EndHoldRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EndHoldRequest) GetRequestId() string {
@@ -1388,7 +1525,7 @@ type EndHoldResponse struct {
 
 func (x *EndHoldResponse) Reset() {
 	*x = EndHoldResponse{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1400,7 +1537,7 @@ func (x *EndHoldResponse) String() string {
 func (*EndHoldResponse) ProtoMessage() {}
 
 func (x *EndHoldResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1413,7 +1550,7 @@ func (x *EndHoldResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndHoldResponse.ProtoReflect.Descriptor instead.
 func (*EndHoldResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EndHoldResponse) GetEnvironment() *Environment {
@@ -1449,7 +1586,7 @@ type ImportEnvironmentRequest struct {
 
 func (x *ImportEnvironmentRequest) Reset() {
 	*x = ImportEnvironmentRequest{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1461,7 +1598,7 @@ func (x *ImportEnvironmentRequest) String() string {
 func (*ImportEnvironmentRequest) ProtoMessage() {}
 
 func (x *ImportEnvironmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1474,7 +1611,7 @@ func (x *ImportEnvironmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEnvironmentRequest.ProtoReflect.Descriptor instead.
 func (*ImportEnvironmentRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ImportEnvironmentRequest) GetRequestId() string {
@@ -1538,7 +1675,7 @@ type ImportEnvironmentResponse struct {
 
 func (x *ImportEnvironmentResponse) Reset() {
 	*x = ImportEnvironmentResponse{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1687,7 @@ func (x *ImportEnvironmentResponse) String() string {
 func (*ImportEnvironmentResponse) ProtoMessage() {}
 
 func (x *ImportEnvironmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1700,7 @@ func (x *ImportEnvironmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportEnvironmentResponse.ProtoReflect.Descriptor instead.
 func (*ImportEnvironmentResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ImportEnvironmentResponse) GetImported() uint32 {
@@ -1603,7 +1740,7 @@ type WatchEnvironmentsRequest struct {
 
 func (x *WatchEnvironmentsRequest) Reset() {
 	*x = WatchEnvironmentsRequest{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1615,7 +1752,7 @@ func (x *WatchEnvironmentsRequest) String() string {
 func (*WatchEnvironmentsRequest) ProtoMessage() {}
 
 func (x *WatchEnvironmentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1628,7 +1765,7 @@ func (x *WatchEnvironmentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEnvironmentsRequest.ProtoReflect.Descriptor instead.
 func (*WatchEnvironmentsRequest) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *WatchEnvironmentsRequest) GetName() string {
@@ -1675,7 +1812,7 @@ type WatchEnvironmentsResponse struct {
 
 func (x *WatchEnvironmentsResponse) Reset() {
 	*x = WatchEnvironmentsResponse{}
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1687,7 +1824,7 @@ func (x *WatchEnvironmentsResponse) String() string {
 func (*WatchEnvironmentsResponse) ProtoMessage() {}
 
 func (x *WatchEnvironmentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_environment_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1700,7 +1837,7 @@ func (x *WatchEnvironmentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEnvironmentsResponse.ProtoReflect.Descriptor instead.
 func (*WatchEnvironmentsResponse) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_environment_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *WatchEnvironmentsResponse) GetIndex() uint64 {
@@ -1842,7 +1979,17 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
 	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\x12&\n" +
 	"\x0fended_pauses_of\x18\x03 \x03(\tR\rendedPausesOf\x12.\n" +
-	"\x06freeze\x18\x04 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\x9d\x01\n" +
+	"\x06freeze\x18\x04 \x01(\v2\x16.honua.gitops.v1.PauseR\x06freeze\"\xaa\x01\n" +
+	"\x1bRepublishEnvironmentRequest\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
+	"\venvironment\x18\x02 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06layers\x18\x03 \x03(\tR\x06layers\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bapprover\x18\x05 \x01(\tR\bapprover\"\x83\x01\n" +
+	"\x1cRepublishEnvironmentResponse\x12>\n" +
+	"\venvironment\x18\x01 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12#\n" +
+	"\rapplied_index\x18\x02 \x01(\x04R\fappliedIndex\"\x9d\x01\n" +
 	"\x0eEndHoldRequest\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12 \n" +
@@ -1879,7 +2026,7 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\venvironment\x18\x02 \x01(\v2\x1c.honua.gitops.v1.EnvironmentR\venvironment\x12'\n" +
 	"\x0fpoll_generation\x18\x03 \x01(\x04R\x0epollGeneration\x12\x1c\n" +
 	"\theartbeat\x18\x04 \x01(\bR\theartbeat\x12!\n" +
-	"\fresume_token\x18\x05 \x01(\tR\vresumeToken2\x80\b\n" +
+	"\fresume_token\x18\x05 \x01(\tR\vresumeToken2\xf5\b\n" +
 	"\x12EnvironmentService\x12g\n" +
 	"\x10ListEnvironments\x12(.honua.gitops.v1.ListEnvironmentsRequest\x1a).honua.gitops.v1.ListEnvironmentsResponse\x12a\n" +
 	"\x0eGetEnvironment\x12&.honua.gitops.v1.GetEnvironmentRequest\x1a'.honua.gitops.v1.GetEnvironmentResponse\x12d\n" +
@@ -1887,7 +2034,8 @@ const file_honua_gitops_v1_environment_service_proto_rawDesc = "" +
 	"\x0fSyncEnvironment\x12'.honua.gitops.v1.SyncEnvironmentRequest\x1a(.honua.gitops.v1.SyncEnvironmentResponse\x12g\n" +
 	"\x10PauseEnvironment\x12(.honua.gitops.v1.PauseEnvironmentRequest\x1a).honua.gitops.v1.PauseEnvironmentResponse\x12j\n" +
 	"\x11ResumeEnvironment\x12).honua.gitops.v1.ResumeEnvironmentRequest\x1a*.honua.gitops.v1.ResumeEnvironmentResponse\x12L\n" +
-	"\aEndHold\x12\x1f.honua.gitops.v1.EndHoldRequest\x1a .honua.gitops.v1.EndHoldResponse\x12j\n" +
+	"\aEndHold\x12\x1f.honua.gitops.v1.EndHoldRequest\x1a .honua.gitops.v1.EndHoldResponse\x12s\n" +
+	"\x14RepublishEnvironment\x12,.honua.gitops.v1.RepublishEnvironmentRequest\x1a-.honua.gitops.v1.RepublishEnvironmentResponse\x12j\n" +
 	"\x11ImportEnvironment\x12).honua.gitops.v1.ImportEnvironmentRequest\x1a*.honua.gitops.v1.ImportEnvironmentResponse\x12U\n" +
 	"\n" +
 	"CheckDrift\x12\".honua.gitops.v1.CheckDriftRequest\x1a#.honua.gitops.v1.CheckDriftResponse\x12l\n" +
@@ -1905,92 +2053,97 @@ func file_honua_gitops_v1_environment_service_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_environment_service_proto_rawDescData
 }
 
-var file_honua_gitops_v1_environment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_honua_gitops_v1_environment_service_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_honua_gitops_v1_environment_service_proto_goTypes = []any{
-	(*ListEnvironmentsRequest)(nil),   // 0: honua.gitops.v1.ListEnvironmentsRequest
-	(*ListEnvironmentsResponse)(nil),  // 1: honua.gitops.v1.ListEnvironmentsResponse
-	(*GetEnvironmentRequest)(nil),     // 2: honua.gitops.v1.GetEnvironmentRequest
-	(*GetEnvironmentResponse)(nil),    // 3: honua.gitops.v1.GetEnvironmentResponse
-	(*Configuration)(nil),             // 4: honua.gitops.v1.Configuration
-	(*ConfigurationSetting)(nil),      // 5: honua.gitops.v1.ConfigurationSetting
-	(*ConfigurationDataSource)(nil),   // 6: honua.gitops.v1.ConfigurationDataSource
-	(*CheckDriftRequest)(nil),         // 7: honua.gitops.v1.CheckDriftRequest
-	(*CheckDriftResponse)(nil),        // 8: honua.gitops.v1.CheckDriftResponse
-	(*NodeDrift)(nil),                 // 9: honua.gitops.v1.NodeDrift
-	(*ListActivationsRequest)(nil),    // 10: honua.gitops.v1.ListActivationsRequest
-	(*ListActivationsResponse)(nil),   // 11: honua.gitops.v1.ListActivationsResponse
-	(*SyncEnvironmentRequest)(nil),    // 12: honua.gitops.v1.SyncEnvironmentRequest
-	(*SyncEnvironmentResponse)(nil),   // 13: honua.gitops.v1.SyncEnvironmentResponse
-	(*PauseEnvironmentRequest)(nil),   // 14: honua.gitops.v1.PauseEnvironmentRequest
-	(*PauseEnvironmentResponse)(nil),  // 15: honua.gitops.v1.PauseEnvironmentResponse
-	(*ResumeEnvironmentRequest)(nil),  // 16: honua.gitops.v1.ResumeEnvironmentRequest
-	(*ResumeEnvironmentResponse)(nil), // 17: honua.gitops.v1.ResumeEnvironmentResponse
-	(*EndHoldRequest)(nil),            // 18: honua.gitops.v1.EndHoldRequest
-	(*EndHoldResponse)(nil),           // 19: honua.gitops.v1.EndHoldResponse
-	(*ImportEnvironmentRequest)(nil),  // 20: honua.gitops.v1.ImportEnvironmentRequest
-	(*ImportEnvironmentResponse)(nil), // 21: honua.gitops.v1.ImportEnvironmentResponse
-	(*WatchEnvironmentsRequest)(nil),  // 22: honua.gitops.v1.WatchEnvironmentsRequest
-	(*WatchEnvironmentsResponse)(nil), // 23: honua.gitops.v1.WatchEnvironmentsResponse
-	(Consistency)(0),                  // 24: honua.gitops.v1.Consistency
-	(*Environment)(nil),               // 25: honua.gitops.v1.Environment
-	(*Pause)(nil),                     // 26: honua.gitops.v1.Pause
-	(*Deployment)(nil),                // 27: honua.gitops.v1.Deployment
-	(*RowReport)(nil),                 // 28: honua.gitops.v1.RowReport
-	(*DriftFinding)(nil),              // 29: honua.gitops.v1.DriftFinding
-	(*Activation)(nil),                // 30: honua.gitops.v1.Activation
-	(*timestamppb.Timestamp)(nil),     // 31: google.protobuf.Timestamp
+	(*ListEnvironmentsRequest)(nil),      // 0: honua.gitops.v1.ListEnvironmentsRequest
+	(*ListEnvironmentsResponse)(nil),     // 1: honua.gitops.v1.ListEnvironmentsResponse
+	(*GetEnvironmentRequest)(nil),        // 2: honua.gitops.v1.GetEnvironmentRequest
+	(*GetEnvironmentResponse)(nil),       // 3: honua.gitops.v1.GetEnvironmentResponse
+	(*Configuration)(nil),                // 4: honua.gitops.v1.Configuration
+	(*ConfigurationSetting)(nil),         // 5: honua.gitops.v1.ConfigurationSetting
+	(*ConfigurationDataSource)(nil),      // 6: honua.gitops.v1.ConfigurationDataSource
+	(*CheckDriftRequest)(nil),            // 7: honua.gitops.v1.CheckDriftRequest
+	(*CheckDriftResponse)(nil),           // 8: honua.gitops.v1.CheckDriftResponse
+	(*NodeDrift)(nil),                    // 9: honua.gitops.v1.NodeDrift
+	(*ListActivationsRequest)(nil),       // 10: honua.gitops.v1.ListActivationsRequest
+	(*ListActivationsResponse)(nil),      // 11: honua.gitops.v1.ListActivationsResponse
+	(*SyncEnvironmentRequest)(nil),       // 12: honua.gitops.v1.SyncEnvironmentRequest
+	(*SyncEnvironmentResponse)(nil),      // 13: honua.gitops.v1.SyncEnvironmentResponse
+	(*PauseEnvironmentRequest)(nil),      // 14: honua.gitops.v1.PauseEnvironmentRequest
+	(*PauseEnvironmentResponse)(nil),     // 15: honua.gitops.v1.PauseEnvironmentResponse
+	(*ResumeEnvironmentRequest)(nil),     // 16: honua.gitops.v1.ResumeEnvironmentRequest
+	(*ResumeEnvironmentResponse)(nil),    // 17: honua.gitops.v1.ResumeEnvironmentResponse
+	(*RepublishEnvironmentRequest)(nil),  // 18: honua.gitops.v1.RepublishEnvironmentRequest
+	(*RepublishEnvironmentResponse)(nil), // 19: honua.gitops.v1.RepublishEnvironmentResponse
+	(*EndHoldRequest)(nil),               // 20: honua.gitops.v1.EndHoldRequest
+	(*EndHoldResponse)(nil),              // 21: honua.gitops.v1.EndHoldResponse
+	(*ImportEnvironmentRequest)(nil),     // 22: honua.gitops.v1.ImportEnvironmentRequest
+	(*ImportEnvironmentResponse)(nil),    // 23: honua.gitops.v1.ImportEnvironmentResponse
+	(*WatchEnvironmentsRequest)(nil),     // 24: honua.gitops.v1.WatchEnvironmentsRequest
+	(*WatchEnvironmentsResponse)(nil),    // 25: honua.gitops.v1.WatchEnvironmentsResponse
+	(Consistency)(0),                     // 26: honua.gitops.v1.Consistency
+	(*Environment)(nil),                  // 27: honua.gitops.v1.Environment
+	(*Pause)(nil),                        // 28: honua.gitops.v1.Pause
+	(*Deployment)(nil),                   // 29: honua.gitops.v1.Deployment
+	(*RowReport)(nil),                    // 30: honua.gitops.v1.RowReport
+	(*DriftFinding)(nil),                 // 31: honua.gitops.v1.DriftFinding
+	(*Activation)(nil),                   // 32: honua.gitops.v1.Activation
+	(*timestamppb.Timestamp)(nil),        // 33: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_environment_service_proto_depIdxs = []int32{
-	24, // 0: honua.gitops.v1.ListEnvironmentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	25, // 1: honua.gitops.v1.ListEnvironmentsResponse.environments:type_name -> honua.gitops.v1.Environment
-	26, // 2: honua.gitops.v1.ListEnvironmentsResponse.freeze:type_name -> honua.gitops.v1.Pause
-	25, // 3: honua.gitops.v1.ListEnvironmentsResponse.retired_environments:type_name -> honua.gitops.v1.Environment
-	24, // 4: honua.gitops.v1.GetEnvironmentRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	25, // 5: honua.gitops.v1.GetEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	26, // 6: honua.gitops.v1.GetEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
+	26, // 0: honua.gitops.v1.ListEnvironmentsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	27, // 1: honua.gitops.v1.ListEnvironmentsResponse.environments:type_name -> honua.gitops.v1.Environment
+	28, // 2: honua.gitops.v1.ListEnvironmentsResponse.freeze:type_name -> honua.gitops.v1.Pause
+	27, // 3: honua.gitops.v1.ListEnvironmentsResponse.retired_environments:type_name -> honua.gitops.v1.Environment
+	26, // 4: honua.gitops.v1.GetEnvironmentRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	27, // 5: honua.gitops.v1.GetEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	28, // 6: honua.gitops.v1.GetEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
 	4,  // 7: honua.gitops.v1.GetEnvironmentResponse.configuration:type_name -> honua.gitops.v1.Configuration
-	27, // 8: honua.gitops.v1.GetEnvironmentResponse.brought_by:type_name -> honua.gitops.v1.Deployment
+	29, // 8: honua.gitops.v1.GetEnvironmentResponse.brought_by:type_name -> honua.gitops.v1.Deployment
 	5,  // 9: honua.gitops.v1.Configuration.settings:type_name -> honua.gitops.v1.ConfigurationSetting
 	6,  // 10: honua.gitops.v1.Configuration.data_sources:type_name -> honua.gitops.v1.ConfigurationDataSource
-	25, // 11: honua.gitops.v1.CheckDriftResponse.environment:type_name -> honua.gitops.v1.Environment
+	27, // 11: honua.gitops.v1.CheckDriftResponse.environment:type_name -> honua.gitops.v1.Environment
 	9,  // 12: honua.gitops.v1.CheckDriftResponse.nodes:type_name -> honua.gitops.v1.NodeDrift
-	28, // 13: honua.gitops.v1.CheckDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
-	29, // 14: honua.gitops.v1.NodeDrift.findings:type_name -> honua.gitops.v1.DriftFinding
-	24, // 15: honua.gitops.v1.ListActivationsRequest.consistency:type_name -> honua.gitops.v1.Consistency
-	30, // 16: honua.gitops.v1.ListActivationsResponse.activations:type_name -> honua.gitops.v1.Activation
-	31, // 17: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
-	25, // 18: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	25, // 19: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	26, // 20: honua.gitops.v1.ResumeEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
-	25, // 21: honua.gitops.v1.EndHoldResponse.environment:type_name -> honua.gitops.v1.Environment
-	27, // 22: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
-	25, // 23: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
-	25, // 24: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
-	0,  // 25: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
-	2,  // 26: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
-	10, // 27: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
-	12, // 28: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
-	14, // 29: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
-	16, // 30: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
-	18, // 31: honua.gitops.v1.EnvironmentService.EndHold:input_type -> honua.gitops.v1.EndHoldRequest
-	20, // 32: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
-	7,  // 33: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
-	22, // 34: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
-	1,  // 35: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
-	3,  // 36: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
-	11, // 37: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
-	13, // 38: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
-	15, // 39: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
-	17, // 40: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
-	19, // 41: honua.gitops.v1.EnvironmentService.EndHold:output_type -> honua.gitops.v1.EndHoldResponse
-	21, // 42: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
-	8,  // 43: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
-	23, // 44: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
-	35, // [35:45] is the sub-list for method output_type
-	25, // [25:35] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	30, // 13: honua.gitops.v1.CheckDriftResponse.rows:type_name -> honua.gitops.v1.RowReport
+	31, // 14: honua.gitops.v1.NodeDrift.findings:type_name -> honua.gitops.v1.DriftFinding
+	26, // 15: honua.gitops.v1.ListActivationsRequest.consistency:type_name -> honua.gitops.v1.Consistency
+	32, // 16: honua.gitops.v1.ListActivationsResponse.activations:type_name -> honua.gitops.v1.Activation
+	33, // 17: honua.gitops.v1.PauseEnvironmentRequest.until:type_name -> google.protobuf.Timestamp
+	27, // 18: honua.gitops.v1.PauseEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	27, // 19: honua.gitops.v1.ResumeEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	28, // 20: honua.gitops.v1.ResumeEnvironmentResponse.freeze:type_name -> honua.gitops.v1.Pause
+	27, // 21: honua.gitops.v1.RepublishEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	27, // 22: honua.gitops.v1.EndHoldResponse.environment:type_name -> honua.gitops.v1.Environment
+	29, // 23: honua.gitops.v1.ImportEnvironmentRequest.deployments:type_name -> honua.gitops.v1.Deployment
+	27, // 24: honua.gitops.v1.ImportEnvironmentResponse.environment:type_name -> honua.gitops.v1.Environment
+	27, // 25: honua.gitops.v1.WatchEnvironmentsResponse.environment:type_name -> honua.gitops.v1.Environment
+	0,  // 26: honua.gitops.v1.EnvironmentService.ListEnvironments:input_type -> honua.gitops.v1.ListEnvironmentsRequest
+	2,  // 27: honua.gitops.v1.EnvironmentService.GetEnvironment:input_type -> honua.gitops.v1.GetEnvironmentRequest
+	10, // 28: honua.gitops.v1.EnvironmentService.ListActivations:input_type -> honua.gitops.v1.ListActivationsRequest
+	12, // 29: honua.gitops.v1.EnvironmentService.SyncEnvironment:input_type -> honua.gitops.v1.SyncEnvironmentRequest
+	14, // 30: honua.gitops.v1.EnvironmentService.PauseEnvironment:input_type -> honua.gitops.v1.PauseEnvironmentRequest
+	16, // 31: honua.gitops.v1.EnvironmentService.ResumeEnvironment:input_type -> honua.gitops.v1.ResumeEnvironmentRequest
+	20, // 32: honua.gitops.v1.EnvironmentService.EndHold:input_type -> honua.gitops.v1.EndHoldRequest
+	18, // 33: honua.gitops.v1.EnvironmentService.RepublishEnvironment:input_type -> honua.gitops.v1.RepublishEnvironmentRequest
+	22, // 34: honua.gitops.v1.EnvironmentService.ImportEnvironment:input_type -> honua.gitops.v1.ImportEnvironmentRequest
+	7,  // 35: honua.gitops.v1.EnvironmentService.CheckDrift:input_type -> honua.gitops.v1.CheckDriftRequest
+	24, // 36: honua.gitops.v1.EnvironmentService.WatchEnvironments:input_type -> honua.gitops.v1.WatchEnvironmentsRequest
+	1,  // 37: honua.gitops.v1.EnvironmentService.ListEnvironments:output_type -> honua.gitops.v1.ListEnvironmentsResponse
+	3,  // 38: honua.gitops.v1.EnvironmentService.GetEnvironment:output_type -> honua.gitops.v1.GetEnvironmentResponse
+	11, // 39: honua.gitops.v1.EnvironmentService.ListActivations:output_type -> honua.gitops.v1.ListActivationsResponse
+	13, // 40: honua.gitops.v1.EnvironmentService.SyncEnvironment:output_type -> honua.gitops.v1.SyncEnvironmentResponse
+	15, // 41: honua.gitops.v1.EnvironmentService.PauseEnvironment:output_type -> honua.gitops.v1.PauseEnvironmentResponse
+	17, // 42: honua.gitops.v1.EnvironmentService.ResumeEnvironment:output_type -> honua.gitops.v1.ResumeEnvironmentResponse
+	21, // 43: honua.gitops.v1.EnvironmentService.EndHold:output_type -> honua.gitops.v1.EndHoldResponse
+	19, // 44: honua.gitops.v1.EnvironmentService.RepublishEnvironment:output_type -> honua.gitops.v1.RepublishEnvironmentResponse
+	23, // 45: honua.gitops.v1.EnvironmentService.ImportEnvironment:output_type -> honua.gitops.v1.ImportEnvironmentResponse
+	8,  // 46: honua.gitops.v1.EnvironmentService.CheckDrift:output_type -> honua.gitops.v1.CheckDriftResponse
+	25, // 47: honua.gitops.v1.EnvironmentService.WatchEnvironments:output_type -> honua.gitops.v1.WatchEnvironmentsResponse
+	37, // [37:48] is the sub-list for method output_type
+	26, // [26:37] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_environment_service_proto_init() }
@@ -2005,7 +2158,7 @@ func file_honua_gitops_v1_environment_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_environment_service_proto_rawDesc), len(file_honua_gitops_v1_environment_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

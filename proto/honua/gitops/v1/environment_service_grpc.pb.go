@@ -19,16 +19,17 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	EnvironmentService_ListEnvironments_FullMethodName  = "/honua.gitops.v1.EnvironmentService/ListEnvironments"
-	EnvironmentService_GetEnvironment_FullMethodName    = "/honua.gitops.v1.EnvironmentService/GetEnvironment"
-	EnvironmentService_ListActivations_FullMethodName   = "/honua.gitops.v1.EnvironmentService/ListActivations"
-	EnvironmentService_SyncEnvironment_FullMethodName   = "/honua.gitops.v1.EnvironmentService/SyncEnvironment"
-	EnvironmentService_PauseEnvironment_FullMethodName  = "/honua.gitops.v1.EnvironmentService/PauseEnvironment"
-	EnvironmentService_ResumeEnvironment_FullMethodName = "/honua.gitops.v1.EnvironmentService/ResumeEnvironment"
-	EnvironmentService_EndHold_FullMethodName           = "/honua.gitops.v1.EnvironmentService/EndHold"
-	EnvironmentService_ImportEnvironment_FullMethodName = "/honua.gitops.v1.EnvironmentService/ImportEnvironment"
-	EnvironmentService_CheckDrift_FullMethodName        = "/honua.gitops.v1.EnvironmentService/CheckDrift"
-	EnvironmentService_WatchEnvironments_FullMethodName = "/honua.gitops.v1.EnvironmentService/WatchEnvironments"
+	EnvironmentService_ListEnvironments_FullMethodName     = "/honua.gitops.v1.EnvironmentService/ListEnvironments"
+	EnvironmentService_GetEnvironment_FullMethodName       = "/honua.gitops.v1.EnvironmentService/GetEnvironment"
+	EnvironmentService_ListActivations_FullMethodName      = "/honua.gitops.v1.EnvironmentService/ListActivations"
+	EnvironmentService_SyncEnvironment_FullMethodName      = "/honua.gitops.v1.EnvironmentService/SyncEnvironment"
+	EnvironmentService_PauseEnvironment_FullMethodName     = "/honua.gitops.v1.EnvironmentService/PauseEnvironment"
+	EnvironmentService_ResumeEnvironment_FullMethodName    = "/honua.gitops.v1.EnvironmentService/ResumeEnvironment"
+	EnvironmentService_EndHold_FullMethodName              = "/honua.gitops.v1.EnvironmentService/EndHold"
+	EnvironmentService_RepublishEnvironment_FullMethodName = "/honua.gitops.v1.EnvironmentService/RepublishEnvironment"
+	EnvironmentService_ImportEnvironment_FullMethodName    = "/honua.gitops.v1.EnvironmentService/ImportEnvironment"
+	EnvironmentService_CheckDrift_FullMethodName           = "/honua.gitops.v1.EnvironmentService/CheckDrift"
+	EnvironmentService_WatchEnvironments_FullMethodName    = "/honua.gitops.v1.EnvironmentService/WatchEnvironments"
 )
 
 // EnvironmentServiceClient is the client API for EnvironmentService service.
@@ -52,6 +53,8 @@ type EnvironmentServiceClient interface {
 	// EndHold ends the holds of layers without a deployment, once as many people have called it as the policy requires for an
 	// approval. The refused content still needs approval.
 	EndHold(ctx context.Context, in *EndHoldRequest, opts ...grpc.CallOption) (*EndHoldResponse, error)
+	// RepublishEnvironment publishes the layers and columns that a rollback or a restore has withheld. Private layers stay private.
+	RepublishEnvironment(ctx context.Context, in *RepublishEnvironmentRequest, opts ...grpc.CallOption) (*RepublishEnvironmentResponse, error)
 	// ImportEnvironment puts the history of a state file on record. It activates
 	// and approves nothing.
 	ImportEnvironment(ctx context.Context, in *ImportEnvironmentRequest, opts ...grpc.CallOption) (*ImportEnvironmentResponse, error)
@@ -140,6 +143,16 @@ func (c *environmentServiceClient) EndHold(ctx context.Context, in *EndHoldReque
 	return out, nil
 }
 
+func (c *environmentServiceClient) RepublishEnvironment(ctx context.Context, in *RepublishEnvironmentRequest, opts ...grpc.CallOption) (*RepublishEnvironmentResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RepublishEnvironmentResponse)
+	err := c.cc.Invoke(ctx, EnvironmentService_RepublishEnvironment_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *environmentServiceClient) ImportEnvironment(ctx context.Context, in *ImportEnvironmentRequest, opts ...grpc.CallOption) (*ImportEnvironmentResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ImportEnvironmentResponse)
@@ -200,6 +213,8 @@ type EnvironmentServiceServer interface {
 	// EndHold ends the holds of layers without a deployment, once as many people have called it as the policy requires for an
 	// approval. The refused content still needs approval.
 	EndHold(context.Context, *EndHoldRequest) (*EndHoldResponse, error)
+	// RepublishEnvironment publishes the layers and columns that a rollback or a restore has withheld. Private layers stay private.
+	RepublishEnvironment(context.Context, *RepublishEnvironmentRequest) (*RepublishEnvironmentResponse, error)
 	// ImportEnvironment puts the history of a state file on record. It activates
 	// and approves nothing.
 	ImportEnvironment(context.Context, *ImportEnvironmentRequest) (*ImportEnvironmentResponse, error)
@@ -238,6 +253,9 @@ func (UnimplementedEnvironmentServiceServer) ResumeEnvironment(context.Context, 
 }
 func (UnimplementedEnvironmentServiceServer) EndHold(context.Context, *EndHoldRequest) (*EndHoldResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method EndHold not implemented")
+}
+func (UnimplementedEnvironmentServiceServer) RepublishEnvironment(context.Context, *RepublishEnvironmentRequest) (*RepublishEnvironmentResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RepublishEnvironment not implemented")
 }
 func (UnimplementedEnvironmentServiceServer) ImportEnvironment(context.Context, *ImportEnvironmentRequest) (*ImportEnvironmentResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ImportEnvironment not implemented")
@@ -395,6 +413,24 @@ func _EnvironmentService_EndHold_Handler(srv interface{}, ctx context.Context, d
 	return interceptor(ctx, in, info, handler)
 }
 
+func _EnvironmentService_RepublishEnvironment_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RepublishEnvironmentRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(EnvironmentServiceServer).RepublishEnvironment(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: EnvironmentService_RepublishEnvironment_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(EnvironmentServiceServer).RepublishEnvironment(ctx, req.(*RepublishEnvironmentRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _EnvironmentService_ImportEnvironment_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ImportEnvironmentRequest)
 	if err := dec(in); err != nil {
@@ -476,6 +512,10 @@ var EnvironmentService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "EndHold",
 			Handler:    _EnvironmentService_EndHold_Handler,
+		},
+		{
+			MethodName: "RepublishEnvironment",
+			Handler:    _EnvironmentService_RepublishEnvironment_Handler,
 		},
 		{
 			MethodName: "ImportEnvironment",

@@ -720,6 +720,84 @@ func (x *EndHoldCommand) GetReason() string {
 	return ""
 }
 
+// ReportTestCommand records the result of a test that ran outside the cluster; see fsm.TestResult.
+type ReportTestCommand struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	DeploymentId string                 `protobuf:"bytes,1,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// The activation of the deployment that was tested. 0: its latest one.
+	Activation    uint64 `protobuf:"varint,2,opt,name=activation,proto3" json:"activation,omitempty"`
+	Test          string `protobuf:"bytes,3,opt,name=test,proto3" json:"test,omitempty"`
+	Passed        bool   `protobuf:"varint,4,opt,name=passed,proto3" json:"passed,omitempty"`
+	Url           string `protobuf:"bytes,5,opt,name=url,proto3" json:"url,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportTestCommand) Reset() {
+	*x = ReportTestCommand{}
+	mi := &file_honua_gitops_v1_review_command_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportTestCommand) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportTestCommand) ProtoMessage() {}
+
+func (x *ReportTestCommand) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_review_command_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportTestCommand.ProtoReflect.Descriptor instead.
+func (*ReportTestCommand) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_review_command_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ReportTestCommand) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *ReportTestCommand) GetActivation() uint64 {
+	if x != nil {
+		return x.Activation
+	}
+	return 0
+}
+
+func (x *ReportTestCommand) GetTest() string {
+	if x != nil {
+		return x.Test
+	}
+	return ""
+}
+
+func (x *ReportTestCommand) GetPassed() bool {
+	if x != nil {
+		return x.Passed
+	}
+	return false
+}
+
+func (x *ReportTestCommand) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
 var File_honua_gitops_v1_review_command_proto protoreflect.FileDescriptor
 
 const file_honua_gitops_v1_review_command_proto_rawDesc = "" +
@@ -776,7 +854,15 @@ const file_honua_gitops_v1_review_command_proto_rawDesc = "" +
 	"\x0eEndHoldCommand\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
 	"\x06layers\x18\x02 \x03(\tR\x06layers\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reasonBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\x96\x01\n" +
+	"\x11ReportTestCommand\x12#\n" +
+	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x1e\n" +
+	"\n" +
+	"activation\x18\x02 \x01(\x04R\n" +
+	"activation\x12\x12\n" +
+	"\x04test\x18\x03 \x01(\tR\x04test\x12\x16\n" +
+	"\x06passed\x18\x04 \x01(\bR\x06passed\x12\x10\n" +
+	"\x03url\x18\x05 \x01(\tR\x03urlBAZ?github.com/honua-io/honua-gitops/proto/honua/gitops/v1;gitopsv1b\x06proto3"
 
 var (
 	file_honua_gitops_v1_review_command_proto_rawDescOnce sync.Once
@@ -790,18 +876,19 @@ func file_honua_gitops_v1_review_command_proto_rawDescGZIP() []byte {
 	return file_honua_gitops_v1_review_command_proto_rawDescData
 }
 
-var file_honua_gitops_v1_review_command_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_honua_gitops_v1_review_command_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_honua_gitops_v1_review_command_proto_goTypes = []any{
-	(*ReviewValue)(nil),      // 0: honua.gitops.v1.ReviewValue
-	(*ReasonValue)(nil),      // 1: honua.gitops.v1.ReasonValue
-	(*SequenceValue)(nil),    // 2: honua.gitops.v1.SequenceValue
-	(*StoreReviews)(nil),     // 3: honua.gitops.v1.StoreReviews
-	(*StoreRefusal)(nil),     // 4: honua.gitops.v1.StoreRefusal
-	(*RefusalValue)(nil),     // 5: honua.gitops.v1.RefusalValue
-	(*RefusedItemValue)(nil), // 6: honua.gitops.v1.RefusedItemValue
-	(*RefusalEndValue)(nil),  // 7: honua.gitops.v1.RefusalEndValue
-	(*FinishAdoption)(nil),   // 8: honua.gitops.v1.FinishAdoption
-	(*EndHoldCommand)(nil),   // 9: honua.gitops.v1.EndHoldCommand
+	(*ReviewValue)(nil),       // 0: honua.gitops.v1.ReviewValue
+	(*ReasonValue)(nil),       // 1: honua.gitops.v1.ReasonValue
+	(*SequenceValue)(nil),     // 2: honua.gitops.v1.SequenceValue
+	(*StoreReviews)(nil),      // 3: honua.gitops.v1.StoreReviews
+	(*StoreRefusal)(nil),      // 4: honua.gitops.v1.StoreRefusal
+	(*RefusalValue)(nil),      // 5: honua.gitops.v1.RefusalValue
+	(*RefusedItemValue)(nil),  // 6: honua.gitops.v1.RefusedItemValue
+	(*RefusalEndValue)(nil),   // 7: honua.gitops.v1.RefusalEndValue
+	(*FinishAdoption)(nil),    // 8: honua.gitops.v1.FinishAdoption
+	(*EndHoldCommand)(nil),    // 9: honua.gitops.v1.EndHoldCommand
+	(*ReportTestCommand)(nil), // 10: honua.gitops.v1.ReportTestCommand
 }
 var file_honua_gitops_v1_review_command_proto_depIdxs = []int32{
 	1, // 0: honua.gitops.v1.ReviewValue.reasons:type_name -> honua.gitops.v1.ReasonValue
@@ -827,7 +914,7 @@ func file_honua_gitops_v1_review_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_review_command_proto_rawDesc), len(file_honua_gitops_v1_review_command_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -71,6 +71,7 @@ const (
 	SnapshotKind_SNAPSHOT_KIND_CAPTURE        SnapshotKind = 71
 	SnapshotKind_SNAPSHOT_KIND_ERASURE        SnapshotKind = 72
 	SnapshotKind_SNAPSHOT_KIND_REFUSAL        SnapshotKind = 80
+	SnapshotKind_SNAPSHOT_KIND_TEST_RESULT    SnapshotKind = 81
 	SnapshotKind_SNAPSHOT_KIND_TRAILER        SnapshotKind = 127
 )
 
@@ -110,6 +111,7 @@ var (
 		71:  "SNAPSHOT_KIND_CAPTURE",
 		72:  "SNAPSHOT_KIND_ERASURE",
 		80:  "SNAPSHOT_KIND_REFUSAL",
+		81:  "SNAPSHOT_KIND_TEST_RESULT",
 		127: "SNAPSHOT_KIND_TRAILER",
 	}
 	SnapshotKind_value = map[string]int32{
@@ -146,6 +148,7 @@ var (
 		"SNAPSHOT_KIND_CAPTURE":        71,
 		"SNAPSHOT_KIND_ERASURE":        72,
 		"SNAPSHOT_KIND_REFUSAL":        80,
+		"SNAPSHOT_KIND_TEST_RESULT":    81,
 		"SNAPSHOT_KIND_TRAILER":        127,
 	}
 )
@@ -539,6 +542,7 @@ const (
 	RecordedEvent_RECORDED_EVENT_DATA_ALERT      RecordedEvent = 19
 	RecordedEvent_RECORDED_EVENT_DATA_CLEARED    RecordedEvent = 20
 	RecordedEvent_RECORDED_EVENT_CAPTURED        RecordedEvent = 21
+	RecordedEvent_RECORDED_EVENT_TEST_FAILED     RecordedEvent = 22
 )
 
 // Enum value maps for RecordedEvent.
@@ -566,6 +570,7 @@ var (
 		19: "RECORDED_EVENT_DATA_ALERT",
 		20: "RECORDED_EVENT_DATA_CLEARED",
 		21: "RECORDED_EVENT_CAPTURED",
+		22: "RECORDED_EVENT_TEST_FAILED",
 	}
 	RecordedEvent_value = map[string]int32{
 		"RECORDED_EVENT_UNSPECIFIED":     0,
@@ -590,6 +595,7 @@ var (
 		"RECORDED_EVENT_DATA_ALERT":      19,
 		"RECORDED_EVENT_DATA_CLEARED":    20,
 		"RECORDED_EVENT_CAPTURED":        21,
+		"RECORDED_EVENT_TEST_FAILED":     22,
 	}
 )
 
@@ -1809,6 +1815,7 @@ type EnvironmentRecord struct {
 	ReadCommit     string `protobuf:"bytes,64,opt,name=read_commit,json=readCommit,proto3" json:"read_commit,omitempty"`
 	ReadDigest     string `protobuf:"bytes,65,opt,name=read_digest,json=readDigest,proto3" json:"read_digest,omitempty"`
 	AdoptsRefusals bool   `protobuf:"varint,66,opt,name=adopts_refusals,json=adoptsRefusals,proto3" json:"adopts_refusals,omitempty"`
+	EarlierAccess  bool   `protobuf:"varint,67,opt,name=earlier_access,json=earlierAccess,proto3" json:"earlier_access,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -2217,6 +2224,13 @@ func (x *EnvironmentRecord) GetReadDigest() string {
 func (x *EnvironmentRecord) GetAdoptsRefusals() bool {
 	if x != nil {
 		return x.AdoptsRefusals
+	}
+	return false
+}
+
+func (x *EnvironmentRecord) GetEarlierAccess() bool {
+	if x != nil {
+		return x.EarlierAccess
 	}
 	return false
 }
@@ -3203,6 +3217,7 @@ type OperationRecord struct {
 	// From format 14 on.
 	Layers        []string            `protobuf:"bytes,19,rep,name=layers,proto3" json:"layers,omitempty"`
 	Ends          []*RefusalEndRecord `protobuf:"bytes,20,rep,name=ends,proto3" json:"ends,omitempty"`
+	Republish     bool                `protobuf:"varint,21,opt,name=republish,proto3" json:"republish,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3375,6 +3390,13 @@ func (x *OperationRecord) GetEnds() []*RefusalEndRecord {
 		return x.Ends
 	}
 	return nil
+}
+
+func (x *OperationRecord) GetRepublish() bool {
+	if x != nil {
+		return x.Republish
+	}
+	return false
 }
 
 type ParticipantRecord struct {
@@ -5126,13 +5148,16 @@ func (x *TrialRecord) GetRejected() []string {
 }
 
 type PeriodRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Definition    string                 `protobuf:"bytes,1,opt,name=definition,proto3" json:"definition,omitempty"`
-	Data          string                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
-	Since         int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
-	Healthy       int64                  `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
-	ReplacedBy    string                 `protobuf:"bytes,6,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Definition string                 `protobuf:"bytes,1,opt,name=definition,proto3" json:"definition,omitempty"`
+	Data       string                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	Since      int64                  `protobuf:"varint,3,opt,name=since,proto3" json:"since,omitempty"`
+	Until      int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"`
+	Healthy    int64                  `protobuf:"varint,5,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	ReplacedBy string                 `protobuf:"bytes,6,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
+	// From format 14 on.
+	From          uint64 `protobuf:"varint,7,opt,name=from,proto3" json:"from,omitempty"`
+	To            uint64 `protobuf:"varint,8,opt,name=to,proto3" json:"to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5209,6 +5234,137 @@ func (x *PeriodRecord) GetReplacedBy() string {
 	return ""
 }
 
+func (x *PeriodRecord) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *PeriodRecord) GetTo() uint64 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
+// TestResultRecord is one report of a test. From format 14 on.
+type TestResultRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Environment   string                 `protobuf:"bytes,1,opt,name=environment,proto3" json:"environment,omitempty"`
+	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Test          string                 `protobuf:"bytes,3,opt,name=test,proto3" json:"test,omitempty"`
+	DeploymentId  string                 `protobuf:"bytes,4,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	Activation    uint64                 `protobuf:"varint,5,opt,name=activation,proto3" json:"activation,omitempty"`
+	Through       uint64                 `protobuf:"varint,6,opt,name=through,proto3" json:"through,omitempty"`
+	Passed        bool                   `protobuf:"varint,7,opt,name=passed,proto3" json:"passed,omitempty"`
+	Url           string                 `protobuf:"bytes,8,opt,name=url,proto3" json:"url,omitempty"`
+	Actor         string                 `protobuf:"bytes,9,opt,name=actor,proto3" json:"actor,omitempty"`
+	At            int64                  `protobuf:"varint,10,opt,name=at,proto3" json:"at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TestResultRecord) Reset() {
+	*x = TestResultRecord{}
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TestResultRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TestResultRecord) ProtoMessage() {}
+
+func (x *TestResultRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TestResultRecord.ProtoReflect.Descriptor instead.
+func (*TestResultRecord) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *TestResultRecord) GetEnvironment() string {
+	if x != nil {
+		return x.Environment
+	}
+	return ""
+}
+
+func (x *TestResultRecord) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *TestResultRecord) GetTest() string {
+	if x != nil {
+		return x.Test
+	}
+	return ""
+}
+
+func (x *TestResultRecord) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *TestResultRecord) GetActivation() uint64 {
+	if x != nil {
+		return x.Activation
+	}
+	return 0
+}
+
+func (x *TestResultRecord) GetThrough() uint64 {
+	if x != nil {
+		return x.Through
+	}
+	return 0
+}
+
+func (x *TestResultRecord) GetPassed() bool {
+	if x != nil {
+		return x.Passed
+	}
+	return false
+}
+
+func (x *TestResultRecord) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *TestResultRecord) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *TestResultRecord) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
 type EvidenceRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Since         int64                  `protobuf:"varint,1,opt,name=since,proto3" json:"since,omitempty"`
@@ -5224,7 +5380,7 @@ type EvidenceRecord struct {
 
 func (x *EvidenceRecord) Reset() {
 	*x = EvidenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5236,7 +5392,7 @@ func (x *EvidenceRecord) String() string {
 func (*EvidenceRecord) ProtoMessage() {}
 
 func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[42]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5249,7 +5405,7 @@ func (x *EvidenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvidenceRecord.ProtoReflect.Descriptor instead.
 func (*EvidenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{42}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *EvidenceRecord) GetSince() int64 {
@@ -5311,7 +5467,7 @@ type ReplacementRecord struct {
 
 func (x *ReplacementRecord) Reset() {
 	*x = ReplacementRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5323,7 +5479,7 @@ func (x *ReplacementRecord) String() string {
 func (*ReplacementRecord) ProtoMessage() {}
 
 func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[43]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5336,7 +5492,7 @@ func (x *ReplacementRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplacementRecord.ProtoReflect.Descriptor instead.
 func (*ReplacementRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{43}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReplacementRecord) GetName() string {
@@ -5365,7 +5521,7 @@ type ContributorRecord struct {
 
 func (x *ContributorRecord) Reset() {
 	*x = ContributorRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5377,7 +5533,7 @@ func (x *ContributorRecord) String() string {
 func (*ContributorRecord) ProtoMessage() {}
 
 func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[44]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5390,7 +5546,7 @@ func (x *ContributorRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContributorRecord.ProtoReflect.Descriptor instead.
 func (*ContributorRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{44}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ContributorRecord) GetName() string {
@@ -5434,7 +5590,7 @@ type TransitionRecord struct {
 
 func (x *TransitionRecord) Reset() {
 	*x = TransitionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5446,7 +5602,7 @@ func (x *TransitionRecord) String() string {
 func (*TransitionRecord) ProtoMessage() {}
 
 func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[45]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5459,7 +5615,7 @@ func (x *TransitionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransitionRecord.ProtoReflect.Descriptor instead.
 func (*TransitionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{45}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *TransitionRecord) GetFrom() RecordedState {
@@ -5512,7 +5668,7 @@ type ApprovalRecord struct {
 
 func (x *ApprovalRecord) Reset() {
 	*x = ApprovalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5524,7 +5680,7 @@ func (x *ApprovalRecord) String() string {
 func (*ApprovalRecord) ProtoMessage() {}
 
 func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[46]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5537,7 +5693,7 @@ func (x *ApprovalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovalRecord.ProtoReflect.Descriptor instead.
 func (*ApprovalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{46}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ApprovalRecord) GetApprover() string {
@@ -5609,7 +5765,7 @@ type ActivationRecord struct {
 
 func (x *ActivationRecord) Reset() {
 	*x = ActivationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5621,7 +5777,7 @@ func (x *ActivationRecord) String() string {
 func (*ActivationRecord) ProtoMessage() {}
 
 func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[47]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5634,7 +5790,7 @@ func (x *ActivationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivationRecord.ProtoReflect.Descriptor instead.
 func (*ActivationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{47}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ActivationRecord) GetEnvironment() string {
@@ -5760,7 +5916,7 @@ type BundleRecord struct {
 
 func (x *BundleRecord) Reset() {
 	*x = BundleRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5772,7 +5928,7 @@ func (x *BundleRecord) String() string {
 func (*BundleRecord) ProtoMessage() {}
 
 func (x *BundleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[48]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5785,7 +5941,7 @@ func (x *BundleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleRecord.ProtoReflect.Descriptor instead.
 func (*BundleRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{48}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BundleRecord) GetDigest() string {
@@ -5878,7 +6034,7 @@ type DataFileRecord struct {
 
 func (x *DataFileRecord) Reset() {
 	*x = DataFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5890,7 +6046,7 @@ func (x *DataFileRecord) String() string {
 func (*DataFileRecord) ProtoMessage() {}
 
 func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[49]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5903,7 +6059,7 @@ func (x *DataFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataFileRecord.ProtoReflect.Descriptor instead.
 func (*DataFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{49}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *DataFileRecord) GetSha256() string {
@@ -6055,7 +6211,7 @@ type BundleKey struct {
 
 func (x *BundleKey) Reset() {
 	*x = BundleKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6067,7 +6223,7 @@ func (x *BundleKey) String() string {
 func (*BundleKey) ProtoMessage() {}
 
 func (x *BundleKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[50]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6080,7 +6236,7 @@ func (x *BundleKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BundleKey.ProtoReflect.Descriptor instead.
 func (*BundleKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{50}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *BundleKey) GetDigest() string {
@@ -6139,7 +6295,7 @@ type UploadRecord struct {
 
 func (x *UploadRecord) Reset() {
 	*x = UploadRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6151,7 +6307,7 @@ func (x *UploadRecord) String() string {
 func (*UploadRecord) ProtoMessage() {}
 
 func (x *UploadRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[51]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6164,7 +6320,7 @@ func (x *UploadRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadRecord.ProtoReflect.Descriptor instead.
 func (*UploadRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{51}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *UploadRecord) GetId() string {
@@ -6224,7 +6380,7 @@ type UploadKey struct {
 
 func (x *UploadKey) Reset() {
 	*x = UploadKey{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6236,7 +6392,7 @@ func (x *UploadKey) String() string {
 func (*UploadKey) ProtoMessage() {}
 
 func (x *UploadKey) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[52]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6249,7 +6405,7 @@ func (x *UploadKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UploadKey.ProtoReflect.Descriptor instead.
 func (*UploadKey) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{52}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *UploadKey) GetId() string {
@@ -6316,7 +6472,7 @@ type NodeRecord struct {
 
 func (x *NodeRecord) Reset() {
 	*x = NodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6328,7 +6484,7 @@ func (x *NodeRecord) String() string {
 func (*NodeRecord) ProtoMessage() {}
 
 func (x *NodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[53]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6341,7 +6497,7 @@ func (x *NodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeRecord.ProtoReflect.Descriptor instead.
 func (*NodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{53}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *NodeRecord) GetId() string {
@@ -6454,7 +6610,7 @@ type SettingsFileRecord struct {
 
 func (x *SettingsFileRecord) Reset() {
 	*x = SettingsFileRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6466,7 +6622,7 @@ func (x *SettingsFileRecord) String() string {
 func (*SettingsFileRecord) ProtoMessage() {}
 
 func (x *SettingsFileRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[54]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6479,7 +6635,7 @@ func (x *SettingsFileRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingsFileRecord.ProtoReflect.Descriptor instead.
 func (*SettingsFileRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{54}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SettingsFileRecord) GetNodeId() string {
@@ -6524,7 +6680,7 @@ type ServedRecord struct {
 
 func (x *ServedRecord) Reset() {
 	*x = ServedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6536,7 +6692,7 @@ func (x *ServedRecord) String() string {
 func (*ServedRecord) ProtoMessage() {}
 
 func (x *ServedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[55]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6549,7 +6705,7 @@ func (x *ServedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedRecord.ProtoReflect.Descriptor instead.
 func (*ServedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{55}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ServedRecord) GetEnvironment() string {
@@ -6609,7 +6765,7 @@ type HoldRecord struct {
 
 func (x *HoldRecord) Reset() {
 	*x = HoldRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6621,7 +6777,7 @@ func (x *HoldRecord) String() string {
 func (*HoldRecord) ProtoMessage() {}
 
 func (x *HoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[56]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6634,7 +6790,7 @@ func (x *HoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HoldRecord.ProtoReflect.Descriptor instead.
 func (*HoldRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{56}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *HoldRecord) GetEnvironment() string {
@@ -6699,7 +6855,7 @@ type LayerChangeRecord struct {
 
 func (x *LayerChangeRecord) Reset() {
 	*x = LayerChangeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6711,7 +6867,7 @@ func (x *LayerChangeRecord) String() string {
 func (*LayerChangeRecord) ProtoMessage() {}
 
 func (x *LayerChangeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[57]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6724,7 +6880,7 @@ func (x *LayerChangeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerChangeRecord.ProtoReflect.Descriptor instead.
 func (*LayerChangeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{57}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *LayerChangeRecord) GetName() string {
@@ -6779,7 +6935,7 @@ type LayerHoldRecord struct {
 
 func (x *LayerHoldRecord) Reset() {
 	*x = LayerHoldRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6791,7 +6947,7 @@ func (x *LayerHoldRecord) String() string {
 func (*LayerHoldRecord) ProtoMessage() {}
 
 func (x *LayerHoldRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[58]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6804,7 +6960,7 @@ func (x *LayerHoldRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerHoldRecord.ProtoReflect.Descriptor instead.
 func (*LayerHoldRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{58}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *LayerHoldRecord) GetChange() *LayerChangeRecord {
@@ -6885,7 +7041,7 @@ type RequestRecord struct {
 
 func (x *RequestRecord) Reset() {
 	*x = RequestRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6897,7 +7053,7 @@ func (x *RequestRecord) String() string {
 func (*RequestRecord) ProtoMessage() {}
 
 func (x *RequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[59]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6910,7 +7066,7 @@ func (x *RequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestRecord.ProtoReflect.Descriptor instead.
 func (*RequestRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{59}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RequestRecord) GetId() string {
@@ -6978,7 +7134,7 @@ type ResultRecord struct {
 
 func (x *ResultRecord) Reset() {
 	*x = ResultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6990,7 +7146,7 @@ func (x *ResultRecord) String() string {
 func (*ResultRecord) ProtoMessage() {}
 
 func (x *ResultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[60]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7003,7 +7159,7 @@ func (x *ResultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResultRecord.ProtoReflect.Descriptor instead.
 func (*ResultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{60}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ResultRecord) GetIndex() uint64 {
@@ -7073,7 +7229,7 @@ type RefusalRecord struct {
 
 func (x *RefusalRecord) Reset() {
 	*x = RefusalRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7085,7 +7241,7 @@ func (x *RefusalRecord) String() string {
 func (*RefusalRecord) ProtoMessage() {}
 
 func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[61]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7098,7 +7254,7 @@ func (x *RefusalRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalRecord.ProtoReflect.Descriptor instead.
 func (*RefusalRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{61}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RefusalRecord) GetClass() string {
@@ -7143,7 +7299,7 @@ type AuditEntryRecord struct {
 
 func (x *AuditEntryRecord) Reset() {
 	*x = AuditEntryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7155,7 +7311,7 @@ func (x *AuditEntryRecord) String() string {
 func (*AuditEntryRecord) ProtoMessage() {}
 
 func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[62]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7168,7 +7324,7 @@ func (x *AuditEntryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntryRecord.ProtoReflect.Descriptor instead.
 func (*AuditEntryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{62}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AuditEntryRecord) GetSequence() uint64 {
@@ -7291,13 +7447,14 @@ type EventRecord struct {
 	CaptureId      string                 `protobuf:"bytes,31,opt,name=capture_id,json=captureId,proto3" json:"capture_id,omitempty"`
 	// From format 14 on.
 	Review        string `protobuf:"bytes,40,opt,name=review,proto3" json:"review,omitempty"`
+	Url           string `protobuf:"bytes,41,opt,name=url,proto3" json:"url,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EventRecord) Reset() {
 	*x = EventRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7309,7 +7466,7 @@ func (x *EventRecord) String() string {
 func (*EventRecord) ProtoMessage() {}
 
 func (x *EventRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[63]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7322,7 +7479,7 @@ func (x *EventRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRecord.ProtoReflect.Descriptor instead.
 func (*EventRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{63}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EventRecord) GetNumber() uint64 {
@@ -7500,6 +7657,13 @@ func (x *EventRecord) GetReview() string {
 	return ""
 }
 
+func (x *EventRecord) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
 // CapturedTableRecord is a table of which an environment serves captures.
 type CapturedTableRecord struct {
 	state              protoimpl.MessageState   `protogen:"open.v1"`
@@ -7543,7 +7707,7 @@ type CapturedTableRecord struct {
 
 func (x *CapturedTableRecord) Reset() {
 	*x = CapturedTableRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7555,7 +7719,7 @@ func (x *CapturedTableRecord) String() string {
 func (*CapturedTableRecord) ProtoMessage() {}
 
 func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[64]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7568,7 +7732,7 @@ func (x *CapturedTableRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTableRecord.ProtoReflect.Descriptor instead.
 func (*CapturedTableRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{64}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *CapturedTableRecord) GetEnvironment() string {
@@ -7820,7 +7984,7 @@ type ErasureEvidenceRecord struct {
 
 func (x *ErasureEvidenceRecord) Reset() {
 	*x = ErasureEvidenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7832,7 +7996,7 @@ func (x *ErasureEvidenceRecord) String() string {
 func (*ErasureEvidenceRecord) ProtoMessage() {}
 
 func (x *ErasureEvidenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[65]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7845,7 +8009,7 @@ func (x *ErasureEvidenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureEvidenceRecord.ProtoReflect.Descriptor instead.
 func (*ErasureEvidenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{65}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ErasureEvidenceRecord) GetFingerprint() uint32 {
@@ -7876,7 +8040,7 @@ type ErasureRecord struct {
 
 func (x *ErasureRecord) Reset() {
 	*x = ErasureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7888,7 +8052,7 @@ func (x *ErasureRecord) String() string {
 func (*ErasureRecord) ProtoMessage() {}
 
 func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[66]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7901,7 +8065,7 @@ func (x *ErasureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasureRecord.ProtoReflect.Descriptor instead.
 func (*ErasureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{66}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ErasureRecord) GetOrigin() string {
@@ -7951,7 +8115,7 @@ type TableUseRecord struct {
 
 func (x *TableUseRecord) Reset() {
 	*x = TableUseRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7963,7 +8127,7 @@ func (x *TableUseRecord) String() string {
 func (*TableUseRecord) ProtoMessage() {}
 
 func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[67]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7976,7 +8140,7 @@ func (x *TableUseRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUseRecord.ProtoReflect.Descriptor instead.
 func (*TableUseRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{67}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *TableUseRecord) GetCaptureId() string {
@@ -8042,7 +8206,7 @@ type CaptureRecord struct {
 
 func (x *CaptureRecord) Reset() {
 	*x = CaptureRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8054,7 +8218,7 @@ func (x *CaptureRecord) String() string {
 func (*CaptureRecord) ProtoMessage() {}
 
 func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[68]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8067,7 +8231,7 @@ func (x *CaptureRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureRecord.ProtoReflect.Descriptor instead.
 func (*CaptureRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{68}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CaptureRecord) GetId() string {
@@ -8326,7 +8490,7 @@ type CaptureComparisonRecord struct {
 
 func (x *CaptureComparisonRecord) Reset() {
 	*x = CaptureComparisonRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8338,7 +8502,7 @@ func (x *CaptureComparisonRecord) String() string {
 func (*CaptureComparisonRecord) ProtoMessage() {}
 
 func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[69]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8351,7 +8515,7 @@ func (x *CaptureComparisonRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CaptureComparisonRecord.ProtoReflect.Descriptor instead.
 func (*CaptureComparisonRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{69}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CaptureComparisonRecord) GetRisk() RecordedRisk {
@@ -8480,7 +8644,7 @@ type OutageRecord struct {
 
 func (x *OutageRecord) Reset() {
 	*x = OutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8492,7 +8656,7 @@ func (x *OutageRecord) String() string {
 func (*OutageRecord) ProtoMessage() {}
 
 func (x *OutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[70]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8505,7 +8669,7 @@ func (x *OutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutageRecord.ProtoReflect.Descriptor instead.
 func (*OutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{70}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *OutageRecord) GetSubject() string {
@@ -8561,7 +8725,7 @@ type DeliveryRecord struct {
 
 func (x *DeliveryRecord) Reset() {
 	*x = DeliveryRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8573,7 +8737,7 @@ func (x *DeliveryRecord) String() string {
 func (*DeliveryRecord) ProtoMessage() {}
 
 func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[71]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8586,7 +8750,7 @@ func (x *DeliveryRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeliveryRecord.ProtoReflect.Descriptor instead.
 func (*DeliveryRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{71}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *DeliveryRecord) GetTarget() string {
@@ -8711,7 +8875,7 @@ type ClaimRecord struct {
 
 func (x *ClaimRecord) Reset() {
 	*x = ClaimRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8723,7 +8887,7 @@ func (x *ClaimRecord) String() string {
 func (*ClaimRecord) ProtoMessage() {}
 
 func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[72]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8736,7 +8900,7 @@ func (x *ClaimRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRecord.ProtoReflect.Descriptor instead.
 func (*ClaimRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{72}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ClaimRecord) GetFirst() uint64 {
@@ -8763,7 +8927,7 @@ type SetAsideRecord struct {
 
 func (x *SetAsideRecord) Reset() {
 	*x = SetAsideRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8775,7 +8939,7 @@ func (x *SetAsideRecord) String() string {
 func (*SetAsideRecord) ProtoMessage() {}
 
 func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[73]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8788,7 +8952,7 @@ func (x *SetAsideRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAsideRecord.ProtoReflect.Descriptor instead.
 func (*SetAsideRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{73}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SetAsideRecord) GetEvent() *EventRecord {
@@ -8815,7 +8979,7 @@ type PostedRecord struct {
 
 func (x *PostedRecord) Reset() {
 	*x = PostedRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8827,7 +8991,7 @@ func (x *PostedRecord) String() string {
 func (*PostedRecord) ProtoMessage() {}
 
 func (x *PostedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[74]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8840,7 +9004,7 @@ func (x *PostedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PostedRecord.ProtoReflect.Descriptor instead.
 func (*PostedRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{74}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *PostedRecord) GetDeploymentId() string {
@@ -8869,7 +9033,7 @@ type SessionRecord struct {
 
 func (x *SessionRecord) Reset() {
 	*x = SessionRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8881,7 +9045,7 @@ func (x *SessionRecord) String() string {
 func (*SessionRecord) ProtoMessage() {}
 
 func (x *SessionRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[75]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8894,7 +9058,7 @@ func (x *SessionRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRecord.ProtoReflect.Descriptor instead.
 func (*SessionRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{75}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SessionRecord) GetId() string {
@@ -8936,7 +9100,7 @@ type TokenRecord struct {
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8948,7 +9112,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[76]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8961,7 +9125,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{76}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *TokenRecord) GetId() string {
@@ -9044,7 +9208,7 @@ type GrantRecord struct {
 
 func (x *GrantRecord) Reset() {
 	*x = GrantRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9056,7 +9220,7 @@ func (x *GrantRecord) String() string {
 func (*GrantRecord) ProtoMessage() {}
 
 func (x *GrantRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[77]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9069,7 +9233,7 @@ func (x *GrantRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantRecord.ProtoReflect.Descriptor instead.
 func (*GrantRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{77}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GrantRecord) GetEnvironment() string {
@@ -9097,7 +9261,7 @@ type RestrictionsRecord struct {
 
 func (x *RestrictionsRecord) Reset() {
 	*x = RestrictionsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9109,7 +9273,7 @@ func (x *RestrictionsRecord) String() string {
 func (*RestrictionsRecord) ProtoMessage() {}
 
 func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[78]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9122,7 +9286,7 @@ func (x *RestrictionsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestrictionsRecord.ProtoReflect.Descriptor instead.
 func (*RestrictionsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{78}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RestrictionsRecord) GetEnvironment() string {
@@ -9150,7 +9314,7 @@ type LayerTimesRecord struct {
 
 func (x *LayerTimesRecord) Reset() {
 	*x = LayerTimesRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9162,7 +9326,7 @@ func (x *LayerTimesRecord) String() string {
 func (*LayerTimesRecord) ProtoMessage() {}
 
 func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[79]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9175,7 +9339,7 @@ func (x *LayerTimesRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimesRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimesRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{79}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *LayerTimesRecord) GetEnvironment() string {
@@ -9202,7 +9366,7 @@ type LayerTimeRecord struct {
 
 func (x *LayerTimeRecord) Reset() {
 	*x = LayerTimeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9214,7 +9378,7 @@ func (x *LayerTimeRecord) String() string {
 func (*LayerTimeRecord) ProtoMessage() {}
 
 func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[80]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9227,7 +9391,7 @@ func (x *LayerTimeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerTimeRecord.ProtoReflect.Descriptor instead.
 func (*LayerTimeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{80}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *LayerTimeRecord) GetFingerprint() uint64 {
@@ -9256,7 +9420,7 @@ type DataCopyRecord struct {
 
 func (x *DataCopyRecord) Reset() {
 	*x = DataCopyRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9268,7 +9432,7 @@ func (x *DataCopyRecord) String() string {
 func (*DataCopyRecord) ProtoMessage() {}
 
 func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[81]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9281,7 +9445,7 @@ func (x *DataCopyRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataCopyRecord.ProtoReflect.Descriptor instead.
 func (*DataCopyRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{81}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *DataCopyRecord) GetNodeId() string {
@@ -9321,7 +9485,7 @@ type ReservationRecord struct {
 
 func (x *ReservationRecord) Reset() {
 	*x = ReservationRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9333,7 +9497,7 @@ func (x *ReservationRecord) String() string {
 func (*ReservationRecord) ProtoMessage() {}
 
 func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[82]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9346,7 +9510,7 @@ func (x *ReservationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReservationRecord.ProtoReflect.Descriptor instead.
 func (*ReservationRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{82}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ReservationRecord) GetEnvironment() string {
@@ -9410,7 +9574,7 @@ type DataReferenceRecord struct {
 
 func (x *DataReferenceRecord) Reset() {
 	*x = DataReferenceRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9422,7 +9586,7 @@ func (x *DataReferenceRecord) String() string {
 func (*DataReferenceRecord) ProtoMessage() {}
 
 func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[83]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9435,7 +9599,7 @@ func (x *DataReferenceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataReferenceRecord.ProtoReflect.Descriptor instead.
 func (*DataReferenceRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{83}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *DataReferenceRecord) GetSha256() string {
@@ -9474,7 +9638,7 @@ type ProgressRecord struct {
 
 func (x *ProgressRecord) Reset() {
 	*x = ProgressRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9486,7 +9650,7 @@ func (x *ProgressRecord) String() string {
 func (*ProgressRecord) ProtoMessage() {}
 
 func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[84]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9499,7 +9663,7 @@ func (x *ProgressRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProgressRecord.ProtoReflect.Descriptor instead.
 func (*ProgressRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{84}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *ProgressRecord) GetNodeId() string {
@@ -9558,7 +9722,7 @@ type BackupDataPart struct {
 
 func (x *BackupDataPart) Reset() {
 	*x = BackupDataPart{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9570,7 +9734,7 @@ func (x *BackupDataPart) String() string {
 func (*BackupDataPart) ProtoMessage() {}
 
 func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[85]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9583,7 +9747,7 @@ func (x *BackupDataPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupDataPart.ProtoReflect.Descriptor instead.
 func (*BackupDataPart) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{85}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *BackupDataPart) GetSha256() string {
@@ -9622,7 +9786,7 @@ type ServingFaultRecord struct {
 
 func (x *ServingFaultRecord) Reset() {
 	*x = ServingFaultRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9634,7 +9798,7 @@ func (x *ServingFaultRecord) String() string {
 func (*ServingFaultRecord) ProtoMessage() {}
 
 func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[86]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9647,7 +9811,7 @@ func (x *ServingFaultRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFaultRecord.ProtoReflect.Descriptor instead.
 func (*ServingFaultRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{86}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ServingFaultRecord) GetEnvironment() string {
@@ -9707,7 +9871,7 @@ type LayerOutageRecord struct {
 
 func (x *LayerOutageRecord) Reset() {
 	*x = LayerOutageRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9719,7 +9883,7 @@ func (x *LayerOutageRecord) String() string {
 func (*LayerOutageRecord) ProtoMessage() {}
 
 func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[87]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9732,7 +9896,7 @@ func (x *LayerOutageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerOutageRecord.ProtoReflect.Descriptor instead.
 func (*LayerOutageRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{87}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *LayerOutageRecord) GetLayer() string {
@@ -9792,13 +9956,15 @@ type LayerRowsRecord struct {
 	DataVersion    string                 `protobuf:"bytes,43,opt,name=data_version,json=dataVersion,proto3" json:"data_version,omitempty"`
 	DataChangedAt  int64                  `protobuf:"varint,44,opt,name=data_changed_at,json=dataChangedAt,proto3" json:"data_changed_at,omitempty"`
 	FixedColumns   []*TableColumnsRecord  `protobuf:"bytes,45,rep,name=fixed_columns,json=fixedColumns,proto3" json:"fixed_columns,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// From format 14 on.
+	SecuredTables []string `protobuf:"bytes,46,rep,name=secured_tables,json=securedTables,proto3" json:"secured_tables,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LayerRowsRecord) Reset() {
 	*x = LayerRowsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9810,7 +9976,7 @@ func (x *LayerRowsRecord) String() string {
 func (*LayerRowsRecord) ProtoMessage() {}
 
 func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[88]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9823,7 +9989,7 @@ func (x *LayerRowsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerRowsRecord.ProtoReflect.Descriptor instead.
 func (*LayerRowsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{88}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *LayerRowsRecord) GetEnvironment() string {
@@ -9910,6 +10076,13 @@ func (x *LayerRowsRecord) GetFixedColumns() []*TableColumnsRecord {
 	return nil
 }
 
+func (x *LayerRowsRecord) GetSecuredTables() []string {
+	if x != nil {
+		return x.SecuredTables
+	}
+	return nil
+}
+
 // TableColumnsRecord has the columns that a table had when a layer first read it.
 type TableColumnsRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -9921,7 +10094,7 @@ type TableColumnsRecord struct {
 
 func (x *TableColumnsRecord) Reset() {
 	*x = TableColumnsRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[89]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9933,7 +10106,7 @@ func (x *TableColumnsRecord) String() string {
 func (*TableColumnsRecord) ProtoMessage() {}
 
 func (x *TableColumnsRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[89]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9946,7 +10119,7 @@ func (x *TableColumnsRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableColumnsRecord.ProtoReflect.Descriptor instead.
 func (*TableColumnsRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{89}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *TableColumnsRecord) GetTable() string {
@@ -9975,7 +10148,7 @@ type RowFindingRecord struct {
 
 func (x *RowFindingRecord) Reset() {
 	*x = RowFindingRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[90]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9987,7 +10160,7 @@ func (x *RowFindingRecord) String() string {
 func (*RowFindingRecord) ProtoMessage() {}
 
 func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[90]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10000,7 +10173,7 @@ func (x *RowFindingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFindingRecord.ProtoReflect.Descriptor instead.
 func (*RowFindingRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{90}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RowFindingRecord) GetCode() string {
@@ -10035,7 +10208,7 @@ type RemovedNodeRecord struct {
 
 func (x *RemovedNodeRecord) Reset() {
 	*x = RemovedNodeRecord{}
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[91]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10047,7 +10220,7 @@ func (x *RemovedNodeRecord) String() string {
 func (*RemovedNodeRecord) ProtoMessage() {}
 
 func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[91]
+	mi := &file_honua_gitops_v1_snapshot_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10060,7 +10233,7 @@ func (x *RemovedNodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedNodeRecord.ProtoReflect.Descriptor instead.
 func (*RemovedNodeRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{91}
+	return file_honua_gitops_v1_snapshot_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RemovedNodeRecord) GetId() string {
@@ -10195,7 +10368,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x1f\n" +
 	"\vhealthy_for\x18\x02 \x01(\x03R\n" +
 	"healthyFor\x12\x14\n" +
-	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\xe9\x10\n" +
+	"\x05feeds\x18\x03 \x01(\tR\x05feeds\"\x90\x11\n" +
 	"\x11EnvironmentRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\x1a\n" +
@@ -10259,7 +10432,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"readCommit\x12\x1f\n" +
 	"\vread_digest\x18A \x01(\tR\n" +
 	"readDigest\x12'\n" +
-	"\x0fadopts_refusals\x18B \x01(\bR\x0eadoptsRefusals\"M\n" +
+	"\x0fadopts_refusals\x18B \x01(\bR\x0eadoptsRefusals\x12%\n" +
+	"\x0eearlier_access\x18C \x01(\bR\rearlierAccess\"M\n" +
 	"\x10WithdrawalRecord\x12#\n" +
 	"\rdeployment_id\x18\x01 \x01(\tR\fdeploymentId\x12\x14\n" +
 	"\x05forms\x18\x02 \x01(\fR\x05forms\"N\n" +
@@ -10330,7 +10504,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x12\x14\n" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
-	"\x05until\x18\x04 \x01(\x03R\x05until\"\xe8\x05\n" +
+	"\x05until\x18\x04 \x01(\x03R\x05until\"\x86\x06\n" +
 	"\x0fOperationRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x1d.honua.gitops.v1.RecordedKindR\x04kind\x12#\n" +
@@ -10352,7 +10526,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\bservices\x18\x11 \x01(\rR\bservices\x12;\n" +
 	"\bprogress\x18\x12 \x03(\v2\x1f.honua.gitops.v1.ProgressRecordR\bprogress\x12\x16\n" +
 	"\x06layers\x18\x13 \x03(\tR\x06layers\x125\n" +
-	"\x04ends\x18\x14 \x03(\v2!.honua.gitops.v1.RefusalEndRecordR\x04ends\"\x98\x02\n" +
+	"\x04ends\x18\x14 \x03(\v2!.honua.gitops.v1.RefusalEndRecordR\x04ends\x12\x1c\n" +
+	"\trepublish\x18\x15 \x01(\bR\trepublish\"\x98\x02\n" +
 	"\x11ParticipantRecord\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x127\n" +
@@ -10534,7 +10709,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x127\n" +
 	"\aperiods\x18\x03 \x03(\v2\x1d.honua.gitops.v1.PeriodRecordR\aperiods\x12\x1a\n" +
-	"\brejected\x18\x04 \x03(\tR\brejected\"\xa9\x01\n" +
+	"\brejected\x18\x04 \x03(\tR\brejected\"\xcd\x01\n" +
 	"\fPeriodRecord\x12\x1e\n" +
 	"\n" +
 	"definition\x18\x01 \x01(\tR\n" +
@@ -10544,7 +10719,23 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
 	"\ahealthy\x18\x05 \x01(\x03R\ahealthy\x12\x1f\n" +
 	"\vreplaced_by\x18\x06 \x01(\tR\n" +
-	"replacedBy\"\xf4\x01\n" +
+	"replacedBy\x12\x12\n" +
+	"\x04from\x18\a \x01(\x04R\x04from\x12\x0e\n" +
+	"\x02to\x18\b \x01(\x04R\x02to\"\x8f\x02\n" +
+	"\x10TestResultRecord\x12 \n" +
+	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
+	"\x04test\x18\x03 \x01(\tR\x04test\x12#\n" +
+	"\rdeployment_id\x18\x04 \x01(\tR\fdeploymentId\x12\x1e\n" +
+	"\n" +
+	"activation\x18\x05 \x01(\x04R\n" +
+	"activation\x12\x18\n" +
+	"\athrough\x18\x06 \x01(\x04R\athrough\x12\x16\n" +
+	"\x06passed\x18\a \x01(\bR\x06passed\x12\x10\n" +
+	"\x03url\x18\b \x01(\tR\x03url\x12\x14\n" +
+	"\x05actor\x18\t \x01(\tR\x05actor\x12\x0e\n" +
+	"\x02at\x18\n" +
+	" \x01(\x03R\x02at\"\xf4\x01\n" +
 	"\x0eEvidenceRecord\x12\x14\n" +
 	"\x05since\x18\x01 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05tried\x18\x02 \x03(\tR\x05tried\x12\x18\n" +
@@ -10748,7 +10939,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06detail\x18\v \x01(\tR\x06detail\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\f \x01(\tR\trequestId\x12\x12\n" +
-	"\x04hash\x18\r \x01(\fR\x04hash\"\xea\x05\n" +
+	"\x04hash\x18\r \x01(\fR\x04hash\"\xfc\x05\n" +
 	"\vEventRecord\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x122\n" +
@@ -10779,7 +10970,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x06layers\x18\x1e \x01(\tR\x06layers\x12\x1d\n" +
 	"\n" +
 	"capture_id\x18\x1f \x01(\tR\tcaptureId\x12\x16\n" +
-	"\x06review\x18( \x01(\tR\x06review\"\xa5\t\n" +
+	"\x06review\x18( \x01(\tR\x06review\x12\x10\n" +
+	"\x03url\x18) \x01(\tR\x03url\"\xa5\t\n" +
 	"\x13CapturedTableRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -11003,7 +11195,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x05since\x18\x03 \x01(\x03R\x05since\x12\x14\n" +
 	"\x05ended\x18\x04 \x01(\x03R\x05ended\x12\x18\n" +
 	"\apartial\x18\x05 \x01(\bR\apartial\x12\x1c\n" +
-	"\tannounced\x18\x06 \x01(\bR\tannounced\"\xd3\x03\n" +
+	"\tannounced\x18\x06 \x01(\bR\tannounced\"\xfa\x03\n" +
 	"\x0fLayerRowsRecord\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
 	"\x05layer\x18\x02 \x01(\tR\x05layer\x12\x1e\n" +
@@ -11018,7 +11210,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x10had_row_security\x18* \x01(\bR\x0ehadRowSecurity\x12!\n" +
 	"\fdata_version\x18+ \x01(\tR\vdataVersion\x12&\n" +
 	"\x0fdata_changed_at\x18, \x01(\x03R\rdataChangedAt\x12H\n" +
-	"\rfixed_columns\x18- \x03(\v2#.honua.gitops.v1.TableColumnsRecordR\ffixedColumns\"D\n" +
+	"\rfixed_columns\x18- \x03(\v2#.honua.gitops.v1.TableColumnsRecordR\ffixedColumns\x12%\n" +
+	"\x0esecured_tables\x18. \x03(\tR\rsecuredTables\"D\n" +
 	"\x12TableColumnsRecord\x12\x14\n" +
 	"\x05table\x18\x01 \x01(\tR\x05table\x12\x18\n" +
 	"\acolumns\x18\x02 \x03(\tR\acolumns\"Z\n" +
@@ -11028,7 +11221,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\amessage\x18\x03 \x01(\tR\amessage\"9\n" +
 	"\x11RemovedNodeRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x04R\x05index*\xcb\a\n" +
+	"\x05index\x18\x02 \x01(\x04R\x05index*\xea\a\n" +
 	"\fSnapshotKind\x12\x1d\n" +
 	"\x19SNAPSHOT_KIND_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14SNAPSHOT_KIND_HEADER\x10\x01\x12\x16\n" +
@@ -11063,7 +11256,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x1cSNAPSHOT_KIND_CAPTURED_TABLE\x10F\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_CAPTURE\x10G\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_ERASURE\x10H\x12\x19\n" +
-	"\x15SNAPSHOT_KIND_REFUSAL\x10P\x12\x19\n" +
+	"\x15SNAPSHOT_KIND_REFUSAL\x10P\x12\x1d\n" +
+	"\x19SNAPSHOT_KIND_TEST_RESULT\x10Q\x12\x19\n" +
 	"\x15SNAPSHOT_KIND_TRAILER\x10\x7f*\x86\x02\n" +
 	"\rRecordedState\x12\x1e\n" +
 	"\x1aRECORDED_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
@@ -11100,7 +11294,7 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x0eRecordedAnswer\x12\x1f\n" +
 	"\x1bRECORDED_ANSWER_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13RECORDED_ANSWER_YES\x10\x01\x12\x16\n" +
-	"\x12RECORDED_ANSWER_NO\x10\x02*\x9f\x05\n" +
+	"\x12RECORDED_ANSWER_NO\x10\x02*\xbf\x05\n" +
 	"\rRecordedEvent\x12\x1e\n" +
 	"\x1aRECORDED_EVENT_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17RECORDED_EVENT_APPROVAL\x10\x01\x12\x1b\n" +
@@ -11124,7 +11318,8 @@ const file_honua_gitops_v1_snapshot_proto_rawDesc = "" +
 	"\x17RECORDED_EVENT_GIT_BACK\x10\x12\x12\x1d\n" +
 	"\x19RECORDED_EVENT_DATA_ALERT\x10\x13\x12\x1f\n" +
 	"\x1bRECORDED_EVENT_DATA_CLEARED\x10\x14\x12\x1b\n" +
-	"\x17RECORDED_EVENT_CAPTURED\x10\x15*\xcd\x02\n" +
+	"\x17RECORDED_EVENT_CAPTURED\x10\x15\x12\x1e\n" +
+	"\x1aRECORDED_EVENT_TEST_FAILED\x10\x16*\xcd\x02\n" +
 	"\x14RecordedCaptureState\x12&\n" +
 	"\"RECORDED_CAPTURE_STATE_UNSPECIFIED\x10\x00\x12\"\n" +
 	"\x1eRECORDED_CAPTURE_STATE_PENDING\x10\x01\x12,\n" +
@@ -11154,7 +11349,7 @@ func file_honua_gitops_v1_snapshot_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_snapshot_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
+var file_honua_gitops_v1_snapshot_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
 var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(SnapshotKind)(0),                 // 0: honua.gitops.v1.SnapshotKind
 	(RecordedState)(0),                // 1: honua.gitops.v1.RecordedState
@@ -11208,65 +11403,66 @@ var file_honua_gitops_v1_snapshot_proto_goTypes = []any{
 	(*ComponentRecord)(nil),           // 49: honua.gitops.v1.ComponentRecord
 	(*TrialRecord)(nil),               // 50: honua.gitops.v1.TrialRecord
 	(*PeriodRecord)(nil),              // 51: honua.gitops.v1.PeriodRecord
-	(*EvidenceRecord)(nil),            // 52: honua.gitops.v1.EvidenceRecord
-	(*ReplacementRecord)(nil),         // 53: honua.gitops.v1.ReplacementRecord
-	(*ContributorRecord)(nil),         // 54: honua.gitops.v1.ContributorRecord
-	(*TransitionRecord)(nil),          // 55: honua.gitops.v1.TransitionRecord
-	(*ApprovalRecord)(nil),            // 56: honua.gitops.v1.ApprovalRecord
-	(*ActivationRecord)(nil),          // 57: honua.gitops.v1.ActivationRecord
-	(*BundleRecord)(nil),              // 58: honua.gitops.v1.BundleRecord
-	(*DataFileRecord)(nil),            // 59: honua.gitops.v1.DataFileRecord
-	(*BundleKey)(nil),                 // 60: honua.gitops.v1.BundleKey
-	(*UploadRecord)(nil),              // 61: honua.gitops.v1.UploadRecord
-	(*UploadKey)(nil),                 // 62: honua.gitops.v1.UploadKey
-	(*NodeRecord)(nil),                // 63: honua.gitops.v1.NodeRecord
-	(*SettingsFileRecord)(nil),        // 64: honua.gitops.v1.SettingsFileRecord
-	(*ServedRecord)(nil),              // 65: honua.gitops.v1.ServedRecord
-	(*HoldRecord)(nil),                // 66: honua.gitops.v1.HoldRecord
-	(*LayerChangeRecord)(nil),         // 67: honua.gitops.v1.LayerChangeRecord
-	(*LayerHoldRecord)(nil),           // 68: honua.gitops.v1.LayerHoldRecord
-	(*RequestRecord)(nil),             // 69: honua.gitops.v1.RequestRecord
-	(*ResultRecord)(nil),              // 70: honua.gitops.v1.ResultRecord
-	(*RefusalRecord)(nil),             // 71: honua.gitops.v1.RefusalRecord
-	(*AuditEntryRecord)(nil),          // 72: honua.gitops.v1.AuditEntryRecord
-	(*EventRecord)(nil),               // 73: honua.gitops.v1.EventRecord
-	(*CapturedTableRecord)(nil),       // 74: honua.gitops.v1.CapturedTableRecord
-	(*ErasureEvidenceRecord)(nil),     // 75: honua.gitops.v1.ErasureEvidenceRecord
-	(*ErasureRecord)(nil),             // 76: honua.gitops.v1.ErasureRecord
-	(*TableUseRecord)(nil),            // 77: honua.gitops.v1.TableUseRecord
-	(*CaptureRecord)(nil),             // 78: honua.gitops.v1.CaptureRecord
-	(*CaptureComparisonRecord)(nil),   // 79: honua.gitops.v1.CaptureComparisonRecord
-	(*OutageRecord)(nil),              // 80: honua.gitops.v1.OutageRecord
-	(*DeliveryRecord)(nil),            // 81: honua.gitops.v1.DeliveryRecord
-	(*ClaimRecord)(nil),               // 82: honua.gitops.v1.ClaimRecord
-	(*SetAsideRecord)(nil),            // 83: honua.gitops.v1.SetAsideRecord
-	(*PostedRecord)(nil),              // 84: honua.gitops.v1.PostedRecord
-	(*SessionRecord)(nil),             // 85: honua.gitops.v1.SessionRecord
-	(*TokenRecord)(nil),               // 86: honua.gitops.v1.TokenRecord
-	(*GrantRecord)(nil),               // 87: honua.gitops.v1.GrantRecord
-	(*RestrictionsRecord)(nil),        // 88: honua.gitops.v1.RestrictionsRecord
-	(*LayerTimesRecord)(nil),          // 89: honua.gitops.v1.LayerTimesRecord
-	(*LayerTimeRecord)(nil),           // 90: honua.gitops.v1.LayerTimeRecord
-	(*DataCopyRecord)(nil),            // 91: honua.gitops.v1.DataCopyRecord
-	(*ReservationRecord)(nil),         // 92: honua.gitops.v1.ReservationRecord
-	(*DataReferenceRecord)(nil),       // 93: honua.gitops.v1.DataReferenceRecord
-	(*ProgressRecord)(nil),            // 94: honua.gitops.v1.ProgressRecord
-	(*BackupDataPart)(nil),            // 95: honua.gitops.v1.BackupDataPart
-	(*ServingFaultRecord)(nil),        // 96: honua.gitops.v1.ServingFaultRecord
-	(*LayerOutageRecord)(nil),         // 97: honua.gitops.v1.LayerOutageRecord
-	(*LayerRowsRecord)(nil),           // 98: honua.gitops.v1.LayerRowsRecord
-	(*TableColumnsRecord)(nil),        // 99: honua.gitops.v1.TableColumnsRecord
-	(*RowFindingRecord)(nil),          // 100: honua.gitops.v1.RowFindingRecord
-	(*RemovedNodeRecord)(nil),         // 101: honua.gitops.v1.RemovedNodeRecord
-	nil,                               // 102: honua.gitops.v1.SettingsRecord.IdentitiesEntry
-	nil,                               // 103: honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	(*TestResultRecord)(nil),          // 52: honua.gitops.v1.TestResultRecord
+	(*EvidenceRecord)(nil),            // 53: honua.gitops.v1.EvidenceRecord
+	(*ReplacementRecord)(nil),         // 54: honua.gitops.v1.ReplacementRecord
+	(*ContributorRecord)(nil),         // 55: honua.gitops.v1.ContributorRecord
+	(*TransitionRecord)(nil),          // 56: honua.gitops.v1.TransitionRecord
+	(*ApprovalRecord)(nil),            // 57: honua.gitops.v1.ApprovalRecord
+	(*ActivationRecord)(nil),          // 58: honua.gitops.v1.ActivationRecord
+	(*BundleRecord)(nil),              // 59: honua.gitops.v1.BundleRecord
+	(*DataFileRecord)(nil),            // 60: honua.gitops.v1.DataFileRecord
+	(*BundleKey)(nil),                 // 61: honua.gitops.v1.BundleKey
+	(*UploadRecord)(nil),              // 62: honua.gitops.v1.UploadRecord
+	(*UploadKey)(nil),                 // 63: honua.gitops.v1.UploadKey
+	(*NodeRecord)(nil),                // 64: honua.gitops.v1.NodeRecord
+	(*SettingsFileRecord)(nil),        // 65: honua.gitops.v1.SettingsFileRecord
+	(*ServedRecord)(nil),              // 66: honua.gitops.v1.ServedRecord
+	(*HoldRecord)(nil),                // 67: honua.gitops.v1.HoldRecord
+	(*LayerChangeRecord)(nil),         // 68: honua.gitops.v1.LayerChangeRecord
+	(*LayerHoldRecord)(nil),           // 69: honua.gitops.v1.LayerHoldRecord
+	(*RequestRecord)(nil),             // 70: honua.gitops.v1.RequestRecord
+	(*ResultRecord)(nil),              // 71: honua.gitops.v1.ResultRecord
+	(*RefusalRecord)(nil),             // 72: honua.gitops.v1.RefusalRecord
+	(*AuditEntryRecord)(nil),          // 73: honua.gitops.v1.AuditEntryRecord
+	(*EventRecord)(nil),               // 74: honua.gitops.v1.EventRecord
+	(*CapturedTableRecord)(nil),       // 75: honua.gitops.v1.CapturedTableRecord
+	(*ErasureEvidenceRecord)(nil),     // 76: honua.gitops.v1.ErasureEvidenceRecord
+	(*ErasureRecord)(nil),             // 77: honua.gitops.v1.ErasureRecord
+	(*TableUseRecord)(nil),            // 78: honua.gitops.v1.TableUseRecord
+	(*CaptureRecord)(nil),             // 79: honua.gitops.v1.CaptureRecord
+	(*CaptureComparisonRecord)(nil),   // 80: honua.gitops.v1.CaptureComparisonRecord
+	(*OutageRecord)(nil),              // 81: honua.gitops.v1.OutageRecord
+	(*DeliveryRecord)(nil),            // 82: honua.gitops.v1.DeliveryRecord
+	(*ClaimRecord)(nil),               // 83: honua.gitops.v1.ClaimRecord
+	(*SetAsideRecord)(nil),            // 84: honua.gitops.v1.SetAsideRecord
+	(*PostedRecord)(nil),              // 85: honua.gitops.v1.PostedRecord
+	(*SessionRecord)(nil),             // 86: honua.gitops.v1.SessionRecord
+	(*TokenRecord)(nil),               // 87: honua.gitops.v1.TokenRecord
+	(*GrantRecord)(nil),               // 88: honua.gitops.v1.GrantRecord
+	(*RestrictionsRecord)(nil),        // 89: honua.gitops.v1.RestrictionsRecord
+	(*LayerTimesRecord)(nil),          // 90: honua.gitops.v1.LayerTimesRecord
+	(*LayerTimeRecord)(nil),           // 91: honua.gitops.v1.LayerTimeRecord
+	(*DataCopyRecord)(nil),            // 92: honua.gitops.v1.DataCopyRecord
+	(*ReservationRecord)(nil),         // 93: honua.gitops.v1.ReservationRecord
+	(*DataReferenceRecord)(nil),       // 94: honua.gitops.v1.DataReferenceRecord
+	(*ProgressRecord)(nil),            // 95: honua.gitops.v1.ProgressRecord
+	(*BackupDataPart)(nil),            // 96: honua.gitops.v1.BackupDataPart
+	(*ServingFaultRecord)(nil),        // 97: honua.gitops.v1.ServingFaultRecord
+	(*LayerOutageRecord)(nil),         // 98: honua.gitops.v1.LayerOutageRecord
+	(*LayerRowsRecord)(nil),           // 99: honua.gitops.v1.LayerRowsRecord
+	(*TableColumnsRecord)(nil),        // 100: honua.gitops.v1.TableColumnsRecord
+	(*RowFindingRecord)(nil),          // 101: honua.gitops.v1.RowFindingRecord
+	(*RemovedNodeRecord)(nil),         // 102: honua.gitops.v1.RemovedNodeRecord
+	nil,                               // 103: honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	nil,                               // 104: honua.gitops.v1.SettingsFileRecord.ChangesEntry
 }
 var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	13,  // 0: honua.gitops.v1.MetaRecord.settings:type_name -> honua.gitops.v1.SettingsRecord
 	31,  // 1: honua.gitops.v1.MetaRecord.freeze:type_name -> honua.gitops.v1.PauseRecord
 	21,  // 2: honua.gitops.v1.MetaRecord.ended_freezes:type_name -> honua.gitops.v1.EndedPausesRecord
 	15,  // 3: honua.gitops.v1.SettingsRecord.environments:type_name -> honua.gitops.v1.EnvironmentSettingsRecord
-	102, // 4: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
+	103, // 4: honua.gitops.v1.SettingsRecord.identities:type_name -> honua.gitops.v1.SettingsRecord.IdentitiesEntry
 	14,  // 5: honua.gitops.v1.SettingsRecord.notifications:type_name -> honua.gitops.v1.NotificationRecord
 	17,  // 6: honua.gitops.v1.EnvironmentSettingsRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	16,  // 7: honua.gitops.v1.EnvironmentSettingsRecord.verification:type_name -> honua.gitops.v1.VerificationRecord
@@ -11280,10 +11476,10 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	27,  // 15: honua.gitops.v1.EnvironmentRecord.counters:type_name -> honua.gitops.v1.CountersRecord
 	26,  // 16: honua.gitops.v1.EnvironmentRecord.faults:type_name -> honua.gitops.v1.FaultRecord
 	25,  // 17: honua.gitops.v1.EnvironmentRecord.planning:type_name -> honua.gitops.v1.PlanningRecord
-	97,  // 18: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
+	98,  // 18: honua.gitops.v1.EnvironmentRecord.layer_outages:type_name -> honua.gitops.v1.LayerOutageRecord
 	21,  // 19: honua.gitops.v1.EnvironmentRecord.ended_pauses:type_name -> honua.gitops.v1.EndedPausesRecord
 	20,  // 20: honua.gitops.v1.EnvironmentRecord.withdrawals:type_name -> honua.gitops.v1.WithdrawalRecord
-	68,  // 21: honua.gitops.v1.EnvironmentRecord.layer_holds:type_name -> honua.gitops.v1.LayerHoldRecord
+	69,  // 21: honua.gitops.v1.EnvironmentRecord.layer_holds:type_name -> honua.gitops.v1.LayerHoldRecord
 	22,  // 22: honua.gitops.v1.EndedPausesRecord.pauses:type_name -> honua.gitops.v1.EndedPauseRecord
 	24,  // 23: honua.gitops.v1.CommitGraphRecord.branch:type_name -> honua.gitops.v1.CommitRecord
 	24,  // 24: honua.gitops.v1.CommitGraphRecord.detached:type_name -> honua.gitops.v1.CommitRecord
@@ -11297,72 +11493,72 @@ var file_honua_gitops_v1_snapshot_proto_depIdxs = []int32{
 	33,  // 32: honua.gitops.v1.PauseListRecord.pauses:type_name -> honua.gitops.v1.OwnPauseRecord
 	5,   // 33: honua.gitops.v1.OperationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
 	2,   // 34: honua.gitops.v1.OperationRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
-	56,  // 35: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	57,  // 35: honua.gitops.v1.OperationRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	35,  // 36: honua.gitops.v1.OperationRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
-	94,  // 37: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	95,  // 37: honua.gitops.v1.OperationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
 	44,  // 38: honua.gitops.v1.OperationRecord.ends:type_name -> honua.gitops.v1.RefusalEndRecord
 	6,   // 39: honua.gitops.v1.ParticipantRecord.staged:type_name -> honua.gitops.v1.RecordedAnswer
 	6,   // 40: honua.gitops.v1.ParticipantRecord.verified:type_name -> honua.gitops.v1.RecordedAnswer
 	5,   // 41: honua.gitops.v1.OutcomeRecord.kind:type_name -> honua.gitops.v1.RecordedKind
 	36,  // 42: honua.gitops.v1.RollbackRecord.outcome:type_name -> honua.gitops.v1.OutcomeRecord
-	54,  // 43: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	55,  // 43: honua.gitops.v1.DeploymentRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
 	4,   // 44: honua.gitops.v1.DeploymentRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
 	1,   // 45: honua.gitops.v1.DeploymentRecord.state:type_name -> honua.gitops.v1.RecordedState
 	2,   // 46: honua.gitops.v1.DeploymentRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	3,   // 47: honua.gitops.v1.DeploymentRecord.health:type_name -> honua.gitops.v1.RecordedHealth
-	55,  // 48: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
+	56,  // 48: honua.gitops.v1.DeploymentRecord.history:type_name -> honua.gitops.v1.TransitionRecord
 	17,  // 49: honua.gitops.v1.DeploymentRecord.policy:type_name -> honua.gitops.v1.PolicyRecord
 	17,  // 50: honua.gitops.v1.DeploymentRecord.next_policy:type_name -> honua.gitops.v1.PolicyRecord
-	56,  // 51: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	57,  // 51: honua.gitops.v1.DeploymentRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	45,  // 52: honua.gitops.v1.DeploymentRecord.signature:type_name -> honua.gitops.v1.SignatureRecord
 	35,  // 53: honua.gitops.v1.DeploymentRecord.participants:type_name -> honua.gitops.v1.ParticipantRecord
 	46,  // 54: honua.gitops.v1.DeploymentRecord.crossing:type_name -> honua.gitops.v1.CrossingRecord
 	47,  // 55: honua.gitops.v1.DeploymentRecord.base:type_name -> honua.gitops.v1.BaseRecord
-	52,  // 56: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
+	53,  // 56: honua.gitops.v1.DeploymentRecord.evidence:type_name -> honua.gitops.v1.EvidenceRecord
 	4,   // 57: honua.gitops.v1.DeploymentRecord.decided_risk:type_name -> honua.gitops.v1.RecordedRisk
-	67,  // 58: honua.gitops.v1.DeploymentRecord.changes:type_name -> honua.gitops.v1.LayerChangeRecord
-	56,  // 59: honua.gitops.v1.DeploymentRecord.suspended:type_name -> honua.gitops.v1.ApprovalRecord
+	68,  // 58: honua.gitops.v1.DeploymentRecord.changes:type_name -> honua.gitops.v1.LayerChangeRecord
+	57,  // 59: honua.gitops.v1.DeploymentRecord.suspended:type_name -> honua.gitops.v1.ApprovalRecord
 	39,  // 60: honua.gitops.v1.DeploymentRecord.review:type_name -> honua.gitops.v1.ReviewRecord
-	56,  // 61: honua.gitops.v1.DeploymentRecord.decisions:type_name -> honua.gitops.v1.ApprovalRecord
+	57,  // 61: honua.gitops.v1.DeploymentRecord.decisions:type_name -> honua.gitops.v1.ApprovalRecord
 	40,  // 62: honua.gitops.v1.ReviewRecord.reasons:type_name -> honua.gitops.v1.ReasonRecord
 	42,  // 63: honua.gitops.v1.RefusedVersionRecord.items:type_name -> honua.gitops.v1.RefusedItemRecord
-	54,  // 64: honua.gitops.v1.RefusedVersionRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
+	55,  // 64: honua.gitops.v1.RefusedVersionRecord.contributors:type_name -> honua.gitops.v1.ContributorRecord
 	43,  // 65: honua.gitops.v1.RefusedVersionRecord.votes:type_name -> honua.gitops.v1.HoldVoteRecord
 	49,  // 66: honua.gitops.v1.ManifestRecord.components:type_name -> honua.gitops.v1.ComponentRecord
 	51,  // 67: honua.gitops.v1.TrialRecord.periods:type_name -> honua.gitops.v1.PeriodRecord
-	53,  // 68: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
+	54,  // 68: honua.gitops.v1.EvidenceRecord.replaced:type_name -> honua.gitops.v1.ReplacementRecord
 	1,   // 69: honua.gitops.v1.TransitionRecord.from:type_name -> honua.gitops.v1.RecordedState
 	1,   // 70: honua.gitops.v1.TransitionRecord.to:type_name -> honua.gitops.v1.RecordedState
 	2,   // 71: honua.gitops.v1.TransitionRecord.phase:type_name -> honua.gitops.v1.RecordedPhase
 	5,   // 72: honua.gitops.v1.ActivationRecord.kind:type_name -> honua.gitops.v1.RecordedKind
-	91,  // 73: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
-	65,  // 74: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
-	96,  // 75: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
-	103, // 76: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
-	67,  // 77: honua.gitops.v1.LayerHoldRecord.change:type_name -> honua.gitops.v1.LayerChangeRecord
-	70,  // 78: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
-	71,  // 79: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
+	92,  // 73: honua.gitops.v1.DataFileRecord.copies:type_name -> honua.gitops.v1.DataCopyRecord
+	66,  // 74: honua.gitops.v1.NodeRecord.serves:type_name -> honua.gitops.v1.ServedRecord
+	97,  // 75: honua.gitops.v1.NodeRecord.faults:type_name -> honua.gitops.v1.ServingFaultRecord
+	104, // 76: honua.gitops.v1.SettingsFileRecord.changes:type_name -> honua.gitops.v1.SettingsFileRecord.ChangesEntry
+	68,  // 77: honua.gitops.v1.LayerHoldRecord.change:type_name -> honua.gitops.v1.LayerChangeRecord
+	71,  // 78: honua.gitops.v1.RequestRecord.result:type_name -> honua.gitops.v1.ResultRecord
+	72,  // 79: honua.gitops.v1.ResultRecord.refusal:type_name -> honua.gitops.v1.RefusalRecord
 	7,   // 80: honua.gitops.v1.EventRecord.kind:type_name -> honua.gitops.v1.RecordedEvent
 	4,   // 81: honua.gitops.v1.EventRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	77,  // 82: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
-	77,  // 83: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
-	75,  // 84: honua.gitops.v1.CapturedTableRecord.evidence:type_name -> honua.gitops.v1.ErasureEvidenceRecord
+	78,  // 82: honua.gitops.v1.CapturedTableRecord.use:type_name -> honua.gitops.v1.TableUseRecord
+	78,  // 83: honua.gitops.v1.CapturedTableRecord.previous:type_name -> honua.gitops.v1.TableUseRecord
+	76,  // 84: honua.gitops.v1.CapturedTableRecord.evidence:type_name -> honua.gitops.v1.ErasureEvidenceRecord
 	8,   // 85: honua.gitops.v1.CaptureRecord.state:type_name -> honua.gitops.v1.RecordedCaptureState
-	79,  // 86: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
-	56,  // 87: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
+	80,  // 86: honua.gitops.v1.CaptureRecord.comparison:type_name -> honua.gitops.v1.CaptureComparisonRecord
+	57,  // 87: honua.gitops.v1.CaptureRecord.approvals:type_name -> honua.gitops.v1.ApprovalRecord
 	4,   // 88: honua.gitops.v1.CaptureComparisonRecord.risk:type_name -> honua.gitops.v1.RecordedRisk
-	82,  // 89: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
-	73,  // 90: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
-	83,  // 91: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
-	84,  // 92: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
-	73,  // 93: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
-	87,  // 94: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
+	83,  // 89: honua.gitops.v1.DeliveryRecord.claim:type_name -> honua.gitops.v1.ClaimRecord
+	74,  // 90: honua.gitops.v1.DeliveryRecord.again:type_name -> honua.gitops.v1.EventRecord
+	84,  // 91: honua.gitops.v1.DeliveryRecord.set_aside:type_name -> honua.gitops.v1.SetAsideRecord
+	85,  // 92: honua.gitops.v1.DeliveryRecord.posted:type_name -> honua.gitops.v1.PostedRecord
+	74,  // 93: honua.gitops.v1.SetAsideRecord.event:type_name -> honua.gitops.v1.EventRecord
+	88,  // 94: honua.gitops.v1.TokenRecord.grants:type_name -> honua.gitops.v1.GrantRecord
 	9,   // 95: honua.gitops.v1.GrantRecord.role:type_name -> honua.gitops.v1.RecordedRole
-	90,  // 96: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
-	93,  // 97: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
-	94,  // 98: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
-	100, // 99: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
-	99,  // 100: honua.gitops.v1.LayerRowsRecord.fixed_columns:type_name -> honua.gitops.v1.TableColumnsRecord
+	91,  // 96: honua.gitops.v1.LayerTimesRecord.layers:type_name -> honua.gitops.v1.LayerTimeRecord
+	94,  // 97: honua.gitops.v1.ReservationRecord.files:type_name -> honua.gitops.v1.DataReferenceRecord
+	95,  // 98: honua.gitops.v1.ReservationRecord.progress:type_name -> honua.gitops.v1.ProgressRecord
+	101, // 99: honua.gitops.v1.LayerRowsRecord.findings:type_name -> honua.gitops.v1.RowFindingRecord
+	100, // 100: honua.gitops.v1.LayerRowsRecord.fixed_columns:type_name -> honua.gitops.v1.TableColumnsRecord
 	101, // [101:101] is the sub-list for method output_type
 	101, // [101:101] is the sub-list for method input_type
 	101, // [101:101] is the sub-list for extension type_name
@@ -11381,7 +11577,7 @@ func file_honua_gitops_v1_snapshot_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_snapshot_proto_rawDesc), len(file_honua_gitops_v1_snapshot_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   94,
+			NumMessages:   95,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

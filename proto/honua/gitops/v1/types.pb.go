@@ -1172,7 +1172,7 @@ func (x *Deployment) GetReview() []*ApprovalReason {
 // ApprovalReason is one reason why a deployment needs approval.
 type ApprovalReason struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// requires_approval, risk, force_push, new_reading, held, corrected or upgraded. Later releases may add codes.
+	// requires_approval, risk, force_push, new_reading, held, corrected, untested or upgraded. Later releases may add codes.
 	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	// Names the cause, such as one refusal. Treat it as opaque.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
@@ -1273,7 +1273,9 @@ type GateStatus struct {
 	// For how long the other environment has to serve the changes and stay healthy.
 	TrialSeconds uint64 `protobuf:"varint,10,opt,name=trial_seconds,json=trialSeconds,proto3" json:"trial_seconds,omitempty"`
 	// When that time is over; absent unless the trial is running.
-	TrialEndsAt   *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=trial_ends_at,json=trialEndsAt,proto3" json:"trial_ends_at,omitempty"`
+	TrialEndsAt *timestamppb.Timestamp `protobuf:"bytes,11,opt,name=trial_ends_at,json=trialEndsAt,proto3" json:"trial_ends_at,omitempty"`
+	// The tests that the gate expects, sorted by name. Empty if it expects none.
+	Tests         []*GateTest `protobuf:"bytes,12,rep,name=tests,proto3" json:"tests,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1385,6 +1387,261 @@ func (x *GateStatus) GetTrialEndsAt() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *GateStatus) GetTests() []*GateTest {
+	if x != nil {
+		return x.Tests
+	}
+	return nil
+}
+
+// GateTest is the status of one test for the changes of a deployment that waits at a gate.
+type GateTest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The test's name, as in the policy.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// passed: each change has a pass. waiting: a result may still come in time. failed: a change has failed. missing: a change
+	// has had no result for the policy's testTimeout, or was replaced before it got one. The last two need approval.
+	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
+	// The layers and other parts of the configuration that have this state, 100 at most. Empty if the test has passed.
+	Layers []string `protobuf:"bytes,3,rep,name=layers,proto3" json:"layers,omitempty"`
+	// Since when a result is awaited. Absent if none is, or until the other environment serves the changes.
+	WaitingSince *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=waiting_since,json=waitingSince,proto3" json:"waiting_since,omitempty"`
+	// When the state becomes missing. Absent unless it is waiting, and waiting_since is set.
+	TimeoutAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=timeout_at,json=timeoutAt,proto3" json:"timeout_at,omitempty"`
+	// The reports that count for these changes, the newest first and 10 at most. Empty for callers without a role in the other
+	// environment.
+	Results []*TestResult `protobuf:"bytes,6,rep,name=results,proto3" json:"results,omitempty"`
+	// The status as one sentence.
+	Message       string `protobuf:"bytes,7,opt,name=message,proto3" json:"message,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GateTest) Reset() {
+	*x = GateTest{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GateTest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GateTest) ProtoMessage() {}
+
+func (x *GateTest) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GateTest.ProtoReflect.Descriptor instead.
+func (*GateTest) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *GateTest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *GateTest) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *GateTest) GetLayers() []string {
+	if x != nil {
+		return x.Layers
+	}
+	return nil
+}
+
+func (x *GateTest) GetWaitingSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.WaitingSince
+	}
+	return nil
+}
+
+func (x *GateTest) GetTimeoutAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.TimeoutAt
+	}
+	return nil
+}
+
+func (x *GateTest) GetResults() []*TestResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *GateTest) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+// TestResult is one report of a test.
+type TestResult struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The test's name.
+	Test string `protobuf:"bytes,1,opt,name=test,proto3" json:"test,omitempty"`
+	// The deployment that was tested.
+	DeploymentId string `protobuf:"bytes,2,opt,name=deployment_id,json=deploymentId,proto3" json:"deployment_id,omitempty"`
+	// False means that the test failed.
+	Passed bool `protobuf:"varint,3,opt,name=passed,proto3" json:"passed,omitempty"`
+	// An HTTP or HTTPS link to the test's log. Empty if the report had none.
+	Url string `protobuf:"bytes,4,opt,name=url,proto3" json:"url,omitempty"`
+	// Who reported it.
+	Actor string `protobuf:"bytes,5,opt,name=actor,proto3" json:"actor,omitempty"`
+	// When it was reported.
+	ReportedAt    *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=reported_at,json=reportedAt,proto3" json:"reported_at,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TestResult) Reset() {
+	*x = TestResult{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TestResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TestResult) ProtoMessage() {}
+
+func (x *TestResult) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TestResult.ProtoReflect.Descriptor instead.
+func (*TestResult) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *TestResult) GetTest() string {
+	if x != nil {
+		return x.Test
+	}
+	return ""
+}
+
+func (x *TestResult) GetDeploymentId() string {
+	if x != nil {
+		return x.DeploymentId
+	}
+	return ""
+}
+
+func (x *TestResult) GetPassed() bool {
+	if x != nil {
+		return x.Passed
+	}
+	return false
+}
+
+func (x *TestResult) GetUrl() string {
+	if x != nil {
+		return x.Url
+	}
+	return ""
+}
+
+func (x *TestResult) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *TestResult) GetReportedAt() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ReportedAt
+	}
+	return nil
+}
+
+// WithheldLayer is a layer that a rollback or a restore does not serve whole, because readers could not see all of it before.
+type WithheldLayer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The layer's id in lower case. "*" stands for all layers.
+	Layer string `protobuf:"bytes,1,opt,name=layer,proto3" json:"layer,omitempty"`
+	// The columns that are left out. Empty if the layer stays private as a whole.
+	Columns       []string `protobuf:"bytes,2,rep,name=columns,proto3" json:"columns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WithheldLayer) Reset() {
+	*x = WithheldLayer{}
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WithheldLayer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WithheldLayer) ProtoMessage() {}
+
+func (x *WithheldLayer) ProtoReflect() protoreflect.Message {
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WithheldLayer.ProtoReflect.Descriptor instead.
+func (*WithheldLayer) Descriptor() ([]byte, []int) {
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *WithheldLayer) GetLayer() string {
+	if x != nil {
+		return x.Layer
+	}
+	return ""
+}
+
+func (x *WithheldLayer) GetColumns() []string {
+	if x != nil {
+		return x.Columns
+	}
+	return nil
+}
+
 // Contribution says how a person contributed to a deployment.
 type Contribution struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1403,7 +1660,7 @@ type Contribution struct {
 
 func (x *Contribution) Reset() {
 	*x = Contribution{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1672,7 @@ func (x *Contribution) String() string {
 func (*Contribution) ProtoMessage() {}
 
 func (x *Contribution) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[6]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1685,7 @@ func (x *Contribution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Contribution.ProtoReflect.Descriptor instead.
 func (*Contribution) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{6}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Contribution) GetName() string {
@@ -1484,7 +1741,7 @@ type CommitSignature struct {
 
 func (x *CommitSignature) Reset() {
 	*x = CommitSignature{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1496,7 +1753,7 @@ func (x *CommitSignature) String() string {
 func (*CommitSignature) ProtoMessage() {}
 
 func (x *CommitSignature) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[7]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1509,7 +1766,7 @@ func (x *CommitSignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitSignature.ProtoReflect.Descriptor instead.
 func (*CommitSignature) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{7}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CommitSignature) GetStatus() string {
@@ -1565,7 +1822,7 @@ type Activation struct {
 
 func (x *Activation) Reset() {
 	*x = Activation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1834,7 @@ func (x *Activation) String() string {
 func (*Activation) ProtoMessage() {}
 
 func (x *Activation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[8]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1847,7 @@ func (x *Activation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Activation.ProtoReflect.Descriptor instead.
 func (*Activation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{8}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Activation) GetIndex() uint64 {
@@ -1670,7 +1927,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1939,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[9]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1952,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{9}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Hold) GetDigest() string {
@@ -1758,7 +2015,7 @@ type LayerHold struct {
 
 func (x *LayerHold) Reset() {
 	*x = LayerHold{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1770,7 +2027,7 @@ func (x *LayerHold) String() string {
 func (*LayerHold) ProtoMessage() {}
 
 func (x *LayerHold) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[10]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1783,7 +2040,7 @@ func (x *LayerHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerHold.ProtoReflect.Descriptor instead.
 func (*LayerHold) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{10}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *LayerHold) GetLayer() string {
@@ -1858,7 +2115,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1870,7 +2127,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[11]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1883,7 +2140,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{11}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Pause) GetReason() string {
@@ -1987,14 +2244,19 @@ type Environment struct {
 	// Every layer is private after a restore, until the leader has read a valid head or somebody resumes the environment.
 	PrivateUntilResume bool `protobuf:"varint,64,opt,name=private_until_resume,json=privateUntilResume,proto3" json:"private_until_resume,omitempty"`
 	// The layers whose change somebody refused. A deployment that changes one of them needs approval.
-	LayerHolds    []*LayerHold `protobuf:"bytes,65,rep,name=layer_holds,json=layerHolds,proto3" json:"layer_holds,omitempty"`
+	LayerHolds []*LayerHold `protobuf:"bytes,65,rep,name=layer_holds,json=layerHolds,proto3" json:"layer_holds,omitempty"`
+	// What a rollback or a restore has withheld from readers, sorted by layer. RepublishEnvironment publishes it.
+	Withheld []*WithheldLayer `protobuf:"bytes,66,rep,name=withheld,proto3" json:"withheld,omitempty"`
+	// The newest result of each test that a gate expects of this environment, sorted by name. A test that has never reported is
+	// left out.
+	TestResults   []*TestResult `protobuf:"bytes,67,rep,name=test_results,json=testResults,proto3" json:"test_results,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Environment) Reset() {
 	*x = Environment{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2006,7 +2268,7 @@ func (x *Environment) String() string {
 func (*Environment) ProtoMessage() {}
 
 func (x *Environment) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[12]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2019,7 +2281,7 @@ func (x *Environment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Environment.ProtoReflect.Descriptor instead.
 func (*Environment) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{12}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Environment) GetName() string {
@@ -2316,6 +2578,20 @@ func (x *Environment) GetLayerHolds() []*LayerHold {
 	return nil
 }
 
+func (x *Environment) GetWithheld() []*WithheldLayer {
+	if x != nil {
+		return x.Withheld
+	}
+	return nil
+}
+
+func (x *Environment) GetTestResults() []*TestResult {
+	if x != nil {
+		return x.TestResults
+	}
+	return nil
+}
+
 // EffectivePolicy is the policy in effect for an environment, and where it comes from.
 type EffectivePolicy struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2333,7 +2609,7 @@ type EffectivePolicy struct {
 
 func (x *EffectivePolicy) Reset() {
 	*x = EffectivePolicy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2345,7 +2621,7 @@ func (x *EffectivePolicy) String() string {
 func (*EffectivePolicy) ProtoMessage() {}
 
 func (x *EffectivePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[13]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2358,7 +2634,7 @@ func (x *EffectivePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EffectivePolicy.ProtoReflect.Descriptor instead.
 func (*EffectivePolicy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{13}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *EffectivePolicy) GetPolicyJson() string {
@@ -2410,7 +2686,7 @@ type Planning struct {
 
 func (x *Planning) Reset() {
 	*x = Planning{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2698,7 @@ func (x *Planning) String() string {
 func (*Planning) ProtoMessage() {}
 
 func (x *Planning) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[14]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2435,7 +2711,7 @@ func (x *Planning) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Planning.ProtoReflect.Descriptor instead.
 func (*Planning) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{14}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Planning) GetCommit() string {
@@ -2512,7 +2788,7 @@ type Operation struct {
 
 func (x *Operation) Reset() {
 	*x = Operation{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2524,7 +2800,7 @@ func (x *Operation) String() string {
 func (*Operation) ProtoMessage() {}
 
 func (x *Operation) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[15]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2537,7 +2813,7 @@ func (x *Operation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Operation.ProtoReflect.Descriptor instead.
 func (*Operation) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{15}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Operation) GetId() uint64 {
@@ -2640,7 +2916,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2652,7 +2928,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[16]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2665,7 +2941,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{16}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Outcome) GetOperationId() uint64 {
@@ -2734,7 +3010,7 @@ type ServedBy struct {
 
 func (x *ServedBy) Reset() {
 	*x = ServedBy{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2746,7 +3022,7 @@ func (x *ServedBy) String() string {
 func (*ServedBy) ProtoMessage() {}
 
 func (x *ServedBy) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[17]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2759,7 +3035,7 @@ func (x *ServedBy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServedBy.ProtoReflect.Descriptor instead.
 func (*ServedBy) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{17}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ServedBy) GetNodeId() string {
@@ -2827,7 +3103,7 @@ type DriftFinding struct {
 
 func (x *DriftFinding) Reset() {
 	*x = DriftFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2839,7 +3115,7 @@ func (x *DriftFinding) String() string {
 func (*DriftFinding) ProtoMessage() {}
 
 func (x *DriftFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[18]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2852,7 +3128,7 @@ func (x *DriftFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DriftFinding.ProtoReflect.Descriptor instead.
 func (*DriftFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{18}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DriftFinding) GetKind() string {
@@ -2909,7 +3185,7 @@ type PlanChange struct {
 
 func (x *PlanChange) Reset() {
 	*x = PlanChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2921,7 +3197,7 @@ func (x *PlanChange) String() string {
 func (*PlanChange) ProtoMessage() {}
 
 func (x *PlanChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[19]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2934,7 +3210,7 @@ func (x *PlanChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanChange.ProtoReflect.Descriptor instead.
 func (*PlanChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{19}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PlanChange) GetKind() string {
@@ -3033,7 +3309,7 @@ type FieldChange struct {
 
 func (x *FieldChange) Reset() {
 	*x = FieldChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3045,7 +3321,7 @@ func (x *FieldChange) String() string {
 func (*FieldChange) ProtoMessage() {}
 
 func (x *FieldChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[20]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3058,7 +3334,7 @@ func (x *FieldChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldChange.ProtoReflect.Descriptor instead.
 func (*FieldChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{20}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *FieldChange) GetField() string {
@@ -3101,7 +3377,7 @@ type ColumnChanges struct {
 
 func (x *ColumnChanges) Reset() {
 	*x = ColumnChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3113,7 +3389,7 @@ func (x *ColumnChanges) String() string {
 func (*ColumnChanges) ProtoMessage() {}
 
 func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[21]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3126,7 +3402,7 @@ func (x *ColumnChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges.ProtoReflect.Descriptor instead.
 func (*ColumnChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ColumnChanges) GetAdded() []string {
@@ -3244,7 +3520,7 @@ type DataChange struct {
 
 func (x *DataChange) Reset() {
 	*x = DataChange{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3256,7 +3532,7 @@ func (x *DataChange) String() string {
 func (*DataChange) ProtoMessage() {}
 
 func (x *DataChange) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[22]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3269,7 +3545,7 @@ func (x *DataChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataChange.ProtoReflect.Descriptor instead.
 func (*DataChange) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{22}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DataChange) GetAdded() uint64 {
@@ -3521,7 +3797,7 @@ type ExportSign struct {
 
 func (x *ExportSign) Reset() {
 	*x = ExportSign{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3809,7 @@ func (x *ExportSign) String() string {
 func (*ExportSign) ProtoMessage() {}
 
 func (x *ExportSign) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[23]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3822,7 @@ func (x *ExportSign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSign.ProtoReflect.Descriptor instead.
 func (*ExportSign) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{23}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ExportSign) GetCode() string {
@@ -3615,7 +3891,7 @@ type Plan struct {
 
 func (x *Plan) Reset() {
 	*x = Plan{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3627,7 +3903,7 @@ func (x *Plan) String() string {
 func (*Plan) ProtoMessage() {}
 
 func (x *Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[24]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3640,7 +3916,7 @@ func (x *Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Plan.ProtoReflect.Descriptor instead.
 func (*Plan) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Plan) GetEnvironment() string {
@@ -3769,7 +4045,7 @@ type PlanSuggestion struct {
 
 func (x *PlanSuggestion) Reset() {
 	*x = PlanSuggestion{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3781,7 +4057,7 @@ func (x *PlanSuggestion) String() string {
 func (*PlanSuggestion) ProtoMessage() {}
 
 func (x *PlanSuggestion) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[25]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3794,7 +4070,7 @@ func (x *PlanSuggestion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanSuggestion.ProtoReflect.Descriptor instead.
 func (*PlanSuggestion) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{25}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PlanSuggestion) GetPlace() string {
@@ -3835,7 +4111,7 @@ type PlanReason struct {
 
 func (x *PlanReason) Reset() {
 	*x = PlanReason{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3847,7 +4123,7 @@ func (x *PlanReason) String() string {
 func (*PlanReason) ProtoMessage() {}
 
 func (x *PlanReason) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[26]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3860,7 +4136,7 @@ func (x *PlanReason) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReason.ProtoReflect.Descriptor instead.
 func (*PlanReason) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{26}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PlanReason) GetCode() string {
@@ -3923,7 +4199,7 @@ type AuditRecord struct {
 
 func (x *AuditRecord) Reset() {
 	*x = AuditRecord{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3935,7 +4211,7 @@ func (x *AuditRecord) String() string {
 func (*AuditRecord) ProtoMessage() {}
 
 func (x *AuditRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[27]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3948,7 +4224,7 @@ func (x *AuditRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRecord.ProtoReflect.Descriptor instead.
 func (*AuditRecord) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{27}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AuditRecord) GetSequence() uint64 {
@@ -4064,7 +4340,7 @@ type BackupStatus struct {
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4076,7 +4352,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[28]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4089,7 +4365,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{28}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BackupStatus) GetDirectory() string {
@@ -4155,7 +4431,7 @@ type DataProgress struct {
 
 func (x *DataProgress) Reset() {
 	*x = DataProgress{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4167,7 +4443,7 @@ func (x *DataProgress) String() string {
 func (*DataProgress) ProtoMessage() {}
 
 func (x *DataProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[29]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4180,7 +4456,7 @@ func (x *DataProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataProgress.ProtoReflect.Descriptor instead.
 func (*DataProgress) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{29}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *DataProgress) GetNodeId() string {
@@ -4223,7 +4499,7 @@ type DataTransfer struct {
 
 func (x *DataTransfer) Reset() {
 	*x = DataTransfer{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4235,7 +4511,7 @@ func (x *DataTransfer) String() string {
 func (*DataTransfer) ProtoMessage() {}
 
 func (x *DataTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[30]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4248,7 +4524,7 @@ func (x *DataTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DataTransfer.ProtoReflect.Descriptor instead.
 func (*DataTransfer) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{30}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DataTransfer) GetEnvironment() string {
@@ -4295,7 +4571,7 @@ type ServingFault struct {
 
 func (x *ServingFault) Reset() {
 	*x = ServingFault{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4307,7 +4583,7 @@ func (x *ServingFault) String() string {
 func (*ServingFault) ProtoMessage() {}
 
 func (x *ServingFault) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[31]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4320,7 +4596,7 @@ func (x *ServingFault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ServingFault.ProtoReflect.Descriptor instead.
 func (*ServingFault) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{31}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ServingFault) GetKind() string {
@@ -4387,7 +4663,7 @@ type RowFinding struct {
 
 func (x *RowFinding) Reset() {
 	*x = RowFinding{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4399,7 +4675,7 @@ func (x *RowFinding) String() string {
 func (*RowFinding) ProtoMessage() {}
 
 func (x *RowFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[32]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4412,7 +4688,7 @@ func (x *RowFinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowFinding.ProtoReflect.Descriptor instead.
 func (*RowFinding) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{32}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RowFinding) GetLayer() string {
@@ -4451,7 +4727,7 @@ type RowReport struct {
 
 func (x *RowReport) Reset() {
 	*x = RowReport{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4463,7 +4739,7 @@ func (x *RowReport) String() string {
 func (*RowReport) ProtoMessage() {}
 
 func (x *RowReport) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[33]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4476,7 +4752,7 @@ func (x *RowReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowReport.ProtoReflect.Descriptor instead.
 func (*RowReport) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{33}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RowReport) GetCheckedAt() *timestamppb.Timestamp {
@@ -4544,7 +4820,7 @@ type CapturedTable struct {
 
 func (x *CapturedTable) Reset() {
 	*x = CapturedTable{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4556,7 +4832,7 @@ func (x *CapturedTable) String() string {
 func (*CapturedTable) ProtoMessage() {}
 
 func (x *CapturedTable) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[34]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4569,7 +4845,7 @@ func (x *CapturedTable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CapturedTable.ProtoReflect.Descriptor instead.
 func (*CapturedTable) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{34}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CapturedTable) GetEnvironment() string {
@@ -4777,7 +5053,7 @@ type Capture struct {
 
 func (x *Capture) Reset() {
 	*x = Capture{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4789,7 +5065,7 @@ func (x *Capture) String() string {
 func (*Capture) ProtoMessage() {}
 
 func (x *Capture) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[35]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4802,7 +5078,7 @@ func (x *Capture) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Capture.ProtoReflect.Descriptor instead.
 func (*Capture) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{35}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Capture) GetId() string {
@@ -5048,7 +5324,7 @@ type LayerChanges struct {
 
 func (x *LayerChanges) Reset() {
 	*x = LayerChanges{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5060,7 +5336,7 @@ func (x *LayerChanges) String() string {
 func (*LayerChanges) ProtoMessage() {}
 
 func (x *LayerChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[36]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5073,7 +5349,7 @@ func (x *LayerChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerChanges.ProtoReflect.Descriptor instead.
 func (*LayerChanges) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{36}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *LayerChanges) GetLayer() string {
@@ -5172,7 +5448,7 @@ type LayerLimits struct {
 
 func (x *LayerLimits) Reset() {
 	*x = LayerLimits{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5184,7 +5460,7 @@ func (x *LayerLimits) String() string {
 func (*LayerLimits) ProtoMessage() {}
 
 func (x *LayerLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[37]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5197,7 +5473,7 @@ func (x *LayerLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerLimits.ProtoReflect.Descriptor instead.
 func (*LayerLimits) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{37}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LayerLimits) GetLayer() string {
@@ -5270,7 +5546,7 @@ type LayerBounds struct {
 
 func (x *LayerBounds) Reset() {
 	*x = LayerBounds{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5282,7 +5558,7 @@ func (x *LayerBounds) String() string {
 func (*LayerBounds) ProtoMessage() {}
 
 func (x *LayerBounds) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[38]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5295,7 +5571,7 @@ func (x *LayerBounds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LayerBounds.ProtoReflect.Descriptor instead.
 func (*LayerBounds) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{38}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LayerBounds) GetMin() uint64 {
@@ -5332,7 +5608,7 @@ type DeploymentNotice struct {
 
 func (x *DeploymentNotice) Reset() {
 	*x = DeploymentNotice{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5344,7 +5620,7 @@ func (x *DeploymentNotice) String() string {
 func (*DeploymentNotice) ProtoMessage() {}
 
 func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[39]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5357,7 +5633,7 @@ func (x *DeploymentNotice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeploymentNotice.ProtoReflect.Descriptor instead.
 func (*DeploymentNotice) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{39}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DeploymentNotice) GetCode() string {
@@ -5385,7 +5661,7 @@ type ColumnChanges_Renamed struct {
 
 func (x *ColumnChanges_Renamed) Reset() {
 	*x = ColumnChanges_Renamed{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5397,7 +5673,7 @@ func (x *ColumnChanges_Renamed) String() string {
 func (*ColumnChanges_Renamed) ProtoMessage() {}
 
 func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[40]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5410,7 +5686,7 @@ func (x *ColumnChanges_Renamed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Renamed.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Renamed) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21, 0}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24, 0}
 }
 
 func (x *ColumnChanges_Renamed) GetFrom() string {
@@ -5439,7 +5715,7 @@ type ColumnChanges_Retyped struct {
 
 func (x *ColumnChanges_Retyped) Reset() {
 	*x = ColumnChanges_Retyped{}
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5451,7 +5727,7 @@ func (x *ColumnChanges_Retyped) String() string {
 func (*ColumnChanges_Retyped) ProtoMessage() {}
 
 func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
-	mi := &file_honua_gitops_v1_types_proto_msgTypes[41]
+	mi := &file_honua_gitops_v1_types_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5464,7 +5740,7 @@ func (x *ColumnChanges_Retyped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ColumnChanges_Retyped.ProtoReflect.Descriptor instead.
 func (*ColumnChanges_Retyped) Descriptor() ([]byte, []int) {
-	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{21, 1}
+	return file_honua_gitops_v1_types_proto_rawDescGZIP(), []int{24, 1}
 }
 
 func (x *ColumnChanges_Retyped) GetName() string {
@@ -5582,7 +5858,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x18\n" +
 	"\amessage\x18\x03 \x01(\tR\amessage\x12\x1c\n" +
 	"\tapprovers\x18\x04 \x01(\rR\tapprovers\x12\x1a\n" +
-	"\bexplicit\x18\x05 \x01(\bR\bexplicit\"\xfc\x02\n" +
+	"\bexplicit\x18\x05 \x01(\bR\bexplicit\"\xad\x03\n" +
 	"\n" +
 	"GateStatus\x12 \n" +
 	"\venvironment\x18\x01 \x01(\tR\venvironment\x12\x14\n" +
@@ -5598,7 +5874,29 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\fwaiting_code\x18\t \x01(\tR\vwaitingCode\x12#\n" +
 	"\rtrial_seconds\x18\n" +
 	" \x01(\x04R\ftrialSeconds\x12>\n" +
-	"\rtrial_ends_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vtrialEndsAt\"\x88\x01\n" +
+	"\rtrial_ends_at\x18\v \x01(\v2\x1a.google.protobuf.TimestampR\vtrialEndsAt\x12/\n" +
+	"\x05tests\x18\f \x03(\v2\x19.honua.gitops.v1.GateTestR\x05tests\"\x99\x02\n" +
+	"\bGateTest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05state\x18\x02 \x01(\tR\x05state\x12\x16\n" +
+	"\x06layers\x18\x03 \x03(\tR\x06layers\x12?\n" +
+	"\rwaiting_since\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\fwaitingSince\x129\n" +
+	"\n" +
+	"timeout_at\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\ttimeoutAt\x125\n" +
+	"\aresults\x18\x06 \x03(\v2\x1b.honua.gitops.v1.TestResultR\aresults\x12\x18\n" +
+	"\amessage\x18\a \x01(\tR\amessage\"\xc2\x01\n" +
+	"\n" +
+	"TestResult\x12\x12\n" +
+	"\x04test\x18\x01 \x01(\tR\x04test\x12#\n" +
+	"\rdeployment_id\x18\x02 \x01(\tR\fdeploymentId\x12\x16\n" +
+	"\x06passed\x18\x03 \x01(\bR\x06passed\x12\x10\n" +
+	"\x03url\x18\x04 \x01(\tR\x03url\x12\x14\n" +
+	"\x05actor\x18\x05 \x01(\tR\x05actor\x12;\n" +
+	"\vreported_at\x18\x06 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"reportedAt\"?\n" +
+	"\rWithheldLayer\x12\x14\n" +
+	"\x05layer\x18\x01 \x01(\tR\x05layer\x12\x18\n" +
+	"\acolumns\x18\x02 \x03(\tR\acolumns\"\x88\x01\n" +
 	"\fContribution\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05email\x18\x02 \x01(\tR\x05email\x12\x12\n" +
@@ -5642,7 +5940,7 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x120\n" +
 	"\x05until\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05until\x12.\n" +
-	"\x06others\x18\x05 \x03(\v2\x16.honua.gitops.v1.PauseR\x06others\"\xbf\x0f\n" +
+	"\x06others\x18\x05 \x03(\v2\x16.honua.gitops.v1.PauseR\x06others\"\xbb\x10\n" +
 	"\vEnvironment\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06branch\x18\x02 \x01(\tR\x06branch\x12'\n" +
@@ -5690,7 +5988,9 @@ const file_honua_gitops_v1_types_proto_rawDesc = "" +
 	"\x12private_by_default\x18? \x01(\bR\x10privateByDefault\x120\n" +
 	"\x14private_until_resume\x18@ \x01(\bR\x12privateUntilResume\x12;\n" +
 	"\vlayer_holds\x18A \x03(\v2\x1a.honua.gitops.v1.LayerHoldR\n" +
-	"layerHolds\"~\n" +
+	"layerHolds\x12:\n" +
+	"\bwithheld\x18B \x03(\v2\x1e.honua.gitops.v1.WithheldLayerR\bwithheld\x12>\n" +
+	"\ftest_results\x18C \x03(\v2\x1b.honua.gitops.v1.TestResultR\vtestResults\"~\n" +
 	"\x0fEffectivePolicy\x12\x1f\n" +
 	"\vpolicy_json\x18\x01 \x01(\tR\n" +
 	"policyJson\x12\x16\n" +
@@ -6078,7 +6378,7 @@ func file_honua_gitops_v1_types_proto_rawDescGZIP() []byte {
 }
 
 var file_honua_gitops_v1_types_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_honua_gitops_v1_types_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(DeploymentState)(0),          // 0: honua.gitops.v1.DeploymentState
 	(DeploymentPhase)(0),          // 1: honua.gitops.v1.DeploymentPhase
@@ -6093,142 +6393,152 @@ var file_honua_gitops_v1_types_proto_goTypes = []any{
 	(*Deployment)(nil),            // 10: honua.gitops.v1.Deployment
 	(*ApprovalReason)(nil),        // 11: honua.gitops.v1.ApprovalReason
 	(*GateStatus)(nil),            // 12: honua.gitops.v1.GateStatus
-	(*Contribution)(nil),          // 13: honua.gitops.v1.Contribution
-	(*CommitSignature)(nil),       // 14: honua.gitops.v1.CommitSignature
-	(*Activation)(nil),            // 15: honua.gitops.v1.Activation
-	(*Hold)(nil),                  // 16: honua.gitops.v1.Hold
-	(*LayerHold)(nil),             // 17: honua.gitops.v1.LayerHold
-	(*Pause)(nil),                 // 18: honua.gitops.v1.Pause
-	(*Environment)(nil),           // 19: honua.gitops.v1.Environment
-	(*EffectivePolicy)(nil),       // 20: honua.gitops.v1.EffectivePolicy
-	(*Planning)(nil),              // 21: honua.gitops.v1.Planning
-	(*Operation)(nil),             // 22: honua.gitops.v1.Operation
-	(*Outcome)(nil),               // 23: honua.gitops.v1.Outcome
-	(*ServedBy)(nil),              // 24: honua.gitops.v1.ServedBy
-	(*DriftFinding)(nil),          // 25: honua.gitops.v1.DriftFinding
-	(*PlanChange)(nil),            // 26: honua.gitops.v1.PlanChange
-	(*FieldChange)(nil),           // 27: honua.gitops.v1.FieldChange
-	(*ColumnChanges)(nil),         // 28: honua.gitops.v1.ColumnChanges
-	(*DataChange)(nil),            // 29: honua.gitops.v1.DataChange
-	(*ExportSign)(nil),            // 30: honua.gitops.v1.ExportSign
-	(*Plan)(nil),                  // 31: honua.gitops.v1.Plan
-	(*PlanSuggestion)(nil),        // 32: honua.gitops.v1.PlanSuggestion
-	(*PlanReason)(nil),            // 33: honua.gitops.v1.PlanReason
-	(*AuditRecord)(nil),           // 34: honua.gitops.v1.AuditRecord
-	(*BackupStatus)(nil),          // 35: honua.gitops.v1.BackupStatus
-	(*DataProgress)(nil),          // 36: honua.gitops.v1.DataProgress
-	(*DataTransfer)(nil),          // 37: honua.gitops.v1.DataTransfer
-	(*ServingFault)(nil),          // 38: honua.gitops.v1.ServingFault
-	(*RowFinding)(nil),            // 39: honua.gitops.v1.RowFinding
-	(*RowReport)(nil),             // 40: honua.gitops.v1.RowReport
-	(*CapturedTable)(nil),         // 41: honua.gitops.v1.CapturedTable
-	(*Capture)(nil),               // 42: honua.gitops.v1.Capture
-	(*LayerChanges)(nil),          // 43: honua.gitops.v1.LayerChanges
-	(*LayerLimits)(nil),           // 44: honua.gitops.v1.LayerLimits
-	(*LayerBounds)(nil),           // 45: honua.gitops.v1.LayerBounds
-	(*DeploymentNotice)(nil),      // 46: honua.gitops.v1.DeploymentNotice
-	(*ColumnChanges_Renamed)(nil), // 47: honua.gitops.v1.ColumnChanges.Renamed
-	(*ColumnChanges_Retyped)(nil), // 48: honua.gitops.v1.ColumnChanges.Retyped
-	nil,                           // 49: honua.gitops.v1.ColumnChanges.ChangedEntry
-	nil,                           // 50: honua.gitops.v1.LayerLimits.ColumnsEntry
-	(*timestamppb.Timestamp)(nil), // 51: google.protobuf.Timestamp
+	(*GateTest)(nil),              // 13: honua.gitops.v1.GateTest
+	(*TestResult)(nil),            // 14: honua.gitops.v1.TestResult
+	(*WithheldLayer)(nil),         // 15: honua.gitops.v1.WithheldLayer
+	(*Contribution)(nil),          // 16: honua.gitops.v1.Contribution
+	(*CommitSignature)(nil),       // 17: honua.gitops.v1.CommitSignature
+	(*Activation)(nil),            // 18: honua.gitops.v1.Activation
+	(*Hold)(nil),                  // 19: honua.gitops.v1.Hold
+	(*LayerHold)(nil),             // 20: honua.gitops.v1.LayerHold
+	(*Pause)(nil),                 // 21: honua.gitops.v1.Pause
+	(*Environment)(nil),           // 22: honua.gitops.v1.Environment
+	(*EffectivePolicy)(nil),       // 23: honua.gitops.v1.EffectivePolicy
+	(*Planning)(nil),              // 24: honua.gitops.v1.Planning
+	(*Operation)(nil),             // 25: honua.gitops.v1.Operation
+	(*Outcome)(nil),               // 26: honua.gitops.v1.Outcome
+	(*ServedBy)(nil),              // 27: honua.gitops.v1.ServedBy
+	(*DriftFinding)(nil),          // 28: honua.gitops.v1.DriftFinding
+	(*PlanChange)(nil),            // 29: honua.gitops.v1.PlanChange
+	(*FieldChange)(nil),           // 30: honua.gitops.v1.FieldChange
+	(*ColumnChanges)(nil),         // 31: honua.gitops.v1.ColumnChanges
+	(*DataChange)(nil),            // 32: honua.gitops.v1.DataChange
+	(*ExportSign)(nil),            // 33: honua.gitops.v1.ExportSign
+	(*Plan)(nil),                  // 34: honua.gitops.v1.Plan
+	(*PlanSuggestion)(nil),        // 35: honua.gitops.v1.PlanSuggestion
+	(*PlanReason)(nil),            // 36: honua.gitops.v1.PlanReason
+	(*AuditRecord)(nil),           // 37: honua.gitops.v1.AuditRecord
+	(*BackupStatus)(nil),          // 38: honua.gitops.v1.BackupStatus
+	(*DataProgress)(nil),          // 39: honua.gitops.v1.DataProgress
+	(*DataTransfer)(nil),          // 40: honua.gitops.v1.DataTransfer
+	(*ServingFault)(nil),          // 41: honua.gitops.v1.ServingFault
+	(*RowFinding)(nil),            // 42: honua.gitops.v1.RowFinding
+	(*RowReport)(nil),             // 43: honua.gitops.v1.RowReport
+	(*CapturedTable)(nil),         // 44: honua.gitops.v1.CapturedTable
+	(*Capture)(nil),               // 45: honua.gitops.v1.Capture
+	(*LayerChanges)(nil),          // 46: honua.gitops.v1.LayerChanges
+	(*LayerLimits)(nil),           // 47: honua.gitops.v1.LayerLimits
+	(*LayerBounds)(nil),           // 48: honua.gitops.v1.LayerBounds
+	(*DeploymentNotice)(nil),      // 49: honua.gitops.v1.DeploymentNotice
+	(*ColumnChanges_Renamed)(nil), // 50: honua.gitops.v1.ColumnChanges.Renamed
+	(*ColumnChanges_Retyped)(nil), // 51: honua.gitops.v1.ColumnChanges.Retyped
+	nil,                           // 52: honua.gitops.v1.ColumnChanges.ChangedEntry
+	nil,                           // 53: honua.gitops.v1.LayerLimits.ColumnsEntry
+	(*timestamppb.Timestamp)(nil), // 54: google.protobuf.Timestamp
 }
 var file_honua_gitops_v1_types_proto_depIdxs = []int32{
 	0,  // 0: honua.gitops.v1.StateTransition.from:type_name -> honua.gitops.v1.DeploymentState
 	0,  // 1: honua.gitops.v1.StateTransition.to:type_name -> honua.gitops.v1.DeploymentState
-	51, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
+	54, // 2: honua.gitops.v1.StateTransition.at:type_name -> google.protobuf.Timestamp
 	1,  // 3: honua.gitops.v1.StateTransition.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	51, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
-	36, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
+	54, // 4: honua.gitops.v1.Approval.at:type_name -> google.protobuf.Timestamp
+	39, // 5: honua.gitops.v1.NodeProgress.data:type_name -> honua.gitops.v1.DataProgress
 	0,  // 6: honua.gitops.v1.Deployment.state:type_name -> honua.gitops.v1.DeploymentState
 	1,  // 7: honua.gitops.v1.Deployment.phase:type_name -> honua.gitops.v1.DeploymentPhase
 	2,  // 8: honua.gitops.v1.Deployment.health:type_name -> honua.gitops.v1.Health
 	3,  // 9: honua.gitops.v1.Deployment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	51, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
-	51, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
-	51, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
+	54, // 10: honua.gitops.v1.Deployment.started_at:type_name -> google.protobuf.Timestamp
+	54, // 11: honua.gitops.v1.Deployment.updated_at:type_name -> google.protobuf.Timestamp
+	54, // 12: honua.gitops.v1.Deployment.completed_at:type_name -> google.protobuf.Timestamp
 	7,  // 13: honua.gitops.v1.Deployment.state_history:type_name -> honua.gitops.v1.StateTransition
 	4,  // 14: honua.gitops.v1.Deployment.risk:type_name -> honua.gitops.v1.RiskLevel
 	8,  // 15: honua.gitops.v1.Deployment.approvals:type_name -> honua.gitops.v1.Approval
-	51, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
+	54, // 16: honua.gitops.v1.Deployment.approval_expires_at:type_name -> google.protobuf.Timestamp
 	9,  // 17: honua.gitops.v1.Deployment.nodes:type_name -> honua.gitops.v1.NodeProgress
-	51, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
-	14, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
-	13, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
+	54, // 18: honua.gitops.v1.Deployment.may_begin_at:type_name -> google.protobuf.Timestamp
+	17, // 19: honua.gitops.v1.Deployment.signature:type_name -> honua.gitops.v1.CommitSignature
+	16, // 20: honua.gitops.v1.Deployment.contributions:type_name -> honua.gitops.v1.Contribution
 	12, // 21: honua.gitops.v1.Deployment.gate:type_name -> honua.gitops.v1.GateStatus
-	46, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
+	49, // 22: honua.gitops.v1.Deployment.notices:type_name -> honua.gitops.v1.DeploymentNotice
 	11, // 23: honua.gitops.v1.Deployment.review:type_name -> honua.gitops.v1.ApprovalReason
-	51, // 24: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
-	51, // 25: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
-	51, // 26: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
-	51, // 27: honua.gitops.v1.LayerHold.since:type_name -> google.protobuf.Timestamp
-	51, // 28: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	51, // 29: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	18, // 30: honua.gitops.v1.Pause.others:type_name -> honua.gitops.v1.Pause
-	10, // 31: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
-	2,  // 32: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
-	3,  // 33: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
-	51, // 34: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
-	18, // 35: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
-	16, // 36: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
-	24, // 37: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
-	22, // 38: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
-	23, // 39: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
-	10, // 40: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
-	37, // 41: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
-	21, // 42: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
-	20, // 43: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
-	38, // 44: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
-	39, // 45: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
-	41, // 46: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
-	17, // 47: honua.gitops.v1.Environment.layer_holds:type_name -> honua.gitops.v1.LayerHold
-	51, // 48: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
-	1,  // 49: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
-	8,  // 50: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
-	51, // 51: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
-	51, // 52: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
-	51, // 53: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
-	29, // 54: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
-	27, // 55: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
-	47, // 56: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
-	48, // 57: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
-	49, // 58: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
-	4,  // 59: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
-	28, // 60: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
-	30, // 61: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
-	51, // 62: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
-	4,  // 63: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
-	26, // 64: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
-	26, // 65: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
-	26, // 66: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
-	33, // 67: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
-	32, // 68: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
-	4,  // 69: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
-	51, // 70: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
-	36, // 71: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
-	51, // 72: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
-	39, // 73: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
-	42, // 74: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
-	42, // 75: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
-	42, // 76: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
-	51, // 77: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
-	51, // 78: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
-	42, // 79: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
-	51, // 80: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
-	6,  // 81: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
-	51, // 82: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
-	51, // 83: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
-	51, // 84: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
-	4,  // 85: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
-	8,  // 86: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
-	43, // 87: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
-	50, // 88: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
-	45, // 89: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
-	90, // [90:90] is the sub-list for method output_type
-	90, // [90:90] is the sub-list for method input_type
-	90, // [90:90] is the sub-list for extension type_name
-	90, // [90:90] is the sub-list for extension extendee
-	0,  // [0:90] is the sub-list for field type_name
+	54, // 24: honua.gitops.v1.GateStatus.trial_ends_at:type_name -> google.protobuf.Timestamp
+	13, // 25: honua.gitops.v1.GateStatus.tests:type_name -> honua.gitops.v1.GateTest
+	54, // 26: honua.gitops.v1.GateTest.waiting_since:type_name -> google.protobuf.Timestamp
+	54, // 27: honua.gitops.v1.GateTest.timeout_at:type_name -> google.protobuf.Timestamp
+	14, // 28: honua.gitops.v1.GateTest.results:type_name -> honua.gitops.v1.TestResult
+	54, // 29: honua.gitops.v1.TestResult.reported_at:type_name -> google.protobuf.Timestamp
+	54, // 30: honua.gitops.v1.Activation.at:type_name -> google.protobuf.Timestamp
+	54, // 31: honua.gitops.v1.Hold.since:type_name -> google.protobuf.Timestamp
+	54, // 32: honua.gitops.v1.LayerHold.since:type_name -> google.protobuf.Timestamp
+	54, // 33: honua.gitops.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	54, // 34: honua.gitops.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	21, // 35: honua.gitops.v1.Pause.others:type_name -> honua.gitops.v1.Pause
+	10, // 36: honua.gitops.v1.Environment.current_deployment:type_name -> honua.gitops.v1.Deployment
+	2,  // 37: honua.gitops.v1.Environment.health:type_name -> honua.gitops.v1.Health
+	3,  // 38: honua.gitops.v1.Environment.sync_status:type_name -> honua.gitops.v1.SyncStatus
+	54, // 39: honua.gitops.v1.Environment.last_updated:type_name -> google.protobuf.Timestamp
+	21, // 40: honua.gitops.v1.Environment.pause:type_name -> honua.gitops.v1.Pause
+	19, // 41: honua.gitops.v1.Environment.holds:type_name -> honua.gitops.v1.Hold
+	27, // 42: honua.gitops.v1.Environment.served_by:type_name -> honua.gitops.v1.ServedBy
+	25, // 43: honua.gitops.v1.Environment.operation:type_name -> honua.gitops.v1.Operation
+	26, // 44: honua.gitops.v1.Environment.last_outcome:type_name -> honua.gitops.v1.Outcome
+	10, // 45: honua.gitops.v1.Environment.waiting:type_name -> honua.gitops.v1.Deployment
+	40, // 46: honua.gitops.v1.Environment.transfer:type_name -> honua.gitops.v1.DataTransfer
+	24, // 47: honua.gitops.v1.Environment.planning:type_name -> honua.gitops.v1.Planning
+	23, // 48: honua.gitops.v1.Environment.policy:type_name -> honua.gitops.v1.EffectivePolicy
+	41, // 49: honua.gitops.v1.Environment.faults:type_name -> honua.gitops.v1.ServingFault
+	42, // 50: honua.gitops.v1.Environment.row_findings:type_name -> honua.gitops.v1.RowFinding
+	44, // 51: honua.gitops.v1.Environment.held_tables:type_name -> honua.gitops.v1.CapturedTable
+	20, // 52: honua.gitops.v1.Environment.layer_holds:type_name -> honua.gitops.v1.LayerHold
+	15, // 53: honua.gitops.v1.Environment.withheld:type_name -> honua.gitops.v1.WithheldLayer
+	14, // 54: honua.gitops.v1.Environment.test_results:type_name -> honua.gitops.v1.TestResult
+	54, // 55: honua.gitops.v1.Planning.since:type_name -> google.protobuf.Timestamp
+	1,  // 56: honua.gitops.v1.Operation.phase:type_name -> honua.gitops.v1.DeploymentPhase
+	8,  // 57: honua.gitops.v1.Operation.approvals:type_name -> honua.gitops.v1.Approval
+	54, // 58: honua.gitops.v1.Operation.begun_at:type_name -> google.protobuf.Timestamp
+	54, // 59: honua.gitops.v1.Operation.deadline:type_name -> google.protobuf.Timestamp
+	54, // 60: honua.gitops.v1.Outcome.at:type_name -> google.protobuf.Timestamp
+	32, // 61: honua.gitops.v1.PlanChange.data:type_name -> honua.gitops.v1.DataChange
+	30, // 62: honua.gitops.v1.PlanChange.values:type_name -> honua.gitops.v1.FieldChange
+	50, // 63: honua.gitops.v1.ColumnChanges.renamed:type_name -> honua.gitops.v1.ColumnChanges.Renamed
+	51, // 64: honua.gitops.v1.ColumnChanges.retyped:type_name -> honua.gitops.v1.ColumnChanges.Retyped
+	52, // 65: honua.gitops.v1.ColumnChanges.changed:type_name -> honua.gitops.v1.ColumnChanges.ChangedEntry
+	4,  // 66: honua.gitops.v1.DataChange.risk:type_name -> honua.gitops.v1.RiskLevel
+	31, // 67: honua.gitops.v1.DataChange.columns:type_name -> honua.gitops.v1.ColumnChanges
+	33, // 68: honua.gitops.v1.DataChange.signs:type_name -> honua.gitops.v1.ExportSign
+	54, // 69: honua.gitops.v1.DataChange.profiled_at:type_name -> google.protobuf.Timestamp
+	4,  // 70: honua.gitops.v1.Plan.risk:type_name -> honua.gitops.v1.RiskLevel
+	29, // 71: honua.gitops.v1.Plan.added:type_name -> honua.gitops.v1.PlanChange
+	29, // 72: honua.gitops.v1.Plan.modified:type_name -> honua.gitops.v1.PlanChange
+	29, // 73: honua.gitops.v1.Plan.removed:type_name -> honua.gitops.v1.PlanChange
+	36, // 74: honua.gitops.v1.Plan.reasons:type_name -> honua.gitops.v1.PlanReason
+	35, // 75: honua.gitops.v1.Plan.suggestions:type_name -> honua.gitops.v1.PlanSuggestion
+	4,  // 76: honua.gitops.v1.PlanReason.risk:type_name -> honua.gitops.v1.RiskLevel
+	54, // 77: honua.gitops.v1.AuditRecord.at:type_name -> google.protobuf.Timestamp
+	39, // 78: honua.gitops.v1.DataTransfer.nodes:type_name -> honua.gitops.v1.DataProgress
+	54, // 79: honua.gitops.v1.RowReport.checked_at:type_name -> google.protobuf.Timestamp
+	42, // 80: honua.gitops.v1.RowReport.findings:type_name -> honua.gitops.v1.RowFinding
+	45, // 81: honua.gitops.v1.CapturedTable.published:type_name -> honua.gitops.v1.Capture
+	45, // 82: honua.gitops.v1.CapturedTable.waiting:type_name -> honua.gitops.v1.Capture
+	45, // 83: honua.gitops.v1.CapturedTable.failed:type_name -> honua.gitops.v1.Capture
+	54, // 84: honua.gitops.v1.CapturedTable.failed_since:type_name -> google.protobuf.Timestamp
+	54, // 85: honua.gitops.v1.CapturedTable.last_read_at:type_name -> google.protobuf.Timestamp
+	45, // 86: honua.gitops.v1.CapturedTable.answer:type_name -> honua.gitops.v1.Capture
+	54, // 87: honua.gitops.v1.CapturedTable.behind_since:type_name -> google.protobuf.Timestamp
+	6,  // 88: honua.gitops.v1.Capture.state:type_name -> honua.gitops.v1.CaptureState
+	54, // 89: honua.gitops.v1.Capture.taken_at:type_name -> google.protobuf.Timestamp
+	54, // 90: honua.gitops.v1.Capture.created_at:type_name -> google.protobuf.Timestamp
+	54, // 91: honua.gitops.v1.Capture.published_at:type_name -> google.protobuf.Timestamp
+	4,  // 92: honua.gitops.v1.Capture.risk:type_name -> honua.gitops.v1.RiskLevel
+	8,  // 93: honua.gitops.v1.Capture.approvals:type_name -> honua.gitops.v1.Approval
+	46, // 94: honua.gitops.v1.Capture.changes:type_name -> honua.gitops.v1.LayerChanges
+	53, // 95: honua.gitops.v1.LayerLimits.columns:type_name -> honua.gitops.v1.LayerLimits.ColumnsEntry
+	48, // 96: honua.gitops.v1.LayerLimits.bounds:type_name -> honua.gitops.v1.LayerBounds
+	97, // [97:97] is the sub-list for method output_type
+	97, // [97:97] is the sub-list for method input_type
+	97, // [97:97] is the sub-list for extension type_name
+	97, // [97:97] is the sub-list for extension extendee
+	0,  // [0:97] is the sub-list for field type_name
 }
 
 func init() { file_honua_gitops_v1_types_proto_init() }
@@ -6236,15 +6546,15 @@ func file_honua_gitops_v1_types_proto_init() {
 	if File_honua_gitops_v1_types_proto != nil {
 		return
 	}
-	file_honua_gitops_v1_types_proto_msgTypes[22].OneofWrappers = []any{}
-	file_honua_gitops_v1_types_proto_msgTypes[36].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[25].OneofWrappers = []any{}
+	file_honua_gitops_v1_types_proto_msgTypes[39].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_honua_gitops_v1_types_proto_rawDesc), len(file_honua_gitops_v1_types_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   44,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -212,7 +212,7 @@ func (p planner) since(ctx context.Context, from, to, environment string) (revie
 		return reviewpage.Plan{}, err
 	}
 	plan, problems := planning.Make(planning.Request{
-		Environment: environment, Before: before, After: after, Compare: p.features(ctx), PrivateByDefault: envname.IsPreview(environment),
+		Environment: environment, Before: before, After: after, Compare: p.features(ctx), PrivateByDefault: !envname.IsProduction(environment),
 	})
 	return reviewpage.Plan{Plan: plan, Before: before.Model, After: after.Model}, refuseRevision(p.session, environment, to, problems)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 
 type initFlags struct {
 	dir, admin, branch, publicURL string
+	defaultEnvironment            string
 	environments, trustedProxies  []string
 	git                           gitFlags
 }
@@ -53,7 +55,8 @@ consecutive ports for gRPC, Raft, gossip, HTTP and the console, instead of 7700,
 	flags.StringVar(&f.admin, "admin", "admin", "your name in approvals and the audit log")
 	flags.StringVar(&f.branch, "branch", "main", "the branch to follow")
 	flags.StringSliceVarP(&f.environments, "environment", "e", []string{"production"},
-		"an environment, as NAME or NAME=BRANCH; may be repeated; /ogc serves production, or else the first")
+		"an environment, as NAME or NAME=BRANCH; may be repeated")
+	flags.StringVar(&f.defaultEnvironment, "default-environment", "", "the environment that /ogc serves (default: production, or the only one)")
 	flags.StringVar(&f.publicURL, "public-url", "", "the URL of your reverse proxy; with https://, the console is served there too")
 	flags.StringSliceVar(&f.trustedProxies, "trusted-proxy", nil, "the IP address or CIDR range of your reverse proxy; may be repeated")
 	f.git.register(flags)
@@ -66,6 +69,9 @@ func initCluster(ctx context.Context, s *cli.Session, f initFlags, args []string
 	name := cmp.Or(s.Flags.Context, filepath.Base(f.dir))
 	if err := connection.CheckContextName(name); err != nil {
 		return fmt.Errorf("%w; choose another --dir, or name the context with --context", err)
+	}
+	if err := f.chooseDefaultEnvironment(s); err != nil {
+		return err
 	}
 	spec := clusterdir.Spec{Path: f.dir, Name: name, Admin: f.admin, Settings: f.settings()}
 	shown := initView{Directory: f.dir, Context: name}
@@ -98,16 +104,13 @@ func initCluster(ctx context.Context, s *cli.Session, f initFlags, args []string
 // settings returns the settings that all nodes share.
 func (f initFlags) settings() nodearchive.Section {
 	type section = nodearchive.Section
-	api := section{}
+	api := section{"DefaultEnvironment": f.defaultEnvironment}
 	environments := section{}
-	for i, environment := range f.environments {
+	for _, environment := range f.environments {
 		name, branch, hasBranch := strings.Cut(environment, "=")
 		environments[name] = section{}
 		if hasBranch {
 			environments[name] = section{"Branch": branch}
-		}
-		if i == 0 || envname.IsProduction(name) {
-			api["DefaultEnvironment"] = name
 		}
 	}
 	gitOps := section{"RepositoryUrl": f.git.repository, "Watcher": section{"Branch": f.branch}, "Environments": environments}
@@ -125,6 +128,30 @@ func (f initFlags) settings() nodearchive.Section {
 		settings["Ui"] = section{"Enabled": true}
 	}
 	return settings
+}
+
+// chooseDefaultEnvironment settles which environment /ogc serves. It asks unless the flags decide that.
+func (f *initFlags) chooseDefaultEnvironment(s *cli.Session) error {
+	var names []string
+	for _, environment := range f.environments {
+		name, _, _ := strings.Cut(environment, "=")
+		names = append(names, name)
+	}
+	list := strings.Join(names, ", ")
+	production := slices.IndexFunc(names, envname.IsProduction)
+	switch {
+	case f.defaultEnvironment != "":
+	case production >= 0 || len(names) == 1:
+		f.defaultEnvironment = names[max(production, 0)]
+	case s.Interactive:
+		f.defaultEnvironment = s.Ask("Which environment does /ogc serve: " + list + "?")
+	default:
+		return fmt.Errorf("no environment is called production: say with --default-environment which of %s is served at /ogc", list)
+	}
+	if !slices.Contains(names, f.defaultEnvironment) {
+		return fmt.Errorf("the default environment %q is none of %s", f.defaultEnvironment, list)
+	}
+	return nil
 }
 
 func printNextSteps(w io.Writer, shown initView) {

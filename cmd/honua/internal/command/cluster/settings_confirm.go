@@ -27,16 +27,13 @@ func confirmSettings(s *cli.Session, changes []view.SettingChange, lost []string
 	return s.Confirm(question.String() + "Apply these settings?")
 }
 
-// losses describes the environments that new settings retire, open or close, and the controls that they weaken.
+// losses describes the environments that new settings retire, and the controls that they weaken.
 func losses(before, after view.GitOps, now time.Time) (lost []string) {
 	for _, name := range slices.Sorted(maps.Keys(before.Environments)) {
 		next, kept := after.Environments[name]
 		if !kept {
 			lost = append(lost, name+" is retired: it gets no more deployments, and is served until you run honua environment remove "+name)
 			continue
-		}
-		if change := accessChange(name, before, after); change != "" {
-			lost = append(lost, change)
 		}
 		if before.Environments[name].Tag != "" && next.Tag == "" {
 			lost = append(lost, name+" no longer waits for a tag")
@@ -58,20 +55,6 @@ func losses(before, after view.GitOps, now time.Time) (lost []string) {
 		}
 	}
 	return lost
-}
-
-// accessChange says whether new settings change the default access of an environment, by adding or retiring others (I40).
-func accessChange(name string, before, after view.GitOps) string {
-	isPrivate := func(settings view.GitOps) bool {
-		return planning.AccessDefaults{}.PrivateAmong(name, maps.Keys(settings.Environments))
-	}
-	switch {
-	case isPrivate(before) == isPrivate(after):
-		return ""
-	case isPrivate(after):
-		return name + " becomes private unless it sets Ogc.Access, because it is no longer the only environment"
-	}
-	return name + " becomes public unless it sets Ogc.Access, because it is now the only environment"
 }
 
 func weakensVerification(before, after view.Verification) bool {

@@ -24,6 +24,7 @@ func NewDeploymentCommand(s *cli.Session) *cobra.Command {
 		withID(newDeploymentCancelCommand(s)),
 		withID(newDeploymentRetryCommand(s)),
 		newDeploymentRollbackCommand(s),
+		newDeploymentTestCommand(s),
 	)
 	group.Aliases = []string{"deployments", "deploy"}
 	for _, flag := range []string{"id", "from", "to"} {

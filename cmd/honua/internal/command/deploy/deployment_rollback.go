@@ -23,7 +23,7 @@ func newDeploymentRollbackCommand(s *cli.Session) *cobra.Command {
 	var write cli.WriteFlags
 	var environment, from, to string
 	var layers []string
-	var dryRun bool
+	var dryRun, republish bool
 	command := &cobra.Command{
 		Use:   "rollback -e ENVIRONMENT --reason WHY",
 		Short: "Roll back to an earlier deployment, and wait until it is served",
@@ -31,6 +31,9 @@ func newDeploymentRollbackCommand(s *cli.Session) *cobra.Command {
 that readers had before, unless that was rolled back, failed its verification, or differs only in files that nothing
 reads. Commits that never went live make no difference: even after an invalid commit, the served version is undone. The
 layers that differ are then on hold: a deployment that changes one of them needs approval.
+
+Readers get no more than they could see before: a withdrawn column is left out, and a layer that was removed or filtered
+stays private. At a terminal, you are then asked whether to publish those data again.
 
 Use --from in scripts: it undoes exactly that deployment, and if another one is active by then, the rollback is refused
 and changes nothing. At a terminal, the displayed plan is binding in the same way. A rollback never weakens the policy.`,
@@ -55,6 +58,7 @@ and changes nothing. At a terminal, the displayed plan is binding in the same wa
 			}
 			request := &pb.RollbackDeploymentRequest{
 				Environment: environment, ExpectedActiveId: from, ToId: to, Reason: write.Reason, Actor: write.Approver, Layers: layers,
+				Republish: republish,
 			}
 			if dryRun {
 				return rollbackDryRun(cmd.Context(), s, request)
@@ -68,6 +72,7 @@ and changes nothing. At a terminal, the displayed plan is binding in the same wa
 	command.Flags().StringVar(&write.Reason, "reason", "", "why (required)")
 	registerLayers(command, &layers)
 	command.PreRunE = defaultEnvironment(s)
+	command.Flags().BoolVar(&republish, "republish", false, "also publish the layers, rows and columns that readers cannot see now")
 	command.Flags().BoolVar(&dryRun, "dry-run", false, "print the plan, and change nothing; needs no reason")
 	write.Register(command.Flags())
 	write.RegisterWait(command.Flags())
@@ -174,7 +179,10 @@ func rollback(ctx context.Context, s *cli.Session, write *cli.WriteFlags, reques
 	if err != nil {
 		return err
 	}
-	return followRollback(ctx, s, write, answer)
+	if err := followRollback(ctx, s, write, answer); err != nil || write.Async {
+		return err
+	}
+	return offerRepublishing(ctx, s, write, request.GetEnvironment())
 }
 
 // followRollback waits for the outcome of a rollback that the cluster has accepted.

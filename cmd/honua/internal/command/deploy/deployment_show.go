@@ -181,6 +181,12 @@ func beforeApproval(w io.Writer, d view.Deployment) {
 		}
 		cli.PrintField(w, "Tried there", strings.Join(g.Tried, ", "))
 		cli.PrintField(w, "Replaced by", strings.Join(g.ReplacedBy, ", "))
+		for _, test := range g.Tests {
+			cli.PrintField(w, "Test", test.Name+": "+test.State)
+			for _, r := range test.Results {
+				cli.PrintField(w, "  "+r.Outcome(), strings.TrimSpace(cli.UTC(r.ReportedAt)+"  "+r.DeploymentID+"  "+r.URL))
+			}
+		}
 	}
 }
 

@@ -18,6 +18,7 @@ func NewEnvironmentCommand(s *cli.Session) *cobra.Command {
 		withEnvironmentArgument(s, newEnvironmentPauseCommand(s)),
 		withEnvironmentArgument(s, newEnvironmentResumeCommand(s)),
 		newEnvironmentEndHoldCommand(s),
+		newEnvironmentRepublishCommand(s),
 		newEnvironmentImportCommand(s),
 		newEnvironmentRemoveCommand(s),
 	)

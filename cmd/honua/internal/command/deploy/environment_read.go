@@ -172,6 +172,9 @@ func environmentDetails(s *cli.Session, w io.Writer, e view.Environment, why exp
 	cli.PrintField(w, "Polled", cli.UTC(e.LastUpdated))
 	cli.PrintField(w, "Poll error", e.PollError)
 	cli.PrintField(w, "Kept private", strings.Join(e.KeptPrivate, ", "))
+	for _, withheld := range e.Withheld {
+		cli.PrintField(w, "Withheld", strings.TrimSuffix(withheld.Layer+": "+strings.Join(withheld.Columns, ", "), ": "))
+	}
 	switch {
 	case e.PrivateByDefault:
 		cli.PrintField(w, "Access", "private, because Ogc.Access is not set")

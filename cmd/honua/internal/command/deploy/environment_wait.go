@@ -36,8 +36,8 @@ After --timeout, it says what the commit waits for, and exits with 3.`,
 		Example: "  honua environment wait production --commit \"$(git rev-parse HEAD)\" --timeout 2m",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(commit) < shortestCommit || strings.Trim(strings.ToLower(commit), "0123456789abcdef") != "" {
-				return fmt.Errorf("--commit %q is not a commit: at least %d hexadecimal digits", commit, shortestCommit)
+			if err := checkCommitFlag(commit); err != nil {
+				return err
 			}
 			return waitFor(cmd.Context(), s, args[0], commit)
 		},
@@ -45,6 +45,13 @@ After --timeout, it says what the commit waits for, and exits with 3.`,
 	command.Flags().StringVar(&commit, "commit", "", "the commit's hash, or a prefix of it (required)")
 	cli.RequireFlag(command, "commit")
 	return command
+}
+
+func checkCommitFlag(commit string) error {
+	if len(commit) < shortestCommit || strings.Trim(strings.ToLower(commit), "0123456789abcdef") != "" {
+		return fmt.Errorf("--commit %q is not a commit: at least %d hexadecimal digits", commit, shortestCommit)
+	}
+	return nil
 }
 
 // followCommit waits until a commit is served. It shows the progress, and the reasons of deployments that await approval.
@@ -57,7 +64,7 @@ func followCommit(ctx context.Context, s *cli.Session, name, commit string) (*pb
 	defer cancel()
 	display := s.NewProgress()
 	defer func() { display.Close() }()
-	explained := map[string]bool{} // by the id of the plan
+	explained := map[string]bool{} // by the id of the plan, or the line about a test
 	return c.WaitForCommit(ctx, name, commit, func(e *pb.Environment) {
 		for _, d := range view.NewEnvironment(e).Waiting {
 			if suggestsApproval(d) && !explained[d.PlanID] {
@@ -66,6 +73,14 @@ func followCommit(ctx context.Context, s *cli.Session, name, commit string) (*pb
 				printReasons(ctx, s, d)
 				display = s.NewProgress()
 			}
+			for _, test := range d.AwaitedTests() {
+				if line := d.ID + " " + test.Message; !explained[line] {
+					explained[line] = true
+					display.Close()
+					fmt.Fprintln(s.Err, terminal.Line(line))
+					display = s.NewProgress()
+				}
+			}
 		}
 		if inFlight(e) {
 			showDeployment(display, e.GetCurrentDeployment())
@@ -73,12 +88,13 @@ func followCommit(ctx context.Context, s *cli.Session, name, commit string) (*pb
 	})
 }
 
-func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
+// awaitCommit is followCommit with errors that say what the commit waits for.
+func awaitCommit(ctx context.Context, s *cli.Session, name, commit string) (*pb.Environment, error) {
 	last, err := followCommit(ctx, s, name, commit)
 	if errors.Is(err, client.ErrDeploymentFailed) {
-		return commitFailure(last, err)
+		return last, commitFailure(last, err)
 	}
-	state := fmt.Sprintf("%s serves %s", name, orNothing(view.Short(last.GetDeployedCommit())))
+	state := servedCommit(last)
 	if last == nil {
 		state = "no node has reported on " + name
 	}
@@ -92,9 +108,19 @@ func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
 			reasons += "; " + terminal.Line(reason.GetMessage())
 		}
 	}
-	if err := cli.WaitError(ctx, s, err, state+reasons); err != nil {
+	return last, cli.WaitError(ctx, s, err, state+reasons)
+}
+
+func servedCommit(e *pb.Environment) string {
+	return fmt.Sprintf("%s serves %s", e.GetName(), orNothing(view.Short(e.GetDeployedCommit())))
+}
+
+func waitFor(ctx context.Context, s *cli.Session, name, commit string) error {
+	last, err := awaitCommit(ctx, s, name, commit)
+	if err != nil {
 		return err
 	}
+	state := servedCommit(last)
 	warnUnreviewed(ctx, s, last)
 	warnUnconfirmed(ctx, s, last)
 	commit = strings.ToLower(commit)

@@ -254,6 +254,11 @@ func decisionNotes(w io.Writer, d view.Deployment) {
 			fmt.Fprintf(w, "    %s\n", terminal.Line(warning))
 		}
 	}
+	for _, test := range d.AwaitedTests() {
+		if !strings.Contains(d.WaitingFor, test.Message) {
+			fmt.Fprintf(w, "    %s\n", terminal.Line(test.Message))
+		}
+	}
 }
 
 // scheduled prints a deployment that begins by itself, with the time and the way to stop it.
